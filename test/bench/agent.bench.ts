@@ -1,6 +1,7 @@
 /**
- * What the agent adds to HAProxy's own speed: operations in batches of 1,000, each an apply with its part of the map's file, beside
- * the same commands on a bare runtime connection; and how long a set of 10 MB takes.
+ * Measures the agent's overhead. Map operations run in batches of 1,000, once as an apply request that includes the
+ * changed part of the map file, and once as bare commands on HAProxy's runtime socket. Also times the apply of a 10 MB
+ * file set.
  */
 // runner: limit 300 s
 import { spawn } from "node:child_process";
@@ -36,7 +37,7 @@ const ADDRESS = "127.85.1.1";
 const PORT = 5555;
 const ENTRIES = 10_000;
 const BATCH = 1_000;
-/** Entries of a map of 10 MB. */
+/** The number of entries that makes a 10 MB map. */
 const WIDE = 229_000;
 const ROUNDS = 60;
 const MAP = "maps/host.map";

@@ -1,7 +1,7 @@
 // runner: needs haproxy
 /**
- * What the annotation libraries cost routes without annotations, in CPU time. The floor has their hooks emptied.
- * HAPTIC_BENCH_ROUTES sets the size (default 1000).
+ * Measures the CPU time that the annotation libraries add to routes without annotations. In the baseline ("floor"),
+ * their hooks are empty. HAPTIC_BENCH_ROUTES sets the size (default 1000).
  */
 import { readFileSync } from "node:fs";
 import { Pool } from "undici";

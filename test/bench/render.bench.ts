@@ -1,4 +1,6 @@
-/** Render and plan on the ingress example: cold, one changed endpoint, one new host; and what a plan's blob costs. */
+/**
+ * Times renders of the ingress example (cold, after an endpoint change and after a new host) and plan serialization.
+ */
 import { setImmediate } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,6 +1,6 @@
 /**
- * How long a template that runs away keeps the event loop from other work: the longest slice until it is stopped, with the
- * bounds and the watchdog of the controller. `cpu` rows are the thread's own time, without what others did on the machine.
+ * Measures how long a runaway template blocks the event loop: its longest time slice before the controller's limits or
+ * watchdog stop it. `cpu` rows use the thread's CPU time, which excludes other load on the machine.
  */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -20,7 +20,7 @@ const cpu = (): number => {
   return (user + system) / 1_000;
 };
 
-/** Longest slice of one run, in ms of the clock and of the thread. */
+/** The longest time slice of one run, in wall-clock and CPU milliseconds. */
 async function stall(template: string): Promise<{ readonly wall: number; readonly cpu: number }> {
   const sources: TemplateSource[] = Object.entries({ main: template, ...runawayFiles }).map(([name, text]) => ({
     name,
@@ -52,7 +52,7 @@ async function stall(template: string): Promise<{ readonly wall: number; readonl
     globals: {},
     sink: { text: () => undefined, mount: () => undefined },
     due: clock.due,
-    // How long it runs in all has no part in the longest slice.
+    // The total running time does not affect the longest slice.
     limits: { fuel: 20_000_000 },
   };
   try {
@@ -72,7 +72,7 @@ async function stall(template: string): Promise<{ readonly wall: number; readonl
     assert.unreachable("it came to an end");
   } catch (error) {
     assert.instance(error, TemplateError, String(error));
-    // The slice that was its last; onSlice hears of those that end in a pause.
+    // Count the final slice too. onSlice is only called for slices that end in a pause.
     longest.wall = Math.max(longest.wall, now() - sliceBegan);
     longest.cpu = Math.max(longest.cpu, cpu() - began);
   }

@@ -1,4 +1,4 @@
-/** Stores: what a write, a snapshot and a read cost at 10,000 and 50,000 objects (times in µs). */
+/** Times store writes, snapshots and reads with 10,000 and 50,000 objects, in microseconds. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createStoreSet, ObjectStore, type KubeObject } from "../../src/stores/index.ts";
@@ -7,7 +7,7 @@ import { recordRow } from "../support/report.ts";
 
 const ROUNDS = 5_000;
 
-/** An ingress-like object with everything that a real one carries. */
+/** The JSON of an Ingress with all the fields of a real one. */
 const text = (i: number, version: number): string =>
   JSON.stringify({
     apiVersion: "networking.k8s.io/v1",
@@ -37,7 +37,7 @@ const text = (i: number, version: number): string =>
   });
 const parse = (i: number, version: number): KubeObject => JSON.parse(text(i, version)) as KubeObject;
 
-/** Times `run` alone; `prepare` makes its input. */
+/** Times only `run`. `prepare` creates its input. */
 function measure<T>(
   name: string,
   objects: number,

@@ -1,6 +1,7 @@
 /**
- * The engine against the same work written by hand: a configuration of 10,000 routes, about 5 MB, rendered by one root of
- * suspendable code in slices, and by templating/baseline.mjs in one go. Rounds alternate, so that both see the same machine.
+ * Compares the template engine with handwritten JavaScript on a configuration of 10,000 routes (about 5 MB). The engine
+ * renders one root template in time slices; templating/baseline.mjs runs without pauses. Rounds alternate, so that both
+ * see the same machine load.
  */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -19,14 +20,14 @@ import { drive, sliceClock } from "../support/sliced-run.ts";
 
 const ROUTES = 10_000;
 const ROUNDS = 24;
-/** Until V8 has both sides compiled with all it learns: some hundred milliseconds beside the first rounds. */
+/** Warm-up rounds, enough for V8 to finish optimizing both versions in the background. */
 const WARM_UP = 16;
-/** Rounds with a profile or with provenance, afterwards: both look at other code and would share its caches. */
+/** Rounds with profiling or provenance. They run last, because their different code would pollute V8's caches. */
 const ASIDE = 10;
 const SLICE_MS = 6;
 
 const now = (): number => performance.now();
-/** CPU of this thread, in ms: what others do on the machine does not count, nor do the garbage collector's helpers. */
+/** This thread's CPU time in milliseconds. It excludes other processes and the garbage collector's threads. */
 const cpu = (): number => {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1_000;
@@ -49,7 +50,7 @@ function row(name: string, objects: number, samples: readonly number[], floor?: 
     p95: at(0.95),
     p99: at(0.99),
     max: at(1),
-    // Of samples that belong together, so that what the machine does meanwhile counts on both sides.
+    // Compute the ratio per pair of samples if possible, so that machine load affects both sides alike.
     ...(middle !== undefined &&
       floor !== undefined && {
         floor: middle,
@@ -58,7 +59,10 @@ function row(name: string, objects: number, samples: readonly number[], floor?: 
   });
 }
 
-/** Compiles a set in slices some times: how long it took, its longest slice, and its longest step, which nothing can part. */
+/**
+ * Compiles templates in time slices `rounds` times. Returns each round's total time, longest slice and longest
+ * uninterruptible step.
+ */
 async function compiled(
   sources: readonly TemplateSource[],
   rounds: number,
@@ -164,7 +168,7 @@ test("10,000 routes: the engine against plain JavaScript", async () => {
   const mineCpu: number[] = [];
   const handCpu: number[] = [];
   for (let round = -WARM_UP; round < ROUNDS; round++) {
-    // Who comes second finds the other's garbage: they take turns.
+    // The version that runs second collects the first one's garbage, so alternate the order.
     const first = round % 2 === 0 ? baseline() : undefined;
     await pause();
     const rendered = await engine();

@@ -1,4 +1,4 @@
-/** The template engine alone: compiling, a whole render in slices, one small component. */
+/** Benchmarks the template engine alone: compilation, a full time-sliced render and one small incremental snippet. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createEngine, hostObject, runSync } from "../../src/templating/index.ts";

@@ -23,7 +23,7 @@ test.before(async () => {
 });
 test.after(() => browser?.close());
 
-/** Named as a chart that is drawn, so that the page has something to paint. */
+/** Has the ID of a state machine that the page draws, so that its transitions cause repaints. */
 const busy = setup({ types: { events: {} as { type: "FLIP" } } }).createMachine({
   id: "coordinator",
   initial: "idle",

@@ -1,4 +1,4 @@
-/** The browser for tests: the system's Chromium, headless, with nothing of a user's in it. */
+/** The browser for tests: the system's Chromium, headless and without a user profile. */
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 import { type Browser, chromium, type Page } from "playwright-core";
@@ -20,7 +20,7 @@ export function findChromium(): string | undefined {
         accessSync(join(folder, name), constants.X_OK);
         return join(folder, name);
       } catch {
-        // Not here: look on.
+        // Not in this folder; keep searching.
       }
     }
   }
@@ -30,7 +30,7 @@ export function findChromium(): string | undefined {
 export const launch = (executablePath: string): Promise<Browser> =>
   chromium.launch({ executablePath, args: ARGUMENTS, timeout: 60_000 });
 
-/** What the page complained of, and what it asked elsewhere for: both must stay empty. */
+/** Collects the page's errors and its requests to other origins. Tests expect the list to stay empty. */
 export function watchPage(page: Page, origin: string): readonly string[] {
   const complaints: string[] = [];
   page.on("pageerror", (error) => complaints.push(String(error)));

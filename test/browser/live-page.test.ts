@@ -28,7 +28,7 @@ const test = needing(
       ? "needs Chromium: apt-get install chromium"
       : undefined,
 );
-/** Where pictures go (`npm run screenshots`: those of the docs); unset = none are taken. */
+/** The folder for screenshots, which `npm run screenshots` sets for the docs. If unset, none are taken. */
 const pictures = process.env["HAPTIC_PICTURES"];
 const SECRET = "planted-5ecret-value";
 
@@ -38,11 +38,11 @@ let browser: Browser;
 let page: Page;
 let inspector;
 let complaints: readonly string[] = [];
-/** Everything that the stream told, from the beginning of the tests on. */
+/** Everything that the controllers have streamed since the tests began. */
 let streamed = "";
 const leave = new AbortController();
 
-/** Whose page the tests look at: the controller that leads when they begin, and the other. */
+/** The controller that leads when the tests begin, and the other one. */
 let leader: Controller;
 let follower: Controller;
 
@@ -58,7 +58,7 @@ async function elected(): Promise<void> {
   assert.not.ok(await leads(follower), "the other does not");
 }
 
-/** Stately's messages, as its tool would get them. */
+/** Records the messages that Stately's inspector would receive. */
 function listen(url: string): void {
   const socket = new WebSocket(url);
   socket.on("message", (data: Buffer) => {
@@ -76,7 +76,7 @@ async function follow(url: string): Promise<void> {
   for await (const chunk of answer.body!) streamed += decoder.decode(chunk as Uint8Array, { stream: true });
 }
 
-/** The page's policy forbids what playwright's own waiting does; this asks again and again. */
+/** Polls a condition. The page's Content Security Policy blocks Playwright's own waitForFunction. */
 async function until(what: string, condition: string, limitMs = 10_000): Promise<void> {
   const end = performance.now() + limitMs;
   while ((await page.evaluate(condition)) !== true) {
@@ -101,12 +101,12 @@ async function open(
 const web = { apiVersion: "apps/v1", kind: "Deployment", name: "web", namespace: "default" };
 const scale = (replicas: number): void => void cluster.session.api.objects.patch(web, { spec: { replicas } });
 
-/** A picture of a page on which something goes on; it is looked at from its top unless it shall stay where it is. */
+/** Takes a screenshot. `stay` keeps the scroll position, and `stir` first causes activity by scaling. */
 async function picture(name: string, of: Page, { stay = false, stir = true } = {}): Promise<void> {
   if (pictures === undefined) return;
   mkdirSync(pictures, { recursive: true });
   if (!stay) await of.evaluate("window.scrollTo(0, 0)");
-  // What it points at would be drawn as pointed at.
+  // Move the mouse away, so that nothing is drawn as hovered.
   await of.mouse.move(0, 0);
   for (const replicas of stir ? [5, 3, 6, 2, 4] : []) {
     scale(replicas);
@@ -116,7 +116,7 @@ async function picture(name: string, of: Page, { stay = false, stir = true } = {
     const newest = async (): Promise<unknown> => of.evaluate("document.querySelector('#traces li')?.dataset.id");
     const before = await newest();
     scale(3);
-    // What has just happened is lit for a moment.
+    // Wait for the newest change, which is highlighted only briefly.
     for (let left = 50; left > 0 && (await newest()) === before; left -= 1) await of.waitForTimeout(40);
     await of.waitForTimeout(150);
   }
@@ -207,7 +207,7 @@ test("a change of a Service is followed across the page, from watcher to pods", 
   await inForce.waitFor({ timeout: 10_000 });
   await inForce.locator(".mode").nth(1).waitFor();
   const id = await inForce.getAttribute("data-id");
-  // By keyboard alone.
+  // Select the entry with the keyboard only.
   await inForce.locator("button").focus();
   await page.keyboard.press("Enter");
   assert.is(await page.locator("#followed").innerText(), id);
@@ -226,7 +226,7 @@ test("a change of a Service is followed across the page, from watcher to pods", 
   await picture("live-following", page, { stir: false });
   await page.keyboard.press("Escape");
   assert.is(await page.locator("#following").isVisible(), false);
-  // A change that the first one brings about may be on its way to one of them.
+  // A follow-up change may still be on its way to one of the pods.
   await until(
     "both pods hold the same plan",
     `new Set([...document.querySelectorAll("#pods li")].map((pod) => pod.dataset.applied)).size === 1`,
@@ -364,7 +364,7 @@ test("the leader is killed: the other's components light as soon as it has the L
     await other.locator('[data-component="coordinator"].absent').count(),
     "what belongs to a term is not there",
   );
-  // In the page's own time: the poll of a busy test runner would count in.
+  // Take the time inside the page, to exclude the polling delay of a busy test runner.
   await other.evaluate(`
     window.litAt = 0;
     new MutationObserver(() => {

@@ -61,7 +61,7 @@ export async function install(node: RealNode, values: readonly string[], files: 
   const chart = join(import.meta.dirname, "../../charts/haptic");
   const flags = [...files.map((file) => `--values=${file}`), ...settings.map((value) => `--set=${value}`)];
   await node.helm("install", "haptic", chart, "--wait", "--timeout=3m", ...flags);
-  // Helm does not wait for the store, which the controller creates.
+  // Helm does not wait for the Valkey StatefulSet, which the controller creates.
   if (await node.kubectl("get", "service/haptic-valkey", "--ignore-not-found"))
     for (const state of ["create", "jsonpath={.status.readyReplicas}=3"])
       await node.kubectl("wait", "statefulset/haptic-valkey", `--for=${state}`, "--timeout=90s");

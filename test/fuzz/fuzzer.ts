@@ -1,4 +1,4 @@
-/** Runs generated and damaged programs on hostile inputs and looks whether anything but a template's own error comes out. */
+/** Runs generated and corrupted templates on hostile inputs, and reports any failure other than a template error. */
 import { createHash } from "node:crypto";
 import { TemplateError } from "../../src/common/errors.ts";
 
@@ -12,10 +12,10 @@ import { fingerprint } from "./intrinsics.ts";
 
 export interface FuzzOptions {
   readonly programs: number;
-  /** Inputs that each program runs on. */
+  /** The number of inputs that each program runs on. */
   readonly inputs: number;
   readonly seed: number;
-  /** Ends early after so many seconds. */
+  /** Stops early after this many seconds. */
   readonly seconds?: number;
   readonly onProgress?: (tally: FuzzTally) => void;
 }
@@ -24,7 +24,7 @@ export interface Failure {
   readonly what: string;
   readonly seed: number;
   readonly files: Readonly<Record<string, string>>;
-  /** Number of the input in the pool; -1 = it fails to compile. */
+  /** The input's index in the pool, or -1 for a failure during compilation. */
   readonly input: number;
 }
 
@@ -34,17 +34,17 @@ export interface FuzzTally {
   /** Programs that gave output for at least one input. */
   ran: number;
   runs: number;
-  /** Runs that ended with an error of the template's own. */
+  /** Runs that ended with a regular template error. */
   errors: number;
   slowestMs: number;
-  /** Largest resident set in MiB, and the one after the first tenth. */
+  /** The peak resident memory in MiB, and the resident memory after the first tenth of the run. */
   rss: number;
   rssEarly: number;
   readonly failures: Failure[];
 }
 
 const LIMITS = { fuel: 100_000, outputBytes: 500_000 };
-/** A compile or a run that takes longer of the processor is a failure; the time that others have it does not count. */
+/** A compilation or run that uses more CPU time than this is a failure. */
 const SLOW_MS = 5_000;
 const POOL = 512;
 const CHECK_EVERY = 1_000;
@@ -90,14 +90,14 @@ export function damaged(text: string, random: Random): string {
   return tokens.join("");
 }
 
-/** Why an error is no error of the template's own; undefined when it is one. */
+/** Describes an unexpected error. Returns undefined for a regular template error. */
 function unexpected(error: unknown): string | undefined {
   if (error instanceof TemplateError && /^HAPTIC_E_TEMPLATE_(RUN|LIMIT)$/.test(error.code)) return undefined;
 
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-/** Compiles and runs one program; gives what went wrong and at which input. */
+/** Compiles and runs one program. Returns the failure, if any, and the input that caused it. */
 export function tryProgram(
   files: Readonly<Record<string, string>>,
   pool: readonly Readonly<Record<string, unknown>>[],

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 const identities = new WeakMap<object, number>();
 let next = 0;
 
-/** A number for an object or function, the same for the same one; the value itself for anything else. */
+/** Returns a stable ID for an object or function, and the type and value for a primitive. */
 function identity(value: unknown): string {
   if ((typeof value !== "object" && typeof value !== "function") || value === null)
     return `${typeof value} ${String(value)}`;

@@ -11,7 +11,7 @@ const lost = { type: "WORKER.LOST" };
 const input = { reloadIntervalMs: 5_000, maxWaiting: 1, reloadAttempts: 3 };
 const key = ({ applies, starts, current, restMs }: Record<string, unknown>) => ({ applies, starts, current, restMs });
 const begun = [done("recover"), done("attach"), done("reconcile", false)];
-/** One wrapper asks at a time. */
+/** Limits the exploration to one pending start request from HAProxy's wrapper script. */
 const skip = ({ context }: { context: unknown }, { type }: { type: string }): boolean =>
   type === "START.REQUESTED" && (context as { starts: unknown[] }).starts.length > 0;
 
@@ -172,7 +172,9 @@ const actions = [
 ];
 const heard = (...events: { readonly type: string }[]): string[] =>
   recordedActions(agentMachine, input, actions, events);
-/** What a whole life begins with: nobody waits when HAProxy is looked for, then the agent is ready. */
+/**
+ * The actions of every startup: reject the waiting requests (here, none) while looking for HAProxy, then become ready.
+ */
 const beginning = ['rejectAsUnavailable {"ids":[]}', "markReady"];
 const afterBeginning = (...events: { readonly type: string }[]): string[] => {
   const ran = heard(...begun, ...events);
@@ -215,7 +217,7 @@ test("a reload that is owed while nobody is at it is wanted again, one that some
   assert.equal(pacing(...reload, refused, foldAgain, done("fold", "whole")), content);
   const pending = { quiet: { wish: "pending", wait: "least" } };
   assert.equal(pacing(...reload, refused, foldAgain, done("fold", "reloadPending")), pending);
-  // The reload is under way when the fold ends.
+  // The reload is in progress when the checkpoint (`fold`) ends.
   assert.equal(pacing(...folding, ...reload, done("fold", "reloadPending")), content);
 });
 

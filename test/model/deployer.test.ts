@@ -39,7 +39,7 @@ modelTests({
     succeeded,
     failed,
   }),
-  // A deployment counts what it hears; more than its pods can say is not heard twice.
+  // The result counters would grow forever here. In practice, each pod reports only once.
   skip: ({ context }) =>
     (context as { succeeded: number; failed: number }).succeeded + (context as { failed: number }).failed > 3,
   invariants: {

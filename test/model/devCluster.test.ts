@@ -26,7 +26,7 @@ function deferred(): Deferred {
   };
 }
 
-/** A cluster of two pods whose every part is in the test's hands; `log` holds the order of what happened. */
+/** A cluster of two pods whose parts the test controls. `log` records what happened, in order. */
 function cluster(lifeBreaks = false): {
   readonly clock: SimulatedClock;
   readonly log: string[];
@@ -277,7 +277,7 @@ modelTests({
     done("clear"),
     failed("clear"),
   ],
-  // A part that is no controller ended by a defect: the cluster goes down, as seen elsewhere.
+  // Do not explore beyond the crash of a part other than the controller. The resulting shutdown is covered elsewhere.
   skip: ({ context }: { context: unknown }) =>
     Object.keys((context as { phases: object }).phases).some((name) => name !== "controller"),
   key: ({

@@ -9,7 +9,7 @@ import {
 } from "../../machines/dev/devContainer.ts";
 import { anyOf, done, failed, modelTests, whenever } from "./harness.ts";
 
-/** A container whose process, probe and end are in the test's hands. */
+/** A container whose process, probe and exit the test controls. */
 function container(): {
   readonly clock: SimulatedClock;
   readonly phases: () => string[];
@@ -173,7 +173,7 @@ modelTests({
     failed("terminate"),
   ],
   key: ({ restarts, recent, lastExit }: Record<string, unknown>) => ({ restarts, recent, lastExit }),
-  // More of the same is not tried.
+  // Further restarts would repeat the same states.
   skip: ({ context }) => (context as { restarts: number }).restarts > 2,
   invariants: {
     "only a passed probe makes it ready": whenever("sends CONTAINER.CHANGED phase=ready", "on PROBE.PASSED"),

@@ -12,7 +12,7 @@ interface Write {
   readonly settle: (error?: Error) => Promise<void>;
 }
 
-/** A pod whose containers are driven by their probes, and whose writes the test settles. */
+/** A pod whose containers the test drives through their probes. The test also decides when each write completes. */
 function pod(): {
   readonly clock: SimulatedClock;
   readonly heard: PodChanged[];

@@ -67,7 +67,7 @@ const settle = async (): Promise<void> => {
   for (let turn = 0; turn < 4; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 };
 
-/** A publisher in simulated time, which notes when it published. */
+/** A publisher in simulated time that records when it publishes. */
 function scene(differs: () => boolean) {
   const clock = new SimulatedClock();
   const published: number[] = [];

@@ -19,7 +19,7 @@ export function recordedActions(
   return ran;
 }
 
-/** Where the events lead, sent in order. */
+/** The machine's state after the events are sent in order. */
 export function stateAfter(
   machine: AnyStateMachine,
   input: unknown,

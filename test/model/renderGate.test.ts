@@ -1,7 +1,7 @@
 import { renderGateMachine } from "../../machines/controller/leader/renderGate.ts";
 import { anyOf, modelTests, not, whenever } from "./harness.ts";
 
-/** What is remembered: `good` passed, `bad` and `worse` were refused; of other plans nothing. */
+/** The cached validation results: `good` passed, `bad` and `worse` failed, and other plans are unchecked. */
 const remembered: Readonly<Record<string, boolean>> = { good: true, bad: false, worse: false };
 const verdictOf = (planId: string) => {
   const passed = remembered[planId];

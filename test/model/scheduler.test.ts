@@ -42,7 +42,7 @@ modelTests({
     pending: context.pending,
     deployed: context.deployed,
   }),
-  // Numbers grow without end; the first ones show everything.
+  // The deployment number grows forever, and the first few cover all behavior.
   skip: (snapshot) => (snapshot.context as { deployment: number }).deployment > 2,
   invariants: {
     "one deployment runs at a time": whenever(

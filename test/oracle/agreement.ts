@@ -1,4 +1,4 @@
-/** Runs generated programs through engine and oracle until something differs. */
+/** Runs generated templates through the engine and the oracle, a simple reference interpreter, to find differences. */
 import { functionTable } from "./functions/index.ts";
 import { compileFiles, difference, parseFiles, runEngine, runOracle } from "./compare.ts";
 import { frozen, inputs } from "./generate/data.ts";
@@ -12,13 +12,13 @@ export const functionNames: readonly string[] = [...functionTable.keys()];
 export interface Tally {
   programs: number;
   compiled: number;
-  /** Ran to the end or to an error that both sides name alike. */
+  /** Runs in which both produced the same output or the same kind of error. */
   agreed: number;
-  /** Too large for the oracle. */
+  /** Runs that were too large for the oracle. */
   left: number;
 }
 
-/** What a program looks like in a report. */
+/** Formats a program for a failure report. */
 export function programText({ files }: Generated): string {
   return Object.entries(files)
     .map(([name, text]) => `--- ${name}\n${text}\n`)
@@ -26,7 +26,7 @@ export function programText({ files }: Generated): string {
 }
 
 export interface Options {
-  /** Seed of the first program; the next have the next numbers. */
+  /** The seed of the first program. Each following program uses the next number. */
   readonly seed: number;
   readonly coverage?: Coverage;
   readonly size?: number;
@@ -34,7 +34,7 @@ export interface Options {
   readonly functions?: readonly string[];
 }
 
-/** Programs one after the other; each step gives the first difference, or undefined. */
+/** Tests one program per step, and yields its first difference or undefined. */
 export function* agreement(options: Options, tally: Tally): Generator<string | undefined, never, void> {
   const { coverage = new Coverage(), size = 8, inputs: many = 1, functions = functionNames } = options;
   for (let seed = options.seed; ; seed++) {

@@ -1,4 +1,7 @@
-/** Programs that must be stopped or interrupted, for the proof that the bounds of a run hold. */
+/**
+ * Checks that the engine stops or interrupts runaway templates, and other behavior that the reference interpreter does
+ * not model.
+ */
 import { TemplateError } from "../../src/common/errors.ts";
 import {
   createEngine,
@@ -71,7 +74,10 @@ const STOPPED: readonly string[] = [
   "{% var m = make([]int, 3000000) %}{{ len(m) }}",
 ];
 
-/** Incremental snippets: mounted in order at the top, asked for as text everywhere else. */
+/**
+ * Checks that an incremental snippet reaches the sink's `mount` when it is rendered directly into the output, and is
+ * requested as text in macros and expressions.
+ */
 function brokenMount(): string | undefined {
   const text =
     'a{{ render "inc" }}b{% macro M %}{{ render "inc" }}{% end %}{{ M() }}{{ (render "inc") + "." }}{{ render "plain" }}{% var n = "inc" %}{{ render n }}{% var t = render n %}{{ t }}';
@@ -113,7 +119,7 @@ function brokenMount(): string | undefined {
   return mounted({}) === "HAPTIC_E_TEMPLATE_RUN" ? undefined : "an incremental text is made of nothing";
 }
 
-/** Resources with a schema: an optional zero is nil to dig, an object of nothing but zeros is false. */
+/** Checks resources with a schema: `dig` returns nil for an optional zero value, and an all-zero object is false. */
 function brokenType(): string | undefined {
   const fields = { count: "integer", name: "string", on: "boolean", need: "integer" };
   const nested = { type: "object", properties: { a: { type: "integer" }, b: { type: "string" } } };
@@ -162,7 +168,10 @@ function brokenType(): string | undefined {
   return output === wanted ? undefined : `typed resources give ${output}`;
 }
 
-/** What a host gives beside its declarations: nothing is nil, and an object of another type has no methods here. */
+/**
+ * Checks values from the embedding program that differ from their declarations: `undefined` becomes nil, and calling a
+ * method on an object of another type fails.
+ */
 function brokenHost(): string | undefined {
   const set = createEngine({
     sources: [{ name: "main", text: "{{ toJSON(nothing()) }}{{ things.Get() }}" }],
@@ -188,7 +197,7 @@ function brokenHost(): string | undefined {
   return outputs === "nullgot HAPTIC_E_TEMPLATE_RUN" ? undefined : `host objects give ${outputs}`;
 }
 
-/** What does not hold; undefined = all does. */
+/** Describes the first failed check, or returns undefined if all pass. */
 export function brokenBound(): string | undefined {
   for (const text of STOPPED) {
     const { error } = run(text);

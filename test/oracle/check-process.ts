@@ -1,6 +1,7 @@
 /**
- * Runs the property suite. Prints the reason and exits with 1 if the engine and the oracle disagree, or a limit is not
- * enforced. `tools/mutation/templating.ts` runs it on mutated copies of the engine.
+ * Runs the property suite. Prints the reason and exits with 1 if the template engine and the oracle (the reference
+ * interpreter) disagree, or a limit is not enforced. `tools/mutation/templating.ts` runs it on mutated copies of the
+ * engine.
  */
 import { parseArgs } from "node:util";
 import { agreement, type Tally } from "./agreement.ts";

@@ -1,4 +1,4 @@
-/** Runs a generated program with the engine and with the oracle, and says where they differ. */
+/** Runs a generated template with the engine and with the oracle, a reference interpreter, and reports differences. */
 import { generateKeyPairSync, webcrypto } from "node:crypto";
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
@@ -62,7 +62,7 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
   [/cannot show/, "show"],
 ];
 
-/** Kinds that both sides name alike; all others count as one kind. */
+/** Classifies an error message, so that both sides' errors can be compared. Unrecognized messages are "other". */
 const kindOf = (message: string): string => KINDS.find(([pattern]) => pattern.test(message))?.[1] ?? "other";
 
 export interface Outcome {
@@ -110,7 +110,7 @@ export function compileFiles(files: Readonly<Record<string, string>>): CompiledS
 const podsBy = (keys: readonly unknown[]): unknown[] =>
   PODS.filter((pod) => keys.every((key, i) => key === (i === 0 ? pod.namespace : pod.name)));
 
-/** Runs a compiled set on one input. With `impatient`, slices end at odd places. */
+/** Runs compiled templates on one input. With `impatient`, the run pauses at every third opportunity. */
 export function runEngine(
   set: CompiledSet,
   data: Readonly<Record<string, unknown>>,
@@ -164,7 +164,7 @@ const TYPES: Readonly<Record<string, Type>> = {
   "map[string]any": { k: "map", key: STRING, e: ANY },
 };
 
-/** Parses the files for the oracle; `undefined` when the parser finds faults. */
+/** Parses the files for the oracle, ignoring syntax errors. */
 export function parseFiles(files: Readonly<Record<string, string>>): Program["files"] {
   return new Map(Object.entries(files).map(([name, text]) => [name, parseTemplate(text).body]));
 }
@@ -208,7 +208,7 @@ export function runOracle(files: Program["files"], data: Readonly<Record<string,
   return interpret({ files, snippets, globals });
 }
 
-/** What differs between the two, or undefined. A program the oracle gives up on does not count. */
+/** Describes how the results differ, or returns undefined. Programs that the oracle does not support count as equal. */
 export function difference(engine: Outcome, oracle: Result): string | undefined {
   const { stop } = oracle;
   if (stop?.kind === "unsupported") return undefined;

@@ -1,4 +1,7 @@
-/** Small programs at the edges of operators, conversions and guards; what they give is what the oracle gives. */
+/**
+ * Edge cases of operators, conversions and runtime checks. The oracle, a reference interpreter, supplies the expected
+ * results.
+ */
 import { compileFiles, difference, parseFiles, runEngine, runOracle } from "./compare.ts";
 import { frozen, inputs } from "./generate/data.ts";
 import { Random } from "./generate/random.ts";
@@ -16,7 +19,7 @@ const BIG = [
   "65535",
   "-2147483648",
 ];
-/** Values of every kind, as an `any`. */
+/** Literals of every kind, to be stored in an `any`. */
 const HELD = [
   "nil",
   "1",
@@ -39,7 +42,7 @@ const TYPES = ["int", "string", "bool", "float64", "[]any", "map[string]any", "a
 
 const any = (value: string): string => `{% var h any = ${value} %}`;
 
-/** Files that every corner may render. */
+/** Snippets that every case may render. */
 const SNIPPETS = {
   "s/a": "A",
   "s/b": "B{{ title_ }}",
@@ -99,7 +102,7 @@ function* programs(): Generator<string> {
     yield `${any(v)}{% h++ %}{{ toJSON(h) }}`;
     yield `${any(v)}{% macro M(s string, n int) %}{{ s }}{{ n }}{% end %}{{ M(h, 1) }}`;
     yield `${any(v)}{% macro M(n int) %}{{ n }}{% end %}{{ M(h) }}`;
-    // Macros that are compiled in the place of their calls.
+    // Macros that the compiler inlines.
     const placed =
       '{% macro P(x any, n string) %}<{{ x }}{{ n }}{{ dig(x, "a", "p/" + n) | fallback("z") }}{{ n + "é" }}>{% end %}';
     yield `${any(v)}${placed}{% var n any = 1 %}{% var x = "k" %}{{ P(h, "a") }}{{ P(n, x) }}{{ P(x, x) }}{{ P("s", x) }}`;
@@ -141,7 +144,7 @@ function* programs(): Generator<string> {
       yield `${any(v)}{% var w any = ${w} %}{{ h < w }}`;
       for (const op of ["+", "-", "*", "/", "%"]) {
         yield `${any(v)}{% var w any = ${w} %}{{ toJSON(h ${op} w) }}`;
-        // JSON has no text for what is not a number: it would hide one behind an error.
+        // Also print the result directly: toJSON fails on NaN, which would hide it.
         if (v === "2.5" || w === "4.0") yield `${any(v)}{% var w any = ${w} %}{{ h ${op} w }}`;
       }
     }
@@ -310,7 +313,7 @@ function* programs(): Generator<string> {
   ];
 }
 
-/** A corner where engine and oracle differ; undefined = there is none. */
+/** Describes the first case in which the engine and the oracle differ, or returns undefined. */
 export function brokenCorner(stride = 1): string | undefined {
   const data = frozen(inputs(new Random(11)));
   let n = 0;

@@ -1,4 +1,4 @@
-/** Expressions of the oracle: walks the parser's tree, one node at a time. */
+/** Expression evaluation of the oracle, the reference interpreter for templates. It walks the parser's syntax tree. */
 import type { Expression, Param, RenderExpression, Statement, TypeNode } from "../../src/templating/syntax/tree.ts";
 import { functionTable, type Native } from "./functions/index.ts";
 import {
@@ -45,7 +45,7 @@ import {
 import { isDeepStrictEqual } from "node:util";
 
 export interface Variable {
-  /** The variable is the name of a type. */
+  /** Set if the name denotes a type instead of a variable. */
   readonly type?: Type;
   v: Value;
   readonly t: Type;
@@ -66,7 +66,7 @@ export class Env {
   }
 }
 
-/** Where a body of statements stands: its text, and the file whose directory paths are relative to. */
+/** The context of a statement body: its output, and the file that relative paths are resolved against. */
 export interface Frame {
   out: string[];
   readonly file: string;
@@ -146,7 +146,7 @@ export abstract class Expressions {
     }
   }
 
-  /** -1 = as long as the literal. */
+  /** Returns -1 if the length is omitted and comes from the literal. */
   private arrayLength(x: Expression | undefined, env: Env): number {
     return x === undefined ? -1 : Number(this.value(x, env, { out: [], file: "", results: [] }).v);
   }
@@ -269,7 +269,7 @@ export abstract class Expressions {
     return arithmetic(x.op, left, right);
   }
 
-  /** What a pointer points to; anything else is itself. */
+  /** Dereferences a pointer, and returns other values unchanged. */
   target(p: Typed): Typed {
     if (p.t.k !== "pointer" && !(p.v instanceof Pointer)) return p;
     if (!(p.v instanceof Pointer)) throw new Stop("type", "nil pointer");
@@ -509,7 +509,7 @@ export abstract class Expressions {
   abstract globNames(pattern: string): string[];
   abstract resolve(path: string, from: string): string | undefined;
 
-  /** The files that a render stands for; undefined when there are none. */
+  /** The files that a `render` expression refers to, or undefined if there are none. */
   files(x: RenderExpression, env: Env, frame: Frame): string[] | undefined {
     if (x.dynamic !== undefined) this.meet("dynamic render");
     const path = x.path ?? (convert(this.value(x.dynamic!, env, frame), STRING) as string);
@@ -519,7 +519,7 @@ export abstract class Expressions {
 
   // --- calls ---------------------------------------------------------------------------------------------------------
 
-  /** Values of arguments, with a spread slice taken apart. */
+  /** Evaluates the arguments of a call, and expands a spread slice. */
   private arguments(x: Expression & { kind: "call" }, env: Env, frame: Frame, params: readonly Type[]): Typed[] {
     return x.args.flatMap((arg, i): Typed[] => {
       const to = params[Math.min(i, params.length - 1)];
@@ -601,7 +601,7 @@ export abstract class Expressions {
       : { v: result, t };
   }
 
-  /** A type where an argument stands. */
+  /** Resolves an argument that is a type. */
   private typeGiven(x: Expression, env: Env): Type {
     if (x.kind === "name") return this.type(env, { kind: "named", name: x.name, at: x.at });
     if (x.kind !== "type") throw new Stop("unsupported", "type");
@@ -684,7 +684,7 @@ export abstract class Expressions {
     }
   }
 
-  /** An expression that gives several values: comma-ok forms and calls. */
+  /** Evaluates an expression with several results: a comma-ok form or a call. */
   several(x: Expression, count: number, env: Env, frame: Frame): readonly Typed[] {
     let inner = x;
     while (inner.kind === "paren") inner = inner.x;

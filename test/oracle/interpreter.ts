@@ -1,4 +1,4 @@
-/** Statements of the oracle, and its entrance. */
+/** The entry point and statement execution of the oracle, the reference interpreter for templates. */
 import type { RenderExpression, Statement, TypeNode, Expression } from "../../src/templating/syntax/tree.ts";
 import { Env, Expressions, type Frame, type Program, type Variable } from "./expressions.ts";
 import { globMatches } from "./functions/glob.ts";
@@ -45,7 +45,7 @@ export class Interpreter extends Expressions {
     this.layout(tree, new Env(), { out, file: name, results: [] });
   }
 
-  /** A file; one that extends another gives that its exported names and lets it run. */
+  /** Runs a file. If it extends a layout, the layout runs instead, with access to the file's exported names. */
   private layout(tree: readonly Statement[], env: Env, frame: Frame): void {
     const first = tree.find((n) => n.kind !== "text" || n.text.trim() !== "");
     if (first?.kind !== "extends") {
@@ -64,7 +64,7 @@ export class Interpreter extends Expressions {
     this.layout(this.program.files.get(name)!, new Env(inner), { ...frame, file: name });
   }
 
-  /** Declarations in any order; gives the exported ones. */
+  /** Evaluates declarations regardless of their order, and returns the exported ones. */
   private declarations(statements: readonly Statement[], scope: Env, inner: Frame): ReadonlyMap<string, Variable> {
     const flat = statements.flatMap((s) => (s.kind === "sequence" ? s.body : [s]));
     for (const s of flat) if (s.kind === "import" || s.kind === "type") this.statement(s, scope, inner);
@@ -166,7 +166,7 @@ export class Interpreter extends Expressions {
   }
 
   private typeOf(n: Statement & { kind: "type" }, env: Env): void {
-    // A struct's name stands before its fields, which may point to it.
+    // A struct's name is declared before its fields, which may point to it.
     if (n.type.kind !== "struct") {
       env.names.set(n.name, { v: null, t: ANY, type: this.type(env, n.type) });
       return;
@@ -181,7 +181,7 @@ export class Interpreter extends Expressions {
     const outer = env.names.get("itea");
     if (n.params === undefined) {
       const out: string[] = [];
-      // A return ends the body, not what it stands in.
+      // A `return` ends only the `using` body, not the enclosing code.
       this.list(n.body, new Env(env), { ...frame, out });
       env.names.set("itea", { v: out.join(""), t: STRING });
     } else {
@@ -306,7 +306,7 @@ export class Interpreter extends Expressions {
 
   // --- loops and branches --------------------------------------------------------------------------------------------
 
-  /** What a loop does with how its body ended: undefined = the next turn. */
+  /** Decides whether a loop exits after its body ended with `signal`. Returns undefined to continue. */
   private after(signal: Signal, label: string | undefined): { readonly leave: Signal } | undefined {
     if (signal === undefined) return undefined;
     if (signal.k === "return") return { leave: signal };
@@ -319,7 +319,7 @@ export class Interpreter extends Expressions {
     let scope = new Env(env);
     if (n.init !== undefined) this.statement(n.init, scope, frame);
     for (let first = true; ; first = false) {
-      // Each turn has variables of its own.
+      // Each iteration has its own copy of the variables.
       const turn = new Env(env);
       for (const [name, variable] of scope.names) turn.names.set(name, { ...variable });
       scope = turn;

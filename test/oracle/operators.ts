@@ -1,4 +1,4 @@
-/** Operators, conversions and zero values of the oracle, on pairs of a value and its static type. */
+/** Operators, conversions and zero values of the oracle, the reference interpreter for templates. */
 import {
   ANY,
   BOOL,
@@ -26,11 +26,11 @@ import {
   type Value,
 } from "./values.ts";
 
-/** A value with what is known of its type before the program runs. */
+/** A value with its static type. */
 export interface Typed {
   readonly v: Value;
   readonly t: Type;
-  /** All results of a call that gives several. */
+  /** All results of a call that returns several. */
   readonly all?: readonly Typed[];
 }
 
@@ -40,7 +40,7 @@ export const isInt = (t: Type): boolean => t.k === "int" || (t.k === "untyped" &
 const isBool = (t: Type): boolean => t.k === "bool" || (t.k === "untyped" && t.of === "bool");
 const isNumeric = (t: Type): boolean => isInt(t) || isFloat(t);
 
-/** The type a variable takes from a value without a type of its own. */
+/** The type of a variable that is initialized with an untyped value. */
 export function defaultType(t: Type): Type {
   if (t.k === "nil" || t.k === "void") return ANY;
   if (t.k !== "untyped") return t;
@@ -71,7 +71,7 @@ const BITS: Readonly<Record<string, readonly [bits: number, signed: boolean]>> =
   uint8: [8, false],
 };
 
-/** An integer cut to its type's size. */
+/** Truncates an integer to its type's width. */
 export function fit(v: bigint, t: Type): bigint {
   const [size, signed] = BITS[t.k === "int" ? t.name : "int"]!;
   return signed ? BigInt.asIntN(size, v) : BigInt.asUintN(size, v);
@@ -96,7 +96,7 @@ export function declared(v: Slice | Table, t: Type): Typed {
   return { v, t };
 }
 
-/** A value on its way into a place of type `to`: an `any` must hold it, nil gives the zero value. */
+/** Converts a value for assignment to type `to`. An `any` must hold that type, and nil becomes the zero value. */
 export function convert(x: Typed, to: Type): Value {
   if (to.k === "any" && x.v === null && (x.t.k === "slice" || x.t.k === "map"))
     throw new Stop("unsupported", "typed nil");
@@ -158,7 +158,7 @@ export function conversion(to: Type, x: Typed): Typed {
 export function concatenate(a: Value, b: Value): string {
   const [left, right] = [text(a), text(b)];
   bounded(left.length + right.length);
-  // Bytes that are no text alone may be text together.
+  // Two invalid byte sequences may form valid UTF-8 when joined.
   return /[\udc80-\udcff]/.test(left + right) ? fromBytes(Buffer.concat([bytes(left), bytes(right)])) : left + right;
 }
 
@@ -223,7 +223,7 @@ export function arithmetic(op: string, left: Typed, right: Typed): Typed {
     if (t.k === "untyped") return { v, t };
     return { v: fit(v, t), t };
   }
-  // An `any` is involved: what are not two numbers is put together as text.
+  // An operand is an `any`. Unless both values are numbers, `+` concatenates them as text.
   const [a, b] = [coerced(left, right.t).v, coerced(right, left.t).v];
   if (isNumber(a) && isNumber(b)) {
     if (typeof a === "bigint" && typeof b === "bigint") return { v: wrap(integers(op, a, b)), t: ANY };

@@ -3,7 +3,7 @@
  * slices share their backing arrays as in Go. Nothing here comes from the product.
  */
 
-/** A slice; one of watched data is frozen. */
+/** A slice. Slices of watched Kubernetes data are frozen. */
 export class Slice {
   frozen = false;
   type: Type | undefined;
@@ -27,7 +27,7 @@ export class Slice {
 /** A map's key as text. */
 export const keyText = (key: Value): string => (typeof key === "object" ? "" : String(key));
 
-/** A map; a map of watched data is frozen. */
+/** A map. Maps of watched Kubernetes data are frozen. */
 export class Table {
   readonly entries = new Map<string, { readonly key: Value; value: Value }>();
   frozen = false;
@@ -90,7 +90,7 @@ export class Pointer {
   }
 }
 
-/** A value on its way into a variable or a part of another. */
+/** Copies a struct or array for assignment. Other values are shared. */
 export const stored = (v: Value): Value => (v instanceof Composite ? v.copy() : v);
 
 export class Func {
@@ -113,7 +113,7 @@ export class Failure {
   }
 }
 
-/** An object of the host, by its methods. */
+/** An object that the embedding program provides to templates, such as a store. */
 export class Host {
   readonly methods: ReadonlyMap<
     string,
@@ -141,7 +141,7 @@ export type Value =
   | Failure
   | Host;
 
-/** What ends a run. `kind` is what the engine's own error is compared by. */
+/** An error that ends a run. Its `kind` is compared with the kind of the engine's error. */
 export class Stop extends Error {
   readonly kind: StopKind;
 
@@ -190,7 +190,7 @@ export const INT: Type = { k: "int", name: "int" };
 export const ERROR: Type = { k: "error" };
 export const VOID: Type = { k: "void" };
 
-/** Bytes of a string. A byte that is no UTF-8 stands as U+DC00 + byte in it: so the engine hands it over. */
+/** Encodes a string. As in the engine, a byte that is not valid UTF-8 is represented as U+DC00 plus the byte. */
 export function bytes(s: string): Buffer {
   if (!/[\udc80-\udcff]/.test(s)) return Buffer.from(s, "utf8");
   return Buffer.concat(
@@ -198,7 +198,7 @@ export function bytes(s: string): Buffer {
   );
 }
 
-/** The string of some bytes. */
+/** The inverse of `bytes`. */
 export function fromBytes(given: Buffer): string {
   let out = "";
   for (let i = 0; i < given.length;) {
@@ -215,12 +215,12 @@ function isCharacter(given: Buffer): boolean {
 }
 export const bytewise = (a: string, b: string): number => Buffer.compare(bytes(a), bytes(b));
 
-/** A whole number as the language treats it where its type is not known. */
+/** Turns a whole float into an int, as the language does when the static type is unknown. */
 export function settle(v: Value): Value {
   return typeof v === "number" && Number.isSafeInteger(v) ? BigInt(v) : v;
 }
 
-/** JSON data as the language holds it. */
+/** Converts JSON data to template values. */
 export function fromJson(v: unknown, frozen = true): Value {
   if (v === null || v === undefined) return null;
   if (typeof v === "string" || typeof v === "boolean" || typeof v === "bigint") return v;
@@ -322,7 +322,7 @@ export function order(a: Value, b: Value): number {
 export const isNumber = (v: Value): v is bigint | number => typeof v === "bigint" || typeof v === "number";
 export const wrap = (v: bigint): bigint => BigInt.asIntN(64, v);
 
-/** Where programs make more than this, the oracle gives up: the engine has budgets, the oracle has none. */
+/** Gives up on values that are too large. Unlike the engine, the oracle has no other size limits. */
 export function bounded(size: number): number {
   if (size > 100_000) throw new Stop("unsupported", "the program makes too much");
   return size;

@@ -12,11 +12,11 @@ const run = promisify(execFile);
 const here = import.meta.dirname;
 
 export interface ControlPlaneOptions {
-  /** Address of the API server inside the namespace; a different one for each plane. */
+  /** The API server's address inside the namespace. It must differ for each control plane. */
   readonly address: string;
   /** Controllers that run; default: all that need no node. "" = no controller manager. */
   readonly controllers?: string;
-  /** More settings of start.sh. */
+  /** Additional environment variables for start.sh. */
   readonly environment?: Readonly<Record<string, string>>;
 }
 
@@ -25,7 +25,7 @@ export interface ControlPlane {
   readonly kubeconfig: string;
   /** Name of the network namespace: any address of 10.123.0.0/16 can be bound in it. */
   readonly namespace: string;
-  /** Words before a command that make it run in the namespace. */
+  /** A command prefix that runs a program in the namespace. */
   readonly prefix: readonly string[];
   /** Runs a program in the namespace. */
   spawn(program: string, args: readonly string[], options?: SpawnOptions): ChildProcess;
@@ -55,7 +55,7 @@ export async function realControlPlane(options: ControlPlaneOptions): Promise<Co
   };
   try {
     await run(script, ["netns", namespace, "10.123.0.0/16"]);
-    // its children outlive it and must not keep our pipes open
+    // The script's children outlive it and must not keep our pipes open.
     await new Promise<void>((resolve, reject) => {
       const args = [...prefix.slice(1), script, "start", folder, options.address];
       const child = spawn("ip", args, { env: environment, stdio: "ignore" });

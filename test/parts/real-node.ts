@@ -29,7 +29,7 @@ const PROGRAMS = [
   "helm",
 ];
 const HAPROXY = join(cacheFolder("haproxy", "3.4"), "sbin/haproxy");
-/** What a node needs of the system, and the Debian package that brings it. */
+/** The commands that a node needs, and the Debian package of each. */
 const COMMANDS: Readonly<Record<string, string>> = {
   containerd: "containerd",
   ctr: "containerd",
@@ -43,7 +43,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
   curl: "curl",
   ip: "iproute2",
 };
-/** And what an image needs. */
+/** The commands that building an image needs, and the Debian package of each. */
 const BUILDERS: Readonly<Record<string, string>> = {
   buildah: "buildah",
   debootstrap: "debootstrap",
@@ -97,7 +97,7 @@ export async function provideGoProgram(
 
 export const provideCoreDns = () => provideGoProgram("coredns", COREDNS, "coredns", "github.com/coredns/coredns");
 
-/** Everything that takes minutes the first time. */
+/** Installs or builds the node's programs, which takes minutes the first time. */
 export async function provideNode(): Promise<Missing | undefined> {
   const obstacle = nodeObstacle();
   if (obstacle !== undefined) return { reason: obstacle };
@@ -109,11 +109,13 @@ export async function provideNode(): Promise<Missing | undefined> {
 
 export interface RealNode {
   readonly folder: string;
-  /** Runs a program in the box and resolves with its output; rejects with what it said when it fails. */
+  /**
+   * Runs a program in the node's namespaces and resolves with its output. If it fails, rejects with its error output.
+   */
   exec(command: readonly string[], input?: string): Promise<string>;
   kubectl(...args: readonly string[]): Promise<string>;
   helm(...args: readonly string[]): Promise<string>;
-  /** Starts a program in the box. */
+  /** Starts a program in the node's namespaces. */
   spawn(command: readonly string[]): ChildProcess;
   stop(): Promise<void>;
 }
@@ -174,7 +176,7 @@ export async function realNode(images: readonly string[], options: NodeOptions =
     },
   };
   try {
-    // Its children outlive it and must not keep our pipes open.
+    // The script's children outlive it and must not keep our pipes open.
     await new Promise<void>((done, failed) => {
       const log = join(folder, "start.log");
       const child = spawn("sh", ["-c", `exec "$0" "$@" > ${log} 2>&1`, script, "start", folder, ...archives], {

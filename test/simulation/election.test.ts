@@ -1,4 +1,6 @@
-/** Several controllers elect a leader, on simulated time. Lease: 30 s, deadline 20 s, renewal each 5 s. */
+/**
+ * Leader election in simulated time. The Lease lasts 30 s, its renewal deadline is 20 s, and it is renewed every 5 s.
+ */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { startReplicas } from "./replicas.ts";
@@ -28,7 +30,7 @@ async function begin(seed: number, count = 2): Promise<Replicas> {
   return replicas;
 }
 
-/** The one that leads; fails where there are more or none. */
+/** Returns the leader, and fails unless there is exactly one. */
 function theLeader(replicas: Replicas): Replica {
   const [leader, ...others] = replicas.leaders();
   if (leader === undefined || others.length > 0) throw new Error(`leaders: ${names(replicas.leaders()).join(" ")}`);
@@ -36,7 +38,7 @@ function theLeader(replicas: Replicas): Replica {
 }
 const other = ({ all }: Replicas, not: Replica): Replica => all.find((replica) => replica !== not) as Replica;
 
-/** Each epoch is one replica's, and no agent went back to an older one. */
+/** Asserts that each epoch (leadership number) belongs to one replica, and that no agent went back to an older one. */
 function isFenced(accepted: readonly Accepted[]): void {
   const owners = new Map<number, string>();
   const newest = new Map<string, number>();
@@ -332,7 +334,7 @@ for (const seed of [201, 202, 203, 204]) {
       } else for (const agent of world.agents.values()) agent.silent += 1;
       await replicas.advance(Math.floor(world.random() * 12_000), () => {
         const awake = replicas.leaders().filter(({ frozen }) => !frozen);
-        // Where nobody knows any more that there was a leader, the epoch alone keeps them apart.
+        // After the Lease is deleted, two replicas can briefly lead. Only the agents' epoch check separates them then.
         if (!deleted) assert.ok(awake.length <= 1, `${names(awake).join(" and ")} lead`);
       });
     }

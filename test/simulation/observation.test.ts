@@ -8,7 +8,7 @@ import type { World } from "./world.ts";
 
 const SECRET = "planted-5ecret-value";
 
-/** A page that keeps what it is told. */
+/** Attaches a fake live page that records the frames it receives. */
 function attach(world: World) {
   const frames: string[] = [];
   let backlog = 0;
@@ -30,7 +30,7 @@ function attach(world: World) {
   };
 }
 
-/** The feed looks ten times a second of real time. */
+/** Waits for the feed, which polls ten times per second of real time. */
 const looked = (ms = 260): Promise<void> => new Promise((done) => setTimeout(done, ms));
 const tracesOf = (world: World): readonly RenderTrace[] => world.controller.observation.traces.list();
 

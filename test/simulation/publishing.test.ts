@@ -1,4 +1,6 @@
-/** The published objects in a simulated world where the API server, the lease and the pods fail as a seed says. */
+/**
+ * Tests the published objects in a simulation where the API server, the Lease and the pods fail at seeded random times.
+ */
 import { mock } from "node:test";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -209,7 +211,7 @@ for (let seed = 201; seed <= 208; seed += 1) {
       } else if (act === 8 && !world.api.down) await world.restart();
       else if (world.agents.size === 1) world.addPod(`pod-${step}`);
       else world.removePod([...world.agents.keys()].at(-1) as string);
-      // What others do to published objects is put right, too.
+      // The publisher must also repair changes that others make to published objects.
       if (world.random() < 0.1) {
         const object = world.api.all("haproxygeneralfiles")[0];
         if (object !== undefined) world.api.remove("haproxygeneralfiles", object.metadata.name);
@@ -219,7 +221,7 @@ for (let seed = 201; seed <= 208; seed += 1) {
     world.api.down = false;
     faulty = 0;
     world.setObject("a", "last");
-    // The longest pause between two attempts, and a look at what others have done.
+    // Long enough for the maximum retry delay and a check for changes by others.
     await world.advance(400_000);
     assert.equal(said(world), WELL, JSON.stringify(cfg(world)?.status, null, 1));
     assert.equal(files(world), wanted(world));

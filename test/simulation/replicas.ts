@@ -1,4 +1,4 @@
-/** Several controllers of one simulated world, each of which can be cut off, frozen (as by SIGSTOP), killed and started again. */
+/** Several controllers in one simulation. Each can be disconnected, frozen (as by SIGSTOP), killed and restarted. */
 import { Observable, Subject } from "rxjs";
 import { SimulatedClock } from "xstate";
 import { createController } from "../../src/controller/index.ts";
@@ -9,7 +9,7 @@ import type { KubeObject } from "../../src/stores/types.ts";
 import type { FakeAgent, World } from "./world.ts";
 import { settle } from "./settle.ts";
 
-/** An apply that an agent took. */
+/** An apply request that an agent accepted. */
 export interface Accepted {
   readonly replica: string;
   readonly address: string;
@@ -17,7 +17,7 @@ export interface Accepted {
   readonly plan: string;
 }
 
-/** Holds back whatever a frozen process would do. */
+/** Blocks a replica's requests and responses while it is frozen. */
 class Gate {
   #frozen: Promise<void> | undefined;
   #thaw: () => void = () => {};
@@ -46,20 +46,20 @@ class Gate {
     try {
       return await request();
     } finally {
-      // The answer waits in the socket.
+      // If the replica froze during the request, it receives the response only after it thaws.
       await this.#open();
     }
   }
 }
 
-/** One replica's way to the API server. */
+/** One replica's connection to the API server. */
 class ReplicaApi implements KubeClient {
   readonly counters = { requests: {} as Record<string, number>, writes: {} as Record<string, number> };
   readonly #api: World["api"];
   readonly #gate: Gate;
   readonly #restored = new Subject<void>();
   #cut = false;
-  /** So many writes are carried out, and their answers lost. */
+  /** The number of upcoming writes that succeed but whose responses are lost. */
   losesAnswers = 0;
 
   constructor(api: World["api"], gate: Gate) {
@@ -175,7 +175,7 @@ class ReplicaApi implements KubeClient {
 export class Replica {
   readonly name: string;
   readonly #world: World;
-  /** Of the present life, as is the clock: those of a killed one lead nowhere. */
+  /** Replaced on each start, like the clock, so that a killed controller's client and timers have no effect. */
   kube: ReplicaApi;
   #gate = new Gate();
   readonly #accepted: Accepted[];
@@ -251,7 +251,7 @@ export class Replica {
     this.#core = createController(this.#world.ports(own));
   }
 
-  /** As by SIGKILL: nothing is said to anybody. */
+  /** Stops the replica without any cleanup, as SIGKILL does. */
   kill(): void {
     this.#core = undefined;
     this.#gate.freeze();
@@ -268,7 +268,7 @@ export class Replica {
     this.#gate.freeze();
   }
 
-  /** Wakes with every timer that is due. */
+  /** Resumes the replica and fires every timer that became due while it was frozen. */
   thaw(): void {
     this.#gate.thaw();
     this.#clock.increment(this.#missedMs);

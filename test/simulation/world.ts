@@ -1,4 +1,7 @@
-/** A whole controller in a simulated world: its real wiring and charts, with an API server, agents, a renderer and a judge made up here. */
+/**
+ * Runs a whole controller, with its real wiring and state machines, against a fake API server, agents, renderer and
+ * configuration checker.
+ */
 import { Subject } from "rxjs";
 import { Observable } from "rxjs";
 import { SimulatedClock } from "xstate";
@@ -23,7 +26,7 @@ const NO_EFFECTS = {
 };
 const CONFIG = "main";
 
-/** Numbers that are the same for the same seed (mulberry32). */
+/** A seeded random number generator (mulberry32). */
 export function seeded(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -34,16 +37,16 @@ export function seeded(seed: number): () => number {
   };
 }
 
-/** Objects by resource and name, as an API server holds them. */
+/** An in-memory API server that stores objects by resource and name. */
 export class FakeApi implements KubeClient {
   readonly counters = { requests: {} as Record<string, number>, writes: {} as Record<string, number> };
   readonly #objects = new Map<string, Map<string, KubeObject>>();
   readonly #changes = new Subject<{ readonly resource: string; readonly signal: WatchSignal }>();
   #version = 1;
   down = false;
-  /** Refuses a write with the status that this gives; undefined = it is carried out. */
+  /** Returns the HTTP status with which to reject a write, or undefined to allow it. */
   refuses: (verb: string, resource: string) => number | undefined = () => undefined;
-  /** Resources that it does not give out, with the status of its answer. */
+  /** Resources that are not served, and the HTTP status returned for each. */
   readonly unserved = new Map<string, number>();
 
   put(resource: string, object: KubeObject, subresource = ""): KubeObject {
@@ -80,13 +83,13 @@ export class FakeApi implements KubeClient {
     return this.#of(resource).get(`${namespace}/${name}`);
   }
 
-  /** Every watch of the resource hears that it may not go on. */
+  /** Sends a Forbidden error to every watch of the resource. */
   refuse(resource: string, status: number): void {
     const error = new KubeError("HAPTIC_E_KUBE_FORBIDDEN", `watch ${resource}: ${status}`, { status });
     this.#changes.next({ resource, signal: { type: "FAULT", error, retryInMs: 1_000 } });
   }
 
-  /** Every watch lists anew. */
+  /** Makes every watch list its resource again. */
   relist(): void {
     for (const resource of this.#objects.keys()) {
       for (const signal of this.#listing(resource, "expired")) this.#changes.next({ resource, signal });
@@ -242,7 +245,9 @@ export class FakeApi implements KubeClient {
   }
 }
 
-/** One pod's agent: the fence and the plan ids of the contract, no files but their digests. */
+/**
+ * A fake agent. It checks leader epochs and tracks plan IDs like the real one, but stores only the digests of files.
+ */
 export class FakeAgent {
   applied = "";
   running = "";
@@ -256,13 +261,13 @@ export class FakeAgent {
   changes = 0;
   posts = 0;
   reloads = 0;
-  /** Next requests that find nobody. */
+  /** The number of upcoming requests that fail with "connection refused". */
   silent = 0;
-  /** Answers the next apply after it was carried out with a broken connection. */
+  /** Makes the next apply succeed but end with a connection reset instead of a response. */
   loseAnswer = false;
-  /** The next set comes into force by a reload, as this operation could not be done. */
+  /** If set, applies report this failed runtime operation and fall back to a reload. */
   refusedOp: ApplyResult["op_results"][number] | undefined;
-  /** HAProxy refuses a reload of this text. */
+  /** Whether HAProxy rejects a reload of the plan. */
   refuses: (planId: string) => boolean = () => false;
 
   port(): AgentPort {
@@ -389,7 +394,7 @@ export class FakeAgent {
   }
 }
 
-/** What a configuration with this template makes of these objects; a general file that needs no reload. */
+/** The fake render of a template and objects. They go into a general file that needs no reload. */
 export function planOf(template: string, objects: readonly KubeObject[]): RenderPlan {
   const text = `# ${template}\n${objects.map((object) => `${object.metadata.name}=${JSON.stringify(object["spec"])}\n`).join("")}`;
   const file = planFile("general/all.txt", "general", cutBlocks(text), { reloadOnChange: false });
@@ -414,19 +419,22 @@ export interface World {
   setObject(name: string, value: unknown): void;
   /** `also`: a second resource that the configuration watches. */
   setConfig(template: string, drift?: string, also?: string): void;
-  /** The plan that the present objects and configuration ask for. */
+  /** The plan that the current objects and configuration should produce. */
   wanted(): RenderPlan;
   advance(ms: number): Promise<void>;
   restart(): Promise<void>;
-  /** What a further controller of this world talks to. */
+  /** The dependencies for an additional controller in this simulation. */
   ports(own: Partial<ControllerPorts>): ControllerPorts;
   counters(): { readonly applies: number; readonly checks: number; readonly reloads: number };
-  /** But for those of the Lease. */
+  /** The number of API writes, excluding those to the Lease. */
   writes(): number;
   close(): Promise<void>;
 }
 
-/** HAProxy refuses every text that holds `poison`; a template that holds `fails` does not render, one with `typo` does not compile. */
+/**
+ * Starts a simulation with one controller. HAProxy rejects any text that contains `poison`. A template that contains
+ * `fails` does not render, and one that contains `typo` does not compile.
+ */
 export async function startWorld(seed: number, prepare: (world: World) => void = () => {}): Promise<World> {
   const world = makeWorld(seed);
   prepare(world);
@@ -434,7 +442,7 @@ export async function startWorld(seed: number, prepare: (world: World) => void =
   return world;
 }
 
-/** The same without a controller. */
+/** Like `startWorld`, but starts no controller. */
 export function makeWorld(seed: number): World {
   const api = new FakeApi();
   const clock = new SimulatedClock();

@@ -8,13 +8,13 @@ export type HaproxyVersion = (typeof installableVersions)[number];
 /** The variable in which the runner passes a binary to the test files. It may be on PATH rather than in the cache. */
 export const haproxyVariable = (version: HaproxyVersion): string => `HAPTIC_FOUND_HAPROXY_${version.replace(".", "_")}`;
 
-/** Path of a HAProxy binary for tests, or undefined where it could not be installed (`needing` says so). */
+/** The path of an HAProxy binary for tests, or undefined if it could not be installed. */
 export function testHaproxy(version: HaproxyVersion): string | undefined {
   const binary =
     process.env[haproxyVariable(version)] ?? join(cacheFolder(process.env), `haproxy-${version}`, "sbin", "haproxy");
   return existsSync(binary) ? binary : undefined;
 }
 
-/** Why tests with that HAProxy are skipped, or undefined where it is there. */
+/** The skip reason for tests that need this HAProxy version, or undefined if it is installed. */
 export const missingHaproxy = (version: HaproxyVersion): string | undefined =>
   testHaproxy(version) === undefined ? `needs HAProxy ${version}, which could not be installed here` : undefined;

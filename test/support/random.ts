@@ -1,4 +1,4 @@
-/** Numbers of a seed, 0 ≤ n < 1 (mulberry32): what a random test did can be done again. */
+/** A seeded generator of numbers with 0 ≤ n < 1 (mulberry32), which makes random tests reproducible. */
 export function generator(seed: number): () => number {
   let state = seed;
   return () => {

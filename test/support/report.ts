@@ -1,4 +1,4 @@
-/** What a test file tells the runner besides its passes and failures. The runner reads it when the file has ended. */
+/** Collects a test file's skips and benchmark rows, which the runner reads when the file has finished. */
 
 export interface Skip {
   readonly name: string;
@@ -14,11 +14,11 @@ export interface Row {
   readonly p95: number;
   readonly p99: number;
   readonly max: number;
-  /** p50 of the floor measured in the same run; absent where there is none. */
+  /** The p50 of the baseline measured in the same run, if there is one. */
   readonly floor?: number;
   /** p50 / floor. */
   readonly ratio?: number;
-  /** p99 of the same floor, and p99 / floorP99. */
+  /** The p99 of that baseline, and p99 / floorP99. */
   readonly floorP99?: number;
   readonly ratioP99?: number;
 }

@@ -1,4 +1,4 @@
-/** Templates that would run for ever, or fill the memory, with what they end with. */
+/** Templates that would run forever or exhaust memory, each with the error that must stop it. */
 const doubled = '{% s := "aaaaaaaa" %}{% for i in seq(20) %}{% s = s + s %}{% end %}';
 const times = (count: number, macro: string): string => `{{ ${macro}() }}`.repeat(count);
 export const runaways: readonly (readonly [name: string, template: string, message: RegExp])[] = [
@@ -80,5 +80,5 @@ export const runaways: readonly (readonly [name: string, template: string, messa
   ],
 ];
 
-/** What a computed name among them stands for. */
+/** A snippet that the cases render through a computed name. It renders itself endlessly. */
 export const runawayFiles = { main2: '{% n := "main2" %}{{ render(n) }}' };

@@ -1,6 +1,6 @@
 /**
- * Tests that this machine cannot run say so: they are counted as skipped and listed with the reason. The runner fails a
- * file that skips a test any other way.
+ * Skips tests that this machine cannot run, and lists them with the reason. The runner fails a file that skips a test
+ * in any other way.
  */
 import type { Test } from "uvu";
 import { skips } from "./report.ts";
@@ -26,7 +26,7 @@ export function needing<T>(test: Test<T>, missing: string | undefined): Test<T> 
   });
 }
 
-/** Why a network namespace or the parts of a cluster cannot be had here, or undefined. */
+/** The skip reason for tests that need root, or undefined when running as root. */
 export function missingRoot(): string | undefined {
   return process.getuid?.() === 0 ? undefined : "needs root";
 }

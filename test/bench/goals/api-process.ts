@@ -1,6 +1,7 @@
 /**
- * The API server's process of the bench: the embedded API, told by its parent what to store. It notes the moment in which
- * the bytes of a change are handed to the watcher's socket. Beside it a bare TLS socket, on which the floor's lines are sent.
+ * The benchmark's API server process. It runs the embedded API, stores the objects that its parent sends, and records
+ * when each change is written to the watch socket. It also serves a plain TLS socket that sends lines of HAProxy
+ * commands to the floor, a minimal stand-in for the controller and agent.
  */
 import { readFileSync } from "node:fs";
 import { ServerResponse } from "node:http";
@@ -14,25 +15,31 @@ export interface ApiSettings {
   readonly host: string;
   readonly port: number;
   readonly linePort: number;
-  /** Folder with the certificate of the floor's line. */
+  /** The folder with the certificate of the floor's TLS socket. */
   readonly lineTlsFolder: string;
-  /** Folder of YAML that is applied at the start. */
+  /** A folder of YAML manifests to apply at startup. */
   readonly manifests: string;
 }
 
-/** `mark`: text by which the watch event of the change is known. `after`: milliseconds to let pass before, in fractions. */
+/**
+ * A request from the parent. `mark` is text that identifies the change's watch event. `after` is a delay before the
+ * change, in fractional milliseconds.
+ */
 export type ApiOrder = { readonly id: number } & (
   | { readonly do: "put"; readonly objects: readonly object[]; readonly mark?: string; readonly after?: number }
   | { readonly do: "status"; readonly object: object }
   | { readonly do: "delete"; readonly objects: readonly object[] }
   | { readonly do: "line"; readonly text: string; readonly after?: number }
-  /** The Services' endpoints move, one Service after another; told as done when all has been written. */
+  /** Replaces the endpoints of one Service after another, and reports completion after the last write. */
   | { readonly do: "storm"; readonly services: readonly string[]; readonly perSecond: number; readonly seconds: number }
 );
 
 export type ApiReport =
   | { readonly kind: "ready"; readonly kubeconfig: string }
-  /** `at`: when the bytes were written, by the monotonic clock; 0 = nothing was asked for, or nobody watches. Of a storm the events a second. */
+  /**
+   * `at` is the monotonic time at which the change was written, or 0 if it had no mark or no watcher. For a storm, it
+   * is the number of events per second.
+   */
   | { readonly kind: "done"; readonly id: number; readonly at: number; readonly error?: string };
 
 interface Named {
@@ -51,7 +58,7 @@ ServerResponse.prototype.write = function (this: ServerResponse, ...args: unknow
   const [chunk] = args;
   if (wanted !== undefined && Buffer.isBuffer(chunk) && chunk.includes(wanted)) {
     wanted = undefined;
-    // A response keeps its bytes until the next tick; this one comes directly before that.
+    // Node sends a response's bytes on the next tick. This callback runs just before that.
     process.nextTick(() => {
       writtenAt = monotonic();
     });
@@ -67,7 +74,7 @@ const lines = createServer({ cert: read("tls.crt"), key: read("tls.key"), minVer
   socket.on("error", () => undefined);
 });
 
-/** Resolves with the events that were written each second. */
+/** Resolves with the number of events written per second. */
 async function storm(services: readonly string[], perSecond: number, seconds: number): Promise<number> {
   const began = monotonic();
   let sent = 0;
@@ -84,7 +91,7 @@ async function storm(services: readonly string[], perSecond: number, seconds: nu
 }
 
 async function obey(order: Exclude<ApiOrder, { do: "storm" }>): Promise<number> {
-  // No timer is as fine.
+  // Busy-wait, because timers cannot wait for a fraction of a millisecond.
   for (const due = monotonic() + ((("after" in order) && order.after) || 0); monotonic() < due;);
   if (order.do === "line") {
     if (line === undefined) throw new Error("nobody listens for lines");

@@ -1,4 +1,7 @@
-/** The changes that are measured: what a user's cluster does, and the same runtime commands for the floor. */
+/**
+ * The measured changes. Each exists as a change of Kubernetes objects for HAPTIC, and as the equivalent HAProxy
+ * commands for the floor, a minimal stand-in for the controller and agent.
+ */
 import {
   type Endpoint,
   addressOf,
@@ -14,7 +17,7 @@ import {
 } from "./objects.ts";
 import type { Floor, Rig } from "./rig.ts";
 
-/** Changes at run time, and one that needs a reload. */
+/** The kinds of change. Only `reload` reloads HAProxy; the others use its runtime API. */
 export type Goal = "endpoint" | "host" | "backend" | "reload";
 
 export const TITLES: Readonly<Record<Goal, string>> = {
@@ -24,11 +27,11 @@ export const TITLES: Readonly<Record<Goal, string>> = {
   reload: "one changed line of a frontend, watch bytes to its answer by a new worker",
 };
 
-/** Services whose one endpoint is replaced again and again. */
+/** The number of probes: Services whose only endpoint is replaced repeatedly. */
 export const PROBES = 10;
 const LIMIT_MS = 20_000;
 
-/** Two endpoints each, and the probes with one. */
+/** The initial objects: applications with two endpoints each, and the probes with one. */
 export function bulk(objects: number): object[] {
   const made: object[] = [];
   for (let index = 0; index < objects - PROBES; index++) {
@@ -61,9 +64,9 @@ interface Change {
 export class Changes {
   readonly #rig: Rig;
   readonly #floor: Floor;
-  /** Services that are no probes. */
+  /** The number of Services that are not probes. */
   readonly #others: number;
-  /** The server that a probe's backend has in the floor's HAProxy, once it was replaced. */
+  /** By probe, the name of its server in the floor's HAProxy after a replacement. */
   readonly #replaced = new Map<number, string>();
   #number = 0;
 
@@ -73,7 +76,7 @@ export class Changes {
     this.#others = objects - PROBES;
   }
 
-  /** Milliseconds from the bytes of the change on the controller's socket to the first answer that shows it. */
+  /** The milliseconds from writing the change to the controller's socket until the first response that reflects it. */
   async product(goal: Goal): Promise<number> {
     if (goal === "reload") return this.#structure();
     const { name, probe, existing, endpoint, after } = this.#next("p");
@@ -92,7 +95,7 @@ export class Changes {
     return (await answered) - at;
   }
 
-  /** The same with nothing between socket and HAProxy but one POST. */
+  /** Like `product`, but through the floor, which only forwards the commands to HAProxy with one POST. */
   async floor(goal: Goal): Promise<number> {
     if (goal === "reload") return this.#floorStructure();
     const { name, probe, existing, endpoint, after } = this.#next("f");
@@ -145,8 +148,8 @@ export class Changes {
   }
 
   /**
-   * `after`: how long the client asks already when the change comes. The client's questions are half a millisecond apart: at a fixed
-   * distance from the first one all changes of one kind would wait equally long for the next.
+   * `after` is how long the client has been polling when the change is made. It varies because polls are about half a
+   * millisecond apart: with a fixed delay, all changes of one kind would wait equally long for the next poll.
    */
   #next(side: "p" | "f"): Change {
     this.#number += 1;
@@ -156,7 +159,7 @@ export class Changes {
       number,
       name,
       probe: number % PROBES,
-      // Not a probe: the hosts that name it would add up, and each is looked at again when its endpoint changes.
+      // Not a probe: the hosts that route to it would accumulate, and each is rendered again when its endpoint changes.
       existing: `app-${number % this.#others}`,
       endpoint: { address: addressOf(20_000 + number), pod: `${name}-pod` },
       after: 1 + ((number * 0.618_034) % 1) * 3,

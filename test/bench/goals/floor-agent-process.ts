@@ -1,6 +1,7 @@
 /**
- * The floor's stand-in for an agent: takes runtime commands over the agent's TLS, sends them to HAProxy, answers. No files. The word
- * `structure N` makes it write its configuration with that number and reload HAProxy.
+ * A minimal stand-in for the agent, used as the latency baseline. It receives runtime commands over the agent's TLS
+ * setup, sends them to HAProxy and responds, without writing files. The command `structure N` instead writes a
+ * configuration with that number and reloads HAProxy.
  */
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";

@@ -1,4 +1,7 @@
-/** The floor's stand-in for a controller: a line from a socket becomes one POST to the agent's process. */
+/**
+ * A minimal stand-in for the controller, used as the latency baseline. It posts each line from a socket to the agent's
+ * stand-in.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
@@ -26,13 +29,16 @@ const pool = new Pool(`https://${agent}`, {
   },
 });
 
-/** What went wrong last is told with the next answer; the parent judges answers by what HAProxy serves. */
+/**
+ * Posts the commands and forwards the response to the parent for diagnosis. The parent checks success by polling
+ * HAProxy.
+ */
 async function relay(commands: string): Promise<void> {
   const answer = await pool.request({ method: "POST", path: "/", body: commands });
   process.send!(await answer.body.text());
 }
 
-// The line comes as a watch's bytes come: over TLS.
+// The lines arrive over TLS, as watch events do.
 const socket = connect({ host, port: linePort, ca: read("ca.crt"), servername: serverName, minVersion: "TLSv1.3" });
 socket.setNoDelay(true);
 let rest = "";
@@ -41,6 +47,6 @@ socket.setEncoding("utf8").on("data", (text: string) => {
   rest = parts.pop() ?? "";
   for (const commands of parts) void relay(commands);
 });
-// The first handshake belongs to the start, as the product's does.
+// Complete the first TLS handshake during startup, as the real controller does.
 socket.once("secureConnect", () => void relay("show version"));
 process.on("disconnect", () => process.exit());

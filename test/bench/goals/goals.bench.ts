@@ -1,6 +1,7 @@
 /**
- * The goals that need the whole product: latency (a change from its watch bytes to the first answer that shows it), each beside
- * its floor; start, memory and the controller's longest stall. docs/reference/performance.md says how to read it.
+ * Measures the performance goals that need the whole product: startup time, memory, the controller's longest event loop
+ * stall, and latency from a watch event to the first response that reflects it. Each latency is compared with that of
+ * the floor, a minimal stand-in for the controller and agent. See docs/development/benchmarking.md.
  */
 // runner: limit 4000 s
 // runner: quick
@@ -18,26 +19,29 @@ import { Rig } from "./rig.ts";
 const quick = process.env["HAPTIC_BENCH_QUICK"] !== undefined;
 const SIZES = quick ? [100] : (process.env["BENCH_SIZES"] ?? "100,1000,5000,10000").split(",").map(Number);
 const ROUNDS = Number(process.env["BENCH_ROUNDS"] ?? (quick ? 12 : 120));
-/** Events a second, and for how many seconds. */
+/** The rate and duration of the burst of endpoint changes. */
 const STORM = { perSecond: 1_000, seconds: quick ? 3 : 10 } as const;
-/** Changes of each kind before anything counts. */
+/** The number of unmeasured warm-up changes of each kind. */
 const WARM_UP = quick ? 3 : 60;
 const GOALS = (process.env["BENCH_GOALS"] ?? "endpoint,host,backend,reload").split(",") as readonly Goal[];
-/** Changes at run time take turns; those by a reload follow, as each makes a new worker. */
+/** Changes without a reload are interleaved. Reloads are measured afterwards, because each starts a new worker. */
 const AT_RUN_TIME = GOALS.filter((goal) => goal !== "reload");
-/** Reloads that count, and before any counts. */
+/** The numbers of measured reloads and of warm-up reloads. */
 const RELOADS = quick ? 3 : Number(process.env["BENCH_RELOADS"] ?? 30);
 const RELOADS_BEFORE = quick ? 1 : 3;
-/** Until the agent takes the next reload at once, ms: its interval and what the old worker lived on. */
+/** Milliseconds until the agent can reload again without delay: its minimum interval plus the old worker's exit. */
 const RELOAD_REST = 1_600;
 
-/** File to which a line is added for each change: what its render and its apply took. */
+/** An optional file that gets one line per change, with the timings of its render and apply. */
 const trace = process.env["BENCH_TRACE"];
 
-/** File to which a line is added for each change that counts: its goal and what it took, ms. There is no floor then. */
+/** An optional file that gets the goal and milliseconds of each measured change. If set, the floor is not measured. */
 const raw = process.env["BENCH_SAMPLES"];
 
-/** Changes come at no fixed distance from what the one before left to do (fold, check, promotion). */
+/**
+ * Seeds random pauses, so that changes are not in step with the background work (checkpoint, validation, promotion to
+ * last known good) that the previous change caused.
+ */
 let seed = 1;
 function between(low: number, high: number): number {
   seed = (seed * 1_103_515_245 + 12_345) % 2_147_483_648;
@@ -59,7 +63,7 @@ const distribution = (samples: readonly number[]) => ({
 const single = (name: string, objects: number, value: number): void =>
   recordRow({ name, objects, p50: value, p95: value, p99: value, max: value });
 
-/** Of /proc/PID/status, MiB. */
+/** Reads a field of /proc/PID/status, in MiB. */
 function memory(pid: number, field: "VmRSS" | "VmHWM"): number {
   const text = readFileSync(`/proc/${pid}/status`, "utf8");
   return Number(new RegExp(`^${field}:\\s+(\\d+) kB`, "m").exec(text)![1]) / 1024;
@@ -71,7 +75,7 @@ function processorMs(pid: number): number {
   return (Number(words[11]) + Number(words[12])) * 10;
 }
 
-/** Clock ticks in which this machine's processors worked, and in which its host gave them to others meanwhile. */
+/** The clock ticks that this machine's processors spent working, and those stolen by the hypervisor. */
 function processorTicks(): { readonly worked: number; readonly taken: number } {
   const [, user = 0, nice = 0, system = 0, , , irq = 0, softirq = 0, taken = 0] = readFileSync("/proc/stat", "utf8")
     .split("\n", 1)[0]!
@@ -117,8 +121,8 @@ for (const objects of SIZES) {
       const floor = await rig.startFloor();
       await rig.place();
       const changes = new Changes(rig, floor, objects);
-      // The storm changes endpoints only: new hosts take ways that V8 has not compiled yet. A controller in production has run for weeks;
-      // the floor gets the same grace.
+      // The storm changes only endpoints, so V8 has not yet optimized the code for new hosts. Warm it up, as in a
+      // long-running controller, and do the same for the floor.
       for (let turn = 0; turn < WARM_UP; turn++) {
         for (const goal of AT_RUN_TIME) for (let again = 0; again < 5; again++) await changes.floor(goal);
         for (const goal of AT_RUN_TIME) {

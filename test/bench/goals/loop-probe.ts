@@ -1,12 +1,12 @@
 /**
- * Loaded into the controller's process by the bench (`--import`): answers on a unix socket how long its event loop stood
- * still since it was last asked to watch, and how much memory it has. It costs nothing while it does not watch.
+ * Loaded into the controller's process with `--import`. It reports memory use, and the event loop delay since the last
+ * `watch` request, on a Unix socket. It has no overhead while it is not watching.
  */
 import { createServer } from "node:net";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 
 export interface LoopReport {
-  /** Milliseconds above the timer's own interval. */
+  /** Event loop delays, in milliseconds beyond the sampling interval. */
   readonly p50: number;
   readonly p95: number;
   readonly p99: number;
@@ -17,7 +17,7 @@ export interface LoopReport {
 
 const RESOLUTION_MS = 1;
 const path = process.env["BENCH_PROBE_SOCKET"];
-// Its own children load it, too; they have no socket of their own to answer on.
+// The controller's child processes load this file too, and must not listen on the same socket.
 delete process.env["BENCH_PROBE_SOCKET"];
 if (path !== undefined) {
   const delay = monitorEventLoopDelay({ resolution: RESOLUTION_MS });

@@ -1,10 +1,10 @@
 /** Objects of the bench, as a cluster has them: an Ingress, its Service and its EndpointSlice. */
 import { ingress, service, slice } from "../../unit/examples/objects.ts";
 
-/** What answers for every endpoint listens on this port of all loopback addresses. */
+/** One test backend serves every endpoint. It listens on this port on all loopback addresses. */
 export const BACKEND_PORT = 18_083;
 
-/** An address of the bench's own; 250 × 250 of them. */
+/** Maps a number to a loopback address in the benchmark's range. */
 export const addressOf = (number: number): string =>
   `127.${83 + Math.floor(number / 62_500)}.${10 + (Math.floor(number / 250) % 245)}.${1 + (number % 250)}`;
 
@@ -13,7 +13,7 @@ export interface Endpoint {
   readonly pod: string;
 }
 
-/** uid is the server's affair. */
+/** Removes the UID, which the API server assigns. */
 function withoutUid(object: object): object {
   const { metadata, ...rest } = object as { metadata: { uid?: string } };
   const { uid: _, ...named } = metadata;
@@ -30,14 +30,14 @@ export const serviceOf = (name: string): object =>
 export const sliceOf = (name: string, endpoints: readonly Endpoint[]): object =>
   slice(name, endpoints, [{ name: "http", port: BACKEND_PORT, protocol: "TCP" }]);
 
-/** The three objects of one more application. */
+/** The Service, EndpointSlice and Ingress of one application. */
 export const application = (name: string, endpoints: readonly Endpoint[]): object[] => [
   serviceOf(name),
   sliceOf(name, endpoints),
   ingressOf(name, name),
 ];
 
-/** Answered by a line of the frontend that {@link structureOf} decides. */
+/** This host is served by a frontend rule that depends on the ConfigMap from {@link structureOf}. */
 export const STRUCTURE_HOST = "structure.example.com";
 export const structureOf = (version: number): object => ({
   apiVersion: "v1",

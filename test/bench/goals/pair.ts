@@ -1,9 +1,12 @@
 /**
- * Two bundles beside each other: `npm run bench:pair -- BEFORE/main.mjs AFTER/main.mjs`. The same code some minutes apart differs by
- * up to a fifth on a machine with neighbours; what runs at the same time meets the same of them, so that 0.3 ms show
- * after some 250 changes. Each run has its own API server, controller, agent and HAProxy, without a floor: the processors are shared by both,
- * so only the difference means something. BENCH_GOALS (default host), BENCH_SIZES (one; default 10000), BENCH_ROUNDS (default 250).
- * BENCH_NODE_FLAGS_AFTER: what Node is told more on the side of AFTER, so that one bundle with and without a flag can be compared.
+ * Compares two bundles: `npm run bench:pair -- BEFORE/main.mjs AFTER/main.mjs`.
+ *
+ * On a shared machine, runs of the same code a few minutes apart differ by up to 20%. Concurrent runs see the same
+ * noise, so a difference of 0.3 ms shows after about 250 changes. Each run has its own API server, controller, agent
+ * and HAProxy, and measures no baseline. The runs share the processors, so only their difference is meaningful.
+ *
+ * Settings: BENCH_GOALS (default host), BENCH_SIZES (one size, default 10000) and BENCH_ROUNDS (default 250).
+ * BENCH_NODE_FLAGS_AFTER adds Node flags to the AFTER run, to compare one bundle with and without a flag.
  */
 import { spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -20,7 +23,7 @@ const { BENCH_NODE_FLAGS: both = "", BENCH_NODE_FLAGS_AFTER: more = "" } = proce
 const flags = [both, `${both} ${more}`];
 const folder = mkdtempSync(join(tmpdir(), "haptic-pair-"));
 
-/** Milliseconds of each change that counts, by goal. */
+/** The milliseconds of each measured change, by kind of change. */
 async function samplesOf(bundle: string, net: number, flags: string): Promise<ReadonlyMap<string, readonly number[]>> {
   const file = join(folder, `${net}`);
   const child = spawn(process.execPath, ["test/run.ts", "test/bench/goals/goals.bench.ts"], {
@@ -29,7 +32,7 @@ async function samplesOf(bundle: string, net: number, flags: string): Promise<Re
       BENCH_GOALS: "host",
       BENCH_SIZES: "10000",
       BENCH_ROUNDS: "250",
-      // Both controllers would share one processor.
+      // CPU pinning would put both controllers on the same processor.
       BENCH_PLACED: "0",
       ...process.env,
       BENCH_BUNDLE: bundle,
@@ -53,7 +56,7 @@ function quantile(samples: readonly number[], q: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))]!;
 }
 
-/** The middle nine tenths of what the difference of the medians may be, by drawing again from the samples. */
+/** The 90% bootstrap confidence interval of the difference between the medians. */
 function range(before: readonly number[], after: readonly number[]): readonly [number, number] {
   const draw = (from: readonly number[]): number =>
     quantile(

@@ -1,11 +1,11 @@
-/** A client that asks HAProxy over and over on one raw TCP connection, until the answer is the wanted one. */
+/** A client that polls HAProxy on one raw TCP connection until it gets the expected response. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { monotonic } from "./clock.ts";
 
 /**
- * What comes within milliseconds is asked for in steps of a fraction of one, which no timer of Node has: the whole process rests. What takes
- * longer (a start, a reload) is not to lose the processor to questions.
+ * For the first `forMs`, polls are `restMs` apart. No Node timer is that precise, so the whole process sleeps. Slower
+ * events, such as a start or a reload, are polled less often to leave them the processor.
  */
 const FINE = { forMs: 25, restMs: 0.2 } as const;
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
@@ -23,7 +23,7 @@ export class Poller {
     this.#port = port;
   }
 
-  /** Opens the connection where there is none. Rejects when nobody listens. */
+  /** Connects unless already connected. Rejects if nothing is listening. */
   async open(): Promise<void> {
     if (this.#socket !== undefined) return;
     const socket = connect(this.#port, this.#address);
@@ -41,7 +41,7 @@ export class Poller {
     }
   }
 
-  /** The head of one answer, and when it came. */
+  /** Sends one request, and resolves with the response's head and arrival time. */
   ask(host: string): Promise<{ head: string; at: number }> {
     return new Promise((done, failed) => {
       this.#answer = (head, at) => done({ head, at });
@@ -51,8 +51,8 @@ export class Poller {
   }
 
   /**
-   * Asks until an answer's head holds `wanted`; resolves with the moment of that answer. Between two questions it rests, so that
-   * most of the processor is left to what it measures.
+   * Polls until a response's head contains `wanted`, and resolves with that response's arrival time. It sleeps between
+   * requests to leave most of the processor to the measured processes.
    */
   async until(host: string, wanted: string, limitMs: number): Promise<number> {
     const began = monotonic();
@@ -81,7 +81,7 @@ export class Poller {
     const length = Number(/\r\ncontent-length: (\d+)/i.exec(head)?.[1] ?? 0);
     if (!ends && this.#rest.length < end + 4 + length) return;
     this.#rest = "";
-    // An answer of unknown length ends the connection; the next question opens another one.
+    // A response of unknown length ends the connection. The next poll opens a new one.
     if (ends) this.close();
     this.#answer?.(head, at);
   }

@@ -1,6 +1,9 @@
 /**
- * The processes of the bench, as in production: API server, `haptic run`, `haptic agent`, HAProxy, and one more HAProxy that
- * answers for all endpoints. Beside them those of the floor: relay, bare agent, and a HAProxy with a copy of the same files.
+ * Runs the benchmark's processes as in production: an API server, `haptic run`, `haptic agent` and HAProxy. A second
+ * HAProxy is the backend for all endpoints.
+ *
+ * It also runs the floor, the latency baseline: a minimal relay and agent, and an HAProxy with a copy of the same
+ * files.
  */
 import { type ChildProcess, execFile, fork } from "node:child_process";
 import {
@@ -35,7 +38,7 @@ import { Poller } from "./poller.ts";
 const root = resolve(import.meta.dirname, "../../..");
 const run = promisify(execFile);
 
-/** Two runs beside each other need addresses of their own. */
+/** The second octet of the addresses. Concurrent runs need different ones. */
 const NET = Number(process.env["BENCH_NET"] ?? 83);
 const ADDRESS = { api: `127.${NET}.0.1`, pod: `127.${NET}.1.11`, floor: `127.${NET}.1.12` } as const;
 const PORT = { api: 6443, line: 6444, agent: 5555, http: 8080, debug: 6000 + NET } as const;
@@ -78,7 +81,7 @@ export async function until(
   }
 }
 
-/** Process ids. */
+/** The IDs of a process's children. */
 function childrenOf(pid: number): readonly number[] {
   return readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").split(" ").filter(Boolean).map(Number);
 }
@@ -89,7 +92,7 @@ function withChildren(pids: readonly number[]): readonly number[] {
   return all;
 }
 
-/** Lets processes, with all their threads, run on the named processors alone. */
+/** Restricts processes, with all their threads, to the given processors. */
 async function pin(pids: readonly number[], on: string): Promise<void> {
   await Promise.all(pids.map((pid) => run("taskset", ["--all-tasks", "--cpu-list", "--pid", on, `${pid}`])));
 }
@@ -102,7 +105,7 @@ export class Rig {
   readonly #supervisor = new ProcessSupervisor(this.#folder);
   readonly #children: ChildProcess[] = [];
   readonly #pending = new Map<number, (report: Extract<ApiReport, { kind: "done" }>) => void>();
-  /** Last lines of everything that runs. */
+  /** The most recent output lines of all processes. */
   readonly #lines: string[] = [];
   #api: ChildProcess | undefined;
   #relay: ChildProcess | undefined;
@@ -110,7 +113,7 @@ export class Rig {
   #orders = 0;
   #controller: RunningProcess | undefined;
   #agent: RunningProcess | undefined;
-  /** Where the poller of the product and that of the floor ask. */
+  /** The clients that poll HAPTIC's HAProxy and the floor's HAProxy. */
   readonly poller = new Poller(ADDRESS.pod, PORT.http);
   readonly floorPoller = new Poller(ADDRESS.floor, PORT.http);
 
@@ -160,7 +163,7 @@ export class Rig {
     if (process.env["TEST_LOG"] !== undefined) process.stderr.write(`${name} ${line}\n`);
   }
 
-  /** A helper process of the bench itself; ready when it has sent its first message. */
+  /** Forks a helper process of the benchmark, and waits for its first message. */
   async #helper(file: string, settings: object): Promise<ChildProcess> {
     const child = fork(join(import.meta.dirname, file), [JSON.stringify(settings)], { execArgv: NODE_FLAGS });
     this.#children.push(child);
@@ -172,7 +175,7 @@ export class Rig {
     return child;
   }
 
-  /** API server, certificates, endpoints' answers; the API holds `objects`. */
+  /** Creates the certificates, and starts the test backend and the API server with `objects`. */
   async begin(objects: readonly object[]): Promise<void> {
     const manifests = join(this.#folder, "manifests");
     mkdirSync(manifests);
@@ -217,7 +220,7 @@ export class Rig {
       await this.order({ do: "put", objects: objects.slice(at, at + 300) });
   }
 
-  /** Has the API's process do something; resolves with the moment in which the marked bytes were written. */
+  /** Sends a request to the API server process. Resolves with the time at which the marked change was written. */
   async order(order: WithoutId<ApiOrder>): Promise<number> {
     this.#orders += 1;
     const id = this.#orders;
@@ -229,7 +232,7 @@ export class Rig {
     return report.at;
   }
 
-  /** One HAProxy pod: agent, HAProxy, and the Pod object that says that it is ready. */
+  /** Starts one HAProxy pod: the agent, HAProxy, and a ready Pod object. */
   async startPod(): Promise<void> {
     const base = join(this.#folder, "pod");
     mkdirSync(base);
@@ -241,7 +244,7 @@ export class Rig {
       `--tls-dir=${join(this.#folder, "agent-tls")}`,
       `--tls-client-name=${NAMES.controller}`,
       `--metrics-listen=${ADDRESS.pod}:9101`,
-      // The first reload is immediate anyway; a bench of many need not wait five seconds for each.
+      // The first reload is always immediate. This keeps the later ones from waiting five seconds each.
       "--reload-interval-min=1s",
     ]);
     await until("the agent listens", () => agentSays(ADDRESS.pod, "/healthz"));
@@ -292,9 +295,9 @@ export class Rig {
     await this.order({ do: "status", object: { ...pod, status } });
   }
 
-  /** `haptic run`; the loop of its process is watched from the first moment. */
+  /** Starts `haptic run` and monitors its event loop from the start. */
   startController(): void {
-    // Without types: what strips them would stay in the controller's memory.
+    // Strip the types here, or Node's type stripper would add to the controller's memory.
     const probe = join(this.#folder, "loop-probe.mjs");
     writeFileSync(probe, stripTypeScriptTypes(readFileSync(join(import.meta.dirname, "loop-probe.ts"), "utf8")));
     this.#controller = this.#node(
@@ -318,7 +321,7 @@ export class Rig {
     );
   }
 
-  /** What the controller's loop did since the last call; afterwards it is watched, or not. */
+  /** Returns the controller's event loop delays since the last call. `next` resumes or stops the monitoring. */
   loop(next: "watch" | "rest"): Promise<LoopReport> {
     return new Promise((done, failed) => {
       const socket = connect(join(this.#folder, "probe.sock"));
@@ -330,7 +333,7 @@ export class Rig {
     });
   }
 
-  /** Waits for a host's first answer through the pod; the moment of it. */
+  /** Waits until the pod serves a host, and returns the time of the first such response. */
   async served(host: string, limitMs: number): Promise<number> {
     const listening = async (): Promise<boolean> => {
       await this.poller.open();
@@ -345,7 +348,7 @@ export class Rig {
     return (await answer.json()) as T;
   }
 
-  /** Adds what controller and agent say of the newest change to a file of JSON lines. */
+  /** Appends the controller's and agent's timings of the latest change to a JSON Lines file. */
   async trace(file: string, about: object): Promise<void> {
     await new Promise((wake) => setTimeout(wake, 30));
     const [life] = await this.variable<object[]>("renders");
@@ -355,7 +358,10 @@ export class Rig {
     appendFileSync(file, `${JSON.stringify({ ...about, agent: state.last_apply?.timing, life })}\n`);
   }
 
-  /** The pod has what the controller wants it to have, judged and stored. After a storm the gate alone may rest for a minute. */
+  /**
+   * Waits until the pod has applied and stored the plan, and the plan is validated. After a burst of changes,
+   * validation alone can pause for a minute.
+   */
   async settled(limitMs = 120_000): Promise<void> {
     await until(
       "the controller is at rest",
@@ -368,16 +374,18 @@ export class Rig {
     );
   }
 
-  /** Where the bench runs with real-time priority, `haproxy -c` leaves it: no niceness counts there. */
+  /** If the benchmark has real-time priority, moves `haproxy -c` to normal scheduling, where its nice value applies. */
   async demoteChecks(): Promise<void> {
     if (process.env["BENCH_REALTIME"] === undefined) return;
     for (const pid of childrenOf(this.pids.controller)) await run("chrt", ["--other", "--pid", "0", `${pid}`]);
   }
 
   /**
-   * Gives the controller, and what stands for it in the floor, a processor of its own, as on another node than HAProxy's pods; all else
-   * shares the others. The HAProxy that judges for the controller takes what is free, as on a node with several. A kernel may pack what takes turns onto one processor (on virtual machines
-   * to save them): then the agent waits for what the controller does after its request. BENCH_PLACED=0 leaves it to the kernel.
+   * Pins the controller and the floor's relay to one processor, as if they ran on another node, and everything else to
+   * the others. The controller's `haproxy -c` may use any processor.
+   *
+   * Otherwise the kernel may put processes that take turns on one processor, especially in a VM, and the agent would
+   * wait for the controller's remaining work. BENCH_PLACED=0 disables pinning.
    */
   async place(): Promise<void> {
     const allowed = /^Cpus_allowed_list:\s+(\S+)$/m.exec(readFileSync("/proc/self/status", "utf8"))![1]!;
@@ -386,7 +394,7 @@ export class Rig {
       return Array.from({ length: to - from + 1 }, (_, index) => from + index);
     });
     if (others.length === 0 || process.env["BENCH_PLACED"] === "0") return;
-    // What the next rig starts would inherit our place.
+    // Undo our own pinning later, or the next run's processes would inherit it.
     this.#leave = () => pin([process.pid], allowed);
     const alone = [this.pids.controller, this.#relay!.pid!];
     const placed = withChildren(alone);
@@ -397,7 +405,7 @@ export class Rig {
     );
   }
 
-  /** The floor's processes, from a copy of the files that the pod has now. */
+  /** Starts the floor's processes from a copy of the pod's current files. */
   async startFloor(): Promise<Floor> {
     const base = join(this.#folder, "floor");
     cpSync(realpathSync(join(this.#folder, "pod", "current")), base, { recursive: true });
@@ -451,7 +459,7 @@ export class Rig {
   }
 }
 
-/** The ingress example, and one line of its frontend that a ConfigMap decides: what changes it needs a reload. */
+/** The ingress example plus one frontend line that depends on a ConfigMap. Changing that ConfigMap forces a reload. */
 function withStructure(): object {
   const config = parse(readFileSync(join(root, "examples/ingress/config.yaml"), "utf8")) as {
     spec: { watchedResources: Record<string, object>; haproxyConfig: { template: string } };
@@ -470,7 +478,7 @@ function withStructure(): object {
   return config;
 }
 
-/** Names that the floor's commands need. */
+/** The names of the `defaults` section and the map that the floor's commands refer to. */
 export interface Floor {
   readonly profile: string;
   readonly map: string;

@@ -1,9 +1,9 @@
 /**
- * What templating/*.tmpl renders, written by hand in plain JavaScript: the same walk over the same objects, direct property
- * reads, output in Buffers of 16 KiB. The bench compares the engine's render with it.
+ * A handwritten JavaScript equivalent of templating/*.tmpl, which the benchmark compares with the engine. It walks the
+ * same objects, reads properties directly and writes to 16 KiB Buffers.
  *
- * Every lookup, check and default of the templates is here too; nothing is precomputed that the templates do not precompute.
- * It knows nothing of slices, fuel, budgets or who read what: that is what the engine has to offer at little cost.
+ * It has every lookup, check and default of the templates, and precomputes nothing that they do not. It has no time
+ * slices, resource limits or read tracking; the comparison shows what those cost in the engine.
  */
 
 const FLUSH = 16_384;

@@ -1,4 +1,4 @@
-/** A set of 10,000 lines: hundreds of snippets that use what libraries use, made by number. */
+/** Generates 10,000 lines of templates: hundreds of numbered snippets that use the same features as the libraries. */
 import type { TemplateSource } from "../../../src/templating/index.ts";
 
 const SNIPPETS = 400;
@@ -47,7 +47,7 @@ export function largeSet(): TemplateSource[] {
   return sources;
 }
 
-/** The bodies of 320 of the snippets in one loop of one template: some 8,000 lines, with all that they import. */
+/** One template of about 8,000 lines that has 320 snippet bodies in one loop, plus the file that it imports. */
 export function longTemplate(): TemplateSource[] {
   const bodies = Array.from({ length: 320 }, (_, n) => snippet(n).replace(/^.*import.*\n/, ""));
   const head = '{%- import "util-0" for Annotation, Flag -%}\n{% for _, outer := range resources.routes.List() %}\n';

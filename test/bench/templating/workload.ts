@@ -26,7 +26,9 @@ export interface Data {
   readonly settings: Readonly<Record<string, unknown>>;
 }
 
-/** Every third route has annotations, every fifth three endpoints; all as the API server would send them. */
+/**
+ * Builds objects as the API server sends them. Every third route has annotations, and every fifth has three endpoints.
+ */
 export function makeData(count: number): Data {
   const routes: Item[] = [];
   const services = new Map<string, Item>();

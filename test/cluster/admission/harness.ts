@@ -83,7 +83,7 @@ export async function startCluster(address, isReal = false) {
     };
   }
 
-  /** Waits until the kind is served. */
+  /** Applies an object, retrying until the API server serves its kind. */
   async function put(object) {
     let reply;
     await until(

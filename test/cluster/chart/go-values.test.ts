@@ -1,6 +1,6 @@
 // runner: tier ci
 // runner: needs helm
-// The Helm values of the page for users of Go HAPTIC.
+// Tests the Helm values in docs/guides/migrate-from-go-haptic.md.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test as base } from "uvu";

@@ -1,4 +1,4 @@
-/** The chart rejects unusable values by name, before anything is sent to a cluster. */
+/** The chart rejects invalid values, and names them, before anything is sent to a cluster. */
 // runner: tier ci
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,5 +1,5 @@
 // runner: needs-in-full kubernetes
-/** The CRDs are taken by the embedded API and by a real kube-apiserver, and both judge the same objects alike. */
+/** The embedded API and a real kube-apiserver both accept the CRDs, and validate objects against them alike. */
 // runner: limit 300 s
 import { readdirSync, readFileSync } from "node:fs";
 import { request as requestHttp } from "node:http";
@@ -28,7 +28,7 @@ interface Answer {
   readonly body: { readonly message?: string; readonly spec?: Record<string, unknown>; readonly status?: object };
 }
 
-/** An API server that does not serve a path yet says so in plain text. */
+/** Parses a response body. For a path that is not served yet, the body is plain text. */
 const bodyOf = (text: string): Answer["body"] => {
   try {
     return JSON.parse(text) as Answer["body"];
@@ -74,7 +74,7 @@ const object = (spec: object | undefined, kind = "HAProxyTemplateConfig"): objec
 const watch = (entry: object): object =>
   object({ ...BASE, watchedResources: { x: { resources: "secrets", ...entry } } });
 
-/** What an author gets wrong → a part of the answer. */
+/** Invalid objects: the mistake, the object and the expected error message. */
 const REFUSED: readonly [string, object, RegExp][] = [
   ["no spec", object(undefined), /spec: Required value/],
   ["no podSelector", object(withoutSelector), /podSelector is required/],
@@ -113,7 +113,7 @@ const REFUSED: readonly [string, object, RegExp][] = [
 
 const CHECKSUM = `sha256:${"0".repeat(64)}`;
 const CFG = { path: "haproxy.cfg", content: "global\n", checksum: CHECKSUM };
-/** Each published kind, whole. */
+/** A valid spec of each kind that the controller publishes. */
 const PUBLISHED: Readonly<Record<string, object>> = {
   HAProxyCfg: CFG,
   HAProxyMapFile: { mapName: "host.map", path: "maps/host.map", entries: "a b\n", checksum: CHECKSUM, size: 4 },
@@ -163,7 +163,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
       const made = await call(api, "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd);
       assert.is(made.status, 201, made.body.message);
     }
-    // A definition is served some time after it was made: 201, or 422 for what the schema refuses.
+    // A new CRD is served after a delay. The response then changes from 404 to 201, or to 422 for an invalid object.
     for (const kind of ["HAProxyTemplateConfig", "HAProxyTemplateLibrary", ...Object.keys(PUBLISHED)]) {
       for (let tries = 0; (await create(api, object(BASE, kind))).status === 404; tries++) {
         if (tries === 600) throw new Error(`${kind} is not served`);

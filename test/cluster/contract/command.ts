@@ -1,25 +1,28 @@
-/** One command of the contract. */
+/** A kubectl command whose output must be the same on the embedded API and on a real kube-apiserver. */
 
-/** What differs between the places where the two servers run. */
+/** The settings that differ between the two servers. */
 export interface Place {
-  /** The webhooks' authority, as a configuration names it. */
+  /** The webhooks' CA, as the `caBundle` of a webhook configuration. */
   readonly caBundle: string;
   /** An address that the server's EndpointSlices may name and where the webhooks listen. */
   readonly serviceAddress: string;
 }
 
 export interface Command {
-  /** Arguments of kubectl; single quotes keep blanks. */
+  /** The arguments of kubectl. Single quotes preserve spaces. */
   readonly line: string;
   readonly stdin?: string | ((place: Place) => string);
-  /** Commands run while this one watches; it is ended afterwards. */
+  /** Commands to run while this one watches. The watch is stopped afterwards. */
   readonly during?: readonly string[];
-  /** Lines come in any order. */
+  /** The order of output lines is ignored. */
   readonly unordered?: true;
-  /** What both servers must publish before the command is run: a server lists a new kind's schema some time after it is Established. */
+  /**
+   * Delays the command until both servers' response at `path` contains `word`. A CRD's schema is published some time
+   * after the CRD is Established.
+   */
   readonly published?: { readonly path: string; readonly word: string };
-  /** A command to be repeated afterwards until what it says contains these words: a server acts by some objects a moment later. */
+  /** A command to repeat afterwards until its output contains `words`, for objects that take effect after a delay. */
   readonly until?: { readonly line: string; readonly stdin?: string; readonly words: readonly string[] };
-  /** The editor that kubectl is given: a script of this folder's fixtures. */
+  /** The script in fixtures/ that kubectl uses as its editor. */
   readonly editor?: string;
 }

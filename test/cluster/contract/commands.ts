@@ -1,4 +1,4 @@
-/** The contract: commands that must say the same on the embedded API and on a real kube-apiserver, in this order. */
+/** Commands whose output must be the same on the embedded API and on a real kube-apiserver. They run in this order. */
 
 import type { Command } from "./command.ts";
 import { moreCommands } from "./more.ts";
@@ -55,7 +55,7 @@ export const commands: readonly Command[] = [
   command(`patch wd w1 --type=merge -p '{"spec":{"replicas":null}}'`),
   command("get wd w1 -o jsonpath={.spec.replicas}"),
 
-  // refusals of custom resources
+  // rejected custom resources
   command("apply -f widget-invalid.yaml"),
   command("apply -f widget-wrong-type.yaml"),
   command("apply -f widget-rule.yaml"),
@@ -79,7 +79,7 @@ export const commands: readonly Command[] = [
   command("apply --server-side -f widget-changed.yaml"),
   command("get wd w1 -o yaml --show-managed-fields"),
 
-  // our own definitions
+  // HAPTIC's CRDs
   command("apply --server-side -f ../../../../crds/haproxytemplateconfigs.yaml"),
   command("apply --server-side -f ../../../../crds/haproxytemplatelibraries.yaml"),
   command(
@@ -141,7 +141,7 @@ export const commands: readonly Command[] = [
   command("get events.events.k8s.io w1.1 -o yaml"),
   command("events --for wd/w1"),
 
-  // pods and what hangs on deployments
+  // pods and the dependents of deployments
   command("create serviceaccount default"),
   command("apply -f pod.yaml"),
   command("get pod web -o yaml --show-managed-fields"),

@@ -1,4 +1,4 @@
-/** What kubectl says is the same whether it talks to the embedded API or to a real kube-apiserver. */
+/** kubectl prints the same output for the embedded API as for a real kube-apiserver. */
 // runner: limit 900 s
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -22,10 +22,10 @@ import { withoutVersionSkew } from "./version-skew.ts";
 const fixtures = join(import.meta.dirname, "fixtures");
 const plane = await realControlPlane({
   address: "127.98.20.1",
-  // no controller that would add objects of its own: only those that finish deletions
+  // Run only the controllers that finish deletions. Others would add objects of their own.
   controllers: "namespace-controller,garbage-collector-controller",
 });
-// What is skipped leaves no folder behind.
+// Skipped tests must not leave a folder behind.
 const folder = isMissing(plane) ? "" : await mkdtemp(join(tmpdir(), "haptic-contract-"));
 
 function target(name: string, prefix: readonly string[], kubeconfig: string): Target {
@@ -43,7 +43,7 @@ async function targets(api: EmbeddedApi, real: ControlPlane): Promise<readonly [
   return [target("embedded", [], kubeconfig), target("real", real.prefix, real.kubeconfig)];
 }
 
-/** One of the two servers, and what differs around it. */
+/** One of the two servers, with its specific settings. */
 interface Side {
   readonly target: Target;
   readonly place: Place;
@@ -62,7 +62,7 @@ const edited = (target: Target, editor: string): Target => ({
   environment: { ...target.environment, KUBE_EDITOR: join(fixtures, editor) },
 });
 
-/** Repeats what the command names until both servers say the words; gives up after 30 s, and the next commands then differ. */
+/** Repeats `until.line` until its output has the expected words. After 30 s it gives up, and later commands fail. */
 async function untilActing({ target }: Side, until: NonNullable<Command["until"]>): Promise<void> {
   const end = Date.now() + 30_000;
   while (Date.now() < end) {
@@ -72,7 +72,7 @@ async function untilActing({ target }: Side, until: NonNullable<Command["until"]
   }
 }
 
-/** Waits until a server publishes what the command needs; gives up after 30 s, and the command then shows what is missing. */
+/** Waits until the response at `path` contains `word`. After 30 s it gives up, and the command shows the difference. */
 async function untilPublished(to: Target, { path, word }: NonNullable<Command["published"]>): Promise<void> {
   const end = Date.now() + 30_000;
   while (Date.now() < end) {
@@ -82,7 +82,7 @@ async function untilPublished(to: Target, { path, word }: NonNullable<Command["p
   }
 }
 
-/** Code, output and errors as one text that shows well in a difference. */
+/** Formats the exit code, stdout and stderr as one text for a readable diff. */
 function shown(outcome: Outcome, command: Command): string {
   const lines = (text: string): string => {
     const masked = withoutVersionSkew(mask(text));

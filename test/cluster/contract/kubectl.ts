@@ -1,9 +1,9 @@
-/** Runs kubectl against one API server and keeps what it said. */
+/** Runs kubectl against one API server and captures its output. */
 import { spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 
 export interface Target {
-  /** Words before kubectl (a network namespace), kubectl itself, and what selects the server. */
+  /** An optional prefix that enters a network namespace, then kubectl and the flags that select the server. */
   readonly command: readonly string[];
   readonly environment: NodeJS.ProcessEnv;
 }
@@ -14,7 +14,7 @@ export interface Outcome {
   readonly stderr: string;
 }
 
-/** Splits at blanks; single quotes keep them. */
+/** Splits at spaces, except inside single quotes. */
 export const words = (line: string): string[] =>
   [...line.matchAll(/(?:[^\s']+|'[^']*')+/g)].map((match) => match[0].replaceAll("'", ""));
 
@@ -47,7 +47,7 @@ export async function kubectl(target: Target, line: string, cwd: string, stdin?:
   return outcome;
 }
 
-/** Runs a command that watches while others run, then ends it. */
+/** Runs a watch command while the `during` commands run, then stops it. */
 export async function watchDuring(
   target: Target,
   line: string,

@@ -1,7 +1,7 @@
-/** Makes the outputs of two servers comparable: what cannot be equal is masked, everything else must be. */
+/** Masks the parts of kubectl's output that necessarily differ between two API servers. */
 
 const rules: readonly (readonly [RegExp, string])[] = [
-  // The real server's repair loop may pass between the allocation of a cluster IP and the Service's own entry, and say so.
+  // The real server's repair loop can run between allocating a cluster IP and storing the Service, and emit this Event.
   [/^.*\bClusterIPNotAllocated\b.*\n/gm, ""],
   [/^Events:\n +Type +Reason .*\n +---- +------ .*\n(?! +\S)/gm, "Events:  <none>\n"],
   [/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g, "<uid>"],
@@ -19,12 +19,15 @@ const rules: readonly (readonly [RegExp, string])[] = [
   [/^Context ".*" (modified|created)/gm, 'Context "<context>" $1'],
   [/\beyJ[\w-]+\.[\w-]+\.[\w-]+/g, "<token>"],
   [/\/tmp\/kubectl-edit-\d+\.yaml/g, "<file>"],
-  // the patched object as the server's programming language orders it
+  // The patched object's key order differs between Go and JavaScript.
   [/Invalid value: "\{.*\}": /g, "Invalid value: <object>: "],
   [/^[IWE]\d{4} [\d:.]+ +\d+ /gm, "<log> "],
 ];
 
-/** Managers stand in the order of their seconds, and a server writes a new definition's status in the same second or in the next. */
+/**
+ * Sorts a CRD's managedFields. Servers order them by timestamp, and may write a new CRD's status in the same second as
+ * its spec or in the next.
+ */
 function sortManagersOfDefinition(text: string): string {
   if (!/^kind: CustomResourceDefinition$/m.test(text)) return text;
   return text.replace(/(?<=^ {2}managedFields:\n)(?: {2}[- ] .*\n)+/m, (entries) =>
@@ -35,7 +38,7 @@ function sortManagersOfDefinition(text: string): string {
   );
 }
 
-/** The text with uids, versions, times, ages, addresses masked; runs of blanks count as one (columns shift with them). */
+/** Masks UIDs, versions, times, ages and addresses, and collapses column padding, whose width depends on them. */
 export function mask(text: string): string {
   let masked = sortManagersOfDefinition(text);
   for (const [pattern, replacement] of rules) masked = masked.replaceAll(pattern, replacement);

@@ -1,4 +1,4 @@
-/** Commands of the contract beyond the first ones: editing, explaining, what charts install, paging, tokens, events. */
+/** More commands to compare on both API servers: kinds that Helm charts install, editing, paging, tokens and events. */
 import type { Command } from "./command.ts";
 
 const command = (line: string, more: Omit<Command, "line"> = {}): Command => ({ line, ...more });
@@ -82,7 +82,7 @@ const generated = list(
 );
 
 export const moreCommands: readonly Command[] = [
-  // what charts install
+  // kinds that Helm charts install
   command("create -f -", { stdin: installed }),
   command("get ds,sts,jobs,cronjobs,pdb,netpol,roles,rolebindings,limits"),
   command("get ds,sts,jobs,cronjobs,rolebindings -o wide"),
@@ -131,7 +131,7 @@ export const moreCommands: readonly Command[] = [
   command("explain wd.spec.ports.protocol"),
   command("explain wd.spec.nothing"),
 
-  // pages
+  // paging
   command("create -f - -o name", { stdin: generated }),
   command("get cm -l paged=yes --chunk-size=3 -o name"),
   command("get cm --chunk-size=2 --field-selector metadata.name=page-5"),
@@ -139,7 +139,7 @@ export const moreCommands: readonly Command[] = [
   command("get --raw /api/v1/namespaces/contract/configmaps?continue=nonsense"),
   command("delete cm -l paged=yes"),
 
-  // who one is and what one may
+  // identity and permissions
   command("auth can-i list widgets.demo.io"),
   command("auth can-i delete nodes --all-namespaces"),
   command("auth can-i get /metrics"),

@@ -1,4 +1,4 @@
-/** The webhooks of the contract: one process beside each server, with one authority and one certificate. */
+/** Starts a test webhook process for each of the two API servers. Both use the same CA and certificate. */
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -10,7 +10,7 @@ import type { Place } from "./command.ts";
 import { HOOK_ADDRESS, HOOK_PORT, HOOK_SERVICE, HOOK_STRANGER } from "./webhooks.ts";
 
 const program = join(import.meta.dirname, "webhook-process.ts");
-/** The embedded API's slices may name loopback addresses, a real server's may not. */
+/** The webhook addresses for the embedded API and the real server, whose EndpointSlices reject loopback addresses. */
 const HERE = "127.98.22.2";
 const THERE = "10.123.0.22";
 
@@ -57,7 +57,7 @@ export class Webhooks {
     return new Webhooks(Buffer.from(authority.certificate).toString("base64"), children);
   }
 
-  /** They end with their input. */
+  /** The processes exit when their stdin closes. */
   stop(): void {
     for (const child of this.#children) child.stdin?.end();
   }

@@ -1,6 +1,6 @@
 /**
- * A webhook for the contract, run once beside each server: `webhook-process.ts CERTIFICATE KEY PORT ADDRESS…`. Prints
- * `ready` when it listens. What it does is in the path it is asked by; `/echo` tells what it was asked as warnings.
+ * A test admission webhook, run once per API server: `webhook-process.ts CERTIFICATE KEY PORT ADDRESS…`. It prints
+ * `ready` when it listens. The request path selects the behavior; `/echo` returns the request as warnings.
  */
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
@@ -19,7 +19,7 @@ const patch = (operations: unknown): Answer => ({ allowed: true, patchType: "JSO
 const keys = (value: unknown): string =>
   typeof value === "object" && value !== null ? Object.keys(value).toSorted().join(",") : String(value);
 
-/** The request in lines that do not depend on times and identities. */
+/** Describes the request in lines that contain no timestamps or UIDs. */
 function told(request: Request): string[] {
   const { kind, resource, requestKind, requestResource, object, oldObject } = request;
   const metadata = (value: unknown): unknown => (value as { metadata?: unknown } | null)?.metadata;
@@ -35,7 +35,7 @@ function told(request: Request): string[] {
   ];
 }
 
-/** Adds a word to the annotation `trail`, which shows in what order webhooks were asked. */
+/** Appends a word to the annotation `trail`, which records the order in which webhooks were called. */
 function trail(request: Request, word: string): Answer {
   const annotations = (request["object"] as { metadata: { annotations?: Record<string, string> } }).metadata
     .annotations;
@@ -102,7 +102,7 @@ function answer(path: string, review: { request: Request; apiVersion: string }, 
   else if (path === "/cut") response.socket?.destroy();
   else if (/^\/status-\d+$/.test(path))
     response.writeHead(Number(path.slice(8)), { "Content-Type": "text/plain" }).end("broken\n");
-  // "/slow" gets no answer
+  // "/slow" never gets a response.
 }
 
 const [certificate = "", key = "", port = "", ...addresses] = process.argv.slice(2);
@@ -120,5 +120,5 @@ for (const address of addresses) {
     if (--waiting === 0) process.stdout.write("ready\n");
   });
 }
-// without whoever started it, it has nothing to do
+// Exit when the parent process does.
 process.stdin.on("end", () => process.exit(0)).resume();

@@ -1,7 +1,7 @@
-/** Webhook configurations of the contract and the commands that meet them. */
+/** Webhook configurations, and the kubectl commands that trigger them on both API servers. */
 import type { Command, Place } from "./command.ts";
 
-/** Where the webhooks listen: the same for both servers but for the address behind the Service. */
+/** Where the webhooks listen. Only the address behind the Service differs between the two servers. */
 export const HOOK_PORT = 9443;
 export const HOOK_ADDRESS = "127.98.22.1";
 /** An address that the certificate does not name. */
@@ -121,7 +121,7 @@ const mutating: readonly Hook[] = [
   hook("trail-3", url("/three")),
 ];
 
-/** Webhooks take objects that are labelled `hook: NAME` (`trail-1` those labelled `trail`). */
+/** Each webhook matches objects labelled `hook: NAME`. A numeric suffix is dropped: `trail-1` matches `hook: trail`. */
 const webhooks = (hooks: readonly Hook[], place: Place): Webhook[] =>
   hooks.map(({ name, client, more }) => ({
     name: `${name}.contract.test`,
@@ -208,7 +208,7 @@ export const webhookCommands: readonly Command[] = [
   {
     line: "apply -f -",
     stdin: configurations,
-    // a server may take a second to act by a configuration
+    // A new webhook configuration can take a second to become active.
     until: {
       line: "create -f - --dry-run=server -o name",
       stdin: configMap("probe", "awake"),
@@ -220,7 +220,7 @@ export const webhookCommands: readonly Command[] = [
   ...[...failures, ...patches].map((name) => creating(name)),
   { line: "create -f - --dry-run=server", stdin: configMap("deny", "deny") },
 
-  // what a webhook is asked
+  // the requests that a webhook receives
   { line: "create -f -", stdin: configMap("echo", "echo") },
   {
     line: "create -f - --dry-run=server",
@@ -248,7 +248,7 @@ export const webhookCommands: readonly Command[] = [
   { line: "label cm on-delete hook-" },
   { line: "delete cm on-delete" },
 
-  // what becomes of custom resources
+  // webhooks on custom resources
   ...["color", "pink", "unknown-field", "deny"].map(creatingWidget),
   { line: "get wd hooked-color -o yaml --show-managed-fields" },
   { line: "get wd scaled -o jsonpath={.spec.replicas}" },

@@ -1,12 +1,14 @@
-/** What helm (and kubectl after it) must say the same on the embedded API and on a real one, in this order. */
+/**
+ * helm and kubectl commands whose output must be the same on the embedded API and a real one. They run in this order.
+ */
 
 export interface HelmCommand {
   readonly program: "helm" | "kubectl";
-  /** Arguments; single quotes keep blanks. */
+  /** The arguments. Single quotes preserve spaces. */
   readonly line: string;
-  /** Lines come in any order. */
+  /** The order of output lines is ignored. */
   readonly unordered?: true;
-  /** Refused by both is not good enough. */
+  /** The command must succeed. Failing alike on both servers is not enough. */
   readonly succeeds?: true;
 }
 
@@ -18,7 +20,7 @@ const content =
   "get cm,secret,svc,sa,role,rolebinding,pdb,ing,panel,deploy -l app.kubernetes.io/managed-by=Helm -o custom-columns=KIND:.kind,NAME:.metadata.name,GENERATION:.metadata.generation,RELEASE:.metadata.annotations.meta\\.helm\\.sh/release-name";
 
 export const commands: readonly HelmCommand[] = [
-  // a release is made
+  // installing
   helm("install demo chart --create-namespace --dry-run=server"),
   must("install demo chart --create-namespace --wait --timeout 30s"),
   helm("install demo chart"),
@@ -39,7 +41,7 @@ export const commands: readonly HelmCommand[] = [
   kubectl("get crd panels.helm.demo.io -o jsonpath={.metadata.managedFields[*].manager}"),
   must("test demo"),
 
-  // it changes
+  // upgrading
   kubectl("create cm looked-up --from-literal=x=y"),
   must("upgrade demo chart --set color=green --wait --timeout 30s"),
   kubectl("get cm demo-settings demo-before -o jsonpath={.items[*].data}"),
@@ -59,7 +61,7 @@ export const commands: readonly HelmCommand[] = [
   helm("upgrade demo chart --set color=red --set deployment=true --set replicas=3 --rollback-on-failure --timeout 2s"),
   helm("upgrade demo chart --reuse-values"),
 
-  // others' fields, others' objects
+  // fields and objects that helm does not own
   kubectl(`patch cm demo-settings --type=merge --field-manager=other -p '{"data":{"a":"theirs"}}'`),
   helm("upgrade demo chart --set settings.a=ours"),
   helm("upgrade demo chart --set settings.a=ours --force-conflicts"),
@@ -68,7 +70,7 @@ export const commands: readonly HelmCommand[] = [
   helm("install taken chart"),
   helm("list --all"),
 
-  // the older way, without server-side apply
+  // client-side apply
   must("install older chart --server-side=false --skip-crds"),
   helm("upgrade older chart --server-side=false --set color=green --set deployment=true"),
   kubectl("get cm older-settings -o yaml --show-managed-fields"),
@@ -76,7 +78,7 @@ export const commands: readonly HelmCommand[] = [
   must("rollback older 1"),
   must("uninstall older --wait --timeout 30s"),
 
-  // it goes
+  // uninstalling
   must("uninstall demo --keep-history"),
   helm("list --all"),
   helm("uninstall demo --wait --timeout 30s"),

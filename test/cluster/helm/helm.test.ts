@@ -1,6 +1,6 @@
 // runner: tier full
 // runner: needs kubernetes
-/** helm does the same and says the same whether it talks to the embedded API or to a real kube-apiserver. */
+/** helm has the same effects and output on the embedded API as on a real kube-apiserver. */
 // runner: limit 600 s
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -59,7 +59,7 @@ test.after(async () => {
   if (folder !== "") await rm(folder, { recursive: true, force: true });
 });
 
-/** helm and kubectl keep what they learn of a server in HOME. */
+/** Each server gets its own HOME, because helm and kubectl cache discovery data there. */
 function target({ name, prefix, kubeconfig }: Side, program: HelmCommand["program"]): Target {
   const path = program === "helm" && typeof helm === "string" ? helm : join(kubernetesFolder(), "kubectl");
   return {

@@ -1,8 +1,8 @@
-/** The contract's mask, and helm's own times and random parts. */
+/** Extends the mask for kubectl's output with helm's timestamps and random parts. */
 import { mask as maskKubectl } from "../contract/mask.ts";
 
 const rules: readonly (readonly [RegExp, string])[] = [
-  // a watch that helm gives up while it ends: whether it tells is chance
+  // helm only sometimes logs a watch that it cancels while exiting.
   [/^[IWE]\d{4} .*\breflector\.go:\d+\] .*\bwatch ended with error\b.*\n/gm, ""],
   [/\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) \w{3} [ \d]\d \d\d:\d\d:\d\d \d{4}\b/g, "<time>"],
   [/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d+)? [+-]\d{4} \w+/g, "<time>"],

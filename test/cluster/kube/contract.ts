@@ -1,4 +1,4 @@
-/** What src/kube needs of an API server, told as tests: they run alike against the embedded API and a real one. */
+/** Tests of the API server behavior that src/kube relies on. They run against both the embedded API and a real one. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Subscription } from "rxjs";
 import type { Test } from "uvu";
@@ -44,7 +44,7 @@ const configMap = (
   data,
 });
 
-/** Follows a list+watch as the controller does: folded into a store. */
+/** Applies the signals of a list and watch to a store, as the controller does. */
 class Follower {
   readonly signals: WatchSignal[] = [];
   readonly store = new ObjectStore(
@@ -115,7 +115,10 @@ async function failure(promise: Promise<unknown>): Promise<KubeError> {
   );
 }
 
-/** Adds the tests of the contract. `start` is called once, before the first. `secure`: the server speaks TLS and knows users. */
+/**
+ * Registers the tests. `start` is called once, before the first. `secure` means that the server uses TLS and
+ * authenticates users.
+ */
 export function kubeContract(test: Test, start: () => Promise<Plane>, secure = false): void {
   let plane: Plane;
   let relay: TcpRelay;
@@ -148,8 +151,9 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
       { apiVersion: "v1", resource: "namespaces" },
       { apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } },
     );
-    // Bookmarks come once a minute: this one waits for one while the other tests run. (A real server sends none as long as
-    // the resource saw no change after the watch began, so the second Secret is made when the first was told.)
+    // Bookmarks come once a minute, so this watch waits for one while the other tests run. A real server sends none
+    // until the resource has changed during the watch, so the second Secret is created after the first one was
+    // received.
     quiet = new Follower(client, {}, { ...CONFIGMAPS, resource: "secrets" });
     await quiet.until("the list", () => quiet!.count("SYNCED") > 0);
     for (const name of ["quiet-1", "quiet-2"]) {
@@ -242,7 +246,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
   test("The types of a kind of one's own are those of its definition, field by field; built-in kinds have theirs", async () => {
     await client.apply({ apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" }, definition);
     const asked = [GROUP_VERSION, "networking.k8s.io/v1", "v1", "absent.example.org/v1"];
-    // A real server tells of a new kind a moment after it serves it.
+    // A real server publishes a new kind's schema shortly after it starts serving the kind.
     let answers = await client.openApi(asked);
     for (let i = 0; i < 300 && "missing" in answers.get(GROUP_VERSION)!; i++) {
       await delay(100);
@@ -263,7 +267,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
       ".spec?.ports?[].port int",
       ".spec?.ports?[].targetPort? any",
     ]) {
-      // Whether a struct may be absent is not known of the embedded API's built-in kinds.
+      // The embedded API's built-in schemas do not say whether a struct is optional, so ignore the `?` marks.
       assert.ok(
         builtIn.some((field) => field.replaceAll("?", "") === line.replaceAll("?", "")),
         line,
@@ -297,7 +301,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     assert.is(follower.store.size, 24);
     assert.ok(follower.content.includes("page-03=2"));
     assert.not(follower.content.some((line) => line.startsWith("page-04") || line.startsWith("page-05")));
-    // An event and a listed item of one object are the same object.
+    // An object from a watch event equals the one that a read returns.
     const view = follower.set.snapshot().alias("objects")!.get(`${NAMESPACE}/page-99`)!;
     const { managedFields: _trimmed, ...metadata } = (await client.get(CONFIGMAPS, "page-99")).metadata;
     assert.equal(view.metadata, metadata);
@@ -330,7 +334,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     await follower.until("the list", () => follower.content.includes("frozen=0"));
     relay.freeze();
     await client.mergePatch(CONFIGMAPS, "frozen", { data: { v: "1" } });
-    // Given up after 1.5 s; the next attempt finds nobody who answers within its limit.
+    // The client drops the watch after 1.5 s, and its next attempt times out.
     await follower.until("the fault", () => follower.count("FAULT") > 0);
     const fault = follower.signals.find((signal) => signal.type === "FAULT")!;
     assert.is((fault.error as KubeError).code, "HAPTIC_E_KUBE_TIMEOUT");
@@ -365,7 +369,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     assert.equal(relist, { type: "RELIST", reason: "expired" });
     await follower.until("the content", () => follower.content.includes("comes=1"));
     assert.not(follower.content.includes("goes=1"));
-    // One deletion, one addition; `kept` is what it was.
+    // The revision counts one deletion and one addition. `kept` is unchanged.
     assert.is(follower.store.revision, revision + 2);
     follower.stop();
     for (const name of ["kept", "comes"]) await client.delete(CONFIGMAPS, name);
@@ -432,7 +436,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
       assert.is(taken.lease.epoch, 1);
       assert.is((await claimLease(client, as("b"), only(false))).kind, "held");
 
-      // Somebody wrote into it: what is written stays, and it is renewed all the same.
+      // Another client edits the Lease. The renewal still succeeds, and preserves the edit.
       const target = { apiVersion: "coordination.k8s.io/v1", resource: "leases", namespace: NAMESPACE };
       await client.mergePatch(target, ref.name, { metadata: { labels: { team: "edge" } } });
       const renewed = await renewLease(client, as("a"), taken.lease);
@@ -446,7 +450,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
       assert.is(again.lease.epoch, 1, "the term goes on");
       await until("a");
 
-      // Another life of the same name is another holder.
+      // A restarted process with the same name is a different holder.
       assert.is((await claimLease(client, as("a", "a-2"), only(true))).kind, "taken");
       const lost = await renewLease(client, as("a"), again.lease);
       assert.is(lost.kind, "lost");
@@ -501,10 +505,10 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
         ["Broken", 1, "Warning"],
       ],
     );
-    // Events vanish after an hour; the next repeat begins a new one.
+    // Events expire after an hour. The next repetition creates a new one.
     await client.delete(events, (first as { name: string }).name);
     assert.is((await writer.write(record)).written, "created");
-    // A deleted namespace or object is no reason to throw.
+    // A write to a deleted namespace fails without throwing.
     assert.is((await writer.write({ ...record, subject: { ...about, namespace: "absent" } })).written, "failed");
     await client.delete(CONFIGMAPS, "subject");
   });

@@ -1,4 +1,4 @@
-/** A definition of a kind with everything in its schema that decides the type of a field. */
+/** A CRD whose schema uses every construct that affects a field's type. */
 import type { KubeObject } from "../../../src/stores/types.ts";
 import type { ObjectType } from "../../../src/templating/index.ts";
 
@@ -33,7 +33,7 @@ const spec = {
   },
 } as const;
 
-/** The kind is no singular of its plural. */
+/** The kind cannot be derived from the plural name. */
 export const definition: KubeObject = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",
@@ -62,7 +62,7 @@ export const definition: KubeObject = {
 
 type FieldType = NonNullable<ReturnType<ObjectType["field"]>>["type"];
 
-/** A type with all that is in it, a line a field: `.spec.host string`; `?` marks what may be absent. */
+/** Lists a type's fields recursively, one per line, such as `.spec.host string`. `?` marks an optional field. */
 export function fieldsOf(type: ObjectType | undefined): readonly string[] {
   const lines: string[] = [];
   const walk = (at: string, node: FieldType): void => {

@@ -1,4 +1,4 @@
-/** The controller's client lives through each fault that the embedded API can be told to have. */
+/** The controller's client recovers from each fault that can be injected into the embedded API. */
 import { setTimeout as delay } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -33,7 +33,7 @@ test.after.each(async ({ api, client }) => {
   await api.close();
 });
 
-/** A store that follows the server's ConfigMaps, and what it was told. */
+/** Watches the server's ConfigMaps into a store, and records the signals received. */
 function follow(client: KubeClient) {
   const store = new ObjectStore({ indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" }, "v1");
   const told: string[] = [];
@@ -63,7 +63,7 @@ const stored = (api: EmbeddedApi): string[] =>
     .map(({ metadata }) => `${metadata.name} ${metadata.resourceVersion}`)
     .toSorted();
 
-/** Waits, and at the end compares, so that a failure shows what is missing. */
+/** Waits for equality, then asserts it, so that a timeout shows the difference. */
 async function untilEqual(left: () => string[], right: () => string[]): Promise<void> {
   for (let i = 0; i < 1_000 && JSON.stringify(left()) !== JSON.stringify(right()); i++) await delay(10);
   assert.equal(left(), right());
@@ -77,7 +77,7 @@ async function churn(api: EmbeddedApi, round: number): Promise<void> {
   }
 }
 
-/** `on`: what is stored when the rule comes; `meets`: a signal that shows that the client met it. */
+/** Each case has a name, a fault rule and optionally a signal that the fault must cause in the client. */
 const readingFaults: readonly (readonly [string, Rule, string?])[] = [
   ["a watch is answered 410", { fault: { type: "status", code: 410 }, verbs: ["watch"], count: 2 }, "RELIST expired"],
   ["lists are answered 410", { fault: { type: "status", code: 410 }, verbs: ["list"], count: 2 }],
@@ -163,7 +163,7 @@ test("a lost write fails as unreachable and is not sent twice; doing it again is
   assert.is(api.counters.writes["patch configmaps"], 1);
   const written = (await client.get(maps, "a")).metadata.resourceVersion;
   assert.is((await client.apply(maps, map("a", { y: "2" }))).metadata.resourceVersion, written, "nothing changed");
-  // a compare-and-swap that was lost is refused when it is repeated: its writer has to look
+  // If an update's response is lost, repeating the update causes a conflict, so the writer must read the object again.
   const before = await client.get(maps, "a");
   api.faults.add({ fault: { type: "lost" }, verbs: ["update"], count: 1 });
   const next = { ...before, data: { z: "3" } };

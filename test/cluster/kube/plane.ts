@@ -1,4 +1,4 @@
-/** An API server under test, real or embedded, as the contract of src/kube needs it. */
+/** A real or embedded API server for the tests in contract.ts. */
 export interface Plane {
   readonly name: string;
   /** Address that the relay forwards to. */
@@ -9,7 +9,7 @@ export interface Plane {
   readonly ca: string | undefined;
   /** A kubeconfig file with an administrator's client certificate (or none over plain HTTP). */
   readonly kubeconfig: string;
-  /** Bearer tokens of an administrator and of a user who may do nothing; undefined where the server takes none. */
+  /** Bearer tokens of an administrator and of a user without permissions; undefined if the server accepts no tokens. */
   readonly adminToken: string | undefined;
   readonly powerlessToken: string | undefined;
   /** Makes every resourceVersion up to now too old for a watch of ConfigMaps. */

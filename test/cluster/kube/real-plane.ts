@@ -11,7 +11,7 @@ const run = promisify(execFile);
 const script = new URL("../../parts/kube/start.sh", import.meta.url).pathname;
 const programs = kubernetesFolder();
 
-/** Why no real API server can be had here, or undefined. */
+/** The reason why a real API server cannot run here, or undefined. */
 export function missingRealPlane(): string | undefined {
   return missingPrograms("kube-apiserver", "etcd");
 }
@@ -59,7 +59,7 @@ export async function startRealPlane(address: string): Promise<Plane> {
   };
 }
 
-/** Ends the plane's processes; `restart` of the plane begins them again with their data. */
+/** Stops etcd and kube-apiserver but keeps their data, which `restart` reuses. */
 export async function stopRealPlane(directory: string): Promise<void> {
   await run(script, ["stop", directory]);
 }

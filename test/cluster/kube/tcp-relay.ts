@@ -1,18 +1,18 @@
-/** A TCP relay in front of an API server: what a network does to connections, on demand. */
+/** A TCP relay in front of an API server that injects network faults. */
 import { connect, createServer, type Socket } from "node:net";
 import type { AddressInfo } from "node:net";
 
 export interface TcpRelay {
   readonly port: number;
-  /** Breaks every open connection; new ones are taken. */
+  /** Breaks every open connection, but accepts new ones. */
   cut(): void;
   /** Breaks every open connection and every new one until up(). */
   down(): void;
   up(): void;
-  /** Connections stay open and carry nothing more, in either direction, until thaw(). New ones neither. */
+  /** Stops forwarding on all connections, including new ones, until thaw(). They stay open. */
   freeze(): void;
   thaw(): void;
-  /** Connections that are open now stay open and carry nothing more, for good; new ones are as ever. */
+  /** Permanently stops forwarding on the current connections, which stay open. New ones work normally. */
   forget(): void;
   close(): Promise<void>;
 }

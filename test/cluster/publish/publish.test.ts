@@ -1,5 +1,8 @@
 // runner: needs-in-full kubernetes
-/** Publishing before the embedded API and before a real kube-apiserver, there with no other rights than the page says it needs. */
+/**
+ * Tests publishing on the embedded API and on a real kube-apiserver. On the latter, the controller has only the
+ * permissions listed in docs/concepts/publishing.md.
+ */
 // runner: limit 240 s
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -32,7 +35,7 @@ const SECRETS = { apiVersion: "v1", resource: "secrets", namespace: NAMESPACE } 
 
 interface Api {
   readonly admin: KubeClient;
-  /** What the controller is, with its rights. */
+  /** A client with the controller's identity and permissions. */
   readonly controller: KubeClient;
   close(): Promise<void>;
 }
@@ -54,7 +57,7 @@ const whole = (cfg: string, map: string): RenderPlan =>
     ["ssl/a.pem", "cert", "-----BEGIN PRIVATE KEY-----\n"],
     ["ssl/ca.pem", "ca", "-----BEGIN CERTIFICATE-----\n"],
   ]);
-/** Text that cannot be made smaller by much. */
+/** Random text that compresses poorly. */
 const noise = (bytes: number): string => {
   const text = randomBytes(bytes).toString("base64").slice(0, bytes);
   return text.replace(/.{100}/g, (line) => `${line.slice(1)}\n`);
@@ -135,7 +138,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     next.note({ type: "PLAN.PASSED", planId: first.id });
     assert.is(next.differs(), false, "it finds its own");
     const { writes } = await publish(next, whole("global\n", "c d\n"));
-    // The map's new object, the set's new name, the status of each, the map's former object.
+    // The writes: create the new map object, update the HAProxyCfg, write both statuses and delete the old map object.
     assert.is(writes, 5);
     const { items } = await api.admin.list(MAPS);
     assert.equal(
@@ -215,7 +218,7 @@ async function define(admin: KubeClient): Promise<void> {
   for (const name of readdirSync(new URL("crds/", root))) {
     await admin.create(target, parse(readFileSync(new URL(`crds/${name}`, root), "utf8")) as KubeObject);
   }
-  // A definition is served some time after it was made.
+  // A new CRD is served only after a delay.
   for (const name of readdirSync(new URL("crds/", root))) {
     const resource = name.replace(".yaml", "");
     for (let tries = 0; ; tries += 1) {

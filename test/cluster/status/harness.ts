@@ -1,4 +1,7 @@
-/** The bundled libraries and two simulated pods against the embedded API. The controller's clock runs only when a test advances it. */
+/**
+ * Runs the bundled libraries and two simulated pods against the embedded API. The controller's clock moves only when a
+ * test advances it.
+ */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -23,7 +26,7 @@ const apiVersionOf = (kind) => GROUPS[kind] ?? "v1";
 
 /** An agent that can accept a plan without loading it, as when its reload interval has not passed. */
 class PacedAgent extends FakeAgent {
-  /** The plan that the worker keeps serving; undefined = reloads are immediate. */
+  /** The plan that the HAProxy worker keeps serving. If undefined, reloads are immediate. */
   heldAt: string | undefined;
 
   override port() {
@@ -64,7 +67,7 @@ export async function startStage(host: string, spec = {}) {
 
   const stage = {
     api,
-    /** HAProxy's checks wait for this. */
+    /** Configuration checks wait for this promise, so that a test can delay them. */
     checkDone: Promise.resolve(),
     controller: undefined,
     list: (kind) => api.objects.list(apiVersionOf(kind), kind),
@@ -78,7 +81,7 @@ export async function startStage(host: string, spec = {}) {
         api.objects.apply({ ...rest, metadata: kept });
       }
     },
-    /** The Events on an object, of one reason. */
+    /** The Events with the given reason on the named object. */
     events: (name, reason) =>
       stage.list("Event").filter((event) => event.involvedObject.name === name && event.reason === reason),
     addPod(name) {
@@ -110,7 +113,7 @@ export async function startStage(host: string, spec = {}) {
         clock.increment(ms / steps);
       }
     },
-    /** Simulated time passes at `stepMs` a poll, up to `limitMs`. */
+    /** Polls a condition. Each poll advances simulated time by `stepMs`, up to `limitMs` in total. */
     async until(what, condition, { stepMs = 20, limitMs = Infinity } = {}) {
       const began = clock.now();
       for (let poll = 0; poll < 2_500; poll++) {
@@ -136,7 +139,7 @@ export async function startStage(host: string, spec = {}) {
     for (const document of parseAllDocuments(readFileSync(join(ROOT, file), "utf8"))) stage.put(document.toJS());
   await sleep(0);
   const own = emptyConfig();
-  // Jumps of the clock would end a Lease.
+  // Disable leader election, because jumps of the simulated clock would expire the Lease.
   Object.assign(own.spec, { controller: { leaderElection: { enabled: false } }, ...spec });
   const { libraries, config } = withLibraries([], own);
   stage.put(...libraries, config, gateway("edge", [listener("http", "HTTP", 80)]), {

@@ -2,7 +2,7 @@
 // runner: beside
 // runner: open realm
 // runner: limit 300 s
-/** How an output validator's verdicts and outages show on the configuration. */
+/** Tests how the results and outages of an output validator are reported on the configuration object. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";

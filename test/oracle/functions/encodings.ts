@@ -1,4 +1,4 @@
-/** Encodings, hashes, documents, networks, certificates. */
+/** The reference interpreter's functions for encodings, hashes, documents, networks and certificates. */
 import { createHash, createHmac, createPrivateKey, X509Certificate } from "node:crypto";
 import { bytes, fromBytes, Table, type Value } from "../values.ts";
 import type { Row } from "./row.ts";
@@ -28,7 +28,7 @@ function unbase64(given: string): string {
   return fromBytes(decoded);
 }
 
-/** Networks are intervals of integers; only IPv4. */
+/** Converts an IPv4 network to an interval of integers. */
 function interval(text: string): readonly [number, number] {
   const parts = /^(\d+)\.(\d+)\.(\d+)\.(\d+)(?:\/(\d+))?$/.exec(text.trim());
   const numbers = parts?.slice(1, 5).map(Number) ?? [999];
@@ -72,7 +72,7 @@ function certificate(pem: string, key: string): Table {
   ]);
 }
 
-/** Dotted keys, `['key']`, `[0]` and `[*]`, taken from the left. */
+/** Evaluates a path of dotted keys, `['key']`, `[0]` and `[*]` from left to right. */
 function jsonpath(v: Value, path: string): Value {
   const rest = path
     .replace(/^\s*\{/, "")

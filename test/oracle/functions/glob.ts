@@ -1,8 +1,8 @@
-/** Shell patterns, matched by trying everything. */
+/** Matches shell glob patterns by backtracking. */
 
 const SET = /\[(?:\^|(?!\^))(?:(?:\\.|[^\]\\-])(?:-(?:\\.|[^\]\\-]))?)+\]/su;
 
-/** Whether a pattern can be read: sets are closed and not empty, nothing ends in a backslash. */
+/** Whether a pattern is valid: character classes are closed and not empty, and there is no trailing backslash. */
 export function globIsValid(pattern: string): boolean {
   return new RegExp(`^(?:\\\\.|[^\\\\[]|${SET.source})*$`, "su").test(pattern);
 }

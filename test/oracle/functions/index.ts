@@ -1,4 +1,6 @@
-/** The oracle's functions, written from the reference page, one small body each. */
+/**
+ * The template functions of the oracle, the reference interpreter. They are written from the reference documentation.
+ */
 import { ANY, BOOL, ERROR, FLOAT, INT, STRING, type Type, type Value } from "../values.ts";
 import { encodingFunctions } from "./encodings.ts";
 import { listFunctions } from "./lists.ts";
@@ -11,7 +13,7 @@ export interface Native {
   readonly params: readonly Type[];
   readonly variadic: boolean;
   readonly results: readonly Type[];
-  /** A result type that follows those of the arguments. */
+  /** Computes the result type from the argument types. */
   readonly typed?: (args: readonly Type[]) => Type;
   readonly run: (run: { readonly seen: Set<string> }, ...args: Value[]) => Value;
 }

@@ -1,4 +1,4 @@
-/** Lists: selection, grouping, sorting. */
+/** The reference interpreter's functions that select, group and sort lists. */
 import {
   bounded,
   bytes,
@@ -107,7 +107,7 @@ export const listFunctions: Readonly<Record<string, Row>> = {
       const all = itemsOf(items);
       if (n <= 1n || i < 0n || i >= n) return listOf(all);
       bounded(Number(n));
-      // Dealt out one by one: how many each of the n parts holds.
+      // Compute the size of each of the n parts by distributing the items round-robin.
       const sizes = Array.from({ length: Number(n) }, () => 0);
       all.forEach((_item, at) => {
         sizes[at % Number(n)]!++;

@@ -1,4 +1,4 @@
-/** Conversions of numbers, documents, regular expressions as values, times, archives, conditions. */
+/** The reference interpreter's functions for number conversions, documents, regexps, times, archives and conditions. */
 import { createPublicKey } from "node:crypto";
 import { gunzipSync } from "node:zlib";
 import {
@@ -20,7 +20,7 @@ import {
 import type { Row } from "./row.ts";
 import { failing, itemsOf, json, listOf, member, parsed, scalar } from "./scalars.ts";
 
-/** The instant of every render of the property tests, in milliseconds. */
+/** The fixed current time of every render in the property tests, in milliseconds. */
 export const INSTANT = Date.UTC(2026, 10, 30, 7, 55);
 const STRINGS: Type = { k: "slice", e: STRING };
 
@@ -103,7 +103,7 @@ const html = (text: string): string =>
     .replaceAll("\u2028", "\\u2028")
     .replaceAll("\u2029", "\\u2029");
 
-/** Of duplicate keys JSON takes the last; YAML refuses them. */
+/** `duplicates` allows duplicate keys: JSON uses the last one, whereas YAML rejects them. */
 function unmarshal(text: string, target: Table, duplicates: boolean): Value {
   try {
     const read = parsed(text);
@@ -130,7 +130,7 @@ function untar(archive: string): Table {
   return files;
 }
 
-/** A copy with a value at a path of dotted keys; missing maps are made. */
+/** Returns a copy with `value` set at a path of keys. Missing maps are created. */
 function setAt(v: Value, steps: readonly string[], value: Value): Value {
   const [step, ...rest] = steps;
   if (step === undefined) return value;

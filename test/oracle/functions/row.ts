@@ -1,6 +1,6 @@
 import type { Type, Value } from "../values.ts";
 
-/** `"string, ...any -> int"` with its body. */
+/** A template function: a signature such as `"string, ...any -> int"`, and its implementation. */
 export type Row = readonly [
   signature: string,
   run: (run: { readonly seen: Set<string> }, ...args: never[]) => Value,

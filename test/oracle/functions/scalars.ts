@@ -1,4 +1,4 @@
-/** What many functions of the oracle do with their arguments. */
+/** Argument helpers for the reference interpreter's template functions. */
 import { Failure, fromJson, Func, Host, keyText, settle, show, Slice, Stop, Table, type Value } from "../values.ts";
 
 /** Text of a scalar; slices and maps fail. */
@@ -21,7 +21,7 @@ export function member(v: Value, key: string): Value {
   return v.find(key)?.value ?? v.keys.filter((own) => keyText(own) === key).map((own) => v.find(own)!.value)[0] ?? null;
 }
 
-/** `a.b.[0]`, with or without `$.`. */
+/** Looks up a path such as `a.b.[0]`, with or without a leading `$.`. */
 export function along(v: Value, path: string): Value {
   const steps = path
     .replace(/^\$/, "")
@@ -36,7 +36,7 @@ export function along(v: Value, path: string): Value {
   return at;
 }
 
-/** JSON as the language reads it: whole numbers are exact. Throws on wrong syntax. */
+/** Parses JSON as the template language does, with exact integers. Throws on invalid syntax. */
 export function parsed(text: string): Value {
   const exact = (_: string, v: unknown, { source }: { source?: string }): unknown =>
     typeof v === "number" && /^-?\d+$/.test(source ?? "") ? BigInt(source!) : v;

@@ -1,4 +1,4 @@
-/** Strings and regular expressions. */
+/** The reference interpreter's functions for strings and regular expressions. */
 import { createHash } from "node:crypto";
 import { bounded, bytes, isNumber, settle, Slice, Table, verb, type Value } from "../values.ts";
 import type { Row } from "./row.ts";
@@ -7,7 +7,7 @@ import { failing, listOf, scalar } from "./scalars.ts";
 const SPACE = /^[\t\n\v\f\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]$/;
 
 const chars = (s: string): string[] => [...s];
-/** Upper or lower case, character by character; one that would become two stays. */
+/** Changes case one character at a time. A character that would expand to several is left unchanged. */
 const cased = (s: string, how: (c: string) => string): string =>
   chars(s)
     .map((c) => (chars(how(c)).length === 1 ? how(c) : c))
@@ -38,7 +38,7 @@ function find(s: string, part: string, from = 0): number {
   return -1;
 }
 
-/** At most `limit` parts (below zero: all), cut at the separator one after the other. */
+/** Splits from the left into at most `limit` parts. A negative limit means no limit. */
 function split(s: string, separator: string, limit = -1): string[] {
   if (limit === 0) return [];
   if (separator === "") {
@@ -65,7 +65,7 @@ const replace = (s: string, from: string, to: string): string =>
 
 const offset = (s: string, at: number): bigint => (at < 0 ? -1n : BigInt(bytes(s.slice(0, at)).length));
 
-/** Words of a title begin after anything that is no letter, digit, apostrophe or underscore. */
+/** Converts to title case. A word begins after anything other than a letter, digit, apostrophe or underscore. */
 function title(s: string): string {
   let before = " ";
   return chars(lower(s))

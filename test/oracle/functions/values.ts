@@ -1,4 +1,4 @@
-/** Looking into values, defaults, conversions, numbers. */
+/** The reference interpreter's functions for lookups, defaults, conversions and numbers. */
 import {
   bounded,
   FLOAT,

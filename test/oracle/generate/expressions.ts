@@ -1,4 +1,4 @@
-/** Expressions of generated programs, by the static type that is wanted, so that most of them compile and run. */
+/** Generates random template expressions of a requested static type, so that most of them compile and run. */
 import { CALLS, WHOLE } from "./functions.ts";
 import { HOSTILE } from "./data.ts";
 import type { Random } from "./random.ts";
@@ -6,7 +6,7 @@ import type { Random } from "./random.ts";
 export interface Variable {
   readonly name: string;
   readonly type: string;
-  /** Loop counters and globals are not assigned. */
+  /** True for loop counters and globals, which generated code must not assign to. */
   readonly fixed: boolean;
 }
 
@@ -85,7 +85,7 @@ const NETWORKS = ["10.0.0.0/29", "10.0.0.4", "10.0.0.0/30", "192.168.1.0/28", "1
 const KEYS = ["name", "w", "f", "on", "tags", "spec", "missing", "none", "n", ...HOSTILE.slice(0, 10)];
 const MEMBERS = ["name", "w", "f", "on", "missing", "spec", "constructor", "toString", "then", "length_"];
 
-/** Counts that steer the generator to what it met least. */
+/** Usage counts that steer the generator towards the least exercised constructs. */
 export class Coverage {
   readonly met = new Map<string, number>();
 
@@ -103,7 +103,7 @@ export abstract class Expressions {
   protected readonly coverage: Coverage;
   protected readonly functions: readonly string[];
   protected scopes: Variable[][] = [[]];
-  /** Inside what natives call nothing may change or wait. */
+  /** The nesting depth of callbacks for built-in functions, which must not have side effects or wait. */
   protected pure = 0;
   private counter = 0;
 
@@ -138,7 +138,7 @@ export abstract class Expressions {
     return `"${s}"`;
   }
 
-  /** Text of an expression of the type; more of `depth`, more nesting. */
+  /** Generates an expression of the given type. A larger `depth` allows more nesting. */
   e(type: string, depth: number): string {
     const { r } = this;
     const own = this.variables(type);
@@ -403,7 +403,7 @@ export abstract class Expressions {
     return `${type}{${keys.map((key) => `${JSON.stringify(key)}: ${this.e(element === "any" ? r.pick(["int", "string", "[]any", "any"]) : element, depth - 1)}`).join(", ")}}`;
   }
 
-  /** `func(a any) any` as a literal, a lambda or a native's name. */
+  /** Generates a `func(a any) any`: a function literal, a lambda or the name of a built-in function. */
   protected closure(depth: number): string {
     const { r } = this;
     this.pure++;
@@ -423,7 +423,7 @@ export abstract class Expressions {
 
   // --- calls of functions ----------------------------------------------------------------------------------------------
 
-  /** Text of a call of one of the functions that were met least. */
+  /** Generates a call to one of the least exercised functions. */
   protected callOf(type: string | undefined, depth: number): string | undefined {
     const { r } = this;
     const fit = this.functions.filter(

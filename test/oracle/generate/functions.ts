@@ -1,8 +1,8 @@
 /** How the generator calls each function so that most calls succeed: kinds of its arguments, and its result type. */
 
 /**
- * `name: "arg arg … -> result"`. An argument is a type, or one of the kinds that expressions.ts makes specially; `arg?` may be left
- * out and `arg*` repeats.
+ * The format is `name: "arg arg … -> result"`. An argument is a type, or a special kind that expressions.ts generates.
+ * `arg?` is optional and `arg*` repeats.
  */
 export const CALLS: Readonly<Record<string, string>> = {
   fallback: "maybe scalar -> any",
@@ -109,7 +109,10 @@ const ARCHIVE =
 const KEY =
   "-----BEGIN PUBLIC KEY-----\\nMCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=\\n-----END PUBLIC KEY-----\\n";
 
-/** Functions whose results or arguments are of kinds of their own: whole expressions, `{type}` standing for one of a type. */
+/**
+ * Complete expressions for functions with special argument or result types. `{type}` is a placeholder for an expression
+ * of that type.
+ */
 export const WHOLE: Readonly<Record<string, readonly (readonly [expression: string, type: string])[]>> = {
   regexp: [
     ["regexp(`[a-c]+`).Match({string})", "bool"],

@@ -1,4 +1,4 @@
-/** Whole generated programs: statements, macros, and the files that `main` renders and imports. */
+/** Generates random template programs: statements, macros, and the files that `main` renders and imports. */
 import { Expressions, type Coverage, type Variable } from "./expressions.ts";
 import { Random } from "./random.ts";
 
@@ -46,10 +46,10 @@ export class ProgramGenerator extends Expressions {
   private loops: (string | undefined)[] = [];
   private room = 0;
   private inMacro = false;
-  /** Statements are written as tags, or inside `{%% %%}` as code. */
+  /** True while statements are written as code inside `{%% %%}` instead of as separate tags. */
   private code = false;
 
-  /** `size` bounds the statements, `calls` those of programs that only call functions. */
+  /** `size` scales the number of statements, and `calls` the number of calls in a program that only calls functions. */
   make(size: number, calls = 8): Generated {
     this.files = {};
     this.macros = [];
@@ -65,7 +65,7 @@ export class ProgramGenerator extends Expressions {
     if (r.chance(0.25)) head += this.library();
     this.scopes.push([]);
     this.room = size;
-    // Some programs are nothing but calls of the functions met least; a few end with an error of their own.
+    // Some programs only call the least exercised functions. A few end with a deliberate error.
     const what = r.next();
     const body =
       what < 0.4
@@ -80,7 +80,7 @@ export class ProgramGenerator extends Expressions {
     return { files: this.files };
   }
 
-  /** The program as the layout that a short `main` extends. */
+  /** Turns the program into a layout, and returns a short `main` that extends it. */
   private extending(layout: string): string {
     this.files["layout"] =
       `${layout}{{ Body(3) }}{{ Absent() default "none" }}${this.r.chance(0.5) ? "{{ Title }}" : ""}`;
@@ -91,7 +91,7 @@ export class ProgramGenerator extends Expressions {
     return Array.from({ length: n }, () => `{{ ${this.callShown()} }}\n`).join("");
   }
 
-  /** Statements and operators that whole programs meet seldom, the least met first. */
+  /** Generates statements and operators that random programs rarely reach, least exercised first. */
   private rare(n: number): string {
     const { r } = this;
     const int = (): string => `(${this.e("int", 1)})`;
@@ -235,7 +235,7 @@ export class ProgramGenerator extends Expressions {
     }
   }
 
-  /** Slices that share what they hold. */
+  /** Generates slices that share a backing array. */
   private aliases(): string {
     const { r } = this;
     const [a, b] = [this.fresh("a"), this.fresh("b")];
@@ -304,7 +304,7 @@ export class ProgramGenerator extends Expressions {
     return text;
   }
 
-  /** An imported file with macros; gives the import. */
+  /** Generates a file with macros, and returns the statement that imports it. */
   private library(): string {
     const outer = this.scopes;
     this.scopes = [this.globals(), []];
@@ -340,7 +340,7 @@ export class ProgramGenerator extends Expressions {
     return `${left} ${statement} ${right}${r.chance(0.3) ? "\n" : ""}`;
   }
 
-  /** `head` with bodies; `words` are what stands between them. */
+  /** Writes a block statement. Each part has a body and optionally a preceding clause (`word`), such as `else`. */
   private blocks(
     head: string,
     parts: readonly { readonly word?: string; readonly body: string }[],
@@ -364,7 +364,7 @@ export class ProgramGenerator extends Expressions {
     return this.r.chance(0.1) ? `{{- ${expression} -}}` : `{{ ${expression} }}`;
   }
 
-  /** An `any` is mostly shown as JSON: what it holds may not be showable. */
+  /** Prints an expression. An `any` is usually printed as JSON, because its value may not be printable directly. */
   private shownOf(type: string, depth: number): string {
     const text = this.e(type, depth);
     return this.shown(type === "any" && this.r.chance(0.8) ? `toJSON(${text})` : text);
@@ -648,7 +648,9 @@ export class ProgramGenerator extends Expressions {
     });
   }
 
-  /** In code a composite literal in a head would be taken for the block. */
+  /**
+   * In `{%% %%}` code, a composite literal in a statement's header would be parsed as its block, so use `otherwise`.
+   */
   private braced(expression: string, otherwise: string): string {
     return this.code && expression.includes("{") ? otherwise : expression;
   }
@@ -702,7 +704,7 @@ export class ProgramGenerator extends Expressions {
     const parts: { word?: string; body: string }[] = [{ body: this.body(depth) }];
     this.loops.pop();
     if (otherwise) {
-      // The variables of the loop are not those of its else.
+      // The loop's variables are not in scope in its `else`.
       const own = this.scopes.pop()!;
       parts.push({ word: "else", body: this.body(depth) });
       this.scopes.push(own);
@@ -968,7 +970,7 @@ export class ProgramGenerator extends Expressions {
     }
   }
 
-  /** A snippet that is compiled in the scope of its call. */
+  /** Generates a snippet that inherits its caller's scope. */
   private inherited(): string {
     const name = `ctx-${this.fresh("")}`;
     const outer = [this.macros, this.loops] as const;
@@ -1042,7 +1044,7 @@ export class ProgramGenerator extends Expressions {
   }
 }
 
-/** The program of a seed. */
+/** Generates the program for a seed. */
 export function generate(seed: number, coverage: Coverage, functions: readonly string[], size = 8): Generated {
   return new ProgramGenerator(new Random(seed), coverage, functions).make(size);
 }

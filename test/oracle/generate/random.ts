@@ -1,4 +1,4 @@
-/** A small seeded source of random numbers, so that a failing case can be made again from its seed. */
+/** A small seeded random number generator, so that a failure can be reproduced from its seed. */
 export class Random {
   #state: number;
 

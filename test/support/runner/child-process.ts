@@ -34,7 +34,7 @@ async function runFile(file: string): Promise<void> {
   // The timer above must fire while a handle keeps the process alive, and must not itself keep it alive.
 }
 
-/** uvu swallows what a `before` or `after` hook throws and only leaves its tests out; this prints it. */
+/** uvu swallows errors from `before` and `after` hooks and silently omits the tests. This prints those errors. */
 async function explainHooks(): Promise<void> {
   const { test } = await import("uvu");
   type Hook = (context: never) => unknown;

@@ -47,7 +47,7 @@ export function printSummary(results: readonly FileResult[]): boolean {
   for (const [reason, skipped] of reasons) {
     process.stdout.write(`skipped, ${reason}:\n${skipped.map(({ file, name }) => `  ${file}: ${name}\n`).join("")}`);
   }
-  // Once more at the end: one failure's output may be longer than what is kept of a log.
+  // Repeat the failures at the end, because a long output may be truncated in the log.
   for (const result of results.filter(({ failed }) => failed > 0)) printFailures(result);
   const sum = (key: "passed" | "failed" | "skipped"): number =>
     results.reduce((total, result) => total + result[key], 0);

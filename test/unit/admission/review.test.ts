@@ -1,5 +1,5 @@
 // runner: needs haproxy
-/** Reviews over the real renderer and HAProxy's real check. */
+/** Tests admission reviews with the real renderer and a real `haproxy -c`. */
 import fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

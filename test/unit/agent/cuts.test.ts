@@ -1,4 +1,4 @@
-/** The agent's write layer, cut and failing at random points; `npm run test:disk-faults` does it ten thousand times. */
+/** Injects crashes and disk errors into the agent's file writes. `npm run test:disk-faults` runs 10,000 of them. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { cuts, errors } from "./cuts/campaign.ts";

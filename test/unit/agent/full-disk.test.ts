@@ -1,4 +1,4 @@
-/** A file system without room: writes that are cut short, and what they leave. */
+/** Tests partial writes on a full file system, and the state that they leave. */
 import fs, { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
@@ -18,7 +18,7 @@ test.after(() => rmSync(dir, { recursive: true, force: true }));
 const noSpace = (): Error => Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
 const token = (seq: number): JournalRecord => ({ type: "token", seq, token: { leader_epoch: 1, render_seq: seq } });
 
-/** Lets `written` bytes of the next synchronous write through, then fails as a full disk does. */
+/** Lets the next synchronous write store `written` bytes, then fails as a full disk does. */
 function cutNextWrite(written: number): void {
   const { writeSync } = fs;
   let calls = 0;

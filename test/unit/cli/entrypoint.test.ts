@@ -10,7 +10,7 @@ const script = new URL("../../../bin/entrypoint.sh", import.meta.url).pathname;
 const folder = mkdtempSync(join(tmpdir(), "haptic-entrypoint-"));
 test.after(() => rmSync(folder, { recursive: true, force: true }));
 
-// Stands for the program: it says "up", and does what its first argument says.
+// A stand-in for the program. It prints "up" and behaves according to its first argument.
 const stand = join(folder, "haptic");
 writeFileSync(
   stand,

@@ -5,7 +5,7 @@ import * as assert from "uvu/assert";
 
 const source = new URL("../../../src/cli/program/signals.ts", import.meta.url).href;
 
-/** A process that runs `body` with both functions at hand, once it has said "up". */
+/** Starts a process that runs `body` with `endAtSignals` and `stopSignal` imported, and waits until it prints "up". */
 async function start(body: string): Promise<ChildProcess> {
   const code = `import { endAtSignals, stopSignal } from ${JSON.stringify(source)};
     setInterval(() => {}, 1000); ${body}; console.log("up");`;

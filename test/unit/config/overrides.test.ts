@@ -224,7 +224,7 @@ test("the bundled libraries follow their own rules", () => {
   const { assembled } = assembleAndCheck(all.config, objects);
   const { extraContext } = assembled.spec.templatingSettings;
   const spec = { ...all.config.spec, templatingSettings: { extraContext } };
-  // Templates that are not the user's own use these settings.
+  // Only bundled templates use these settings, so ignore the warnings about them.
   const isReal = ({ message }) => !/^"(cors-|waf-|proxy-ssl-secret)/.test(message);
   assert.equal(assembleAndCheck({ ...all.config, spec }, objects).warnings.filter(isReal), []);
   assert.equal([...checkArguments(assembled, new Set()), ...checkUnreadGroups(assembled, new Set())], []);

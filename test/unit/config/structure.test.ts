@@ -43,7 +43,7 @@ test("a minimal configuration has no problem", () => {
   assert.equal(fields({}), []);
 });
 
-/** What is wrong → the field that must be named. */
+/** Each case has a mistake, the spec fields that contain it, and the field that the error must name. */
 const WRONG: readonly [string, object, string][] = [
   ["no label of the pods", { podSelector: { matchLabels: {} } }, "spec.podSelector.matchLabels"],
   ["no pod selector", { podSelector: undefined }, "spec.podSelector.matchLabels"],

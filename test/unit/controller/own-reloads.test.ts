@@ -1,4 +1,4 @@
-/** Reloads that an agent asked for by itself, as the controller hears and tells of them. */
+/** Tests how the controller detects and reports reloads that an agent started on its own. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { AgentState, ApplyResult, OwnReload } from "../../../src/agent/api.ts";

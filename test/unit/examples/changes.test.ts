@@ -1,4 +1,4 @@
-/** What each change of the cluster asks of a HAProxy that runs the ingress example: nothing, the runtime, or a reload. */
+/** Tests whether each change to the ingress example's objects needs no action, runtime commands or a reload. */
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";

@@ -6,7 +6,7 @@ import { closeCheckers, Example, installedVersions, objectsOf, verdict } from ".
 const CONFIG = "ingress/config.yaml";
 const example = (): Example => new Example(CONFIG);
 
-/** Certificate and key of the Secret of that name in the demonstration. */
+/** The certificate and key of the named Secret in ingress/demo.yaml. */
 function pair(name: string): readonly [crt: string, key: string] {
   const secret = objectsOf("ingress/demo.yaml").find(
     (object) => object.kind === "Secret" && object.metadata.name === name,
@@ -376,7 +376,7 @@ test("another controller's name in extraContext divides the classes of two confi
   );
 });
 
-/** Texts that must not leave their token, wherever a user may write them. */
+/** Strings that must never break out of their HAProxy token, in any field that a user controls. */
 const HOSTILE = [
   "a b",
   "a\nbind :1",
@@ -401,7 +401,7 @@ const HOSTILE = [
   "*.*.x",
 ];
 
-/** An Ingress of that namespace with the text at every place that a user fills; backends are good where `whole`. */
+/** An Ingress with `text` in every field that a user controls. With `whole`, its backends are valid instead. */
 function hostileIngress(text: string, namespace: string, whole: boolean): object {
   const good = { service: { name: "web", port: { number: 80 } } };
   const backend = whole ? good : { service: { name: text, port: { name: text } } };
@@ -469,7 +469,7 @@ for (const [namespace, whole] of [
   });
 }
 
-/** Certificates and keys that HAProxy would refuse, and with them its whole configuration. */
+/** Certificates and keys that would make HAProxy reject its whole configuration. */
 const [crt, key] = demo;
 const BROKEN: Readonly<Record<string, readonly [crt: string, key: string]>> = {
   "both empty": ["", ""],

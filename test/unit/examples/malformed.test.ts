@@ -1,4 +1,4 @@
-/** Objects whose fields are missing, null or of another type: they may lose their own route, and nothing else happens. */
+/** An object with a missing, null or mistyped field may lose its own route, but must affect nothing else. */
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ingress, service, slice } from "./objects.ts";
@@ -6,7 +6,7 @@ import { Example, objectsOf } from "./rendering.ts";
 
 const VALUES: readonly unknown[] = [undefined, null, "", "text", 0, -1, 1e9, true, [], ["x"], [null], {}, { x: 1 }];
 
-/** Every way to put one of VALUES in the place of one field, two levels of lists and all maps deep. */
+/** Yields a copy of `value` for every way to replace one field or list item, at any depth, with one of VALUES. */
 function* mutations(value: unknown): Generator {
   if (typeof value !== "object" || value === null) return;
   for (const [key, member] of Object.entries(value)) {
@@ -47,7 +47,7 @@ for (const object of [
         live.put({ ...object, [part]: named });
         const rendered = await live.render();
         const shown = JSON.stringify(named);
-        // A value of a type that no API server lets through ends the component of its object, and of no other.
+        // A type that an API server would reject may fail the snippet for this object, but not for any other.
         for (const fault of rendered.outcome.isolated) assert.is(fault.id, "default/demo", shown);
         assert.ok(rendered.map("path-prefix.map").includes("bystander.example/ default_other_80"), shown);
         assert.equal(

@@ -1,4 +1,4 @@
-/** Objects of the ingress example's kinds, as short as a test needs them. */
+/** Minimal builders for the kinds that the ingress example watches. */
 
 export interface PathSpec {
   readonly path?: string;
@@ -11,7 +11,7 @@ const backend = (service: string, port: string | number): object => ({
   service: { name: service, port: typeof port === "number" ? { number: port } : { name: port } },
 });
 
-/** An Ingress in the namespace default with one rule; `host` "" = none. */
+/** An Ingress with one rule in the namespace `default`. An empty `host` is omitted. */
 export function ingress(name: string, host: string, paths: readonly PathSpec[], more: object = {}): object {
   return {
     apiVersion: "networking.k8s.io/v1",

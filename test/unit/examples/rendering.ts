@@ -1,4 +1,4 @@
-/** Renders a configuration of examples/ over objects held in real stores, and lets real HAProxies judge the result. */
+/** Renders a configuration from examples/ with real stores, and validates the result with real HAProxy binaries. */
 import { fileURLToPath } from "node:url";
 import {
   assertUsable,
@@ -36,7 +36,7 @@ export function objectsOf(name: string): KubeObject[] {
     .filter((object) => object.kind in RESOURCES);
 }
 
-/** What one render gave, as texts. */
+/** The output of one render, as text. */
 export interface Rendered {
   readonly cfg: string;
   readonly files: ReadonlyMap<string, string>;
@@ -56,7 +56,7 @@ export class Example {
   readonly #service: RenderService;
   readonly #byResource = new Map<string, ObjectStore[]>();
 
-  /** `extraContext`: values over those of the example. */
+  /** `extraContext` overrides the example's values. */
   constructor(name: string, extraContext: Readonly<Record<string, unknown>> = {}) {
     const loaded = loadFiles([examplePath(name)]);
     assertUsable(loaded.problems);
@@ -104,7 +104,7 @@ export class Example {
     return stores;
   }
 
-  /** One render as the service gives it. */
+  /** Renders once and returns the service's raw result. */
   renderOutcome(): Promise<RenderOutcome> {
     return this.#service.render(
       {
@@ -147,7 +147,7 @@ export const installedVersions = haproxyVersions.filter((version) => testHaproxy
 const spawner = createSpawner();
 const checkers = new Map<string, Checker>();
 
-/** What `haproxy -c` of a version says: "" when it accepts without a word. */
+/** The message of `haproxy -c` for a version, or "" if it accepts the files silently. */
 export async function verdict(rendered: Rendered, version: HaproxyVersion): Promise<string> {
   const binary = testHaproxy(version);
   if (binary === undefined) throw new Error(`HAProxy ${version} is not installed`);
@@ -158,7 +158,7 @@ export async function verdict(rendered: Rendered, version: HaproxyVersion): Prom
   return accepted ? message : `refused: ${message}`;
 }
 
-/** Ends what `verdict` started. */
+/** Stops the processes that `verdict` started. */
 export async function closeCheckers(): Promise<void> {
   for (const checker of checkers.values()) await checker.close();
   await spawner.close();

@@ -23,7 +23,7 @@ const files = (more = "", entry = "10.0.0.1") => [
   planFile("maps/a.map", "map", cutBlocks(`${entry}\n`)),
 ];
 
-/** Processes whose command line names a mirror of this test. */
+/** The processes whose command line contains one of this test's check directories. */
 const processes = () =>
   readdirSync("/proc").filter((pid) => {
     try {

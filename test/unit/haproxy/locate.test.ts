@@ -13,7 +13,7 @@ const test = needing(base, real === undefined ? "needs HAProxy 3.4, which could 
 const folder = mkdtempSync(join(tmpdir(), "haptic-locate-"));
 base.after(() => rmSync(folder, { recursive: true }));
 
-/** An executable named haproxy that says it is of a version. */
+/** Creates an executable named haproxy that reports the given version. */
 function pretending(version: string): string {
   const path = join(mkdtempSync(join(folder, "bin-")), "haproxy");
   writeFileSync(path, `#!/bin/sh\necho "HAProxy version ${version} 2020/01/01"\n`);

@@ -23,7 +23,7 @@ function frames(stream: string, cuts: readonly number[] = []): string[] {
   return texts;
 }
 
-// As HAProxy 3.4 and 3.0 answered `get map; add map; add map; del map` on one line.
+// The responses of HAProxy 3.4 and 3.0 to `get map; add map; add map; del map` on one line.
 const silent = 'type=str, found=yes, key="a", value="b"\n\n\n\n[3]: Key not found.\n\n';
 const prompted = '\n> type=str, found=yes, key="a", value="b"\n\n> \n> \n> [3]: Key not found.\n\n> ';
 

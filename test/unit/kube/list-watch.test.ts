@@ -33,7 +33,7 @@ const gone = {
   message: "too old resource version: 5 (280)",
 };
 
-/** Waits of the stream pass ten times faster; an attempt that lived 100 ms counts as a success. */
+/** Shortened retry delays. An attempt that lasted 100 ms counts as a success. */
 const BACKOFF = { baseMs: 20, capMs: 200, livedMs: 100 };
 
 class Bench {
@@ -53,7 +53,7 @@ class Bench {
     });
   }
 
-  /** The story so far, one word a signal. */
+  /** The signals received so far, one string each. */
   get story(): string[] {
     return this.signals.map((signal) => {
       if (signal.type === "RELIST") return `RELIST ${signal.reason}`;
@@ -80,7 +80,7 @@ class Bench {
 const isWatch = (exchange: Exchange): boolean => exchange.url.searchParams.has("watch");
 const isList = (exchange: Exchange): boolean => !isWatch(exchange);
 
-/** The question after a failure, whether the server is still the one that the version is of. */
+/** Expects the one-item list with which the client checks, after a failure, that its resourceVersion is still valid. */
 async function probe(bench: Bench): Promise<Exchange> {
   const exchange = await bench.server.take();
   assert.ok(isList(exchange));
@@ -88,7 +88,7 @@ async function probe(bench: Bench): Promise<Exchange> {
   return exchange;
 }
 
-/** A bench after `start`, list at 10 with a and b, and an accepted watch. */
+/** Starts a client that has listed a and b at resourceVersion 10 and has an open watch. */
 async function watching(options: WatchOptions = {}): Promise<{ bench: Bench; watch: Exchange }> {
   const bench = new Bench(await scriptedServer(), options);
   (await bench.server.take(isList)).json(200, listOf("10", ["a", "b"]));

@@ -5,11 +5,11 @@ import { scriptedServer, type Exchange } from "./scripted-server.ts";
 
 interface World {
   readonly client: KubeClient;
-  /** Group version in the index → address of its document. */
+  /** Maps each group version in the OpenAPI index to the URL of its document. */
   readonly index: Record<string, unknown>;
-  /** Path → status of its answer, in place of 200; 0 = none comes. */
+  /** Maps a path to a status to return instead of 200. With 0, there is no response. */
   readonly broken: Map<string, number>;
-  /** What was asked for since the last look: path and hash. */
+  /** The path and hash of each request since the last call. */
   readonly asked: () => string[];
   /** By group version: the document's title, or why there is none. */
   readonly read: (...apiVersions: string[]) => Promise<Record<string, string>>;

@@ -1,4 +1,4 @@
-/** A tiny HTTP server whose every answer the test writes: for faults that a real API server cannot be brought to show. */
+/** A small HTTP server whose responses the test writes, for faults that a real API server cannot be made to produce. */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
@@ -9,9 +9,9 @@ export interface Exchange {
   readonly body: string;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** Answers with JSON. */
+  /** Responds with JSON. */
   json(status: number, body: unknown, headers?: Record<string, string>): void;
-  /** Opens a watch answer; then event() and end(). */
+  /** Starts a watch response, which event() then writes to. */
   open(): void;
   event(type: string, object: unknown): void;
 }
@@ -19,12 +19,12 @@ export interface Exchange {
 export interface ScriptedServer {
   readonly url: string;
   readonly seen: Exchange[];
-  /** The next request that the predicate takes, whether it came already or comes later. */
+  /** Resolves with the next matching request, whether it has already arrived or not. */
   take(predicate?: (exchange: Exchange) => boolean): Promise<Exchange>;
   close(): Promise<void>;
 }
 
-/** With `script`, answers by it; without, requests wait for take(). */
+/** `script` handles each request. Without it, requests wait for take(). */
 export async function scriptedServer(script?: (exchange: Exchange, index: number) => void): Promise<ScriptedServer> {
   const seen: Exchange[] = [];
   const untaken: Exchange[] = [];

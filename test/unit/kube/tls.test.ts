@@ -20,7 +20,7 @@ interface SecureServer {
   readonly server: Server;
 }
 
-/** A server that wants a client certificate, answers reads, and keeps watches open. */
+/** A server that requires a client certificate, responds to reads and keeps watches open. */
 async function secureServer(identity: { certificate: string; key: string }, ca: string): Promise<SecureServer> {
   const clients: string[] = [];
   const server = createServer(

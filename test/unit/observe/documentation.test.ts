@@ -141,7 +141,7 @@ test("a pod that is gone leaves no series behind", async () => {
   figures.applied({ pod: "u1@c1", planId: "p", mode: "runtime", ok: true, reasons: [], tookMs: 1 });
   figures.applied({ pod: "u1@c1", planId: "p", mode: "rejected", ok: false, reasons: [], tookMs: 1 });
   assert.match(await figures.registry.metrics(), 'haptic_deploy_apply_total{pod="n/one",mode="runtime"} 1');
-  // Another container of the same pod is the same pod for the figures.
+  // A restarted container keeps its pod's metrics.
   figures.note({ type: "PODS.CHANGED", pods: [{ ...pod, id: "u1@c2" }] });
   assert.match(await figures.registry.metrics(), 'haptic_apply_rejected_total{pod="n/one"} 1');
   figures.note({ type: "PODS.CHANGED", pods: [] });
@@ -154,7 +154,7 @@ test("the component map shows the controller's charts, and an edge for every eve
   assert.equal(shown.toSorted(), charts.map(({ machine }) => machine.id).toSorted());
   for (const { machine, reads } of charts) {
     const drawn = new Set(edges.filter((edge) => edge.to === machine.id).flatMap((edge) => edge.types));
-    // podProbe and podApply talk to their parents only.
+    // podProbe and podApply exchange events only with their parents.
     for (const type of reads) assert.ok(drawn.has(type), `${machine.id} reads ${type}`);
     const bus = edges.filter((edge) => edge.to === machine.id && edge.source === undefined);
     for (const type of bus.flatMap((edge) => edge.types))

@@ -1,4 +1,6 @@
-/** Which lines keep a CA file's new content from taking effect at run time; e2e tests show that HAProxy is so. */
+/**
+ * Tests which configuration lines prevent a runtime update of a CA file. The e2e tests confirm this with real HAProxy.
+ */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { findStaleReference } from "../../../src/plan/files/ca-files.ts";

@@ -398,7 +398,7 @@ test("too many operations, or too many backends at once, become a reload", () =>
   assert.is(diff({ backends: many }, {}, { maxBackendChanges: 29 }).verdict, "reload");
 });
 
-/** What a worker would hold after the operations. */
+/** The state of an HAProxy worker after the runtime operations. */
 interface Model {
   backends: Map<string, Map<string, { at: string; weight: number; ready: boolean }>>;
   published: Set<string>;

@@ -1,4 +1,6 @@
-/** A map's difference must not depend on what was compared before: counts of keys move from list to list. */
+/**
+ * A map's diff must not depend on earlier diffs, although cached key counts are passed from one block list to the next.
+ */
 import fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -31,11 +33,11 @@ const change = fc.record({
   at: fc.nat({ max: 5 }),
   remove: fc.nat({ max: 2 }),
   insert: fc.array(block, { maxLength: 2 }),
-  /** Which of the plans before is the baseline, counted from the newest. */
+  /** Selects the earlier plan to diff against, counting back from the newest. */
   back: fc.nat({ max: 2 }),
 });
 
-/** Entries of a map in whose file each key stands once. */
+/** Parses the lines of a map whose keys are unique. */
 const entriesOf = (lines: readonly string[]): Map<string, string> =>
   new Map(lines.map((each) => each.split(" ") as [string, string]));
 
@@ -46,7 +48,7 @@ test("operations on single entries make of the old map what the new file says", 
   fc.assert(
     fc.property(keys, keys, fc.nat({ max: 4 }), fc.nat({ max: 4 }), (first, then, from, to) => {
       const [old, now] = [lines(first, from), lines(then, to)];
-      // One block in the place of one, whose ends may be equal.
+      // One block replaces another. They may have common leading and trailing lines.
       const { ops } = diffPlans(planOf(fresh([now])), planOf(fresh([old])), OPTIONS);
       const entries = entriesOf(old);
       for (const op of ops) {
@@ -68,7 +70,7 @@ test("operations on single entries make of the old map what the new file says", 
 test("a map's operations are those of a difference that nothing was compared before", () => {
   fc.assert(
     fc.property(fc.array(block, { maxLength: 6 }), fc.array(change, { maxLength: 6 }), (first, changes) => {
-      // The same block is the same object in every list, as a render leaves it.
+      // Equal blocks are the same object in every list, as in a real render.
       const known = new Map<string, Block>();
       const shared = (entries: Entries): Block[] =>
         fresh(entries).map((made) => {

@@ -1,4 +1,4 @@
-/** One test a row of the table of docs/concepts/reloads.md: what a change asks of a running HAProxy. */
+/** One test per row of the table in docs/concepts/reloads.md, which lists the changes that need a reload. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import {
@@ -26,7 +26,7 @@ const loadedWith = (names: Partial<Record<keyof LoadedFiles, readonly string[]>>
 
 const withServer = (more: object): World => ({ backends: { a: { servers: [server("s", "10.0.0.1", more)] } } });
 
-/** A reload whose only reason has all that a reader needs. */
+/** Asserts a reload with exactly one reason, which must have the expected text, a section and a hint. */
 function reloads({ verdict, reasons, reloads: told, ops }: PlanDiff, text: string | RegExp, field?: string): void {
   assert.is(verdict, "reload");
   assert.equal(ops, []);
@@ -257,7 +257,7 @@ test('row "an entry of a map or a crt-list of 12 KiB or more → reload"', () =>
   reloads(diff(map(`a ${wide}\n`), map("a 1\n")), text, "content");
   reloads(diff(map("a 1\n"), map(`a 1\n${long} b\n`)), text, "content");
   reloads(diff(map(`b 2\na ${long}\n`, true), map(`a ${long}\nb 2\n`, true)), text, "content");
-  // What is as it was, or only had such a value, needs none.
+  // No reload is needed if the long entry is unchanged, shortened or removed.
   assert.equal(kinds(diff(map(`a ${long}\nb 2\n`), map(`a ${long}\nb 1\n`)).ops), ["map_set"]);
   assert.equal(kinds(diff(map("a 1\n"), map(`a ${long}\n`)).ops), ["map_set"]);
   assert.equal(kinds(diff(map("b 1\n"), map(`a ${long}\nb 1\n`)).ops), ["map_del"]);

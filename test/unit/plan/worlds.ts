@@ -1,4 +1,4 @@
-/** Small worlds of plans: what a test says of backends, maps and files, as a plan. */
+/** Builds plans from a test's short description of backends, maps and files. */
 import {
   assemblePlan,
   type BackendRecord,
@@ -34,7 +34,7 @@ export interface World {
   certs?: Record<string, string>;
   caFiles?: Record<string, string>;
   crtList?: string;
-  /** The list's first entry is no default certificate. */
+  /** The crt-list's first entry is not used as a default certificate. */
   strict?: boolean;
   general?: Record<string, { text: string; reload: boolean }>;
   structure?: Record<string, string>;

@@ -1,4 +1,4 @@
-/** What a published file says of pods. */
+/** Tests the pod entries in the status of a published file. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { DeployedToPod } from "../../../src/config/index.ts";

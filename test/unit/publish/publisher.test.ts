@@ -1,4 +1,4 @@
-/** The publisher's desk before an API server made up here: what is written when, and what is not. */
+/** Tests which objects the publisher writes, and when, against a fake API server. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { KubeError } from "../../../src/common/errors.ts";
@@ -36,10 +36,10 @@ interface Scene {
   desk: Publisher;
   readonly plans: Map<string, RenderPlan>;
   threshold: number;
-  /** HAProxy accepts this plan, and a pod runs it. */
+  /** Simulates that HAProxy accepts this plan and a pod runs it. */
   accept(plan: RenderPlan): void;
   pass(): Promise<number>;
-  /** Another leader's desk. */
+  /** Replaces the publisher with a new one, as after a change of leader. */
   takeOver(): Promise<void>;
   cfg(): HAProxyCfg;
   names(): string[];
@@ -191,7 +191,7 @@ test("another plan of the same bytes writes nothing either", async () => {
   const twin = plan("global\n", [planFile("general/a", "general", cutBlocks("a"), { reloadOnChange: false })]);
   it.accept(twin);
   await it.pass();
-  // The pod's entry names the plan that the pod has.
+  // Ignore the HAProxyCfg status, which changes because it lists each pod's plan ID.
   assert.equal({ ...it.writes(), "haproxycfgs/status": 0 }, { ...before, "haproxycfgs/status": 0 });
 });
 

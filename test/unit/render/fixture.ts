@@ -1,4 +1,4 @@
-/** A small but whole configuration of routes, services and endpoints, with the stores to feed it. */
+/** A small but complete configuration of routes, services and endpoints, and the stores that feed it. */
 import { joinBlocks, type RenderPlan } from "../../../src/plan/index.ts";
 import {
   createRenderService,

@@ -147,7 +147,7 @@ test("of two routes that declare one backend the first counts, and the next take
 });
 
 test("an object that writes nothing leaves the file as it was, when it comes and when it goes", async () => {
-  // Only the backend stands at its place, so a route whose backend another one declares writes nothing.
+  // Make the snippet output only the backend, so that a route whose backend is already declared outputs nothing.
   const backends = (TEMPLATES["backends"] as string)
     .replace(/\n# route .*\n/, "\n")
     .replace("{%- end %}\n{{ plan", "{%- end -%}\n{{- plan");
@@ -546,7 +546,9 @@ test("a render that is abandoned leaves nothing that the next one could get wron
   assert.is(plan.id, fresh.id);
 });
 
-/** Mounts that come and go, text of snippets as strings, shared values, sections placed by hand. */
+/**
+ * A variant with conditionally rendered snippets, snippet output used as strings, shared values and explicit sections.
+ */
 const VARIANT: Readonly<Record<string, string>> = {
   ...TEMPLATES,
   "haproxy.cfg": `global

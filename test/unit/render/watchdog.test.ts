@@ -4,7 +4,7 @@ import * as assert from "uvu/assert";
 import { compileProgram } from "../../../src/render/index.ts";
 import { context, never, options, route, service, TEMPLATES, texts, world } from "./fixture.ts";
 
-/** A clock that stands still: the run never learns that its slice is over, as in a function that does not come back. */
+/** A frozen clock: the render never notices that its time slice is over, like a function that never returns. */
 const STUCK = { now: () => 0, watchdogMs: 400 };
 
 test("a root that does not come back is stopped, told, and nothing else is lost", async () => {
@@ -46,7 +46,7 @@ for (const [what, stuck] of [
     const on = world();
     on.put("routes", route("ns", "a", "a.example", "web"));
     const wanted = await service({ ...TEMPLATES, ...stuck }, { nonce: "n" }).render(context(on), never);
-    // The first look at the clock waits for longer than the watchdog does, as a process waits for its turn.
+    // One clock read blocks for longer than the watchdog's limit, as if the process had been descheduled.
     let waits = 1;
     const now = (): number => {
       if (waits > 0 && looked++ > 2) {

@@ -1,7 +1,7 @@
 /**
- * The template sets of test/sets: configurations in the style of real libraries, each over objects of its own. They compile,
- * render what their golden files and assertions say, render the same whatever the order of their objects' arrival, and an
- * HAProxy accepts the result. `UPDATE_GOLDEN=1` writes the golden files anew.
+ * Tests the configurations in test/sets, which resemble real libraries and have their own objects. Each must compile,
+ * match its golden files and assertions, render the same for any order of objects, and be accepted by HAProxy.
+ * `UPDATE_GOLDEN=1` rewrites the golden files.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -35,17 +35,17 @@ const names = readdirSync(FOLDER, { withFileTypes: true })
 
 /** One line of an asserts.yaml. */
 interface Assertion {
-  /** A rendered file; the texts and patterns below are looked for in it. */
+  /** The rendered file that the following strings and patterns are checked against. */
   readonly file?: string;
   readonly has?: readonly string[];
   readonly lacks?: readonly string[];
   readonly order?: readonly string[];
   readonly equals?: string;
-  /** Pattern (by line) → number of matches. */
+  /** The expected number of matches of each pattern. `^` and `$` match at line boundaries. */
   readonly count?: Readonly<Record<string, number>>;
-  /** Each is the beginning of an event, `REASON KIND NAMESPACE/NAME: MESSAGE`. */
+  /** Prefixes of expected events, in the form `REASON KIND NAMESPACE/NAME: MESSAGE`. */
   readonly events?: readonly string[];
-  /** Each is the beginning of an isolated fault, `SOURCE ID MESSAGE`. */
+  /** Prefixes of expected per-object render failures, in the form `SOURCE ID MESSAGE`. */
   readonly faults?: readonly string[];
 }
 
@@ -115,7 +115,7 @@ const eventsOf = (outcome: RenderOutcome): string[] =>
     ({ object, reason, message }) => `${reason} ${object.kind} ${object.namespace}/${object.name}: ${message}`,
   );
 
-/** Compares with the golden files; keys are not kept there. */
+/** Compares with the golden files, which omit files with private keys. */
 function golden(folder: string, files: readonly PlanFile[]): void {
   const out = join(folder, "out");
   const texts = new Map(
@@ -218,7 +218,7 @@ for (const name of names) {
     );
     const late = set.objects[0]!;
     for (const alias of stores.snapshot().aliases()) {
-      // Only the stores that would have held it take it.
+      // Add the object only to the stores that watch it.
       const alone = set.stores([late]).store(alias);
       if (alone !== undefined && alone.size > 0) stores.store(alias)!.upsert(late);
     }

@@ -119,7 +119,7 @@ test("After any sequence of writes and relists the store equals a naive model, a
           const changed = store.remove({ metadata: { namespace: step.namespace, name: step.name } });
           assert.is(changed, before !== model.content().length);
         } else if (step.do === "relist") {
-          // A list that breaks off, then a whole one.
+          // An interrupted list, then a complete one.
           store.beginReplace();
           for (const object of step.objects.slice(0, step.brokenAfter)) put(object);
           store.beginReplace();

@@ -6,7 +6,7 @@ const COUNT = 12_000;
 const key = (i: number): string => String(i).padStart(6, "0");
 
 test("A tree of three levels stays whole while its nodes split, empty and merge in every direction", () => {
-  // Forwards, backwards and from the middle outwards: each empties other nodes first.
+  // Delete in different orders, so that different nodes become empty first.
   const orders: ((i: number) => number)[] = [
     (i) => i,
     (i) => COUNT - 1 - i,
@@ -22,7 +22,7 @@ test("A tree of three levels stays whole while its nodes split, empty and merge 
     }
     const full = tree.version();
     for (let i = 0; i < COUNT; i++) {
-      // Every 50th stays until the end, and some come back.
+      // Every 50th key stays until the end, and some deleted keys are inserted again.
       if (i % 50 !== 0) {
         assert.ok(tree.delete(key(order(i))));
         held.delete(order(i));

@@ -22,7 +22,7 @@ const setup = (): Setup => ({
   files: { lib: "{% var V = 1 %}{% type T struct { X int } %}{% macro M %}m{% end %}" },
 });
 
-/** These are tried in every way; the other names of prototypes in the ways that differ by name. */
+/** These names are tried in every case. Other prototype member names are tried in a subset of the cases. */
 const core = [
   "constructor",
   "__proto__",
@@ -116,7 +116,8 @@ function attacks(word: string): string[] {
     `{% var w = map[string]any{${quoted}: "x"} %}{{ keys(w) | join(",") | len() }}`,
     `{% v, ok := h[${quoted}] %}{{ ok }}`,
     `{{ sort_by([]any{h}, []string{${quoted}}) | len() }}`,
-    // Parts of lists are views, structs and pointers have classes: none of their members is reachable.
+    // Subslices, structs and pointers are class instances internally. None of their JavaScript members may be
+    // reachable.
     `{% var k any = ${quoted} %}{% var v any = a[:1] %}{{ v[k] }}`,
     `{% var v any = a[:1] %}{% v[${quoted}] = 1 %}{{ len(v) }}`,
     `{% type S struct { X int } %}{% var v any = S{1} %}{{ v | dig(${quoted}) | tostring() }}`,

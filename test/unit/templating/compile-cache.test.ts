@@ -4,7 +4,7 @@ import * as assert from "uvu/assert";
 import { CompileCache, createEngine } from "../../../src/templating/index.ts";
 import { run } from "./engine.ts";
 
-/** The versions of each template. Some break their users, fail while running or close a cycle. */
+/** The versions of each template. Some break the templates that use them, fail at run time or create a cycle. */
 const VERSIONS = {
   main: [
     '{{ render_glob "part-*" }}',

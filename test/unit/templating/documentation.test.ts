@@ -9,7 +9,7 @@ import { compile, render, type Setup } from "./engine.ts";
 const page = (name: string): URL => new URL(`../../../docs/reference/${name}`, import.meta.url);
 
 test("docs/reference/functions.md says what the functions say", () => {
-  // Written anew by node tools/generate/functions-page.ts.
+  // To update the page, run `node tools/generate/functions-page.ts`.
   assert.is(readFileSync(page("functions.md"), "utf8"), functionsPage(providedFamilies, valueMethods));
 });
 
@@ -45,7 +45,7 @@ const routes = [
   },
 ];
 
-/** What examples with routes see. */
+/** The globals for examples that use routes. */
 const withRoutes: Setup = {
   resources: new Map([["routes", schemas.resource("example.org/v1", "routes", "routes")]]),
   globals: { resources: { type: "Stores" } },
@@ -61,7 +61,7 @@ for (const [, options, template, kind, expected] of examples) {
     const given = JSON.parse(options ?? "{}") as { snippets?: Record<string, string>; routes?: boolean };
     const setup: Setup = { files: given.snippets ?? {}, ...(given.routes === true ? withRoutes : {}) };
     if (kind === "output") {
-      // The render service adds the last line end where it lacks.
+      // The render service adds a missing final newline.
       const output = render(template!, setup);
       assert.is(output.endsWith("\n") ? output : `${output}\n`, expected);
     } else if (kind === "failure") {

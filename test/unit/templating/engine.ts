@@ -10,7 +10,7 @@ import {
 } from "../../../src/templating/index.ts";
 
 export interface Setup {
-  /** Further templates of the set. */
+  /** Additional templates, by name. */
   readonly files?: Readonly<Record<string, string>>;
   /** Values of `any` globals. */
   readonly data?: Readonly<Record<string, unknown>>;
@@ -38,7 +38,7 @@ export function compile(text: string, setup: Setup = {}): ReturnType<typeof crea
   });
 }
 
-/** The output of a template; throws a compile problem's text, or the TemplateError of the run. */
+/** Returns a template's output. Throws on a compile error, or with the TemplateError of the run. */
 export function render(text: string, setup: Setup = {}): string {
   const set = compile(text, setup);
   if (set.problems.length > 0) throw new Error(set.problems.map((problem) => problem.text).join("\n"));

@@ -9,7 +9,7 @@ import { families } from "../../../src/templating/index.ts";
 import { compile, run } from "./engine.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 
-/** Whole templates to cut up: the golden inputs and the examples of all functions. */
+/** Templates to mutate: the golden inputs and the examples of all functions. */
 const corpus = [
   ...globSync(join(import.meta.dirname, "../../golden/templating/*.in.yaml")).flatMap((file) => {
     const { template, snippets } = parse(readFileSync(file, "utf8")) as {

@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createEngine, Profile, runSync, type TemplateSource } from "../../../src/templating/index.ts";
 
-/** A clock that a template's `work` moves on. */
+/** Profiles templates with a fake clock that the template function `work` advances. */
 function measured(sources: readonly TemplateSource[], trace?: string[]) {
   let clock = 0;
   const set = createEngine({

@@ -8,9 +8,9 @@ import { runawayFiles, runaways } from "../../support/runaways.ts";
 import { compile, render } from "./engine.ts";
 
 /**
- * Templates that would run for ever, or fill the memory. Each ends with an error that says why, within a bounded amount of
- * work, and pauses on its way. Times are not judged: the machine may be busy; a stretch without a pause is bounded by the
- * work it may do.
+ * Each template that would run forever or exhaust memory must pause along the way, and stop with a clear error after a
+ * bounded amount of work. Durations are not asserted, because the machine may be busy. The engine bounds the work
+ * between two pauses instead.
  */
 for (const [name, template, message] of runaways) {
   test(`${name} is stopped`, async () => {
@@ -41,7 +41,7 @@ for (const [name, template, message] of runaways) {
       assert.is((error as TemplateError).code.replace("_RUN", "_LIMIT"), "HAPTIC_E_TEMPLATE_LIMIT");
       assert.match((error as TemplateError).message, message);
     }
-    // What is stopped by its fuel has let others run all the time.
+    // A run that reaches its work limit (fuel) must have yielded to the event loop along the way.
     if (message.source === "fuel limit") assert.ok(served > 3, String(served));
   });
 }

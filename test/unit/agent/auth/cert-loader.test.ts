@@ -1,4 +1,4 @@
-/** Certificates are read again when they turn, whoever turns them in whatever way; what cannot be used leaves the former ones. */
+/** Rotated certificates are reloaded however the files are replaced. Invalid files leave the previous ones in use. */
 import { copyFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ const base = mkdtempSync(join(tmpdir(), "haptic-credentials-"));
 const authority = await createAuthority("dev", new Date());
 let folders = 0;
 
-/** A folder as the kubelet mounts it, with an identity of its own. */
+/** Creates a folder with a new certificate and key, laid out as the kubelet mounts a Secret. */
 async function identity(): Promise<string> {
   folders += 1;
   const dir = join(base, `${folders}`);
@@ -23,7 +23,7 @@ async function identity(): Promise<string> {
 const told = ({ current }: CredentialDirectory): string[] =>
   [current.cert, current.key, current.ca].map((bytes) => String(bytes));
 
-/** Ways in which all three files become those of another folder. */
+/** Different ways to replace all three files with those of another folder. */
 const WAYS: Readonly<Record<string, (from: string, to: string) => void>> = {
   "copied over": (from, to) => FILES.forEach((name) => copyFileSync(join(from, name), join(to, name))),
   "moved over": (from, to) =>

@@ -1,7 +1,9 @@
 /**
- * The agent's write layer at work, applies, folds, reloads, roll backs, promotions, on a disk that is cut or fails at random
- * calls. After each cut the judge looks at the tree, then another agent starts on it: it must come back with the old set
- * or the new one and say which, and an acknowledged change must be there.
+ * Runs the agent's write layer (applies, checkpoints, reloads, rollbacks and promotions to last known good) while file
+ * system calls fail at random. A "cut" is a simulated crash during a call.
+ *
+ * After each fault, an independent checker (the judge) inspects the agent's directory tree, and a new agent starts on
+ * it. That agent must recover either the old or the new file set, report which one, and keep every acknowledged change.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -22,9 +24,9 @@ import { Judge } from "./judge.ts";
 
 export interface CampaignReport {
   readonly turns: number;
-  /** Turns in which the fault happened, by what was under way. */
+  /** The number of faults, by the operation that they interrupted. */
   readonly struck: Readonly<Record<string, number>>;
-  /** Which set an agent came back with. */
+  /** How often the restarted agent recovered the old file set, and how often the new one. */
   readonly claimed: { readonly old: number; readonly new: number };
   readonly violations: readonly string[];
 }
@@ -37,10 +39,10 @@ const KINDS: readonly (readonly [RegExp, FileKind])[] = [
   [/\.pem$/, "cert"],
 ];
 const LINES_A_BLOCK = 8;
-/** Applies, folds and reloads after which a tree is thrown away: all sets are told to the judge. */
+/** The number of file sets after which a new tree is started, because the judge has to remember them all. */
 const TREE_TURNS = 200;
 
-/** Small blocks, so that a change is some of many. */
+/** Splits the files into small blocks, so that a change affects only a few of many. */
 function setOf(files: Files): TestSet {
   const set = new Map<string, TestFile>();
   for (const [path, text] of Object.entries(files)) {
@@ -73,7 +75,7 @@ class Campaign {
   /** All sets of this tree that were ever accepted, by plan id. */
   readonly #sets = new Map<string, Files>();
   #now: Known = { planId: "", files: {} };
-  /** What a refused reload goes back to. */
+  /** The ID of the plan that a rejected reload rolls back to. */
   #former = "";
   readonly #struck: Record<string, number> = {};
   readonly #claimed = { old: 0, new: 0 };
@@ -95,7 +97,7 @@ class Campaign {
     return { turns, struck: this.#struck, claimed: this.#claimed, violations: this.violations };
   }
 
-  /** A new tree with a first set. */
+  /** Starts a new tree with an initial file set. */
   async newTree(): Promise<void> {
     this.#store?.close();
     this.#trees += 1;
@@ -118,7 +120,7 @@ class Campaign {
     return this.#sets.size > TREE_TURNS;
   }
 
-  /** Another process: reads the tree, finds the worker. */
+  /** Simulates the start of a new agent process, which recovers its state from the tree. */
   async #boot(): Promise<{ intact: boolean }> {
     this.#store = new StateStore({
       baseDir: this.#base,
@@ -137,7 +139,7 @@ class Campaign {
     return 1_700_000_000_000 + this.#number;
   }
 
-  /** The worker that serves; `another` = it was started just now. */
+  /** Connects the store to a fake HAProxy worker. `another` simulates a newly started one. */
   #attach(another: boolean): void {
     if (another) this.#worker += 1;
     const info = {
@@ -196,7 +198,7 @@ class Campaign {
       ? fullShipment(setOf(next.files), options)
       : deltaShipment(setOf(this.#now.files), setOf(next.files), options);
     const parts = new Map<string, Part>();
-    // A large body lies in a file already: whatever becomes of it is the fold's affair.
+    // Sometimes pass the parts as staged files, as for a large request body. The checkpoint then handles those files.
     const staged = this.#random() < 0.2;
     for (const [path, blocks] of made.parts) {
       const bytes = Buffer.concat(blocks);
@@ -224,13 +226,13 @@ class Campaign {
       await changes.operateEntry(store, entry, outcome.set);
       changes.commitEntry(store, entry, outcome.set);
     } catch {
-      // As the chart does: the entry stands, so it goes forward, by a reload.
+      // As in the agent's state machine: the journal entry is already written, so complete the change with a reload.
       await changes.requireReload(store, entry, outcome.set, "the operations cannot be noted as done");
     }
     if (this.#random() < 0.2) await this.#plans.store(next.planId, [Buffer.from(`plan ${next.planId}`)]);
   }
 
-  /** `refused` = HAProxy does not take it, and the former set comes back. */
+  /** Applies a file set with a reload. With `refused`, HAProxy rejects it and the previous set is restored. */
   async #reload(next: Known, refused: boolean, first = false): Promise<void> {
     const store = this.#store;
     if (first) this.#attach(true);
@@ -240,7 +242,7 @@ class Campaign {
     await changes.takeForReload(store, manifest, outcome.set);
     await store.checkpoint();
     if (refused) {
-      // Sets that waited for their reload fall with it: what the worker runs comes back.
+      // Sets that were waiting for a reload are discarded too. The rollback restores the set that the worker runs.
       this.#former = store.tree.readSet(store.model.rollbackSet!).model.planId;
       await changes.rollBack(store);
     } else {
@@ -250,12 +252,12 @@ class Campaign {
     if (first) this.#now = next;
   }
 
-  /** One turn: something happens, and the disk is cut in the middle of it (or just after it). */
+  /** Runs one random operation and crashes during it or just after it. */
   async cut(): Promise<void> {
     await this.#prepare();
     const before = this.#now;
     const { name, next, run } = this.#action();
-    // The number of calls differs; what lies behind the last one is a cut after the end.
+    // Operations make varying numbers of calls. A position beyond the last call means a crash after the operation.
     this.#disk.plan({ kind: "cut", at: 1 + whole(this.#random, 1 + whole(this.#random, 40)) });
     let acknowledged = false;
     let failure: string | undefined;
@@ -267,7 +269,7 @@ class Campaign {
       failure = textOf(error);
     }
     const { struck } = this.#disk;
-    // What is still under way in this process must find the disk dead until it has come to its end.
+    // Keep the disk dead until the crashed agent's pending work has finished.
     await settle();
     this.#disk.plan(undefined);
     this.#close();
@@ -276,7 +278,7 @@ class Campaign {
     await this.#restart(name, before, next, acknowledged && name !== "refused reload");
   }
 
-  /** The same with errors instead of an end: the agent goes on, and is whole again when the disk is. */
+  /** Like `cut`, but injects errors. The agent keeps running and must recover when the disk does. */
   async fail(code: ErrorCode, only?: string): Promise<void> {
     await this.#prepare();
     let before = this.#now;
@@ -301,7 +303,7 @@ class Campaign {
     this.#count(struck ? `${name}, ${code}` : "none");
     const ends = this.#random() < 0.4;
     if (!ends) {
-      // The disk is well again: what was owed to the files is caught up with.
+      // The disk works again, so the next checkpoint must bring the files up to date.
       this.#disk.plan(undefined);
       const claim = this.#store.model.planId;
       if (name === "apply" && failure === undefined && claim !== next.planId)
@@ -309,7 +311,7 @@ class Campaign {
       await this.#store.checkpoint().catch((error: unknown) => this.#violation(`${name}, ${code}: ${String(error)}`));
       const found = await this.#judge.judge(this.#base);
       if (found.current !== claim) this.#violation(`${name}, ${code}: claims ${claim}, the files are ${found.current}`);
-      // The same process goes on: the next change stands on what it claims.
+      // The same agent continues. Base the next change on the plan that it reports.
       const files = this.#sets.get(claim);
       if (files !== undefined && this.#random() < 0.7) {
         before = this.#now = { planId: claim, files };
@@ -344,14 +346,14 @@ class Campaign {
       run: async () => {
         await this.#apply(next);
         if (this.#random() > 0.15) return;
-        // A later apply that changes nothing says that the gate has passed the plan.
+        // A later apply without changes tells the agent that the controller has validated the plan.
         const manifest = { ...this.#shipment(next, false).manifest, validated_plan_id: next.planId, changed: [] };
         await changes.stageApply(this.#store, manifest, new Map());
       },
     };
   }
 
-  /** Something is in the journal already, now and then, and a reload may be owed. */
+  /** Runs up to two applies first, so that the journal sometimes has entries. A reload may also be pending. */
   async #prepare(): Promise<void> {
     if (this.due) await this.newTree();
     const applies = whole(this.#random, 3);
@@ -367,7 +369,7 @@ class Campaign {
     this.#store.close();
   }
 
-  /** The judge looks, another agent starts, the judge looks again. */
+  /** Checks the tree, starts a new agent on it and checks it again. */
   async #restart(what: string, before: Known, next: Known, acknowledged: boolean): Promise<void> {
     const found = await this.#judge.judge(this.#base);
     if (found.current === "") this.#violation(`${what}: the files are a mixture ${found.remarks.join(", ")}`);
@@ -393,7 +395,7 @@ class Campaign {
     const files = this.#sets.get(claim);
     if (files === undefined) return this.newTree();
     this.#now = { planId: claim, files };
-    // The owed reload runs, so that turns do not pile up on it.
+    // Usually complete the pending reload, so that later rounds do not all queue behind it.
     if (this.#store.model.pendingReload !== null && this.#random() < 0.7) {
       this.#attach(true);
       changes.noteLoaded(this.#store);
@@ -412,14 +414,14 @@ class Campaign {
 const settle = (): Promise<void> => new Promise((wake) => setImmediate(() => setImmediate(wake)));
 const textOf = (error: unknown): string => (error instanceof Error ? (error.stack ?? error.message) : String(error));
 
-/** `count` cuts at random points. */
+/** Runs `count` rounds with a crash at a random point. */
 export async function cuts(count: number, seed: number, said?: (done: number) => void): Promise<CampaignReport> {
   return campaign(count, seed, (one) => one.cut(), said);
 }
 
 const ERRORS: readonly (readonly [ErrorCode, string?])[] = [["ENOSPC"], ["EIO"], ["EROFS"], ["EIO", "rename"]];
 
-/** `count` times an error of each kind, in turn. */
+/** Runs `count` rounds with a disk error, cycling through the kinds of error. */
 export async function errors(count: number, seed: number, said?: (done: number) => void): Promise<CampaignReport> {
   let turn = 0;
   return campaign(count, seed, (one) => one.fail(...ERRORS[turn++ % ERRORS.length]!), said);

@@ -1,4 +1,7 @@
-/** `npm run test:disk-faults -- [--count 10000] [--seed N]`: cuts and errors of the agent's disk at random points; ends with 1 on a violation. */
+/**
+ * `npm run test:disk-faults -- [--count 10000] [--seed N]` injects crashes and disk errors into the agent's writes at
+ * random points. It exits with 1 if the agent does not recover correctly.
+ */
 import { parseArgs } from "node:util";
 import { cuts, errors } from "./campaign.ts";
 

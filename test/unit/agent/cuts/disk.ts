@@ -1,7 +1,8 @@
 /**
- * A disk that ends or fails at a chosen call: stands between the agent's write layer and node:fs. A cut is what a kill or a
- * loss of power is to the files: the call under way is done, half done or not begun, and none comes after it. An error is
- * what a full, broken or read-only file system answers, to one call or to all for a while.
+ * Patches node:fs to inject a fault at a chosen call.
+ *
+ * A cut simulates a kill or power loss: the current call is completed, partly done or not started, and no later call
+ * has any effect. An error simulates a full, broken or read-only file system, for one call or several.
  */
 import fs, { type MakeDirectoryOptions, type RmOptions } from "node:fs";
 import promises, { type FileHandle } from "node:fs/promises";
@@ -18,20 +19,20 @@ export type Plan =
       readonly kind: "error";
       readonly at: number;
       readonly code: ErrorCode;
-      /** So many calls fail. */
+      /** The number of calls that fail. */
       readonly count: number;
-      /** Only calls of this name count and fail (`rename`). */
+      /** If set, only calls with this name, such as `rename`, are counted and fail. */
       readonly only?: string;
     };
 
-/** What a call throws after the cut: nobody is there any more who could catch it. */
+/** Thrown by every call after the simulated crash. */
 class Cut extends Error {}
 
 const original = { ...fs };
 const originalPromises = { ...promises };
 
 export class Disk {
-  /** Changing calls since the last plan. */
+  /** The number of modifying calls since `plan` was last called. */
   calls = 0;
   /** A planned fault has happened. */
   struck = false;
@@ -61,7 +62,7 @@ export class Disk {
     syncBuiltinESMExports();
   }
 
-  /** `half` does a part of the call; undefined = it is done or not. Returns whether the call shall go on. */
+  /** Throws if a fault is due at this call. `half` performs the part of the call that takes effect before the fault. */
   #before(name: string, half?: () => void): void {
     if (this.#dead) throw new Cut("the process is gone");
     const plan = this.#plan;
@@ -72,7 +73,7 @@ export class Disk {
       if (this.#failing === 0 || !hits(plan.code, name)) return;
       this.#failing -= 1;
       this.struck = true;
-      // A write may have got a part of its way.
+      // A failing write may be partly done.
       if (plan.code !== "EROFS" && this.#random() < 0.5) half?.();
       throw Object.assign(new Error(`${plan.code}: injected, ${name}`), { code: plan.code });
     }
@@ -147,7 +148,7 @@ export class Disk {
     return Object.assign(handle, { write: guarded });
   }
 
-  /** A part of a folder's removal. */
+  /** Removes a random part of a folder, like an interrupted removal. */
   #removeSome(path: string): void {
     const stat = original.lstatSync(path, { throwIfNoEntry: false });
     if (stat === undefined) return;
@@ -161,7 +162,7 @@ export class Disk {
   }
 }
 
-/** Which calls an error code can be the answer of: a full disk still lets go. */
+/** Whether a call can fail with this code. Removing and truncating still work on a full disk. */
 function hits(code: ErrorCode, name: string): boolean {
   return code !== "ENOSPC" || !["rm", "truncate"].includes(name);
 }

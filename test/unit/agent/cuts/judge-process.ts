@@ -1,6 +1,6 @@
 /**
- * The judge of the cuts, a program of its own that shares no code with the agent: is told sets of files, then asked which
- * of them a tree holds. Messages: `know` a set, `judge` a tree.
+ * The checker for the disk fault tests. It runs as a separate process and shares no code with the agent. `know`
+ * messages register file sets, and a `judge` message asks which of them an agent's directory contains.
  */
 import { lstatSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -11,11 +11,11 @@ export type JudgeOrder =
   | { readonly do: "judge"; readonly base: string };
 
 export interface Judgement {
-  /** The set that `current` holds; "" = none that is known: a mixture. */
+  /** The ID of the set in `current`, or "" if its files match no registered set. */
   readonly current: string;
-  /** The set that HAProxy would go back to; "" = none that is known, undefined = there is none. */
+  /** The ID of the rollback set, "" if its files match no registered set, or undefined if there is none. */
   readonly lastGood: string | undefined;
-  /** What is not as it shall be. */
+  /** Other problems, such as wrong symlinks. */
   readonly remarks: readonly string[];
 }
 
@@ -49,12 +49,12 @@ function judge(base: string): Judgement {
     readlinkSync(join(base, ".haptic", "lkg"));
     lastGood = setOf(join(base, ".haptic", "lkg"));
   } catch {
-    // There is none yet.
+    // There is no last known good set yet.
   }
-  // Every name in the base directory leads into the set in force.
+  // Every symlink in the base directory must point into `current`, the active set.
   for (const name of readdirSync(base)) {
     const place = join(base, name);
-    // `current.new` is left where a cut came between making and renaming it.
+    // `current.new` remains if a crash came between creating and renaming it.
     if (name === ".haptic" || name.startsWith("current") || !lstatSync(place).isSymbolicLink()) continue;
     if (readlinkSync(place) !== join("current", name)) remarks.push(`${name} leads to ${readlinkSync(place)}`);
   }

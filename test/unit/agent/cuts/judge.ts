@@ -1,4 +1,4 @@
-/** The tests' side of the judge's program. */
+/** The client of judge-process.ts, which checks an agent's files after a disk fault. */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";

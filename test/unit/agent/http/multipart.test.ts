@@ -20,7 +20,9 @@ const naming = (paths: Iterable<string>): Manifest =>
   ({ ...manifest, changed: [...paths].map((path) => ({ path })) }) as Manifest;
 let staged = 0;
 
-/** A request whose body comes in chunks cut at the given places; a small one whose length is declared is read whole. */
+/**
+ * Reads a request body that is split into chunks at `cuts`. A small body with a declared length is read in one piece.
+ */
 function read(
   body: Buffer,
   contentType: string,

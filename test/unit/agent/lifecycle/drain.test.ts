@@ -49,7 +49,7 @@ test("The socket answers GET /drain when it is over, and nothing else", async ()
     () => assert.unreachable(),
     (error: Error) => assert.match(error.message, "404"),
   );
-  while (letGo === 0) await new Promise((resolve) => setTimeout(resolve, 10)); // an HAProxy that is not there is let go
+  while (letGo === 0) await new Promise((resolve) => setTimeout(resolve, 10)); // released even without HAProxy
   await server.close();
 });
 

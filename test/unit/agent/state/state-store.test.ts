@@ -41,7 +41,7 @@ const textFile = (path: string, text: string): StoredFile => {
   return { path, kind: "map", reload_on_change: false, digest: rootDigest([block]), size: block.size, blocks: [block] };
 };
 
-/** A tree with a good set `p1` (a.map, b.map), promoted, and then `p2` with another b.map. */
+/** Creates a directory with the last known good set `p1` (a.map, b.map), followed by `p2` with a different b.map. */
 async function twoSets(): Promise<string> {
   bases += 1;
   const base = join(dir, `base-${bases}`);
@@ -62,7 +62,7 @@ async function twoSets(): Promise<string> {
   return base;
 }
 
-/** Writes over a file's own bytes: the inode stays, as a broken disk or a careless hand leaves it. */
+/** Corrupts a file in place, keeping its inode, as a disk fault or a manual edit would. */
 const spoil = (base: string): void => writeFileSync(join(base, "current", "maps", "b.map"), "spoilt\n");
 
 test("a file that was changed or lost beside the agent makes the plan unknown, and its content is asked for anew", async () => {
@@ -73,7 +73,7 @@ test("a file that was changed or lost beside the agent makes the plan unknown, a
     assert.equal(await store.recover(), { intact: false });
     assert.is(store.model.planId, "");
     assert.equal([...store.model.files.keys()].toSorted(), ["haproxy.cfg", "maps/a.map"]);
-    // The controller sends it again: what lies there now is not taken for it, although the digest is the same.
+    // The controller resends the file. The corrupt copy must not be reused, although its recorded digest matches.
     store.model.files.set("maps/b.map", textFile("maps/b.map", "second\n"));
     store.model.planId = "p2";
     store.model.seq += 1;
@@ -107,7 +107,7 @@ test("what HAProxy reads stays while it reads, though a fold comes meanwhile", a
   const foldMore = async (): Promise<void> => {
     store.model.seq += 1;
     await store.checkpoint();
-    // Folders that are not needed any more go beside.
+    // Obsolete folders are removed in the background.
     await sleep(50);
   };
   store.model.rollbackSet = null;
@@ -126,7 +126,7 @@ test("the same is noticed by a running agent, which settles it before the next a
   await store.recover();
   assert.equal(await store.checkFiles(), []);
   rmSync(join(base, "current", "maps", "b.map"));
-  // A fold finds the file gone.
+  // The checkpoint finds that the file is missing.
   store.model.seq += 1;
   await store.checkpoint().then(
     () => assert.unreachable("there is nothing to link"),
@@ -194,7 +194,7 @@ test("what was remembered of an entry for the next worker is forgotten once it i
   assert.is(store.pendingEntries.length, 0);
   assert.is(store.journalLingers, false);
   store.close();
-  // A kill between the fold and the cut of the journal.
+  // Simulate a kill between the checkpoint and the truncation of the journal.
   writeFileSync(store.tree.journalPath, journal);
   const next = holdingAt(dir);
   assert.equal(await next.recover(), { intact: true });
@@ -224,7 +224,7 @@ test("a file's content can be read at any moment of a fold", async () => {
     await store.replace({ ...model, planId: "p1" });
     store.model.files.set(path, ofBlocks([one!, two!]));
     store.model.seq += 1;
-    // The next set, whose operations are under way while the former one is folded.
+    // The next version of the file is read for runtime operations while the previous one is being checkpointed.
     const next = ofBlocks([one!, two!, three!]);
     let isFolded = false;
     const folding = store.checkpoint().then(() => {

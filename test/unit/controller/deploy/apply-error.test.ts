@@ -1,4 +1,4 @@
-/** What is told of an apply that an agent refused. */
+/** Tests the error message for an apply that an agent rejected. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { ApplyResult } from "../../../../src/agent/api.ts";

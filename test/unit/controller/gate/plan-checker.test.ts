@@ -10,7 +10,7 @@ const planOf = (text: string): RenderPlan => {
   return assemblePlan({ ...trees, files: trees.files.update(new Map([[file.path, file]])) });
 };
 
-/** Checks that end when the test says so. */
+/** A PlanChecker whose checks finish when the test completes them. */
 function rig() {
   const plans = new PlanCache();
   const ends: (() => void)[] = [];
@@ -23,7 +23,7 @@ function rig() {
   return { plans, ends, told, verdicts };
 }
 const { signal } = new AbortController();
-/** Lets what waits for promises go on. */
+/** Lets pending promise callbacks run. */
 const settled = (): Promise<void> => new Promise((done) => setImmediate(done));
 
 test("a plan is there when its verdict comes, however many were rendered during the check", async () => {

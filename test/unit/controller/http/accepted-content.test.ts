@@ -1,4 +1,7 @@
-/** Acceptance and isolation together, over the real renderer. The check rejects the word BAD, and ONCE when it occurs twice. */
+/**
+ * Tests the acceptance of HTTP content together with isolation, using the real renderer. The fake check rejects the
+ * word BAD, and the word ONCE when it occurs twice.
+ */
 import { once } from "node:events";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,5 +1,5 @@
 // runner: needs haproxy
-/** Isolation over the real renderer and HAProxy's real check. */
+/** Tests the isolation of objects that break the configuration, with the real renderer and a real `haproxy -c`. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { dataplaneOf, assembleAndCheck, toTemplateSources, watchSpecs } from "../../../../src/config/index.ts";

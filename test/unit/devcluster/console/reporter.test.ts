@@ -1,4 +1,4 @@
-/** What `haptic dev` tells of the lines that its parts print. */
+/** Tests how `haptic dev` reports the log lines of its processes. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { ConsoleReporter } from "../../../../src/devcluster/console/reporter.ts";

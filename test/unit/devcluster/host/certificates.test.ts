@@ -58,7 +58,7 @@ test("an identity is written as a mounted Secret looks, the key for the owner al
   writeIdentity(join(folder, "tls"), await authority.issue(["a"], "client"), authority);
   assert.is(statSync(join(folder, "tls", "tls.key")).mode & 0o777, 0o600);
   assert.match(readFileSync(join(folder, "tls", "ca.crt"), "utf8"), "BEGIN CERTIFICATE");
-  // What a kill or somebody's hand left is in nobody's way.
+  // Leftovers from a kill or a manual edit must not block the next write.
   symlinkSync("..gone", join(folder, "tls", "....data_tmp"));
   rmSync(join(folder, "tls", "tls.crt"));
   writeFileSync(join(folder, "tls", "tls.crt"), "by hand");

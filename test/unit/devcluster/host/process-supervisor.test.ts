@@ -12,7 +12,7 @@ test.after(() => rmSync(folder, { recursive: true, force: true }));
 function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
-    // A zombie answers too; it runs no more.
+    // A zombie also accepts the signal, but is no longer running.
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
   } catch {
     return false;

@@ -10,7 +10,7 @@ const launcher = resolve(import.meta.dirname, "../../../../bin/haptic.mjs");
 const folder = mkdtempSync(join(tmpdir(), "haptic-program-"));
 test.after(() => rmSync(folder, { recursive: true, force: true }));
 
-/** What bin/haptic.mjs gives Node: a Node that says its version and its arguments. */
+/** Returns the arguments that bin/haptic.mjs passes to Node, using a fake Node that prints them. */
 function launched(args: readonly string[]): string[] {
   const node = join(folder, "node");
   writeFileSync(node, `#!/bin/sh\nif [ "$1" = -p ]; then echo 24.0.0; else printf '%s\\n' "$@"; fi\n`, { mode: 0o755 });

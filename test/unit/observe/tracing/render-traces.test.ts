@@ -16,7 +16,7 @@ function begin(limit?: number) {
     now = time;
     traces.note(event, id);
   };
-  /** A render from its trigger on, released. */
+  /** Records a render from its trigger until its plan is released for deployment. */
   const render = (time: number, id: string, planId: string, seq: number): void => {
     at(time, id, { type: "RESOURCES.CHANGED", watch: "w", alias: "services", count: 2, revision: seq });
     at(time, id, { type: "RECONCILE.TRIGGERED", reason: "resource_change", coalescible: true });

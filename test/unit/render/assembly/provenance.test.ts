@@ -1,4 +1,4 @@
-/** What a reload's reason says of who made the change: templates, objects, lines, without secrets. */
+/** A reload's reason names the templates, objects and lines that caused it, without revealing secrets. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { AGENT_OPS_34 } from "../../../../src/agent/capabilities.ts";
@@ -153,7 +153,7 @@ test("another configuration is named, with the object that a backend was rendere
   );
   const pause = async (): Promise<void> => {};
   const stored = await decodePlan((await encodePlan(before, pause))!, pause);
-  // Of a plan that was read back from a pod nobody knows the configuration: nothing is claimed of it.
+  // The configuration behind a plan read back from a pod is unknown, so the reason says nothing about it.
   assert.match(reasons(next, stored).join("\n"), /^defaults base changed \(haproxyConfig\.template line 3\); /m);
 });
 

@@ -8,7 +8,7 @@ const text = (blocks: MountBlocks): string =>
   blocks.blocks.map((block) => Buffer.from(block.bytes).toString("utf8")).join("");
 
 const key = fc.nat(300).map((i) => `ns/name-${i}`);
-/** Some lines, nothing, or a line without its end. */
+/** Several lines, no output, or a line without a newline. */
 const value = fc.oneof(
   fc.nat(5).map((n) => "host backend\n".repeat(n)),
   fc.constant("open"),

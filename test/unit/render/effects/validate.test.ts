@@ -126,7 +126,7 @@ test("roots know the instant of their render; what incremental snippets give doe
   });
   const on = filled();
   assert.match(text(await planOf(rendering, on), "haproxy.cfg") ?? "", "# 2026-11-30 2026-11-30T00:00:00Z");
-  // A root is not rendered again because time passes.
+  // A root template is not rendered again just because time has passed.
   now += 86_400_000;
   assert.is((await render(rendering, on)).result?.cacheState, "replay");
   const templates = { ...main('{{ render "rules" }}'), rules: "{{ now() }}" };

@@ -16,7 +16,7 @@ interface Place {
   readonly inConfiguration?: boolean;
 }
 
-/** The profiles' place that haproxy.cfg must have; without profiles it gives no text. */
+/** The required placeholder for shared `defaults` sections in haproxy.cfg. It renders nothing if there are none. */
 const GROUP = "{{ planRegistry.ProfileGroup() }}";
 
 async function rendered(template: string, { component, inConfiguration }: Place): Promise<string | undefined> {

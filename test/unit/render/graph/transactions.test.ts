@@ -176,7 +176,7 @@ test("failures name their source object or the stores they listed", async () => 
   );
 });
 
-/** Turns the services into stubs without a cache. Returns the size of each batch. */
+/** Makes the services load on demand, without a cache. Returns a list that records the size of each batch. */
 function loadOnDemand(on, wait = async () => {}) {
   const batches = [];
   on.stores.services.loader = {

@@ -32,7 +32,7 @@ const OPS = new Set<OpKind>(["server_add", "server_enable", "server_set_addr", "
 const one = (pattern: string, replace: string, line: string): string =>
   replaceLines(line, [lineProcessor(pattern, replace).rule]);
 
-/** The fixture's configuration with processors, by template. */
+/** The fixture's configuration with post-processors, which `of` lists by template. */
 function processed(
   of: Readonly<Record<string, readonly ProcessorSpec[]>>,
   templates?: Readonly<Record<string, string>>,
@@ -97,7 +97,7 @@ test("fast paths give what the engine of regular expressions gives", () => {
       line,
       fc.constantFrom("", "  ", "x"),
       (pattern, subject, to) => {
-        // A group around it changes nothing but that no fast path knows the pattern.
+        // The non-capturing group keeps the pattern's meaning but disables the fast paths.
         const slow = lineProcessor(`(?:${pattern})`, `${to}\${none}`).rule(subject);
         assert.is(lineProcessor(pattern, to).rule(subject), slow, JSON.stringify({ pattern, subject, to }));
       },
@@ -294,7 +294,7 @@ test("incremental equals full with processors, after any sequence of changes", a
       fc.constantFrom(1, 300),
       async (steps, config, map, filler) => {
         const on = world();
-        // Enough text for several blocks, so that sections reach over borders.
+        // Enough text for several blocks, so that sections cross block boundaries.
         for (let i = 0; i < filler; i++) on.put("routes", route("n3", `filler-${i}`, `f${i}.example`, `s${i % 7}`));
         const more = processed({ "haproxy.cfg": config, "map:names.map": map, "map:host.map": map });
         const rendering = service(undefined, more);

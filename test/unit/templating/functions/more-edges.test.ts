@@ -19,7 +19,7 @@ interface Entry {
   readonly type?: string;
 }
 
-/** A tar archive, packed. */
+/** Builds a compressed tar archive. */
 function archive(entries: readonly Entry[], end = true): string {
   const blocks: Buffer[] = [];
   for (const { name, body = "", type = "0" } of entries) {

@@ -1,4 +1,4 @@
-/** What a pattern remembers of the texts that it was asked about must not show. */
+/** A regular expression's cache of earlier matches must not affect its results. */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { test } from "uvu";

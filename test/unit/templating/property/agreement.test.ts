@@ -1,5 +1,5 @@
 // runner: limit 300 s
-/** The engine gives what a second, naive interpreter of the same syntax tree gives. */
+/** The engine produces the same results as a naive reference interpreter of the same syntax tree. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "uvu";
@@ -13,10 +13,10 @@ import { isFullTier } from "../../../support/tier.ts";
 
 const LEAST = isFullTier ? 1_000 : 5;
 const MOST_PROGRAMS = 40_000;
-/** Kinds that stand where something could not be read, or only for what another kind holds. */
+/** Node kinds that are never evaluated: placeholders for syntax errors, and type names inside other nodes. */
 const NEVER_RUN = new Set(["bad", "named"]);
 
-/** Kinds of expressions and statements, read from the declaration of the tree. */
+/** The kinds of expressions and statements, read from the syntax tree's type declarations. */
 function kinds(): string[] {
   const text = readFileSync(join(import.meta.dirname, "../../../../src/templating/syntax/tree.ts"), "utf8");
   const [types = "", rest = ""] = text.split("export interface Param");

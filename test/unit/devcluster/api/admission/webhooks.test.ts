@@ -26,7 +26,7 @@ interface World {
   server: Server;
   caBundle: string;
   asked: string[];
-  /** What the webhook at each path answers; undefined: nothing, ever. */
+  /** Returns the webhook's response for a path. If it returns undefined, the webhook never responds. */
   reply: Reply;
 }
 

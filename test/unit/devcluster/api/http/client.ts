@@ -47,7 +47,7 @@ export interface WatchLine {
 
 export interface OpenWatch {
   readonly lines: WatchLine[];
-  /** Resolves when so many lines have come. */
+  /** Resolves when `count` lines have arrived. */
   until(count: number): Promise<readonly WatchLine[]>;
   /** Resolves when the connection ends. */
   readonly ended: Promise<void>;

@@ -63,7 +63,7 @@ test("a strategic merge patch merges service ports by number and puts patched on
     service,
   );
   const ports = (patched as { spec: { ports: { port: number; name: string }[] } }).spec.ports;
-  // the new item first; the live one keeps its place before the item that followed it
+  // The new item comes first. The existing item stays before the item that followed it.
   assert.equal(
     ports.map(({ port, name }) => `${port} ${name}`),
     ["443 https", "80 http", "81 c"],

@@ -29,7 +29,7 @@ function plan(port: number, more: Partial<LanePlan>): LanePlan {
   };
 }
 
-/** A server that answers by hand, connection by connection; `act` gets the number of the request, from 1. */
+/** A raw TCP server. `act` gets the request number, from 1, and returns the response, or undefined to disconnect. */
 async function bareServer(act: (n: number) => string | undefined): Promise<{ port: number; close: () => void }> {
   let n = 0;
   const server = createTcpServer((socket) => {
