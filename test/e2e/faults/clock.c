@@ -1,4 +1,7 @@
-/* Preloaded into one process: its wall clock is off by the seconds in $HAPTIC_CLOCKS/PID, which may change at any time. */
+/*
+ * An LD_PRELOAD library that shifts a process's wall clock by the seconds in the file $HAPTIC_CLOCKS/PID, which may
+ * change at any time.
+ */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-# Something to serve, from the image under test: answers every request at once, and ends in peace.
+# A backend that runs the image under test. It responds to every request at once and shuts down gracefully.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web, namespace: default}
@@ -19,7 +19,7 @@ spec:
               const server = require("http").createServer((request, response) => response.end("hello\n")).listen(8080);
               server.keepAliveTimeout = 120000;
               process.on("SIGTERM", () => setTimeout(() => process.exit(), 3000));
-          # Without a request, starting controllers starve this pod on a busy machine.
+          # Without a CPU request, starting controllers starve this pod on a busy machine.
           resources: {requests: {cpu: 100m}}
           ports: [{name: http, containerPort: 8080}]
           readinessProbe: {httpGet: {path: /, port: http}, periodSeconds: 1, timeoutSeconds: 20, failureThreshold: 10}
