@@ -4,7 +4,7 @@
  */
 import type { Symbol_ } from "./check/scope.ts";
 import type { UnitHost } from "./check/unit.ts";
-import type { Unit } from "./runtime/runtime.ts";
+import type { Unit, Variant } from "./runtime/runtime.ts";
 import type { ParsedTemplate } from "./syntax/parser.ts";
 import type { SourceLocation } from "./syntax/problems.ts";
 import type { TemplateSource } from "./types.ts";
@@ -25,10 +25,11 @@ export interface CheckedUnit {
 }
 
 export interface PrintedUnit {
-  readonly text: string;
+  /** The variants are described in emit/print.ts. */
+  readonly text: Readonly<Record<Variant, string>>;
   /** The index of the unit's source map in `Compilation.maps`. */
   readonly number: number;
-  compiled?: Unit;
+  readonly compiled: Partial<Record<Variant, Unit>>;
 }
 
 /** Records the sources that checking a unit read, and the compiler calls to replay when the unit is reused. */

@@ -19,12 +19,12 @@ import {
   UnitRecord,
 } from "./compile-cache.ts";
 import { literal, type Code } from "./emit/code.ts";
-import { analyse, print, unitEntry } from "./emit/print.ts";
+import { analyse, GENERATOR, print, unitEntry } from "./emit/print.ts";
 import { natives } from "./functions/registry.ts";
 import { TemplateFault } from "./runtime/faults.ts";
 import { globMatches } from "./runtime/glob.ts";
 import { compileInRealm } from "./runtime/realm.ts";
-import type { Unit } from "./runtime/runtime.ts";
+import type { Unit, Variant } from "./runtime/runtime.ts";
 import { makeProblem, type SourceLocation } from "./syntax/problems.ts";
 import { findJoinedLines } from "./syntax/joined-lines.ts";
 import { type ParsedTemplate, parseInSteps } from "./syntax/parser.ts";
@@ -123,28 +123,31 @@ export class Compiler extends Eta {
     this.#snippetSet = new Set(this.#snippets);
     Object.assign(this, {
       templatesSync: new UnitCache(),
-      resolvePath: (key: string) => key,
-      readFile: (key: string) => key,
-      compileToString: (key: string) => this.#printed.get(key)!.text,
+      compileToString: (key: string) => this.#printed.get(key)!.text.resumable,
       compile: (key: string) => {
-        const printed = this.#printed.get(key)!;
-        const name = `haptic-unit-${printed.number}`;
-        const unit = (printed.compiled ??= compileInRealm(this.compileToString(key), natives.table, name) as Unit);
+        const { text, number, compiled } = this.#printed.get(key)!;
+        const load = (variant: Variant): Unit =>
+          (compiled[variant] ??= compileInRealm(text[variant], natives.table, `haptic-unit-${number}`) as Unit);
+        // Incremental snippets rarely need their resumable variant, and root templates never need the direct one.
+        load(key.startsWith("root") ? "resumable" : "direct");
         // Eta passes the template data as the first argument; here that is the Runtime.
-        return (runtime: Parameters<Unit>[0]) => unit(runtime);
+        return (runtime: Parameters<Unit>[0]) => (compiled[runtime.variant] ?? load(runtime.variant))(runtime);
       },
     });
   }
 
-  /** Returns the function that starts a unit. Eta loads the unit on first use and passes its generator through. */
+  /** Returns the function that starts a unit, and loads it on first use. */
   unit(key: string): Unit {
+    const loaded = this.templatesSync.get(key) as Unit | undefined;
+    if (loaded !== undefined) return loaded;
     const problem = this.#broken.get(key);
     if (problem !== undefined && !this.#printed.has(key))
       throw new TemplateFault(
         `${problem.template}:${problem.line}:${problem.column}: ${problem.message}`,
         problem.hint,
       );
-    return (runtime) => this.render(key, runtime) as unknown as ReturnType<Unit>;
+    this.loadTemplate(key, this.compile(key));
+    return this.unit(key);
   }
 
   /** Compiles everything that the entry points reach. Yields between units and within long ones. */
@@ -279,7 +282,7 @@ export class Compiler extends Eta {
   *loadAll(): Generator<void, void, void> {
     if (this.problems.length > 0) return;
     for (const key of this.#printed.keys()) {
-      this.loadTemplate(key, this.compile(key));
+      this.unit(key);
       yield;
     }
   }
@@ -483,11 +486,12 @@ export class Compiler extends Eta {
     const functions = [...unit.natives].map((name) => `var F_${name} = F.${name};\n`);
     const bound = unit.bound.size === 0 ? "" : `let ${[...unit.bound.values()].join(", ")};\n`;
     // The parentheses make V8 compile the function eagerly at load time, instead of during the first render.
-    const head: Code = ['"use strict";\n', functions, "return (function* ($) {\nlet $r;\n"];
+    const head: Code = ['"use strict";\n', functions, "return (", GENERATOR, " ($) {\nlet $r;\n"];
     const code: Code = [head, globals, bound, unitEntry(body), imports, body, "});\n"];
     yield* analyse(code);
-    const printed = yield* print(code);
-    this.#printed.set(key, { text: printed.text, number: this.maps.length });
+    const { directText, ...printed } = yield* print(code);
+    const text = { resumable: printed.text, direct: directText };
+    this.#printed.set(key, { text, number: this.maps.length, compiled: {} });
     this.maps.push({ key, ...printed });
     const record = this.#records.get(key);
     if (record !== undefined) record.result = { checked: this.#checked.get(key)!, printed: this.#printed.get(key)! };

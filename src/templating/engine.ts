@@ -6,7 +6,7 @@ import type { CompileCache } from "./compile-cache.ts";
 import { Compiler } from "./compiler.ts";
 import { natives } from "./functions/registry.ts";
 import { FailFault, LimitFault, TemplateFault } from "./runtime/faults.ts";
-import { Runtime } from "./runtime/runtime.ts";
+import { Interruption, Runtime, type UnitSource } from "./runtime/runtime.ts";
 import { makeProblem, formatChainStep, type SourceLocation } from "./syntax/problems.ts";
 import type {
   CompiledSet,
@@ -102,10 +102,17 @@ function engineOf(compiler: Compiler, options: EngineOptions): CompiledSet {
 class Engine implements CompiledSet {
   readonly #compiler: Compiler;
   readonly #kinds: ReadonlyMap<string, EntryKind>;
+  readonly #units: UnitSource;
 
   constructor(compiler: Compiler, kinds: ReadonlyMap<string, EntryKind>) {
     this.#compiler = compiler;
     this.#kinds = kinds;
+    this.#units = {
+      unit: (name) => compiler.unit(name),
+      named: (path, directory, kind, glob) => compiler.named(path, directory, kind, glob),
+      coverage: compiler.coverage,
+      native: (name) => natives.value(name),
+    };
   }
 
   get problems(): readonly TemplateProblem[] {
@@ -134,21 +141,31 @@ class Engine implements CompiledSet {
     return [...this.#compiler.mounts(this.#key(template))];
   }
 
-  start(template: string, environment: RunEnvironment): TemplateRun {
+  #runnableKey(template: string): string {
     const key = this.#key(template);
     const first = this.problems[0];
     if (first !== undefined) throw new TemplateError("HAPTIC_E_TEMPLATE_COMPILE", first);
-    return this.#run(key, environment);
+    return key;
+  }
+
+  start(template: string, environment: RunEnvironment): TemplateRun {
+    return this.#run(this.#runnableKey(template), environment);
+  }
+
+  tryRun(template: string, environment: Omit<RunEnvironment, "profile">): boolean {
+    const key = this.#runnableKey(template);
+    const runtime = new Runtime(environment, this.#units, "direct");
+    try {
+      runtime.drain(runtime.include(key));
+      return true;
+    } catch (error) {
+      if (error instanceof Interruption) return false;
+      throw this.#explain(error, key);
+    }
   }
 
   *#run(key: string, environment: RunEnvironment): TemplateRun {
-    const compiler = this.#compiler;
-    const runtime = new Runtime(environment, {
-      unit: (name) => compiler.unit(name),
-      named: (path, directory, kind, glob) => compiler.named(path, directory, kind, glob),
-      coverage: compiler.coverage,
-      native: (name) => natives.value(name),
-    });
+    const runtime = new Runtime(environment, this.#units, "resumable");
     try {
       yield* environment.profile === undefined ? runtime.include(key) : environment.profile.run(runtime.include(key));
     } catch (error) {

@@ -70,6 +70,11 @@ export interface CompiledSet {
   readonly warnings: readonly TemplateProblem[];
   /** Starts one entry point. Throws when it was not compiled or has problems. */
   start(template: string, environment: RunEnvironment): TemplateRun;
+  /**
+   * Runs one entry point without suspending, which is faster than `start`. Returns false if a long run is still going
+   * when its time slice is over. Discard its output and effects then, and use `start`.
+   */
+  tryRun(template: string, environment: Omit<RunEnvironment, "profile">): boolean;
   /** The JavaScript emitted for each template, for inspection. A key contains the entry kind and the template name. */
   emitted(): readonly { readonly key: string; readonly text: string }[];
   /** The location of each piece of output, for the Provenance constructor. Empty unless compiled with `provenance`. */

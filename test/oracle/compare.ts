@@ -110,7 +110,7 @@ export function compileFiles(files: Readonly<Record<string, string>>): CompiledS
 const podsBy = (keys: readonly unknown[]): unknown[] =>
   PODS.filter((pod) => keys.every((key, i) => key === (i === 0 ? pod.namespace : pod.name)));
 
-/** Runs compiled templates on one input. With `impatient`, the run pauses at every third opportunity. */
+/** Runs compiled templates on one input. An `impatient` run pauses at every third opportunity; the others are direct. */
 export function runEngine(
   set: CompiledSet,
   data: Readonly<Record<string, unknown>>,
@@ -142,8 +142,9 @@ export function runEngine(
   };
   const globals = { ...data, pems: PEMS, resources: hostObject("Stores", {}, { pods: store }), shared };
   try {
-    const run = set.start("main", { globals, sink, due: () => impatient && ++turn % 3 === 0, limits, now: INSTANT });
-    runSync(run);
+    const environment = { globals, sink, due: () => impatient && ++turn % 3 === 0, limits, now: INSTANT };
+    if (impatient) runSync(set.start("main", environment));
+    else if (!set.tryRun("main", environment)) throw new Error("a run that was never due was interrupted");
     return { output };
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;

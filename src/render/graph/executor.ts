@@ -5,7 +5,7 @@
  */
 import { messageOf, TemplateError } from "../../common/errors.ts";
 import { isWatchdogTimeout, type Profile, type Provenance, TemplateFault } from "../../templating/index.ts";
-import type { TemplateProblem } from "../../templating/types.ts";
+import type { RunEnvironment, TemplateProblem } from "../../templating/types.ts";
 import { OutputSink, resolveText } from "../assembly/segments.ts";
 import { bindingTemplateName } from "../compile/program.ts";
 import type { Host } from "../globals/host.ts";
@@ -85,15 +85,14 @@ export class Executor {
   }
 
   *#steps(jobs: readonly Job[], done: Completion[]): Generator<void> {
-    const { host, slices } = this.#options;
+    const { slices } = this.#options;
     for (const job of jobs) {
-      const run = new Run(this.#scope, job);
-      host.current = this.#running = run;
       let completion: Completion;
       try {
-        completion = { run, result: yield* this.#run(run) };
+        const result = this.#runDirectly(job) ?? (yield* this.#runInSlices(job));
+        completion = { run: this.#running!, result };
       } catch (error) {
-        completion = { run, problem: toProblem(error, job.id.template) };
+        completion = { run: this.#running!, problem: toProblem(error, job.id.template) };
       }
       this.#running = undefined;
       done.push(completion);
@@ -101,10 +100,37 @@ export class Executor {
     }
   }
 
-  *#run(run: Run): Generator<void, RunResult> {
+  /** Returns undefined if the job needs to run in time slices. A run records its effects only in itself. */
+  #runDirectly(job: Job): RunResult | undefined {
+    const { profile, provenance } = this.#options;
+    if (job.id.kind !== "instance" || profile !== undefined || provenance !== undefined) return undefined;
+    const { run, sink, environment } = this.#begin(job);
+    return this.#scope.program.templates.tryRun(job.id.template, environment) ? run.finish(sink.segments()) : undefined;
+  }
+
+  *#runInSlices(job: Job): Generator<void, RunResult> {
+    const { program } = this.#scope;
+    const { id } = job;
+    const { run, sink, environment } = this.#begin(job);
+    const steps =
+      id.kind === "bindings"
+        ? program.bindingTemplates!.start(bindingTemplateName(id.template), environment)
+        : program.templates.start(id.template, environment);
+    while (steps.next().done !== true) yield;
+    if (id.kind === "bindings")
+      return bindingsResult(
+        run,
+        resolveText(sink.segments(), () => ""),
+      );
+    return run.finish(sink.segments());
+  }
+
+  #begin(job: Job): { run: Run; sink: OutputSink; environment: RunEnvironment } {
     const { host, slices, profile, provenance } = this.#options;
-    const { program, inputs } = this.#scope;
-    const { id, item } = run.job;
+    const { inputs } = this.#scope;
+    const { id, item } = job;
+    const run = new Run(this.#scope, job);
+    host.current = this.#running = run;
     provenance?.begin(
       item && { alias: id.source!.alias, namespace: item.metadata.namespace ?? "", name: item.metadata.name },
     );
@@ -121,17 +147,7 @@ export class Executor {
       ...(profile !== undefined && { profile }),
       ...(provenance !== undefined && { provenance }),
     };
-    const steps =
-      id.kind === "bindings"
-        ? program.bindingTemplates!.start(bindingTemplateName(id.template), environment)
-        : program.templates.start(id.template, environment);
-    while (steps.next().done !== true) yield;
-    if (id.kind === "bindings")
-      return bindingsResult(
-        run,
-        resolveText(sink.segments(), () => ""),
-      );
-    return run.finish(sink.segments());
+    return { run, sink, environment };
   }
 }
 

@@ -4,6 +4,7 @@ import type { Expression, Statement } from "../syntax/tree.ts";
 import { Calls } from "./calls.ts";
 import type { Symbol_, Value } from "./scope.ts";
 import { ANY, BOOL, isString, isValueType, typeKey, typeName, type Type, isNil, sameType } from "./types.ts";
+import { EXPORTS_PREFIX } from "./unit.ts";
 
 export abstract class Assignments extends Calls {
   /**
@@ -23,7 +24,8 @@ export abstract class Assignments extends Calls {
 
   protected bind(symbol: Symbol_, code: Code): Code {
     if (symbol.name === "_") return [code, ";\n"];
-    return [`let ${symbol.js} = `, code, () => (symbol.appended ? `, ${symbol.js}$o = false;\n` : ";\n")];
+    const keyword = symbol.js.startsWith(EXPORTS_PREFIX) ? "" : "let ";
+    return [`${keyword}${symbol.js} = `, code, () => (symbol.appended ? `, ${symbol.js}$o = false;\n` : ";\n")];
   }
 
   /**

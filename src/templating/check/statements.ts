@@ -5,7 +5,7 @@ import { Functions } from "./functions.ts";
 import { Scope, type MacroInfo, type Symbol_, type Value } from "./scope.ts";
 import { ANY, isNumber, isString, STRING, typeName, VOID, type StructType, type Type, isDuration } from "./types.ts";
 import { nearestName } from "../../common/spelling.ts";
-import { CheckFault, finish, type Steps } from "./unit.ts";
+import { CheckFault, EXPORTS_PREFIX, finish, isExported, type Steps } from "./unit.ts";
 import { declaresVariable, initializationOrder, visitNodes } from "../syntax/names.ts";
 
 type TypeStatement = Statement & { kind: "type" };
@@ -262,7 +262,7 @@ export class Statements extends Functions {
     }
     const bound = (symbol: Symbol_): Symbol_ => ({
       ...symbol,
-      js: `${module}.${symbol.js}`,
+      js: `${module}.${symbol.js.replace(EXPORTS_PREFIX, "")}`,
       imported: true,
       ...(symbol.macro === undefined
         ? {}
@@ -304,7 +304,7 @@ export class Statements extends Functions {
   private missingMacroHint(path: string, name: string, exported: Iterable<string>): string {
     const near = nearestName(name, exported);
     if (near !== undefined) return `did you mean "${near}"?`;
-    if (/^\p{Lu}/u.test(name)) return `${path} has no macro ${name}`;
+    if (isExported(name)) return `${path} has no macro ${name}`;
     return "only names with an upper-case first letter are exported";
   }
 
@@ -374,14 +374,14 @@ export class Statements extends Functions {
 
   /** Checks an imported file and returns its exports. */
   *checkImported(statements: readonly Statement[]): Steps<{ code: Code; exports: Map<string, Symbol_> }> {
-    this.scope = new Scope(undefined);
+    this.scope = this.moduleScope = new Scope(undefined);
     const { code, exports } = yield* this.declarations(statements);
     const members = [...exports.values()].map((symbol) => {
       if (symbol.macro !== undefined) return symbol.macro.node.js;
-      if (symbol.kind !== "var") return undefined;
-      return `get ${symbol.js}() { return ${symbol.js}; }, set ${symbol.js}($v) { ${symbol.js} = $v; }`;
+      return symbol.kind === "var" ? `${symbol.js.slice(EXPORTS_PREFIX.length)}: null` : undefined;
     });
-    return { code: [code, `return { ${members.filter((member) => member !== undefined).join(", ")} };\n`], exports };
+    const head = `const $exports = { ${members.filter((member) => member !== undefined).join(", ")} };\n`;
+    return { code: [head, code, "return $exports;\n"], exports };
   }
 
   /** Checks top-level declarations, which may refer to each other in any order. Capitalized names are exported. */
@@ -415,7 +415,7 @@ export class Statements extends Functions {
     }
     // Imported names are not re-exported.
     const exports = [...this.scope.names].filter(
-      ([name, symbol]) => /^\p{Lu}/u.test(name) && symbol.imported !== true && symbol.kind !== "module",
+      ([name, symbol]) => isExported(name) && symbol.imported !== true && symbol.kind !== "module",
     );
     return { code, exports: new Map(exports) };
   }

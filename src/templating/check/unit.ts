@@ -64,6 +64,10 @@ export class CheckFault extends Error {
   }
 }
 
+/** An imported file keeps its exported variables in the object that it returns, so that importers can assign them. */
+export const EXPORTS_PREFIX = "$exports.";
+export const isExported = (name: string): boolean => /^\p{Lu}/u.test(name);
+
 /** A computation that yields regularly, so that the caller can let the event loop run. */
 export type Steps<T> = Generator<void, T, void>;
 
@@ -94,6 +98,8 @@ export abstract class UnitContext {
   /** The JavaScript label that `return` breaks out of while an `inherit_context` snippet is inlined. */
   protected inlineEnd: string | undefined;
   protected scope = new Scope(undefined);
+  /** The top-level scope of an imported file. */
+  protected moduleScope: Scope | undefined;
   protected frame: FunctionFrame;
   private counter = 0;
   /** The globals that the unit uses, with their names in emitted code. */
@@ -167,7 +173,8 @@ export abstract class UnitContext {
     at: number,
     options: Partial<Pick<Symbol_, "kind" | "constant" | "macro" | "optional" | "lazy">> = {},
   ): Symbol_ {
-    const js = this.fresh(`v_${name.replace(/\W/gu, "$")}`);
+    const variable = this.fresh(`v_${name.replace(/\W/gu, "$")}`);
+    const js = this.scope === this.moduleScope && isExported(name) ? EXPORTS_PREFIX + variable : variable;
     const symbol: Symbol_ = { name, kind: "var", js, type, appended: false, ...options };
     if (name === "_") return symbol;
     if (this.scope.names.has(name))

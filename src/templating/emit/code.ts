@@ -34,6 +34,8 @@ export type CodeNode =
 
   /** A `yield*` call: a TypeScript method that can yield, a rendered snippet or an import. */
   | { readonly node: "delegate"; readonly code: Code }
+  /** Text that differs between a unit's two variants. Only the printer creates it. */
+  | { readonly node: "variants"; readonly resumable: string; readonly direct: string }
   | { readonly node: "function"; readonly fn: FunctionNode }
   | { readonly node: "lambda"; readonly params: string; readonly body: Code }
   /** Statements that end with a return, used as an expression. */

@@ -2,6 +2,10 @@
  * Prints emitted code. Only a function that may need to yield becomes a generator: one that loops, calls a function
  * value, uses `yield*`, or calls another generator. The others stay plain functions, which V8 can inline.
  *
+ * Each unit is printed in two variants with the same offsets. The resumable one yields when its time slice is over. The
+ * direct one has no generators and is abandoned instead. It suits short runs: V8 creates a prototype and a hidden class
+ * for every generator closure, which costs more than most template functions do.
+ *
  * A unit is one template compiled to JavaScript. Fuel is the work budget of a template run; one unit is about one loop
  * iteration. A native function is a built-in template function written in TypeScript.
  */
@@ -76,6 +80,7 @@ function* collect(code: Code, into: Facts, all: Map<FunctionNode, Facts>): Gener
     const node = piece as CodeNode;
     switch (node.node) {
       case "site":
+      case "variants":
         break;
       case "tick":
         facts.direct = true;
@@ -126,6 +131,7 @@ function suspends(code: Code): boolean {
 /** Emitted JavaScript with its source map, sorted by offset. Code without a location is attributed to its caller. */
 export interface Printed {
   readonly text: string;
+  readonly directText: string;
   readonly offsets: readonly number[];
   readonly locations: readonly (SourceLocation | undefined)[];
 }
@@ -134,6 +140,7 @@ export function* print(code: Code): Generator<void, Printed, void> {
   const offsets: number[] = [];
   const locations: (SourceLocation | undefined)[] = [];
   const parts: string[] = [];
+  const directParts: string[] = [];
   let length = 0;
   let turns = 0;
   const open: Code[] = [code];
@@ -141,6 +148,7 @@ export function* print(code: Code): Generator<void, Printed, void> {
     if (++turns % STEP === 0) yield;
     if (typeof piece === "string") {
       parts.push(piece);
+      directParts.push(piece);
       length += piece.length;
     } else if (typeof piece === "function") open.push(piece());
     else if (Array.isArray(piece)) {
@@ -151,15 +159,36 @@ export function* print(code: Code): Generator<void, Printed, void> {
       if (node.node === "site") {
         offsets.push(length);
         locations.push(node.location);
+      } else if (node.node === "variants") {
+        parts.push(node.resumable);
+        directParts.push(node.direct);
+        length += node.resumable.length;
       } else open.push(written(node));
     }
   }
-  return { text: parts.join(""), offsets, locations };
+  return { text: parts.join(""), directText: directParts.join(""), offsets, locations };
 }
 
+/** Pads both texts to one length, so that the variants share a source map. */
+function variants(resumable: string, direct: string): CodeNode {
+  const length = Math.max(resumable.length, direct.length);
+  return { node: "variants", resumable: resumable.padStart(length), direct: direct.padStart(length) };
+}
+
+export const GENERATOR = variants("function*", "function");
+const YIELD = variants("yield $.slice", "$.interrupt()");
+/** Each opens a parenthesis. */
+const CALL_GENERATOR = variants("(yield* ", "(");
+const CALL_VALUE = variants("(yield* $.callG(", "($.callDirect(");
+const DELEGATE = variants("(yield* ", "$.drain(");
+const IS_GENERATOR = variants("true", "false");
+
 /** Code that charges fuel for one iteration, and yields if the time slice is over when the fuel counter runs out. */
-const look = (weight: number): string =>
-  `if (${weight === 0 ? "--$.fuel" : `($.fuel -= ${weight + 1})`} < 0 && $.due()) yield $.slice;\n`;
+const look = (weight: number): Code => [
+  `if (${weight === 0 ? "--$.fuel" : `($.fuel -= ${weight + 1})`} < 0 && $.due()) `,
+  YIELD,
+  ";\n",
+];
 
 /** Code that charges fuel for one call, in proportion to the length of the body. */
 const entry = (body: Code): string => {
@@ -171,10 +200,10 @@ const entry = (body: Code): string => {
 export const unitEntry =
   (body: Code): Code =>
   () =>
-    entry(body) + look(0);
+    [entry(body), look(0)];
 
 /** Expands a node to JavaScript. */
-function written(node: Exclude<CodeNode, { readonly node: "site" }>): Code {
+function written(node: Exclude<CodeNode, { readonly node: "site" | "variants" }>): Code {
   switch (node.node) {
     case "tick":
       return [
@@ -186,16 +215,17 @@ function written(node: Exclude<CodeNode, { readonly node: "site" }>): Code {
         look(weightOf(node.body)),
       ];
     case "call":
-      return [node.fn.suspends ? "(yield* " : "", node.target, "(", node.args, node.fn.suspends ? "))" : ")"];
+      return [node.fn.suspends ? CALL_GENERATOR : "", node.target, "(", node.args, node.fn.suspends ? "))" : ")"];
     case "callValue":
-      return ["(yield* $.callG(", node.fn, ", [", node.args, "]))"];
+      return [CALL_VALUE, node.fn, ", [", node.args, "]))"];
     case "delegate":
-      return ["(yield* ", node.code, ")"];
+      return [DELEGATE, node.code, ")"];
     case "function":
       return [
         // Clear the location, so that a limit error in the prologue points to the caller and not to the preceding code.
         { node: "site", location: undefined },
-        `function${node.fn.suspends ? "*" : ""} ${node.fn.js}(${node.fn.params}) {\nlet $r;\n`,
+        node.fn.suspends ? GENERATOR : "function",
+        ` ${node.fn.js}(${node.fn.params}) {\nlet $r;\n`,
         node.fn.leaf ? "" : entry(node.fn.body),
         node.fn.recursive ? look(0) : "",
         node.fn.body,
@@ -203,13 +233,13 @@ function written(node: Exclude<CodeNode, { readonly node: "site" }>): Code {
       ];
     case "capture":
       return suspends(node.body)
-        ? ["(yield* (function* () {\nlet $r;\n", node.body, "})())"]
+        ? [CALL_GENERATOR, "(", GENERATOR, " () {\nlet $r;\n", node.body, "})())"]
         : ["(() => {\nlet $r;\n", node.body, "})()"];
     case "lambda":
       return suspends(node.body)
-        ? [`$.fn(function* (${node.params}) {\nlet $r;\n${entry(node.body)}`, node.body, "}, true)"]
+        ? ["$.fn(", GENERATOR, ` (${node.params}) {\nlet $r;\n${entry(node.body)}`, node.body, "}, ", IS_GENERATOR, ")"]
         : [`$.fn((${node.params}) => {\n${entry(node.body)}`, node.body, "}, false)"];
     case "reference":
-      return ["$.fn(", node.target, `, ${node.fn.suspends})`];
+      return ["$.fn(", node.target, ", ", node.fn.suspends ? IS_GENERATOR : "false", ")"];
   }
 }

@@ -33,6 +33,7 @@ export abstract class Budget {
   protected uninterrupted = 0;
   readonly #isDue: () => boolean;
   readonly #maxDepth: number;
+  readonly #limit: number;
   #total: number;
   #room: number;
   /** Fuel used since the run last had a chance to yield. */
@@ -43,7 +44,7 @@ export abstract class Budget {
 
   constructor(environment: RunEnvironment) {
     this.#isDue = environment.due;
-    this.#total = environment.limits?.fuel ?? DEFAULT_FUEL;
+    this.#total = this.#limit = environment.limits?.fuel ?? DEFAULT_FUEL;
     this.#room = environment.limits?.outputBytes ?? DEFAULT_OUTPUT;
     this.#maxDepth = environment.limits?.depth ?? DEFAULT_DEPTH;
   }
@@ -60,6 +61,10 @@ export abstract class Budget {
     if (!pausing) return false;
     this.#stretch = 0;
     return this.#isDue();
+  }
+
+  protected get usedFuel(): number {
+    return this.#limit - this.#total;
   }
 
   /** Charges fuel before work is done: about one unit per element or per 16 characters. */

@@ -86,7 +86,6 @@ export class FunctionValue extends Opaque {
     super();
     this.#run = run;
     this.#suspends = suspends;
-    Object.freeze(this);
   }
 
   static is(value: unknown): value is FunctionValue {

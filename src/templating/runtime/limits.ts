@@ -14,6 +14,8 @@ export const MAX_STRETCH = 5_000_000;
 export const CALLBACK_WEIGHT = 4;
 /** The extra fuel for calling a function value, which goes through a generator. */
 export const CALL_COST = 8;
+/** A direct run may overrun its time slice until it has used this much fuel, which takes a few milliseconds. */
+export const DIRECT_FUEL = 100_000;
 /** The maximum length of a list. Growing a list copies it, which blocks the event loop. */
 export const MAX_LIST = 4_000_000;
 /** The maximum entries added to one map, and to all maps of a run. Growing a map rehashes it in one step. */

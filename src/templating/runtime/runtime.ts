@@ -10,13 +10,20 @@ import { Collections } from "./collections.ts";
 import { FailFault, TemplateFault } from "./faults.ts";
 import { ownMember } from "./guards.ts";
 import { callFunction, ErrorValue, FunctionValue, HostObject, type HostMethod } from "./host.ts";
-import { CALL_COST } from "./limits.ts";
+import { CALL_COST, DIRECT_FUEL } from "./limits.ts";
 import { Seen } from "./seen.ts";
 import * as text from "./text.ts";
 
 export type Steps<T> = Generator<Suspension, T, unknown>;
-/** A compiled template. A rendered one writes output; an imported one returns its exports. */
-export type Unit = (runtime: Runtime) => Steps<unknown>;
+/** A resumable run yields when its time slice is over. A direct run throws `Interruption` instead. */
+export type Variant = "resumable" | "direct";
+/**
+ * A compiled template. A rendered one writes output; an imported one returns its exports. The resumable variant is a
+ * generator function.
+ */
+export type Unit = (runtime: Runtime) => unknown;
+
+export class Interruption extends Error {}
 
 /** The snippet that a computed name resolves to: either a unit's key or an incremental snippet's name. */
 export interface NamedUnit {
@@ -33,6 +40,7 @@ export interface UnitSource {
 }
 
 export class Runtime extends Collections {
+  readonly variant: Variant;
   readonly #environment: RunEnvironment;
   readonly #source: UnitSource;
   readonly #modules = new Map<string, unknown>();
@@ -40,11 +48,39 @@ export class Runtime extends Collections {
   #capturing = false;
   #seen: Seen | undefined;
 
-  constructor(environment: RunEnvironment, source: UnitSource) {
+  constructor(environment: RunEnvironment, source: UnitSource, variant: Variant) {
     super(environment);
+    this.variant = variant;
     this.#environment = environment;
     this.#source = source;
     this.#sink = environment.sink;
+  }
+
+  // --- direct runs -------------------------------------------------------------------------------------------------
+
+  /** Called where a resumable run would yield. */
+  interrupt(): void {
+    if (this.usedFuel > DIRECT_FUEL) throw new Interruption();
+  }
+
+  /** Replaces `yield*`. */
+  drain<T>(steps: Steps<T>): T {
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      this.interrupt();
+    }
+  }
+
+  /** Replaces `callG`. */
+  callDirect(fn: unknown, args: readonly unknown[]): unknown {
+    this.enter();
+    this.charge(CALL_COST);
+    if (--this.fuel < 0 && this.due()) this.interrupt();
+    const { run } = FunctionValue.parts(fn);
+    const result = run(...args);
+    this.depth--;
+    return result ?? null;
   }
 
   // --- output ------------------------------------------------------------------------------------------------------
@@ -81,9 +117,9 @@ export class Runtime extends Collections {
     this.#source.coverage?.add(key.slice(key.indexOf(":") + 1));
     this.enter();
     const { profile } = this.#environment;
-    const steps = this.#source.unit(key)(this);
-    if (profile === undefined) yield* steps;
-    else yield* profile.measure(key.slice(key.indexOf(":") + 1), steps as Steps<void>);
+    const steps = this.#source.unit(key)(this) as Steps<void>;
+    if (this.variant === "resumable")
+      yield* profile === undefined ? steps : profile.measure(key.slice(key.indexOf(":") + 1), steps);
     this.depth--;
   }
 
@@ -197,7 +233,8 @@ export class Runtime extends Collections {
   *module(key: string): Steps<unknown> {
     let module = this.#modules.get(key);
     if (module === undefined) {
-      module = yield* this.#source.unit(key)(this);
+      const result = this.#source.unit(key)(this);
+      module = this.variant === "direct" ? result : yield* result as Steps<unknown>;
       this.#modules.set(key, module);
     }
     return module;

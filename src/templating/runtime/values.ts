@@ -1,6 +1,6 @@
 /** Classes for the template values that JavaScript lacks: whole floats in an `any`, structs and pointers. */
 import { TemplateFault } from "./faults.ts";
-import { ownMember, setMember } from "./guards.ts";
+import { ownMember, setMember, unsafeNames } from "./guards.ts";
 import { Opaque } from "./host.ts";
 
 /** Boxes a whole float64 in an `any`, where a plain number would be read as an int. Other floats need no box. */
@@ -40,7 +40,9 @@ export class StructValue extends Opaque {
   constructor(id: string, fields: object) {
     super();
     this.#id = id;
-    for (const name of Object.keys(fields)) setMember(this, name, ownMember(fields, name));
+    if (Object.keys(fields).some((name) => unsafeNames.has(name)))
+      for (const [name, value] of Object.entries(fields)) setMember(this, name, value);
+    else Object.assign(this, fields);
     Object.seal(this);
   }
 
@@ -103,8 +105,10 @@ export const isFixedArray = (v: unknown): v is unknown[] => typeof v === "object
 export function copyValue(v: unknown): unknown {
   if (StructValue.is(v)) {
     const copy = new StructValue(StructValue.id(v), v);
-    for (const [name, field] of Object.entries(v))
-      if (typeof field === "object" && field !== null) setMember(copy, name, copyValue(field));
+    for (const name of Object.keys(v)) {
+      const field = ownMember(v, name);
+      if (StructValue.is(field) || isFixedArray(field)) setMember(copy, name, copyValue(field));
+    }
     return copy;
   }
   return isFixedArray(v) ? fixedArray(v.map(copyValue)) : v;

@@ -1,4 +1,5 @@
 /** Regular expressions in RE2 syntax (linear time), and version comparison. */
+import { LRUCache } from "lru-cache";
 import { RE2JS } from "re2js";
 import { TemplateFault } from "../../runtime/faults.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
@@ -11,6 +12,7 @@ type Test = (text: string) => boolean;
 const cache = new Map<string, RememberedTest>();
 const CACHE_SIZE = 500;
 const LONGEST = 4096;
+const compiledPatterns = new LRUCache<string, RE2JS>({ max: 64, memoMethod: (pattern) => RE2JS.compile(pattern) });
 /**
  * The number of match results cached across all patterns per generation. A result that goes unused for a whole
  * generation is evicted. The cache helps because a re-rendered object tests the same names and addresses again.
@@ -103,7 +105,7 @@ function copyString(text: string): string {
 export function compiledRegex(pattern: string): RE2JS {
   if (pattern.length > LONGEST) throw new TemplateFault(`regular expression is longer than ${LONGEST} characters`);
   try {
-    return RE2JS.compile(pattern);
+    return compiledPatterns.memo(pattern);
   } catch (error) {
     throw new TemplateFault(
       `invalid regular expression ${JSON.stringify(pattern)}: ${(error as Error).message}`,

@@ -1,4 +1,5 @@
 /** Go's time layouts. A layout shows how the reference time `Mon Jan 2 15:04:05 2006 -0700` would be written. */
+import { LRUCache } from "lru-cache";
 import { TemplateFault } from "../../runtime/faults.ts";
 
 /** A calendar date and wall-clock time in a time zone. */
@@ -135,8 +136,19 @@ function tokenPattern(token: string): string {
   return token === "15" || token.length === 2 ? "\\d{2}" : "\\d{1,2}";
 }
 
-/** Parses a time with a Go layout. Missing parts default to January 1 of year 0, midnight, UTC. */
-export function parseLayout(layout: string, text: string): Omit<Civil, "weekday" | "yearDay"> {
+interface CompiledLayout {
+  readonly pattern: RegExp;
+  /** One for each group of the pattern. */
+  readonly tokens: readonly string[];
+}
+
+const compiledLayouts = new LRUCache<string, CompiledLayout>({
+  maxSize: 4096,
+  sizeCalculation: (_, layout) => layout.length + 1,
+  memoMethod: compileLayout,
+});
+
+function compileLayout(layout: string): CompiledLayout {
   const tokens: string[] = [];
   let pattern = "";
   let at = 0;
@@ -153,7 +165,13 @@ export function parseLayout(layout: string, text: string): Omit<Civil, "weekday"
     at = found.index + found[0].length;
   }
   pattern += layout.slice(at).replace(/[\\.+*?()|[\]{}^$]/g, "\\$&");
-  const match = new RegExp(`^${pattern}$`, "u").exec(text);
+  return { pattern: new RegExp(`^${pattern}$`, "u"), tokens };
+}
+
+/** Parses a time with a Go layout. Missing parts default to January 1 of year 0, midnight, UTC. */
+export function parseLayout(layout: string, text: string): Omit<Civil, "weekday" | "yearDay"> {
+  const { pattern, tokens } = compiledLayouts.memo(layout);
+  const match = pattern.exec(text);
   const wrong = (why: string): never => {
     throw new TemplateFault(`parseTime: cannot parse ${JSON.stringify(text)} as ${JSON.stringify(layout)}${why}`);
   };
