@@ -199,8 +199,7 @@ const entry = (body: Code): string => {
 /** A unit's prologue. A snippet may be rendered many times, so each render charges fuel and may yield. */
 export const unitEntry =
   (body: Code): Code =>
-  () =>
-    [entry(body), look(0)];
+  () => [entry(body), look(0)];
 
 /** Expands a node to JavaScript. */
 function written(node: Exclude<CodeNode, { readonly node: "site" | "variants" }>): Code {

@@ -33,6 +33,7 @@ export function sizeOf(code: Code): number {
   const node = code as CodeNode;
   switch (node.node) {
     case "site":
+    case "variants":
     case "function":
       return 0;
     case "lambda":

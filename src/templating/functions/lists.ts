@@ -124,6 +124,16 @@ function uniqueBy(runtime: Runtime, items: unknown, key: (item: unknown) => unkn
 const maps =
   '[]any{map[string]any{"n": "b", "w": 2, "on": true}, map[string]any{"n": "a", "w": 1}, map[string]any{"n": "c", "w": 2}}';
 
+/** Results of `glob_match` on lists that cannot change, such as `templateSnippets`, which is searched for each object. */
+const globResults = new WeakMap<readonly unknown[], Map<string, readonly unknown[]>>();
+const MAX_GLOB_RESULTS = 64;
+
+function rememberGlob(items: readonly unknown[], pattern: string, found: readonly unknown[]): void {
+  if (!Object.isFrozen(items) || items.some((item) => typeof item !== "string")) return;
+  const results = globResults.get(items) ?? new Map<string, readonly unknown[]>();
+  if (results.size < MAX_GLOB_RESULTS) globResults.set(items, results.set(pattern, found.slice()));
+}
+
 export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "toSlice",
@@ -172,18 +182,25 @@ export const listFunctions: readonly TemplateFunction[] = [
     examples: [['{{ glob_match([]any{"be-a", "fe-b", "be-c"}, "be-*") | join(",") }}', "be-a,be-c"]],
     resultType: sameList,
     run: (runtime: Runtime, items: unknown, pattern: string) => {
+      const known = Array.isArray(items) ? globResults.get(items)?.get(pattern) : undefined;
+      if (known !== undefined) {
+        runtime.charge(8 + known.length);
+        return known.slice();
+      }
       const matches = globMatcher(pattern);
       if (matches === undefined)
         throw new TemplateFault(`glob_match: syntax error in pattern ${JSON.stringify(pattern)}`);
       if (items === null || items === "") return [];
       if (!Array.isArray(items)) throw new TemplateFault(`glob_match: ${kindOf(items)} is not a list`);
       runtime.charge(items.length * (1 + (pattern.length >> 3)));
-      return items.filter((item) => {
+      const found = (items as unknown[]).filter((item) => {
         const name: unknown = typeof item === "string" ? item : memberOf(item, "name");
         if (typeof name !== "string")
           throw new TemplateFault("glob_match: an item is neither a string nor a map with a name");
         return matches(name);
       });
+      rememberGlob(items, pattern, found);
+      return found;
     },
   }),
   define({

@@ -39,6 +39,9 @@ export interface UnitSource {
   native(name: string): (runtime: Runtime) => FunctionValue;
 }
 
+/** Like `fn(...args)`, but fast for a list from the templates' VM context, which V8 would spread with an iterator. */
+const apply = (fn: HostMethod, args: readonly unknown[]): unknown => Reflect.apply(fn, undefined, args);
+
 export class Runtime extends Collections {
   readonly variant: Variant;
   readonly #environment: RunEnvironment;
@@ -78,7 +81,7 @@ export class Runtime extends Collections {
     this.charge(CALL_COST);
     if (--this.fuel < 0 && this.due()) this.interrupt();
     const { run } = FunctionValue.parts(fn);
-    const result = run(...args);
+    const result = apply(run, args);
     this.depth--;
     return result ?? null;
   }
@@ -255,7 +258,7 @@ export class Runtime extends Collections {
   }
 
   method(object: unknown, type: string, name: string, args: readonly unknown[]): unknown {
-    return (HostObject.method(object, type, name) as (...args: readonly unknown[]) => unknown)(...args);
+    return apply(HostObject.method(object, type, name), args);
   }
 
   bound(object: unknown, type: string, name: string): HostMethod {
@@ -279,7 +282,7 @@ export class Runtime extends Collections {
   piped(fn: (...args: unknown[]) => unknown, args: readonly unknown[], zero: unknown): unknown {
     const { uninterrupted } = this;
     try {
-      return fn(...args);
+      return apply(fn, args);
     } catch (fault) {
       if (!(fault instanceof TemplateFault) || this.uninterrupted !== uninterrupted) throw fault;
       return zero;
@@ -294,7 +297,7 @@ export class Runtime extends Collections {
   ): [unknown, unknown] {
     const { depth, uninterrupted } = this;
     try {
-      return [(fn as (...args: readonly unknown[]) => unknown)(...args) ?? null, null];
+      return [apply(fn, args) ?? null, null];
     } catch (fault) {
       if (!(fault instanceof TemplateFault) || fault instanceof FailFault) throw fault;
       this.depth = depth;
@@ -319,7 +322,7 @@ export class Runtime extends Collections {
     const { run, suspends } = FunctionValue.parts(fn);
     this.enter();
     this.uninterrupted++;
-    let result = run(...args);
+    let result = apply(run, args);
     if (suspends) {
       const steps = result as Steps<unknown>;
       let step = steps.next();

@@ -2,6 +2,7 @@
  * Template functions that inspect certificates and public keys. Their results and errors never contain a private key.
  */
 import { createPrivateKey, createPublicKey, hash, X509Certificate, type KeyObject } from "node:crypto";
+import { LRUCache } from "lru-cache";
 import { TemplateFault } from "../../runtime/faults.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { define, type TemplateFunction } from "../define.ts";
@@ -71,12 +72,7 @@ function attempt<T>(work: () => T): T | undefined {
   }
 }
 
-function date(text: string): Date | undefined {
-  const parsed = new Date(text);
-  return Number.isNaN(parsed.getTime()) ? undefined : parsed;
-}
-
-const isoText = (at: Date | undefined): string => at?.toISOString().replace(".000Z", "Z") ?? "";
+const isoText = (ms: number): string => (Number.isNaN(ms) ? "" : new Date(ms).toISOString().replace(".000Z", "Z"));
 
 /** Returns why the key is too small for HAProxy, or "". */
 function keySizeProblem(key: KeyObject): string {
@@ -92,34 +88,32 @@ function keySizeProblem(key: KeyObject): string {
 /** The part of a certificate's validation that does not depend on the current time. */
 interface PairValidation {
   readonly info: CertificateInfo;
-  readonly from: Date | undefined;
-  readonly to: Date | undefined;
+  /** The validity period in milliseconds; NaN if unknown. */
+  readonly from: number;
+  readonly to: number;
 }
 
 /**
  * The size of the validation cache. A root template that lists certificates validates all of them whenever one changes.
  */
 const KEPT = 8192;
-const validations = new Map<string, PairValidation>();
+const validations = new LRUCache<string, PairValidation>({ max: KEPT });
 
 /** Validates a PEM certificate chain and its key. `now` is in milliseconds; without it, `expired` is false. */
 export function certificateInfo(certificate: string, keyText: string, now: number | undefined): CertificateInfo {
   const digest = hash("sha256", `${certificate.length}:${certificate}${keyText}`, "base64");
   let validation = validations.get(digest);
   if (validation === undefined) {
-    if (validations.size >= KEPT) validations.clear();
     validation = validatePair(certificate, keyText);
     validations.set(digest, validation);
   }
   const { info, from, to } = validation;
-  const expired =
-    now !== undefined && ((from !== undefined && now < from.getTime()) || (to !== undefined && now > to.getTime()));
+  const expired = now !== undefined && (now < from || now > to);
   return { ...info, dnsNames: [...info.dnsNames], expired };
 }
 
 function validatePair(certificate: string, keyText: string): PairValidation {
-  let from: Date | undefined;
-  let to: Date | undefined;
+  let [from, to] = [Number.NaN, Number.NaN];
   const info: CertificateInfo = {
     valid: false,
     reason: "",
@@ -145,7 +139,7 @@ function validatePair(certificate: string, keyText: string): PairValidation {
   const broken = parsed.indexOf(undefined);
   const leaf = parsed[0];
   if (leaf !== undefined) {
-    [from, to] = [date(leaf.validFrom), date(leaf.validTo)];
+    [from, to] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
     info.notBefore = isoText(from);
     info.notAfter = isoText(to);
     info.subject = leaf.subject === undefined ? "" : leaf.subject.split("\n").join(", ");

@@ -32,6 +32,17 @@ async function outputs(entries, ...changes) {
 const put = (name, fields) => (on) => on.put("routes", route("ns", name, "h", "s", fields));
 const drop = (name) => (on) => on.drop("routes", "ns", name);
 
+test("a long instance pauses between slices, and its text and effects count once", async () => {
+  const long = `{{ recordEvent(item, "Seen", "once") }}a{% n := 0 %}{% for i in seq(300000) %}{% n++ %}{% end %}{{ n }}`;
+  const entries = { "haproxy.cfg": ALL, "c-a": [long, { effects: ["recordEvent"] }] };
+  let pauses = 0;
+  const service = serviceOf(entries, { sliceMs: 0, pause: async () => void pauses++ });
+  const { result } = await render(service, cluster(1));
+  assert.is(text(result.plan, "haproxy.cfg").trim(), "a300000");
+  assert.is(result.events.length, 1);
+  assert.ok(pauses > 1000, `${pauses} pauses`);
+});
+
 test("winners follow snippet, source, name and call order, and the next is promoted", async () => {
   const unique =
     '{{ shared.Unique("c", "k", source + " " + tostring(item.metadata.name)) }}{{ shared.Unique("c", "k", "late") }}';
