@@ -30,6 +30,8 @@ import type {
 export interface RenderServiceOptions extends CompileOptions, Partial<SliceOptions> {
   /** The time that templates see, in milliseconds since 1970 (default Date.now). */
   readonly wallClock?: () => number;
+  /** Replaces `sliceMs` for a render that has no earlier one to build on. */
+  readonly coldSliceMs?: number;
   /** Profiles templates from the start. Otherwise profiling starts with the first call of `profile()`. */
   readonly profile?: Profile;
   /**
@@ -152,7 +154,8 @@ class Service implements RenderService {
 
   async #begin(base: RenderState | undefined, context: RenderContext, signal: AbortSignal): Promise<RenderTransaction> {
     signal.throwIfAborted();
-    const slices = new Slices(this.#slices, signal);
+    const sliceMs = (base === undefined ? this.#options.coldSliceMs : undefined) ?? this.#slices.sliceMs;
+    const slices = new Slices({ ...this.#slices, sliceMs }, signal);
     const inputs = new Inputs(context, (this.#options.wallClock ?? Date.now)());
     for (let attempt = 1; ; attempt++) {
       try {

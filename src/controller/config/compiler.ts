@@ -1,4 +1,4 @@
-/** Compiles configurations against the cluster's schemas, and prepares their validation tests. */
+/** Compiles configurations against the cluster's schemas, and starts their validation tests. */
 import { toTemplateSources } from "../../config/index.ts";
 import { compileConfiguration } from "../../render/index.ts";
 import { type SuiteOptions, TestGate } from "../../validation/index.ts";
@@ -6,6 +6,9 @@ import type { ControllerPorts } from "../ports.ts";
 import type { CompileConfig } from "./iteration.ts";
 import { readResourceSchemas } from "./resource-schemas.ts";
 import { withRelativeBaseDir } from "./relative-base-dir.ts";
+
+/** Each time slice starts a watchdog thread. At startup, only probes and the Lease wait for the end of a slice. */
+const STARTUP_SLICE_MS = 50;
 
 interface CompilerOptions extends Pick<ControllerPorts, "kube" | "log"> {
   readonly relativeBaseDir?: boolean;
@@ -21,24 +24,20 @@ export function createCompiler(
       "Validation tests completed",
     ),
   );
-  return async (original, signal) => {
+  return async (original, signal, isStartup) => {
     const assembled = relativeBaseDir === true ? withRelativeBaseDir(original) : original;
     const { spec, strippedSnippets } = assembled;
     const { schemas, typings, documents } = await readResourceSchemas(kube, spec, signal);
-    const { service, problems, warnings } = await compileConfiguration({
-      spec,
-      schemas,
-      strippedSnippets,
-      sources: toTemplateSources(assembled),
-    });
+    // The test process compiles at the same time. Tests see the configured paths, as under `haptic validate`.
+    const tests = gate.check({ assembled: original, documents, haproxy }, signal);
+    // Nothing awaits the tests if the templates do not compile.
+    tests.catch(() => {});
+    const { service, problems, warnings } = await compileConfiguration(
+      { spec, schemas, strippedSnippets, sources: toTemplateSources(assembled) },
+      isStartup ? { coldSliceMs: STARTUP_SLICE_MS } : {},
+    );
     for (const { template, line, message, hint } of warnings)
       log.warn({ event: "template.warning", template, line, message, hint }, "Template warning");
-    return {
-      service: problems.length === 0 ? service : undefined,
-      problems,
-      typings,
-      // Tests see the configured paths, as under `haptic validate`.
-      runTests: () => gate.check({ assembled: original, documents, haproxy }, signal),
-    };
+    return { service: problems.length === 0 ? service : undefined, problems, typings, tests };
   };
 }

@@ -30,12 +30,19 @@ export interface CompiledConfig {
   readonly problems: readonly TemplateProblem[];
   /** Whether each watched resource has a schema. Absent if no schemas were looked up. */
   readonly typings?: readonly ResourceTyping[];
-  /** Runs the validation tests. Resolves with a description of the failures, if any. */
-  readonly runTests?: () => Promise<string | undefined>;
+  /** The running validation tests. Resolves with a description of the failures, if any. */
+  readonly tests?: Promise<string | undefined>;
 }
 
-/** Compiles every template. Template errors are returned as problems, never thrown. Rejects when aborted. */
-export type CompileConfig = (assembled: Assembled, signal: AbortSignal) => CompiledConfig | Promise<CompiledConfig>;
+/**
+ * Compiles every template and starts the tests, which `signal` stops. Template errors are returned as problems, never
+ * thrown. Rejects when aborted. `isStartup` says that no configuration is active, so no deployment can be delayed.
+ */
+export type CompileConfig = (
+  assembled: Assembled,
+  signal: AbortSignal,
+  isStartup: boolean,
+) => CompiledConfig | Promise<CompiledConfig>;
 
 export interface IterationDeps {
   readonly pool: WatchPool;

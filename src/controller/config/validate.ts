@@ -40,24 +40,38 @@ export async function validateConfig(
 ): Promise<Validation> {
   const object = `HAProxyTemplateConfig ${deps.namespace}/${deps.configName}`;
   const config = { ...loaded, ...(await deps.resolver.resolve(loaded.assembled, object, signal)) };
-  const { service, problems, typings, runTests } = await deps.compile(config.assembled, signal);
+  const isStartup = history.previous === undefined;
+  // Stops whichever of the tests and the first render has become pointless.
+  const rest = new AbortController();
+  const stepSignal = AbortSignal.any([signal, rest.signal]);
+  const { service, problems, typings, tests } = await deps.compile(config.assembled, stepSignal, isStartup);
   if (typings !== undefined) deps.onTypings(typings);
   if (service === undefined) {
+    rest.abort();
     return { reply: rejected("ConfigInvalid", describe(problems), false), iteration: undefined };
   }
   const watches = deps.pool.acquire(buildWatchRequests(config.assembled.spec, deps.namespace));
   const iteration = new Iteration(config, service, watches, deps);
-  try {
-    // The watches sync while the tests run.
-    const failure = await runTests?.();
-    if (failure !== undefined) {
-      iteration.release();
-      return { reply: rejected("TestsFailed", failure, false), iteration: undefined };
-    }
-    await waitForSync(watches, object, signal);
-    return { reply: await renderAndCheck(iteration, deps, history, signal), iteration };
-  } catch (error) {
+  const tryOnCluster = async (): Promise<TrialReply> => {
+    await waitForSync(watches, object, stepSignal);
+    return renderAndCheck(iteration, deps, history, stepSignal);
+  };
+  // The watches sync while the tests run. The render waits for them only if it would compete with an active
+  // configuration for CPU and memory.
+  const early = isStartup ? tryOnCluster() : undefined;
+  const earlyEnded = Promise.allSettled([early]);
+  const discard = async (): Promise<void> => {
+    rest.abort();
+    await earlyEnded;
     iteration.release();
+  };
+  try {
+    const failure = await tests;
+    if (failure === undefined) return { reply: await (early ?? tryOnCluster()), iteration };
+    await discard();
+    return { reply: rejected("TestsFailed", failure, false), iteration: undefined };
+  } catch (error) {
+    await discard();
     throw error;
   }
 }

@@ -60,7 +60,8 @@ export async function startStage(host: string, spec = {}) {
         namespace: "default",
         configName: CONFIG.name,
         connect: (address) => (agents.get(address) ?? new FakeAgent()).port(),
-        compile: async (...args) => ({ ...(await compile(...args)), runTests: undefined }),
+        compile: (assembled, ...args) =>
+          compile({ ...assembled, spec: { ...assembled.spec, validationTests: {} } }, ...args),
         check: () => stage.checkDone.then(() => ({ accepted: true, message: "", tookMs: 1 })),
       }),
     );
