@@ -3,9 +3,8 @@
  * that a template added with `fileRegistry.Register`.
  */
 import { TemplateError } from "../../common/errors.ts";
-import { cutBytes, emptyTrees, isSettingsMap, planFile, type PlanMap, type PlanTrees } from "../../plan/index.ts";
+import { emptyTrees, isSettingsMap, planFile, type PlanMap, type PlanTrees, rootDigest } from "../../plan/index.ts";
 import type { Block, PlanFile } from "../../plan/types.ts";
-import { bytesOfText } from "../../templating/index.ts";
 import type { Root } from "../compile/entry-points.ts";
 import { sameFile } from "../globals/file-registry.ts";
 import type { Slices } from "../graph/time-slicer.ts";
@@ -24,7 +23,7 @@ import {
 } from "../state/nodes.ts";
 import { updateInSlices } from "./batch-update.ts";
 import { type Document, joinParts, partVersion, splitParts } from "./documents.ts";
-import { wholeLines } from "./line-blocks.ts";
+import { blocksOf } from "./line-blocks.ts";
 import type { Mounts } from "./mounts.ts";
 import type { Profiles } from "./profiles.ts";
 import type { ProvenanceIndex } from "./provenance.ts";
@@ -32,9 +31,6 @@ import { resolveText } from "./segments.ts";
 
 /** File properties that root templates declare, by path. */
 type FileMeta = Pick<Declared, "mapOrder" | "crtLists" | "sensitive">;
-
-const blocksOf = ({ blob, content }: OutputFile): readonly Block[] =>
-  blob === undefined ? wholeLines(cutBytes(bytesOfText(content))) : cutBytes(Buffer.from(blob.data, "latin1"));
 
 export class FileSet {
   /** The files that are assembled from template text and inserted snippet output, by path. */
@@ -189,6 +185,11 @@ export class FileSet {
  * published text that they refer to.
  */
 function sameOutput(a: OutputFile, b: OutputFile): boolean {
+  if (a.blocks !== undefined || b.blocks !== undefined) {
+    if (a.segments !== undefined || b.segments !== undefined) return false;
+    const digested = (file: OutputFile): OutputFile => ({ ...file, content: rootDigest(blocksOf(file)) });
+    return sameFile(digested(a), digested(b));
+  }
   const comparable = (file: OutputFile): OutputFile =>
     file.segments === undefined
       ? file

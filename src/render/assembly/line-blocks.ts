@@ -1,6 +1,8 @@
 /** Makes each block of a file end at the end of a line. A block is a hashed piece of a file, about 16 KiB long. */
-import { blockOf } from "../../plan/index.ts";
+import { blockOf, cutBytes } from "../../plan/index.ts";
 import type { Block } from "../../plan/types.ts";
+import { bytesOfText } from "../../templating/index.ts";
+import type { OutputFile } from "../state/nodes.ts";
 
 const NEWLINE = 0x0a;
 
@@ -26,3 +28,14 @@ export function wholeLines(parts: readonly Block[]): readonly Block[] {
   if (open.length > 0 || parts.length === 0) blocks.push(blockOf(Buffer.concat([...open, Buffer.from("\n")])));
   return blocks;
 }
+
+/** The content of a registered file that has no placeholders. */
+export function blocksOf({ blocks, blob, content }: OutputFile): readonly Block[] {
+  if (blocks !== undefined) return blocks;
+  if (blob !== undefined) return cutBytes(Buffer.from(blob.data, "latin1"));
+  return wholeLines(cutBytes(unpooled(bytesOfText(content))));
+}
+
+/** A small buffer would keep its whole pool alive, which during a render is mostly garbage. */
+const unpooled = (bytes: Buffer): Buffer =>
+  bytes.length === bytes.buffer.byteLength ? bytes : Buffer.from(new Uint8Array(bytes).buffer);

@@ -3,6 +3,7 @@
  */
 import { encodePart, type OverlayEntry } from "../../stores/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
+import { blocksOf } from "../assembly/line-blocks.ts";
 import type { Segment, Tokens } from "../assembly/segments.ts";
 import { FileRecorder, type RegisteredFile } from "../globals/file-registry.ts";
 import { HttpRequests } from "../globals/http-request.ts";
@@ -105,7 +106,9 @@ export class Recorder {
 
   #output(file: RegisteredFile): OutputFile {
     const segments = this.tokens.split(file.content);
-    return segments.every((segment) => typeof segment === "string") ? file : { ...file, segments };
+    if (segments.some((segment) => typeof segment !== "string")) return { ...file, segments };
+    // A root template may register thousands of files in each run, and comparing their texts is faster than hashing.
+    return this.#owner.kind === "instance" ? { ...file, content: "", blocks: blocksOf(file) } : file;
   }
 
   #checkConditions(): void {

@@ -8,14 +8,24 @@ import { type EntryChange, OrderedTree } from "../../stores/index.ts";
 const MAX_ARRAY = 32;
 
 type Bucket<V> = readonly V[] | OrderedTree<V>;
+/** Most keys have a single value, which is stored without a list. */
+type Stored<V> = Bucket<V> | V;
 
-function head<V>(bucket: Bucket<V> | undefined): V | undefined {
-  return (bucket instanceof OrderedTree ? bucket.withPrefix("", 1) : bucket)?.[0];
+function unpack<V>(stored: Stored<V> | undefined): Bucket<V> {
+  if (stored === undefined) return [];
+  return Array.isArray(stored) || stored instanceof OrderedTree ? (stored as Bucket<V>) : [stored as V];
+}
+
+const pack = <V>(list: readonly V[]): Stored<V> => (list.length === 1 ? list[0]! : list);
+
+function head<V>(stored: Stored<V> | undefined): V | undefined {
+  if (stored instanceof OrderedTree) return stored.withPrefix("", 1)[0];
+  return Array.isArray(stored) ? (stored as readonly V[])[0] : (stored as V | undefined);
 }
 
 /** `order` sorts the values of one key and identifies them. */
 export class MultiMap<V extends { readonly order: string }> {
-  readonly #buckets: OrderedTree<Bucket<V>>;
+  readonly #buckets: OrderedTree<Stored<V>>;
   /** Trees that this fork created and may therefore change in place. */
   #owned: Set<OrderedTree<V>> | undefined;
   /** Keys written since the last `settle`, with the winners they had then. */
@@ -31,12 +41,12 @@ export class MultiMap<V extends { readonly order: string }> {
   }
 
   last(key: string): V | undefined {
-    const bucket = this.#buckets.get(key);
-    return bucket instanceof OrderedTree ? bucket.last() : bucket?.at(-1);
+    const bucket = unpack(this.#buckets.get(key));
+    return bucket instanceof OrderedTree ? bucket.last() : bucket.at(-1);
   }
 
   all(key: string, limit = Infinity): readonly V[] {
-    const bucket = this.#buckets.get(key) ?? [];
+    const bucket = unpack(this.#buckets.get(key));
     return bucket instanceof OrderedTree ? bucket.withPrefix("", limit) : bucket.slice(0, limit);
   }
 
@@ -54,7 +64,7 @@ export class MultiMap<V extends { readonly order: string }> {
     }
     let at = bucket.length;
     while (at > 0 && bucket[at - 1]!.order >= value.order) at--;
-    this.#buckets.set(key, bucket.toSpliced(at, bucket[at]?.order === value.order ? 1 : 0, value));
+    this.#buckets.set(key, pack(bucket.toSpliced(at, bucket[at]?.order === value.order ? 1 : 0, value)));
   }
 
   remove(key: string, order: string): void {
@@ -68,7 +78,7 @@ export class MultiMap<V extends { readonly order: string }> {
     const at = bucket.findIndex((value) => value.order === order);
     if (at < 0) return;
     if (bucket.length === 1) this.#buckets.delete(key);
-    else this.#buckets.set(key, bucket.toSpliced(at, 1));
+    else this.#buckets.set(key, pack(bucket.toSpliced(at, 1)));
   }
 
   /** Every key written since the last call, with its winner before and after. The two may be the same. */
@@ -87,7 +97,7 @@ export class MultiMap<V extends { readonly order: string }> {
     const bucket = this.#buckets.get(key);
     this.#touched ??= new Map();
     if (!this.#touched.has(key)) this.#touched.set(key, head(bucket));
-    return bucket ?? [];
+    return unpack(bucket);
   }
 
   #writable(key: string, bucket: Bucket<V>): OrderedTree<V> {

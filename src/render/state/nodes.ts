@@ -6,6 +6,7 @@
  * Snippets publish values in named key-value tables, called cells. If several publish the same key, one of them wins.
  */
 import { objectName } from "../../plan/index.ts";
+import type { Block } from "../../plan/types.ts";
 import type { KubeObject, ObjectKey, OverlayEntry } from "../../stores/types.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
 import type { Segment } from "../assembly/segments.ts";
@@ -66,6 +67,8 @@ export type Bindings = ReadonlyMap<string, Readonly<Record<string, unknown>>>;
 export interface OutputFile extends RegisteredFile {
   /** Set when the content contains placeholders. */
   readonly segments?: readonly Segment[];
+  /** Replaces `content`, so that the plan shares the bytes instead of holding a second copy. */
+  readonly blocks?: readonly Block[];
 }
 
 /** The incremental snippets that a root template used. */
