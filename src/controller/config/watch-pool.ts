@@ -213,7 +213,8 @@ function openWatch(
         named.add(`${object.kind} ${objectId(object).replace(/^\//, "")}`);
       if (changes === 0 || !isSynced || isDirtyReported) return;
       isDirtyReported = true;
-      send({ type: "STREAM.DIRTY" });
+      // Events that arrived together are reported together.
+      queueMicrotask(() => send({ type: "STREAM.DIRTY" }));
     };
     const subscription = kube
       .listWatch(target, { labelSelector, namespaces, ...serverSideSelector([...requests.values()]) })

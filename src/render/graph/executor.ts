@@ -58,6 +58,7 @@ export class Executor {
     const { host, slices, warm } = this.#options;
     const done: Completion[] = [];
     let watched = !warm || jobs.length > UNWATCHED_JOBS || jobs[0]?.id.kind === "root";
+    if (warm && jobs.length > UNWATCHED_JOBS) slices.catchUp();
     let steps = this.#steps(jobs, done);
     for (let finished = 0; finished < jobs.length; watched = true) {
       if (slices.due()) await slices.turn();

@@ -22,6 +22,7 @@ export class StarvedError extends Error {}
 const OWN_PART = 0.5;
 /** Each retry multiplies the watchdog timeout by this factor. */
 const TIMEOUT_MULTIPLIER = 4;
+const CATCH_UP_FACTOR = 4;
 
 // oxlint-disable-next-line haptic/no-ambient-time -- only the default of `now`; what is rendered does not depend on it
 export const systemMilliseconds = (): number => performance.now();
@@ -34,12 +35,14 @@ const systemProcessor = (): number => {
 export class Slices {
   longestMs = 0;
   #timeoutFactor = 1;
+  #sliceMs: number;
   readonly #options: SliceOptions;
   readonly #signal: AbortSignal;
   #started: number;
 
   constructor(options: SliceOptions, signal: AbortSignal) {
     this.#options = options;
+    this.#sliceMs = options.sliceMs;
     this.#signal = signal;
     this.#started = options.now();
   }
@@ -69,8 +72,16 @@ export class Slices {
     this.#timeoutFactor *= TIMEOUT_MULTIPLIER;
   }
 
+  /**
+   * Lengthens the remaining slices of a render with a backlog. Each slice starts and joins a watchdog thread, which
+   * takes milliseconds on a busy host, and between slices the changes for the next render keep arriving.
+   */
+  catchUp(): void {
+    this.#sliceMs = this.#options.sliceMs * CATCH_UP_FACTOR;
+  }
+
   /** Whether the current slice is over. */
-  readonly due = (): boolean => this.#options.now() - this.#started >= this.#options.sliceMs;
+  readonly due = (): boolean => this.#options.now() - this.#started >= this.#sliceMs;
 
   /** Ends the slice and yields to the event loop. Rejects with the signal's reason if the render is aborted. */
   turn(): Promise<void> {

@@ -55,7 +55,7 @@ const list = (signals: Subject<WatchSignal>, ...objects: KubeObject[]): void => 
   signals.next({ type: "SYNCED", resourceVersion: "1" });
 };
 
-test("Aliases that ask for the same objects are stores of one stream, each with its own index; a change of an object is told once", () => {
+test("Aliases that ask for the same objects are stores of one stream, each with its own index; a change of an object is told once", async () => {
   const { pool, streams, said } = rig();
   const things = request("things");
   const [first, second, ...none] = pool.acquire([things, request("others", { resource: "others" }), byColour]);
@@ -76,22 +76,27 @@ test("Aliases that ask for the same objects are stores of one stream, each with 
   assert.equal(names(watch.store(things).version().list()), ["a", "b"]);
   assert.equal(names(watch.store(byColour).version().fetch(["red"])), ["a"]);
   said.length = 0;
-  const changes = (): object[] =>
-    said
+  const changes = async (): Promise<object[]> => {
+    await Promise.resolve();
+    return said
       .splice(0)
       .map((event) => (event.type === "RESOURCES.CHANGED" ? { alias: event.alias, count: event.count } : event));
+  };
   signals.next({ type: "MODIFIED", object: thing("a", { colour: "blue" }, "2") });
-  assert.equal(changes(), [{ alias: "things", count: 1 }]);
+  assert.equal(await changes(), [{ alias: "things", count: 1 }]);
   assert.equal(names(watch.store(byColour).version().fetch(["blue"])), ["a"]);
   signals.next({ type: "ADDED", object: { ...thing("c", {}), status: {} } });
-  assert.equal(changes(), [{ alias: "things", count: 1 }], "a change that one of the stores holds");
+  assert.equal(await changes(), [{ alias: "things", count: 1 }], "a change that one of the stores holds");
   signals.next({ type: "MODIFIED", object: { ...thing("a", { colour: "blue" }, "3"), status: { seen: true } } });
-  assert.equal(changes(), [{ alias: "things", count: 1 }], "a field that only the other store trims away");
+  assert.equal(await changes(), [{ alias: "things", count: 1 }], "a field that only the other store trims away");
   signals.next({ type: "MODIFIED", object: { ...thing("a", { colour: "blue" }, "4"), status: { seen: true } } });
-  assert.equal(changes(), []);
+  assert.equal(await changes(), []);
   signals.next({ type: "DELETED", object: thing("a", {}) });
-  assert.equal(changes(), [{ alias: "things", count: 1 }]);
+  assert.equal(await changes(), [{ alias: "things", count: 1 }]);
   assert.equal([watch.store(things).size, watch.store(byColour).size], [2, 0]);
+  signals.next({ type: "DELETED", object: thing("b", {}) });
+  signals.next({ type: "DELETED", object: thing("c", {}) });
+  assert.equal(await changes(), [{ alias: "things", count: 2 }], "events that arrive together");
   list(signals, thing("d", { colour: "red" }));
   assert.equal(names(watch.store(byColour).version().list()), ["d"]);
   assert.equal(names(watch.store(things).version().list()), ["d"], "what a new list does not hold leaves every store");
@@ -120,7 +125,7 @@ test("A request finds an open watch whose stream has its store; one that lacks i
   assert.ok(anew!.watch.value !== both!.watch.value && streams[4]!.signals.observed, "the last one has closed it");
 });
 
-test("A store that nobody needs any more is filled no longer, and its changes ask for nothing", () => {
+test("A store that nobody needs any more is filled no longer, and its changes ask for nothing", async () => {
   const { pool, streams, said } = rig();
   const things = request("things");
   const [both] = pool.acquire([things, byColour]);
@@ -132,8 +137,10 @@ test("A store that nobody needs any more is filled no longer, and its changes as
   both!.watch.release();
   said.length = 0;
   signals.next({ type: "ADDED", object: thing("b", {}) });
+  await Promise.resolve();
   assert.equal([former.size, said.length], [1, 0], "only the store that is gone would have held it");
   signals.next({ type: "ADDED", object: thing("c", { colour: "red" }) });
+  await Promise.resolve();
   assert.equal([one!.watch.value.store(byColour).size, said.length], [1, 1]);
   const [again] = pool.acquire([things]);
   assert.is.not(again!.watch.value, one!.watch.value, "it would lack what was there before");
