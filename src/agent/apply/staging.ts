@@ -2,10 +2,10 @@
  * Turns a manifest and its body parts into file changes, verifying each new block's digest and each file's digest. A
  * block is a run of whole lines of a file, identified by its digest.
  */
-import { readFile } from "node:fs/promises";
 import { AgentRequestError } from "../../common/errors.ts";
 import { totalSize } from "../../plan/index.ts";
 import type { BlockRef, Manifest, ManifestFile } from "../api.ts";
+import { readSized, SLICE, yieldToEventLoop } from "../state/file-io.ts";
 import { rootDigest, sha256 } from "../state/digests.ts";
 import { mayCollide } from "../state/file-index.ts";
 import type { JournalFile } from "../state/journal.ts";
@@ -63,6 +63,7 @@ export async function stage(
       continue;
     }
     changes.set(wanted.path, staged.file);
+    if (changes.size % SLICE === 0) await yieldToEventLoop();
     journal.push(staged.journal);
     blocks.push(...staged.blocks);
     large ||= staged.file.staged !== undefined;
@@ -191,5 +192,5 @@ function cut(path: string, bytes: Buffer, refs: readonly BlockRef[]): Uint8Array
 }
 
 function bytesOf(part: Part): Buffer | Promise<Buffer> {
-  return "bytes" in part ? part.bytes : readFile(part.path);
+  return "bytes" in part ? part.bytes : readSized(part.path, part.size);
 }

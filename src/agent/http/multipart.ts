@@ -3,11 +3,11 @@
  * the manifest path), then optionally `plan`. Small parts stay in memory, large ones stream to staged files.
  */
 import type { IncomingMessage } from "node:http";
-import { rmSync } from "node:fs";
-import { open, type FileHandle } from "node:fs/promises";
+import { closeSync, openSync, rmSync } from "node:fs";
 import { AgentRequestError, messageOf, toError } from "../../common/errors.ts";
 import { LIMITS, type Manifest } from "../api.ts";
 import type { Part } from "../apply/staging.ts";
+import { writeAllSync } from "../state/file-io.ts";
 
 export interface ApplyBody {
   readonly manifest: Manifest;
@@ -34,13 +34,16 @@ const HEADER_BYTES = 4096;
 
 type Field = { readonly name: string; readonly filename: string | undefined };
 
-/** Collects one part's bytes. */
+/**
+ * Collects one part's bytes. It writes synchronously: a chunk is small, and with thousands of certificates the round
+ * trips to the thread pool would take seconds.
+ */
 class PartSink {
   readonly field: Field;
   readonly #body: BodyReader;
   readonly #chunks: Buffer[] = [];
   #size = 0;
-  #file: FileHandle | undefined;
+  #file: number | undefined;
   #path = "";
 
   constructor(field: Field, body: BodyReader) {
@@ -48,7 +51,7 @@ class PartSink {
     this.#body = body;
   }
 
-  async write(chunk: Buffer): Promise<void> {
+  write(chunk: Buffer): void {
     if (chunk.length === 0) return;
     this.#size += chunk.length;
     if (this.field.name === "manifest" && this.#size > MANIFEST_BYTES)
@@ -63,33 +66,35 @@ class PartSink {
       return;
     }
     if (this.#file === undefined) {
-      [this.#path, this.#file] = await openNew(this.#body.options.stagingPath);
+      [this.#path, this.#file] = openNew(this.#body.options.stagingPath);
       this.#body.staged.push(this.#path);
-      for (const kept of this.#chunks.splice(0)) await this.#file.write(kept);
+      for (const kept of this.#chunks.splice(0)) writeAllSync(this.#file, kept);
     }
-    await this.#file.write(chunk);
+    writeAllSync(this.#file, chunk);
   }
 
-  async end(): Promise<Part> {
+  end(): Part {
     if (this.#file !== undefined) {
-      await this.#file.close();
+      this.close();
       return { size: this.#size, path: this.#path };
     }
     const only = this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks);
     return { size: this.#size, bytes: only };
   }
 
-  async abandon(): Promise<void> {
-    await this.#file?.close();
+  close(): void {
+    const file = this.#file;
+    this.#file = undefined;
+    if (file !== undefined) closeSync(file);
   }
 }
 
 /** Creates the file exclusively, so that an existing link or file is neither followed nor overwritten. */
-async function openNew(nextPath: () => string): Promise<[path: string, file: FileHandle]> {
+function openNew(nextPath: () => string): [path: string, file: number] {
   for (let tries = 0; ; tries++) {
     const path = nextPath();
     try {
-      return [path, await open(path, "wx", 0o600)];
+      return [path, openSync(path, "wx", 0o600)];
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "EEXIST" || tries === 100) throw error;
     }
@@ -130,8 +135,8 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
   // The first delimiter has no line break before it.
   let rest: Buffer = Buffer.from("\r\n");
 
-  const finish = async (done: PartSink): Promise<void> => {
-    const part = await done.end();
+  const finish = (done: PartSink): void => {
+    const part = done.end();
     const { name, filename } = done.field;
     if (manifest === undefined) {
       if (name !== "manifest" || !("bytes" in part)) throw new AgentRequestError("the first part is not the manifest");
@@ -148,7 +153,7 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
   };
 
   /** Parses as much as possible, and leaves a possibly incomplete delimiter or header in `rest`. */
-  const consume = async (): Promise<void> => {
+  const consume = (): void => {
     for (;;) {
       const at = rest.indexOf(delimiter);
       if (at < 0) {
@@ -156,14 +161,14 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
         const ready = rest.subarray(0, rest.length - keep);
         if (ready.length > 0) {
           if (sink === undefined) throw new AgentRequestError("bytes before the first part");
-          await sink.write(ready);
+          sink.write(ready);
           rest = rest.subarray(ready.length);
         }
         return;
       }
       const after = at + delimiter.length;
       if (rest.length < after + 2) {
-        if (sink !== undefined && at > 0) await sink.write(rest.subarray(0, at));
+        if (sink !== undefined && at > 0) sink.write(rest.subarray(0, at));
         rest = rest.subarray(at);
         return;
       }
@@ -172,15 +177,15 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
       if ((headerEnd < 0 ? rest.length : headerEnd) - after > HEADER_BYTES)
         throw new AgentRequestError("a part's header is too long");
       if (headerEnd < 0) {
-        if (sink !== undefined && at > 0) await sink.write(rest.subarray(0, at));
+        if (sink !== undefined && at > 0) sink.write(rest.subarray(0, at));
         rest = rest.subarray(at);
         return;
       }
       if (sink !== undefined) {
-        await sink.write(rest.subarray(0, at));
+        sink.write(rest.subarray(0, at));
         const done = sink;
         sink = undefined;
-        await finish(done);
+        finish(done);
       }
       if (last) {
         closed = true;
@@ -192,8 +197,8 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
     }
   };
 
-  const abandon = async (): Promise<void> => {
-    await sink?.abandon();
+  const abandon = (): void => {
+    sink?.close();
     for (const path of reader.staged) rmSync(path, { force: true });
   };
 
@@ -202,7 +207,7 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
     if (declared > LIMITS.applyBodyBytes) throw new AgentRequestError("the body is too large", 413);
     if (declared <= WHOLE_BYTES) {
       rest = Buffer.concat([rest, await readWhole(request, declared, options.onData)]);
-      await consume();
+      consume();
     } else {
       for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
         options.onData?.();
@@ -210,14 +215,14 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
         if (total > LIMITS.applyBodyBytes) throw new AgentRequestError("the body is too large", 413);
         if (closed) continue;
         rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-        await consume();
+        consume();
       }
     }
     if (!closed || manifest === undefined) throw new AgentRequestError("the body ends before its last part");
     checkParts(manifest, parts);
     return { manifest, parts, plan };
   } catch (error) {
-    await abandon();
+    abandon();
     throw error;
   }
 }

@@ -52,6 +52,43 @@ export function changeFiles<F extends IndexedFile>(files: Map<string, F>, change
   }
 }
 
+export function copyFiles<F extends IndexedFile>(files: ReadonlyMap<string, F>): Map<string, F> {
+  const copy = new Map<string, F>();
+  // The Map constructor would allocate a pair for each entry.
+  files.forEach((file, path) => copy.set(path, file));
+  const index = indexes.get(files);
+  if (index !== undefined) indexes.set(copy, { sum: index.sum, directories: new Set(index.directories) });
+  return copy;
+}
+
+/**
+ * Compares files by identity, so a changed file is both removed and added. Copies of one map keep their order, and
+ * walking both in step finds the unchanged files without a lookup.
+ */
+export function diffFiles<F extends IndexedFile>(
+  before: ReadonlyMap<string, F>,
+  after: ReadonlyMap<string, F>,
+): { removed: F[]; added: F[] } {
+  const [olds, news] = [[...before.values()], [...after.values()]];
+  const removed: F[] = [];
+  const added: F[] = [];
+  for (let i = 0, j = 0; i < olds.length || j < news.length;) {
+    const old = olds[i];
+    const now = news[j];
+    if (old === now) {
+      i++;
+      j++;
+    } else if (old !== undefined && (now === undefined || after.get(old.path) !== old)) {
+      if (after.get(old.path) !== old) removed.push(old);
+      i++;
+    } else {
+      if (before.get(now!.path) !== now) added.push(now!);
+      j++;
+    }
+  }
+  return { removed, added };
+}
+
 /** The checksum (`plan_proof` in the API) that `files` would have after `changes`. */
 export function checksumOfFiles(files: Files, changes: Changes<IndexedFile> = []): string {
   let { sum } = indexOf(files);

@@ -10,9 +10,11 @@
  * - BASE/.haptic/{journal, lkg -> sets/9, sets/, staging/, plan}
  */
 import {
+  closeSync,
   linkSync,
   lstatSync,
   mkdirSync,
+  openSync,
   readdirSync,
   readFileSync,
   readlinkSync,
@@ -21,22 +23,21 @@ import {
   statSync,
   symlinkSync,
 } from "node:fs";
-import { open, readFile, rm, writeFile, type FileHandle } from "node:fs/promises";
+import { open, readFile, rm, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AgentTreeError } from "../../common/errors.ts";
 import { sha256 } from "./digests.ts";
-import { decodeState, encodeState, snapshotOf, type StoredFile, type Model, type StateDocument } from "./model.ts";
+import { snapshotOf, type StoredFile, type Model } from "./model.ts";
+import { decodeState, type StateDocument, StateEncoder } from "./state-file.ts";
 import { discard, linkTarget, readLink, replaceLink } from "./symlinks.ts";
 import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "../manifest/validate-paths.ts";
-import { checksumOfFiles } from "./file-index.ts";
+import { readSized, SLICE, writeAll, writeAllSync, writePieces, yieldToEventLoop } from "./file-io.ts";
+import { checksumOfFiles, diffFiles } from "./file-index.ts";
 
-/** The number of files handled before yielding to the event loop. */
-const SLICE = 128;
 /** From this many files on, updating an obsolete directory is much cheaper than linking every file into a new one. */
 const REUSE_FROM = 256;
 const COPY_BYTES = 512 * 1024;
-
-const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const NO_FILES: ReadonlyMap<string, StoredFile> = new Map();
 
 export interface TreeOptions {
   readonly baseDir: string;
@@ -51,6 +52,8 @@ export interface Checkpoint {
   readonly planId: string;
   readonly createdAt: number;
   readonly files: ReadonlyMap<string, StoredFile>;
+  /** The first components of the files' paths, if known. */
+  readonly topNames?: ReadonlySet<string> | undefined;
 }
 
 export class Tree {
@@ -64,6 +67,7 @@ export class Tree {
   readonly #reusable = new Map<string, ReadonlyMap<string, StoredFile>>();
   /** Obsolete sets whose directories later checkpoints reuse. */
   #obsolete: string[] = [];
+  readonly #encoder = new StateEncoder();
   #counter = 0;
   #staged = 0;
   /**
@@ -154,9 +158,13 @@ export class Tree {
   async damaged(): Promise<string[]> {
     const checkpoint = this.#lastCheckpoint;
     const found: string[] = [];
-    for (const file of checkpoint?.files.values() ?? []) {
-      const bytes = await readFile(join(this.#setDir(checkpoint!.name), file.path)).catch(() => undefined);
+    if (checkpoint === undefined) return found;
+    const dir = this.#setDir(checkpoint.name);
+    let count = 0;
+    for (const file of checkpoint.files.values()) {
+      const bytes = await readSized(`${dir}/${file.path}`, file.size).catch(() => undefined);
       if (bytes === undefined || !isContent(file, bytes)) found.push(file.path);
+      if (++count % SLICE === 0) await yieldToEventLoop();
     }
     return found;
   }
@@ -172,7 +180,7 @@ export class Tree {
     if (this.#lastCheckpoint === undefined) return;
     const files = new Map(this.#lastCheckpoint.files);
     for (const path of paths) files.delete(path);
-    this.#lastCheckpoint = { ...this.#lastCheckpoint, files };
+    this.#lastCheckpoint = { ...this.#lastCheckpoint, files, topNames: undefined };
   }
 
   /**
@@ -184,7 +192,9 @@ export class Tree {
     this.#counter += 1;
     const name = String(this.#counter);
     const createdAt = Math.round(this.#now() * 1000);
-    const topNames = topLevel(snapshot.files.keys());
+    const { added, removed } = diffFiles(this.#lastCheckpoint?.files ?? NO_FILES, snapshot.files);
+    const hasSamePaths = added.length === removed.length && removed.every(({ path }) => snapshot.files.has(path));
+    const topNames = (hasSamePaths ? this.#lastCheckpoint?.topNames : undefined) ?? topLevel(snapshot.files.keys());
     try {
       await this.#writeSet(name, snapshot, createdAt);
       this.#linkTopLevel(topNames);
@@ -194,10 +204,17 @@ export class Tree {
       if (this.#isSpare(name)) discard(this.#setDir(name));
       throw error;
     }
-    this.#lastCheckpoint = { name, seq: snapshot.seq, planId: snapshot.planId, createdAt, files: snapshot.files };
+    this.#lastCheckpoint = {
+      name,
+      seq: snapshot.seq,
+      planId: snapshot.planId,
+      createdAt,
+      files: snapshot.files,
+      topNames,
+    };
     this.#read?.add(name);
     if (snapshot.files.size >= REUSE_FROM) this.#reusable.set(name, snapshot.files);
-    for (const file of snapshot.files.values()) {
+    for (const file of added) {
       for (const block of file.blocks) if (block.bytes !== undefined) delete block.bytes;
       if (file.staged !== undefined) {
         discard(file.staged);
@@ -223,38 +240,37 @@ export class Tree {
     }
   }
 
-  /** Renames an obsolete set to `dir` and deletes its files that differ from `wanted`. Returns what the set held. */
+  /** Renames an obsolete set to `dir` and deletes its files that differ from `wanted`. Returns the missing files. */
   async #reuseObsolete(
     dir: string,
     wanted: ReadonlyMap<string, StoredFile>,
-  ): Promise<ReadonlyMap<string, StoredFile> | undefined> {
+  ): Promise<readonly StoredFile[] | undefined> {
     const name = this.#obsolete.shift();
     const files = name === undefined ? undefined : this.#reusable.get(name);
     if (name === undefined || files === undefined) return undefined;
     this.#reusable.delete(name);
     renameSync(this.#setDir(name), dir);
     let deleted = 0;
-    for (const file of files.values()) {
-      if (wanted.get(file.path) === file) continue;
+    const { added, removed } = diffFiles(files, wanted);
+    for (const file of removed) {
       rmSync(join(dir, file.path), { force: true });
       if (++deleted % SLICE === 0) await yieldToEventLoop();
     }
-    return files;
+    return added;
   }
 
   async #writeSet(name: string, snapshot: Model, createdAt: number): Promise<void> {
     const base = this.#lastCheckpoint;
     const dir = this.#setDir(name);
     rmSync(dir, { recursive: true, force: true });
-    const present = await this.#reuseObsolete(dir, snapshot.files);
+    const missing = await this.#reuseObsolete(dir, snapshot.files);
     mkdirSync(dir, { recursive: true, mode: 0o755 });
     const made = new Set<string>([dir]);
     let turn = 0;
-    for (const file of snapshot.files.values()) {
-      if (present?.get(file.path) === file) continue;
+    for (const file of missing ?? snapshot.files.values()) {
       const target = join(dir, file.path);
       // In a reused set, an emptied directory may exist at the path of this file.
-      if (present !== undefined) rmSync(target, { recursive: true, force: true });
+      if (missing !== undefined) rmSync(target, { recursive: true, force: true });
       const folder = dirname(target);
       if (!made.has(folder)) {
         mkdirSync(folder, { recursive: true, mode: 0o755 });
@@ -265,14 +281,22 @@ export class Tree {
         linkSync(join(this.#setDir(base.name), file.path), target);
       } else if (file.staged !== undefined) {
         linkSync(file.staged, target);
+      } else if (file.blocks.length === 1 && file.blocks[0]!.bytes !== undefined) {
+        // For a small file, three round trips to the thread pool would take far longer than the write.
+        const descriptor = openSync(target, "w", modeOf(file));
+        try {
+          writeAllSync(descriptor, file.blocks[0]!.bytes);
+        } finally {
+          closeSync(descriptor);
+        }
       } else {
         await this.#compose(target, file, base, before);
       }
       turn += 1;
       if (turn % SLICE === 0) await yieldToEventLoop();
     }
-    const text = encodeState(snapshot, createdAt, statSync(dir).ino);
-    await writeFile(join(dir, STATE_FILE), text, { mode: 0o600 });
+    const pieces = this.#encoder.encode(snapshot, createdAt, statSync(dir).ino);
+    await writePieces(join(dir, STATE_FILE), pieces, 0o600);
   }
 
   /** Reads the model from another set's state file, for a rollback or revert. */
@@ -360,7 +384,7 @@ export class Tree {
         : undefined;
     let out: FileHandle | undefined;
     try {
-      out = await open(target, "w", file.kind === "cert" ? 0o600 : 0o644);
+      out = await open(target, "w", modeOf(file));
       for (let i = 0; i < file.blocks.length;) {
         const block = file.blocks[i]!;
         if (block.bytes !== undefined) {
@@ -449,10 +473,7 @@ function topLevel(paths: Iterable<string>): ReadonlySet<string> {
   return names;
 }
 
-/** A write can be partial, as on a nearly full disk. The next write then reports the error. */
-async function writeAll(out: FileHandle, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.length;) at += (await out.write(bytes, at, bytes.length - at)).bytesWritten;
-}
+const modeOf = ({ kind }: StoredFile): number => (kind === "cert" ? 0o600 : 0o644);
 
 function isContent(file: StoredFile, bytes: Uint8Array): boolean {
   if (bytes.length !== file.size) return false;

@@ -8,7 +8,7 @@ import type { FileKind } from "../../plan/types.ts";
 import type { BlockRef, Token } from "../api.ts";
 import type { JournalFile, JournalRecord, ReadRecord } from "./journal.ts";
 import { notePending } from "../worker/removal-queue.ts";
-import { changeFiles } from "./file-index.ts";
+import { changeFiles, copyFiles } from "./file-index.ts";
 import { keepChecksums } from "./plan-checksums.ts";
 
 /** A block of a stored file. `bytes` is kept in memory until a checkpoint has written it. */
@@ -226,97 +226,11 @@ export function applyRecord(model: Model, record: Exclude<JournalRecord, { type:
   }
 }
 
-/** The state file's form. Files are `[kind, reload_on_change, digest, [[block digest, size], …]]` by path. */
-export interface StateDocument {
-  readonly format: 1;
-  readonly seq: number;
-  readonly generation: number;
-  readonly plan_id: string;
-  readonly token: Token;
-  readonly max_epoch: number;
-  readonly running_plan_id: string;
-  readonly worker_ops_plan_id: string;
-  readonly worker: WorkerIdentity | null;
-  /** Pairs of plan ID and file set checksum. */
-  readonly proofs?: readonly (readonly [string, string])[];
-  readonly owed: string | null;
-  readonly former: string | null;
-  readonly pending_servers: readonly string[];
-  readonly pending_backends: readonly string[];
-  /** Unix time in microseconds, taken before `current` was replaced. A worker started later has loaded this set. */
-  readonly folded_at: number;
-  /** The directory's inode number. A mismatch shows that the tree was copied. */
-  readonly folder?: number;
-  readonly files: Readonly<
-    Record<string, readonly [FileKind, boolean, string, readonly (readonly [string, number])[]]>
-  >;
-}
-
-const fileJson = new WeakMap<StoredFile, string>();
-
-/** Serializes the state file. Each file's JSON is cached between checkpoints, so only changed files are encoded. */
-export function encodeState(model: Model, createdAt: number, folder: number): string {
-  const head: Omit<StateDocument, "files"> = {
-    format: 1,
-    seq: model.seq,
-    generation: model.generation,
-    plan_id: model.planId,
-    token: model.token,
-    max_epoch: model.maxEpoch,
-    running_plan_id: model.runningPlanId,
-    worker_ops_plan_id: model.workerOpsPlanId,
-    worker: model.worker,
-    ...(model.checksums.size > 0 && { proofs: [...model.checksums] }),
-    owed: model.pendingReload,
-    former: model.rollbackSet,
-    pending_servers: [...model.pendingServers],
-    pending_backends: [...model.pendingBackends],
-    folded_at: createdAt,
-    folder,
-  };
-  const files: string[] = [];
-  for (const [path, file] of model.files) {
-    let text = fileJson.get(file);
-    if (text === undefined) {
-      const blocks = file.blocks.map((block) => [block.digest, block.size]);
-      text = `${JSON.stringify(path)}:${JSON.stringify([file.kind, file.reload_on_change, file.digest, blocks])}`;
-      fileJson.set(file, text);
-    }
-    files.push(text);
-  }
-  return `${JSON.stringify(head).slice(0, -1)},"files":{${files.join(",\n")}}}\n`;
-}
-
-export function decodeState(document: StateDocument): Model {
-  const files = new Map<string, StoredFile>();
-  for (const [path, [kind, reloadOnChange, digest, pairs]] of Object.entries(document.files)) {
-    const blocks = pairs.map(([blockDigest, size]): StoredBlock => ({ digest: blockDigest, size }));
-    const size = blocks.reduce((sum, block) => sum + block.size, 0);
-    files.set(path, { path, kind, reload_on_change: reloadOnChange, digest, size, blocks });
-  }
-  return {
-    seq: document.seq,
-    generation: document.generation,
-    planId: document.plan_id,
-    token: document.token,
-    maxEpoch: document.max_epoch,
-    runningPlanId: document.running_plan_id,
-    workerOpsPlanId: document.worker_ops_plan_id,
-    worker: document.worker,
-    checksums: new Map(document.proofs ?? []),
-    files,
-    pendingReload: document.owed,
-    rollbackSet: document.former,
-    pendingServers: new Set(document.pending_servers),
-    pendingBackends: new Set(document.pending_backends),
-  };
-}
-
 /** A copy that later changes do not touch (blocks are shared). */
 export function snapshotOf(model: Model): Model {
   return {
     ...model,
-    files: new Map(model.files),
+    files: copyFiles(model.files),
     checksums: new Map(model.checksums),
     pendingServers: new Set(model.pendingServers),
     pendingBackends: new Set(model.pendingBackends),

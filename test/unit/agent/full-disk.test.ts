@@ -32,19 +32,26 @@ function cutNextWrite(written: number): void {
   syncBuiltinESMExports();
 }
 
-async function withFileHandleWrite<T>(
-  replacement: (original: (bytes: Uint8Array, at?: number, length?: number) => Promise<unknown>) => unknown,
-  body: () => Promise<T>,
-): Promise<T> {
+/** While `body` runs, every write stores only as many bytes as `allow` returns for its length, unless that throws. */
+async function withShortWrites<T>(allow: (length: number) => number, body: () => Promise<T>): Promise<T> {
   const probe = await open(join(dir, "probe"), "w");
-  const prototype = Object.getPrototypeOf(probe) as { write: unknown };
+  const prototype = Object.getPrototypeOf(probe);
   await probe.close();
-  const original = prototype.write as (bytes: Uint8Array, at?: number, length?: number) => Promise<unknown>;
-  prototype.write = replacement(original);
+  const [{ write, writev }, { writeSync }] = [prototype, fs];
+  prototype.write = async function (bytes, at = 0, length = bytes.length - at) {
+    return write.call(this, bytes, at, allow(length));
+  };
+  prototype.writev = function (pieces) {
+    return this.write(Buffer.concat(pieces));
+  };
+  fs.writeSync = (fd, bytes, at = 0) => writeSync(fd, bytes, at, allow(bytes.length - at));
+  syncBuiltinESMExports();
   try {
     return await body();
   } finally {
-    prototype.write = original;
+    Object.assign(prototype, { write, writev });
+    fs.writeSync = writeSync;
+    syncBuiltinESMExports();
   }
 }
 
@@ -90,14 +97,12 @@ test("A journal opens where there is no room to write it anew", () => {
 test("A write that the file system cuts short is carried on, so that no file of a set is truncated", async () => {
   const base = join(dir, "short");
   const tree = new Tree({ baseDir: base, now: () => 0 });
-  await withFileHandleWrite(
-    (original) =>
-      function (this: unknown, bytes: Uint8Array, at = 0, length = bytes.length - at) {
-        return original.call(this, bytes, at, Math.max(1, length >> 1));
-      },
+  await withShortWrites(
+    (length) => Math.max(1, length >> 1),
     () => ensureSet(tree, bootstrap(base)),
   );
   assert.ok(await tree.verify(), "the folded set is what its digests say");
+  assert.equal((await new Tree({ baseDir: base, now: () => 0 }).load())?.damaged, []);
 });
 
 test("A fold that finds no room leaves nothing of its set behind, and the set in force as it was", async () => {
@@ -106,8 +111,10 @@ test("A fold that finds no room leaves nothing of its set behind, and the set in
   const model = await ensureSet(tree, bootstrap(base));
   const changed = bootstrapModel({ ...bootstrap(base), listenSocket: join(base, "other.sock") });
   for (let attempt = 0; attempt < 3; attempt++) {
-    await withFileHandleWrite(
-      () => () => Promise.reject(noSpace()),
+    await withShortWrites(
+      () => {
+        throw noSpace();
+      },
       async () => {
         await tree.checkpoint({ ...changed, seq: 1 }).then(
           () => assert.unreachable("the fold cannot succeed"),

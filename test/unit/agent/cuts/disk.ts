@@ -145,7 +145,12 @@ export class Disk {
       this.#before("write", () => void original.writeSync(handle.fd, bytes, at, this.#part(size)));
       return write(bytes, at, size);
     };
-    return Object.assign(handle, { write: guarded });
+    // Like a real one, this `writev` may stop early without an error.
+    const writev = (pieces: Uint8Array[]): Promise<unknown> => {
+      const bytes = Buffer.concat(pieces);
+      return guarded(bytes, 0, this.#random() < 0.5 ? bytes.length : this.#part(bytes.length));
+    };
+    return Object.assign(handle, { write: guarded, writev });
   }
 
   /** Removes a random part of a folder, like an interrupted removal. */

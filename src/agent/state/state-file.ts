@@ -1,0 +1,111 @@
+/** The state file, which describes a file set on disk: the agent's model and the digests of each file's blocks. */
+import { crc32 } from "node:zlib";
+import type { WorkerIdentity } from "../../haproxy/index.ts";
+import type { FileKind } from "../../plan/types.ts";
+import type { Token } from "../api.ts";
+import { diffFiles } from "./file-index.ts";
+import type { Model, StoredBlock, StoredFile } from "./model.ts";
+
+/** The state file's form. Files are `[kind, reload_on_change, digest, [[block digest, size], …]]` by path. */
+export interface StateDocument {
+  readonly format: 1;
+  readonly seq: number;
+  readonly generation: number;
+  readonly plan_id: string;
+  readonly token: Token;
+  readonly max_epoch: number;
+  readonly running_plan_id: string;
+  readonly worker_ops_plan_id: string;
+  readonly worker: WorkerIdentity | null;
+  /** Pairs of plan ID and file set checksum. */
+  readonly proofs?: readonly (readonly [string, string])[];
+  readonly owed: string | null;
+  readonly former: string | null;
+  readonly pending_servers: readonly string[];
+  readonly pending_backends: readonly string[];
+  /** Unix time in microseconds, taken before `current` was replaced. A worker started later has loaded this set. */
+  readonly folded_at: number;
+  /** The directory's inode number. A mismatch shows that the tree was copied. */
+  readonly folder?: number;
+  readonly files: Readonly<
+    Record<string, readonly [FileKind, boolean, string, readonly (readonly [string, number])[]]>
+  >;
+}
+
+const GROUPS = 128;
+
+/** Serializes state files. Files are spread over groups, and only the groups with a changed file are encoded again. */
+export class StateEncoder {
+  #files: ReadonlyMap<string, StoredFile> = new Map();
+  readonly #groups = Array.from({ length: GROUPS }, () => new Set<StoredFile>());
+  /** The JSON members of each group, each preceded by a separator. */
+  readonly #encoded: Buffer[] = Array.from({ length: GROUPS }, () => Buffer.alloc(0));
+
+  /** Returns the pieces of the file. `model.files` must not change afterwards. */
+  encode(model: Model, createdAt: number, folder: number): Buffer[] {
+    const { removed, added } = diffFiles(this.#files, model.files);
+    this.#files = model.files;
+    for (const file of removed) this.#groups[groupOf(file)]!.delete(file);
+    for (const file of added) this.#groups[groupOf(file)]!.add(file);
+    for (const group of new Set([...removed, ...added].map(groupOf)))
+      this.#encoded[group] = Buffer.from(Array.from(this.#groups[group]!, encodeFile).join(""));
+    const [first = Buffer.alloc(0), ...rest] = this.#encoded.filter((piece) => piece.length > 0);
+    const head = `${JSON.stringify(headOf(model, createdAt, folder)).slice(0, -1)},"files":{`;
+    return [Buffer.from(head), first.subarray(SEPARATOR.length), ...rest, Buffer.from("}}\n")];
+  }
+}
+
+const SEPARATOR = ",\n";
+
+const groupOf = ({ path }: StoredFile): number => crc32(path) % GROUPS;
+
+function encodeFile({ path, kind, reload_on_change: reloadOnChange, digest, blocks }: StoredFile): string {
+  const pairs = blocks.map((block) => [block.digest, block.size]);
+  return `${SEPARATOR}${JSON.stringify(path)}:${JSON.stringify([kind, reloadOnChange, digest, pairs])}`;
+}
+
+function headOf(model: Model, createdAt: number, folder: number): Omit<StateDocument, "files"> {
+  return {
+    format: 1,
+    seq: model.seq,
+    generation: model.generation,
+    plan_id: model.planId,
+    token: model.token,
+    max_epoch: model.maxEpoch,
+    running_plan_id: model.runningPlanId,
+    worker_ops_plan_id: model.workerOpsPlanId,
+    worker: model.worker,
+    ...(model.checksums.size > 0 && { proofs: [...model.checksums] }),
+    owed: model.pendingReload,
+    former: model.rollbackSet,
+    pending_servers: [...model.pendingServers],
+    pending_backends: [...model.pendingBackends],
+    folded_at: createdAt,
+    folder,
+  };
+}
+
+export function decodeState(document: StateDocument): Model {
+  const files = new Map<string, StoredFile>();
+  for (const [path, [kind, reloadOnChange, digest, pairs]] of Object.entries(document.files)) {
+    const blocks = pairs.map(([blockDigest, size]): StoredBlock => ({ digest: blockDigest, size }));
+    const size = blocks.reduce((sum, block) => sum + block.size, 0);
+    files.set(path, { path, kind, reload_on_change: reloadOnChange, digest, size, blocks });
+  }
+  return {
+    seq: document.seq,
+    generation: document.generation,
+    planId: document.plan_id,
+    token: document.token,
+    maxEpoch: document.max_epoch,
+    runningPlanId: document.running_plan_id,
+    workerOpsPlanId: document.worker_ops_plan_id,
+    worker: document.worker,
+    checksums: new Map(document.proofs ?? []),
+    files,
+    pendingReload: document.owed,
+    rollbackSet: document.former,
+    pendingServers: new Set(document.pending_servers),
+    pendingBackends: new Set(document.pending_backends),
+  };
+}
