@@ -53,18 +53,10 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
       changeOf(old[0]?.cert, now[0]?.cert),
     );
   const keptOld = old.filter((entry) => newLines.has(entry.line));
-  const keptNew = now.filter((entry) => oldLines.has(lineOf(entry)));
-  if (
-    keptOld.length !== keptNew.length ||
-    keptOld.some((entry, i) => entry.line !== lineOf(keptNew[i] as CrtListEntry))
-  ) {
-    const moved = keptOld.findIndex((entry, i) => entry.line !== (keptNew[i] && lineOf(keptNew[i])));
-    return requireReload(
-      "crt-list-order",
-      " changed its order",
-      `entries, from ${keptOld[moved]?.cert ?? "the first"} on`,
-    );
-  }
+  const keptNew = now.map((entry) => grown.get(entry) ?? entry).filter((entry) => oldLines.has(entry.line));
+  const moved = keptOld.find((entry, i) => entry.line !== keptNew[i]?.line);
+  if (keptOld.length !== keptNew.length || (moved !== undefined && !hasSameOrderPerName(keptOld, keptNew)))
+    return requireReload("crt-list-order", " changed its order", `entries, from ${moved?.cert ?? "the first"} on`);
   const remaining = Map.groupBy(now, (entry) => entry.cert);
   const kept = new Set(keptOld.map((entry) => entry.cert));
   /** Certificates whose entries are all replaced by one new entry. */
@@ -109,6 +101,20 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
   const gains = [...grown].map(([entry, was]) => add(entry, gainedNames(entry, was)));
   builder.add("crtAdd", [...gains, ...added.map((entry) => add(entry, entry.filters))]);
   builder.add("crtDel", removals);
+}
+
+/** HAProxy looks certificates up by server name, so the order matters only among the entries of one name. */
+function hasSameOrderPerName(old: readonly CrtListEntry[], now: readonly CrtListEntry[]): boolean {
+  if (old.some(({ filters }) => filters.length === 0 || filters.some((filter) => filter.startsWith("!")))) return false;
+  const linesByName = (entries: readonly CrtListEntry[]): Map<string, string> => {
+    const lines = new Map<string, string>();
+    for (const { filters, line } of entries)
+      for (const name of filters.map((filter) => filter.toLowerCase()))
+        lines.set(name, `${lines.get(name) ?? ""}${line}\n`);
+    return lines;
+  };
+  const [before, after] = [linesByName(old), linesByName(now)];
+  return before.entries().every(([name, lines]) => after.get(name) === lines);
 }
 
 /** Maps each entry whose only change is additional names to its previous version. */

@@ -150,7 +150,7 @@ export const RELOAD_RULES = {
     hint: "keep the default certificate first; with strict-sni there is none: say so with planRegistry.CrtListMeta(path, false)",
   },
   "crt-list-order": {
-    when: "crt-list entries are reordered, or an entry gains names that a later one has",
+    when: "crt-list entries that may match the same name are reordered, or an entry gains names that a later one has",
     hint: "sort entries by a stable key, and list each name once",
   },
   "crt-list-lines": {

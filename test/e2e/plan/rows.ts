@@ -810,7 +810,17 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "crt-list general/sites.txt · entries": "…ssl/base.pem []" }),
   },
   {
-    change: "the order of a crt-list",
+    change: "the order of crt-list entries for different names",
+    mode: "file_only",
+    before(model, { material }) {
+      model.certs["site-1.pem"] = material.certs["site-1"]![0]!;
+      model.list.push({ cert: "site-1.pem", names: [nameOf("site-1")] });
+    },
+    make: (model) => void model.list.push(...model.list.splice(1, 1)),
+    holds: () => ({ "cert ssl/site-1.pem · Status": "Used" }),
+  },
+  {
+    change: "the order of crt-list entries for one name",
     mode: "reload",
     why: [
       [
@@ -820,7 +830,7 @@ const CERTIFICATES: readonly Row[] = [
     ],
     before(model, { material }) {
       model.certs["site-1.pem"] = material.certs["site-1"]![0]!;
-      model.list.push({ cert: "site-1.pem", names: [nameOf("site-1")] });
+      model.list.push({ cert: "site-1.pem", names: [nameOf("site-0")] });
     },
     make: (model) => void model.list.push(...model.list.splice(1, 1)),
     holds: () => ({ "cert ssl/site-1.pem · Status": "Used" }),

@@ -274,7 +274,8 @@ test("certificates are set, or made before a crt-list names them; removed ones a
 test("a crt-list whose order or default certificate would differ needs a reload", () => {
   const list = (crtList: string): World => ({ crtList });
   const before = list("d.pem *\na.pem a.example\nb.pem b.example\n");
-  assert.is(diff(list("d.pem *\nb.pem b.example\na.pem a.example\n"), before).verdict, "reload");
+  const shared = list("d.pem *\na.pem a.example\nb.pem a.example\n");
+  assert.is(diff(list("d.pem *\nb.pem a.example\na.pem a.example\n"), shared).verdict, "reload");
   assert.is(diff(list("x.pem x\nd.pem *\na.pem a.example\nb.pem b.example\n"), before).verdict, "reload");
   assert.is(diff(list("d.pem *\nc.pem b.example\na.pem a.example\nb.pem b.example\n"), before).verdict, "reload");
   assert.is(diff(list("d.pem *\na.pem a.example\nb.pem b.example\nc.pem b.example\n"), before).verdict, "runtime");

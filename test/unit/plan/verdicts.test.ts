@@ -310,7 +310,7 @@ const inList = {
   loaded: loadedWith({ crtLists: LIST, certs: ["0.pem", "a.pem", "b.pem", "d.pem"] }),
 };
 
-test('row "crt-list entries of an existing loaded list, order preserved → runtime; add/remove list or reorder → reload"', () => {
+test('row "crt-list entries of an existing loaded list, order preserved → runtime; add/remove list or reorder one name → reload"', () => {
   const before = list("d.pem *\na.pem a.example\n");
   const added = diff(list("d.pem *\na.pem a.example\nb.pem b.example\n"), before, inList);
   assert.equal([added.verdict, kinds(added.ops)], ["runtime", ["crtlist_add"]]);
@@ -318,7 +318,12 @@ test('row "crt-list entries of an existing loaded list, order preserved → runt
   assert.equal([gone.verdict, kinds(gone.ops)], ["runtime", ["crtlist_del"]]);
   reloads(diff(list("a.pem a.example\nd.pem *\n"), before, inList), /changed its first entry/);
   const three = list("d.pem *\na.pem a.example\nb.pem b.example\n");
-  reloads(diff(list("d.pem *\nb.pem b.example\na.pem a.example\n"), three, inList), /changed its order/);
+  const swapped = diff(list("d.pem *\nb.pem b.example\na.pem a.example\n"), three, inList);
+  assert.equal([swapped.verdict, swapped.ops], ["file_only", []]);
+  for (const b of ["b.pem b.example A.example", "b.pem", "b.pem *.example !c.example"]) {
+    const [old, now] = [`d.pem *\na.pem a.example\n${b}\n`, `d.pem *\n${b}\na.pem a.example\n`];
+    reloads(diff(list(now), list(old), inList), /changed its order/);
+  }
   reloads(diff(before, {}), "crt-list general/list.txt is new");
   reloads(diff({}, before), "crt-list general/list.txt is gone");
 });
