@@ -66,7 +66,7 @@ export class FastLanePlanner {
     const { inputs, service } = serving;
     // The objects that a plan was rendered from are unknown if another configuration rendered it.
     const context = base && inputs.contextOf(base);
-    if (base === undefined || context === undefined) return this.#expediteWhole(target.plan, inputs.validatedPlan);
+    if (base === undefined || context === undefined) return this.#expediteWhole(serving, target.plan, signal);
     if (this.#lane?.options.base !== base) {
       this.#lane = new Lane({
         catalog: inputs.catalog,
@@ -85,10 +85,15 @@ export class FastLanePlanner {
 
   /**
    * Deploys the whole plan when the pods' current plan is unknown, because a partial plan could then roll changes back.
+   * This is the state after a failover. A replica checks nothing on standby, so structural changes since its last check
+   * need a reduced one first.
    */
-  #expediteWhole(plan: RenderPlan | undefined, validated: RenderPlan | undefined): FastLaneResult {
+  async #expediteWhole(serving: Iteration, plan: RenderPlan | undefined, signal: AbortSignal): Promise<FastLaneResult> {
+    const validated = serving.inputs.validatedPlan;
     if (plan === undefined || validated === undefined || this.#failedPods.size > 0) return NOTHING;
-    if (!hasSameStructure(validated, plan) || this.#quotes.of(plan)) return NOTHING;
+    if (this.#quotes.of(plan) || this.#deps.planChecker.of(plan.id)?.passed === false) return NOTHING;
+    if (!hasSameStructure(validated, plan) && !(await serving.checkChange(plan, signal)).passed) return NOTHING;
+    signal.throwIfAborted();
     const planId = this.#offer(plan);
     if (planId === "") return NOTHING;
     this.#expedited.set(planId, true);

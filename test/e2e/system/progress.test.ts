@@ -31,6 +31,7 @@ const system = new System();
 test.after(() => system.close());
 
 const holdFile = join(system.root, "hold");
+const holdFullFile = join(system.root, "hold-full");
 const numbers = Array.from({ length: isFullTier ? 30 : 6 }, (_, index) => index);
 const renewals = (isWeak: boolean) =>
   Promise.all(numbers.map((n) => tlsSecret("many", isWeak ? "weak" : "first", { name: `tls-${n}`, isWeak })));
@@ -45,14 +46,16 @@ const snippets = {
   },
 };
 
-/** Blocks every controller's `haproxy -c` while `work` runs. */
-async function withChecksHeld(work: () => Promise<unknown>): Promise<void> {
-  writeFileSync(holdFile, "");
-  await work().finally(() => rmSync(holdFile));
+/** Blocks every controller's `haproxy -c` while `work` runs. `holdFullFile` lets reduced checks run. */
+async function withChecksHeld(work: () => Promise<unknown>, file = holdFile): Promise<void> {
+  writeFileSync(file, "");
+  await work().finally(() => rmSync(file));
 }
 
 test("the system starts", async () => {
-  const wait = `for _ in $(seq 1200); do [ -e ${holdFile} ] || break; sleep 0.1; done`;
+  // Only full checks run at the lowest priority.
+  const isHeld = `[ -e ${holdFile} ] || [ -e ${holdFullFile} -a "$(nice)" = 19 ]`;
+  const wait = `for _ in $(seq 1200); do ${isHeld} || break; sleep 0.1; done`;
   const wrapper = join(system.root, "haproxy");
   writeFileSync(wrapper, `#!/bin/sh\n${wait}\nexec ${system.checkBinary} "$@"\n`, { mode: 0o755 });
   system.checkBinary = wrapper;
@@ -106,6 +109,23 @@ test("endpoints change while a new leader's first check is running", async () =>
     await awaitAnswers(system, { "other.test/": "blue" });
   });
   await system.startReplica(name);
+});
+
+test("a new leader does not wait for a full check of the backends that were added while it stood by", async () => {
+  await system.settle();
+  const { name } = await system.leader();
+  const added = ingress("other", "added", ["/"], { "load-balance": "leastconn" }, { host: "added.test" });
+  await withChecksHeld(async () => {
+    system.put(added);
+    await awaitAnswers(system, { "added.test/": "blue" });
+    await system.stopReplica(name);
+    system.put(endpoints("other", "green"));
+    await awaitAnswers(system, { "added.test/": "green" });
+  }, holdFullFile);
+  await system.startReplica(name);
+  system.remove(added);
+  system.put(endpoints("other", "blue"));
+  await awaitAnswers(system, { "added.test/": 404, "other.test/": "blue" });
 });
 
 test("a guard that was deployed but not yet validated survives a bad edit", async () => {
