@@ -5,11 +5,27 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { build } from "esbuild";
+import { build, type Plugin } from "esbuild";
 
 const root = resolve(import.meta.dirname, "..");
 const dist = join(root, "dist");
 rmSync(dist, { recursive: true, force: true });
+
+/**
+ * Loads Node's built-in modules with `require`. An `import` reads every export, including lazy ones: that of node:http
+ * would load Node's own copy of undici in every process.
+ */
+const requireBuiltins: Plugin = {
+  name: "require-builtins",
+  setup(plugin) {
+    plugin.onResolve({ filter: /^node:/ }, ({ path, kind }) =>
+      kind === "import-statement" ? { path, namespace: "builtin" } : undefined,
+    );
+    plugin.onLoad({ filter: /./, namespace: "builtin" }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});`,
+    }));
+  },
+};
 
 const result = await build({
   absWorkingDir: root,
@@ -30,6 +46,9 @@ const result = await build({
   sourcesContent: false,
   legalComments: "linked",
   metafile: true,
+  // The package offers Node only its CommonJS build, from which unused operators cannot be removed.
+  alias: { rxjs: join(root, "node_modules/rxjs/dist/esm/index.js") },
+  plugins: [requireBuiltins],
   // CommonJS packages in an ES module bundle still call `require`.
   banner: {
     js: 'import { createRequire as requireFor } from "node:module"; const require = requireFor(import.meta.url);',

@@ -182,7 +182,7 @@ export const command = defineCommand({
       },
       "Connecting",
     );
-    const kube = createKubeClient(connection, { env });
+    const kube = createKubeClient(connection, { env, compactOpenApi: true });
     const webhook = {
       certDir: flags["webhook-cert-dir"] ?? "",
       clientCa: flags["webhook-client-ca"] || undefined,

@@ -33,6 +33,8 @@ export interface KubeClientDeps {
   readonly backoff?: WatchBackoff;
   /** The environment that proxy variables are read from. By default, none are read. */
   readonly env?: NodeJS.ProcessEnv;
+  /** Keeps only those parts of OpenAPI documents that give resources their types. */
+  readonly compactOpenApi?: boolean;
 }
 
 /** A client of the API server that `connection` names. Nothing is sent before the first call. */
@@ -57,7 +59,7 @@ class Client implements KubeClient {
       ...(deps.recheckMs !== undefined && { recheckMs: deps.recheckMs }),
       ...(deps.env !== undefined && { env: deps.env }),
     });
-    this.#openApi = new OpenApiReader(this.#transport, () => this.#count("openapi"));
+    this.#openApi = new OpenApiReader(this.#transport, () => this.#count("openapi"), deps.compactOpenApi);
   }
 
   get(target: ResourceTarget, name: string, signal?: AbortSignal): Promise<KubeObject> {

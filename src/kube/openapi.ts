@@ -4,6 +4,7 @@
  * client read them.
  */
 import { messageOf } from "../common/errors.ts";
+import { isRecord } from "../common/json.ts";
 import type { KubeTransport } from "./http/transport.ts";
 import type { OpenApiResult } from "./types.ts";
 
@@ -20,15 +21,36 @@ interface Held {
   readonly document: unknown;
 }
 
+const KIND = "x-kubernetes-group-version-kind";
+
+/** Removes four fifths of a document in place: the descriptions, and all of each operation except its kind. */
+function compact(document: unknown): unknown {
+  const { paths, components } = (isRecord(document) ? document : {}) as Record<string, unknown>;
+  for (const item of Object.values(isRecord(paths) ? paths : {}).filter(isRecord))
+    for (const [method, operation] of Object.entries(item))
+      (item as Record<string, unknown>)[method] = isRecord(operation) ? { [KIND]: operation[KIND] } : undefined;
+  const pending = [components];
+  while (pending.length > 0) {
+    const node = pending.pop();
+    if (typeof node !== "object" || node === null) continue;
+    // A field that is named "description" has a schema here, not a string.
+    if ("description" in node && typeof node.description === "string") node.description = undefined;
+    for (const child of Object.values(node)) pending.push(child);
+  }
+  return document;
+}
+
 export class OpenApiReader {
   readonly #transport: KubeTransport;
   readonly #counted: () => void;
+  readonly #isCompact: boolean;
   /** The documents of the last `read`, by group version. */
   #held: ReadonlyMap<string, Held> = new Map();
 
-  constructor(transport: KubeTransport, counted: () => void) {
+  constructor(transport: KubeTransport, counted: () => void, isCompact = false) {
     this.#transport = transport;
     this.#counted = counted;
+    this.#isCompact = isCompact;
   }
 
   /** Rejects only if aborted. If a request fails, the previously fetched document is used. */
@@ -57,7 +79,8 @@ export class OpenApiReader {
       let found = old?.address === address ? old : undefined;
       if (found === undefined) {
         try {
-          found = { address, document: await this.#json(address, signal) };
+          const document = await this.#json(address, signal);
+          found = { address, document: this.#isCompact ? compact(document) : document };
         } catch (error) {
           if (signal?.aborted === true) return;
           fault = messageOf(error);

@@ -96,8 +96,10 @@ export class KubeTransport {
     const stop = (): void => abort.abort(request.signal?.reason);
     if (request.signal?.aborted) stop();
     request.signal?.addEventListener("abort", stop, { once: true });
-    const late = new KubeError("HAPTIC_E_KUBE_TIMEOUT", `${request.what}: timed out after ${limit} ms`);
-    const timer = this.#options.clock.setTimeout(() => abort.abort(late), limit);
+    const timer = this.#options.clock.setTimeout(
+      () => abort.abort(new KubeError("HAPTIC_E_KUBE_TIMEOUT", `${request.what}: timed out after ${limit} ms`)),
+      limit,
+    );
     try {
       const response = await this.#send(request, abort.signal, false);
       const text = await readText(response);

@@ -1,6 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createKubeClient, directConnection, type KubeClient } from "../../../src/kube/index.ts";
+import { readSchemas } from "../../../src/templating/index.ts";
 import { scriptedServer, type Exchange } from "./scripted-server.ts";
 
 interface World {
@@ -121,6 +122,37 @@ test("Who is aborted hears so", async () => {
     await reading.catch((error: unknown) => (message = (error as Error).message));
     assert.is(message, "a newer configuration came");
   });
+});
+
+test("a compact document has no descriptions, and gives resources the same types", async () => {
+  const kind = { group: "example.com", version: "v1", kind: "Person" };
+  const properties = { description: { type: "string", description: "A field with the keyword's name" } };
+  const document = {
+    paths: {
+      "/apis/example.com/v1/people": {
+        parameters: [{ name: "pretty" }],
+        get: { description: "Lists people", "x-kubernetes-group-version-kind": kind },
+      },
+    },
+    components: { schemas: { Person: { type: "object", properties, "x-kubernetes-group-version-kind": [kind] } } },
+  };
+  const index = { paths: { "apis/example.com/v1": { serverRelativeURL: "/document" } } };
+  const server = await scriptedServer((exchange) =>
+    exchange.json(200, exchange.url.pathname === "/document" ? document : index),
+  );
+  const client = createKubeClient(directConnection({ server: server.url }), { compactOpenApi: true });
+  try {
+    const compact = (await client.openApi(["example.com/v1"])).get("example.com/v1").document;
+    assert.not.match(JSON.stringify(compact), /Lists people|keyword's name|pretty/);
+    const schemas = readSchemas([compact]);
+    assert.equal(
+      ["description", "other"].map((field) => schemas.hasField("example.com/v1", "people", [field])),
+      [true, false],
+    );
+  } finally {
+    await client.close();
+    await server.close();
+  }
 });
 
 test.run();
