@@ -2,6 +2,7 @@
  * Packs large numbers of small files into a few Secrets, so that 10,000 certificates are not 10,000 published objects.
  */
 import { joinBlocks, type PlanFile, sha256 } from "../plan/index.ts";
+import type { Pause } from "../plan/index.ts";
 import { type Carrier, fileObjectName, secretCarrier } from "./names.ts";
 
 export interface PublishedFile {
@@ -25,28 +26,38 @@ const MAX_MEMBERS = 256;
 const MAX_BYTES = 768 * 1024;
 const INDEX_KEY = "index.json";
 
-const pathHashes = new WeakMap<PlanFile, bigint>();
+const pathHashes = new WeakMap<PlanFile, string>();
 
-function hashBit({ file }: PublishedFile, position: number): bigint {
+/** Position 0 is the least significant bit. */
+function hashBit({ file }: PublishedFile, position: number): number {
   let hash = pathHashes.get(file);
-  if (hash === undefined) pathHashes.set(file, (hash = BigInt(`0x${sha256(file.path)}`)));
-  return (hash >> BigInt(position)) & 1n;
+  if (hash === undefined) pathHashes.set(file, (hash = sha256(file.path)));
+  return (Number.parseInt(hash.at(-1 - (position >> 2))!, 16) >> (position & 3)) & 1;
 }
 
 /**
  * Halves the files by path hash until each part fits in a Secret. The same files always give the same parts, and one
  * changed file rewrites one part.
  */
-function partition(files: readonly PublishedFile[], depth = 0): (readonly PublishedFile[])[] {
+async function partition(
+  files: readonly PublishedFile[],
+  pause: Pause,
+  depth = 0,
+): Promise<(readonly PublishedFile[])[]> {
   if (files.length <= MAX_MEMBERS && files.reduce((sum, { file }) => sum + file.size, 0) <= MAX_BYTES) return [files];
-  return [...Map.groupBy(files, (file) => hashBit(file, depth)).values()].flatMap((half) => partition(half, depth + 1));
+  await pause();
+  const parts: (readonly PublishedFile[])[] = [];
+  for (const half of Map.groupBy(files, (file) => hashBit(file, depth)).values())
+    parts.push(...(await partition(half, pause, depth + 1)));
+  return parts;
 }
 
 /** Splits files into those that get their own object and bundles of the rest. */
-export function bundleFiles(
+export async function bundleFiles(
   files: readonly PublishedFile[],
   parent: { readonly name: string; readonly uid: string },
-): { readonly singles: PublishedFile[]; readonly bundles: Bundle[] } {
+  pause: Pause,
+): Promise<{ readonly singles: PublishedFile[]; readonly bundles: Bundle[] }> {
   const singles: PublishedFile[] = [];
   const bundles: Bundle[] = [];
   for (const group of Map.groupBy(files, ({ carrier }) => `${carrier.list} ${carrier.kind}`).values()) {
@@ -57,7 +68,8 @@ export function bundleFiles(
     );
     singles.push(...single);
     const carrier = secretCarrier(list, prefix);
-    for (const members of packed === undefined ? [] : partition(packed)) {
+    for (const members of packed === undefined ? [] : await partition(packed, pause)) {
+      await pause();
       const checksum = `sha256:${sha256(members.map((member) => `${member.path} ${member.checksum}`).join("\n"))}`;
       bundles.push({ carrier, checksum, members, name: fileObjectName(carrier, "bundle", checksum, parent) });
     }

@@ -77,7 +77,7 @@ export async function describeSet(
     const checksum = await checksums.of(file, pause);
     files.push({ carrier, path, checksum, file });
   }
-  const { singles, bundles } = bundleFiles(files, parent);
+  const { singles, bundles } = await bundleFiles(files, parent, pause);
   await pause();
   const named = singles.map((one) => ({ ...one, name: fileObjectName(one.carrier, one.path, one.checksum, parent) }));
   const lines = singles.map(({ carrier, path, checksum }) => `${carrier.list} ${carrier.kind} ${path} ${checksum}`);

@@ -33,11 +33,15 @@ export async function createMirror(parent: string = defaultParent()): Promise<Mi
 
   const update = async (files: Iterable<PlanFile>): Promise<void> => {
     const wanted = new Set<string>();
+    const folders = new Set<string>();
     let written = 0;
     for (const file of files) {
       wanted.add(file.path);
       if (held.get(file.path) === file.digest) continue;
       held.delete(file.path);
+      const folder = dirname(file.path);
+      if (!folders.has(folder)) mkdirSync(dirname(inside(directory, file.path)), { recursive: true, mode: 0o700 });
+      folders.add(folder);
       await write(directory, file);
       held.set(file.path, file.digest);
       if (++written % SLICE === 0) await new Promise((resolve) => setImmediate(resolve));
@@ -74,7 +78,6 @@ function inside(directory: string, path: string): string {
 
 async function write(directory: string, file: PlanFile): Promise<void> {
   const path = inside(directory, file.path);
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   // Write a small file such as a certificate synchronously. An asynchronous open, write and close would cost several
   // times the write itself.
   if (file.path !== CONFIG && file.blocks.length === 1)
