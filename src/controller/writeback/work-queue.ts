@@ -17,10 +17,10 @@ export interface WorkQueueOptions {
 }
 
 /**
- * The number of conflicts that are retried without being reported. A conflict only means that the cached object was
- * stale.
+ * The number of 404 and 409 responses that are retried without being reported. They usually mean only that the object
+ * was deleted or changed before its watch event arrived.
  */
-const SILENT_CONFLICTS = 3;
+const SILENT_ATTEMPTS = 3;
 /** Bounds the rate of repeated retries when thousands of keys fail, as with a missing RBAC rule. */
 const RETRY_SPACING_MS = 20;
 
@@ -107,7 +107,8 @@ export class WorkQueue {
     const attempt = (this.#attempts.get(key) ?? 0) + 1;
     this.#attempts.set(key, attempt);
     const { status, retryAfterMs = 0 } = error instanceof KubeError ? error : {};
-    if (status !== 409 || attempt > SILENT_CONFLICTS) this.#options.onError(key, toError(error));
+    const isStale = status === 404 || status === 409;
+    if (!isStale || attempt > SILENT_ATTEMPTS) this.#options.onError(key, toError(error));
     const spacingMs = attempt > 1 ? this.#attempts.size * RETRY_SPACING_MS : 0;
     if (!this.#ready.has(key)) this.add(key, task, Math.max(this.#options.backoffMs(attempt), retryAfterMs, spacingMs));
   }

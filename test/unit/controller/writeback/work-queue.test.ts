@@ -31,14 +31,15 @@ test("a slow write blocks only its own key, whose later tasks are coalesced", as
   assert.equal(ran, ["other", "latest"]);
 });
 
-test("a failure is retried after its backoff or Retry-After; a first conflict is not reported", async () => {
+test("a failure is retried after its backoff or Retry-After; a first 404 or 409 is not reported", async () => {
   const { state, queue, drain } = setUp();
-  const failures = [{ status: 409 }, { status: 429, retryAfterMs: 7_000 }];
+  const failures = [{ status: 409 }, { status: 404 }, { status: 429, retryAfterMs: 7_000 }];
   queue.add("a", () => {
     if (failures.length > 0) throw new KubeError("HAPTIC_E_KUBE_UNAVAILABLE", "failed", failures.shift());
   });
   for (const expected of [
     [100, undefined],
+    [200, undefined],
     [7_000, "failed"],
     [Infinity, undefined],
   ]) {
