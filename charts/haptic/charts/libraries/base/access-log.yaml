@@ -31,8 +31,7 @@ templateSnippets:
   frontend-extra-010-access-log:
     template: |
       {% if extraContext.accessLog.enabled %}
-          http-request set-var(txn.request_id) uuid,sha1,bytes(0,16),hex,lower
-          http-request set-var(txn.logged_id) var(txn.request_id)
+          http-request set-var(txn.logged_id) uuid,sha1,bytes(0,16),hex,lower,set-var(txn.request_id)
           http-request set-var(txn.user_agent) req.fhdr(user-agent),bytes(0,512)
       {% end %}
 
