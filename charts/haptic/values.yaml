@@ -37,7 +37,7 @@ controller:
   # Also covers `haproxy -c` and its in-memory copy of the files.
   resources:
     requests: {cpu: 100m, memory: 256Mi}
-    limits: {memory: 1Gi}
+    limits: {memory: 1536Mi}
   # Port of the probes. It serves /debug and /live only through `kubectl port-forward`.
   healthPort: 8080
   # Port of /metrics.
