@@ -25,7 +25,9 @@ const environmentOf = (name: string, container) => ({
 });
 
 const profiling = (name: string) =>
-  options.profile && { NODE_OPTIONS: `--cpu-prof --cpu-prof-dir="${options.logs}" --cpu-prof-name=${name}.cpuprofile` };
+  options.profile && {
+    NODE_OPTIONS: `--cpu-prof --cpu-prof-interval=3000 --cpu-prof-dir="${options.logs}" --cpu-prof-name=${name}.cpuprofile`,
+  };
 
 const portOf = (container, name: string): number => container.ports.find((port) => port.name === name).containerPort;
 

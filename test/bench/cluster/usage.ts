@@ -25,8 +25,11 @@ export function volumeMiB(path: string): number {
 function processCpuMs(pid: number): number {
   try {
     const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1).split(" ");
-    return readdirSync(`/proc/${pid}/task`).reduce(
-      (total, task) => total + Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, "utf8")) / 1e6,
+    const read = (task: string, file: string) => readFileSync(`/proc/${pid}/task/${task}/${file}`, "utf8");
+    // The profiler's sampling thread is never idle.
+    const tasks = readdirSync(`/proc/${pid}/task`).filter((task) => !read(task, "comm").startsWith("v8:Prof"));
+    return tasks.reduce(
+      (total, task) => total + Number.parseInt(read(task, "schedstat")) / 1e6,
       10 * (Number(fields[13]) + Number(fields[14])),
     );
   } catch {
