@@ -22,7 +22,9 @@ function moduleFolder(name: string): string {
   return (JSON.parse(output) as { Dir: string }).Dir;
 }
 
-/** The official CRDs. Only the experimental channel has retries. */
+/**
+ * The official Gateway API CRDs from the experimental channel, because the standard channel lacks HTTPRoute retries.
+ */
 export const crdFiles = (): string[] =>
   globSync(join(moduleFolder(API), "config/crd/experimental/gateway.networking.k8s.io_*s.yaml")).filter(
     (file) => !file.includes("_vap_"),

@@ -26,13 +26,16 @@ interface Options {
   readonly tests?: readonly string[];
   /** Helm values, as for --set. */
   readonly values?: readonly string[];
-  /** Absolute paths of Helm values files. With any, the node can also run Valkey and Varnish. */
+  /**
+   * Absolute paths of Helm values files. Such a file may enable shared rate limits or the cache, so passing one also
+   * gives the test cluster DNS and a container image with Valkey and Varnish.
+   */
   readonly valueFiles?: readonly string[];
   /** Further flags of the suite. */
   readonly flags?: readonly string[];
 }
 
-/** No features are named: the suite tests those in the status of the GatewayClass. */
+/** No flag lists the supported features, so the suite reads them from the GatewayClass's status. */
 const FLAGS = [
   "-test.v",
   // The tests that the suite marks as parallel mostly wait. With 16 at once, admission timed out on two busy cores.
@@ -40,7 +43,7 @@ const FLAGS = [
   "-gateway-class=haptic",
   "-conformance-profiles=GATEWAY-HTTP,GATEWAY-GRPC,GATEWAY-TLS,GATEWAY-TCP",
   "-cleanup-base-resources=false",
-  // Inside and outside the range of test/parts/node/lb.sh.
+  // The test load balancer (test/parts/node/lb.sh) grants only addresses in 10.251.0.0/24.
   "-usable-address=10.251.0.5",
   "-unusable-address=192.0.2.1",
   `-version=${manifest.version}`,

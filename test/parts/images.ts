@@ -108,7 +108,10 @@ export async function programImage(folder: string, name: string, program: string
   return { name, archive: `${rootfs}.tar` };
 }
 
-/** Valkey from conda-forge and Varnish from Debian, built once into the cache. It needs the root folder of `buildImage`. */
+/**
+ * An image with Valkey from conda-forge and Varnish from Debian, built once into the cache. It is based on the Debian
+ * root file system that `buildImage` leaves in the cache.
+ */
 export async function servicesImage(): Promise<Image> {
   const archive = join(cacheFolder("services-image", "1"), "image.tar");
   if (!existsSync(archive)) {

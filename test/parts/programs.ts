@@ -16,7 +16,7 @@ const SOURCE_KUBERNETES = "1.37.2";
 const SOURCE_HELM = "4.3.1";
 const GO_MINOR = 26;
 
-/** All other programs are in kubernetes-server. */
+/** The conda-forge package of each program. Programs that are not listed come from the package kubernetes-server. */
 const CONDA_PACKAGES: Readonly<Record<string, string>> = {
   actionlint: "actionlint=1",
   etcd: "etcd=3",
@@ -30,7 +30,7 @@ const CONDA_PACKAGES: Readonly<Record<string, string>> = {
 
 export const CONTROL_PLANE = ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"];
 
-/** A part that is unavailable, and why. */
+/** The reason why a test dependency is unavailable. */
 export interface Missing {
   readonly reason: string;
 }

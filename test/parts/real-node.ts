@@ -1,6 +1,6 @@
 /**
  * A real node: containerd, kubelet, kube-proxy and a control plane in private namespaces (node/node.sh), and helm.
- * If a part is unavailable, the caller gets the reason.
+ * If a required program or privilege is missing, the caller gets the reason.
  */
 import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";

@@ -65,7 +65,10 @@ export async function demoSite(): Promise<Libraries> {
   );
 }
 
-/** `show` deploys a render, or none. */
+/**
+ * Starts the server. The returned `show` renders the given libraries for the Routes view, or clears the view without
+ * them.
+ */
 export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}) {
   let current;
   const counts = { builds: 0 };

@@ -6,7 +6,7 @@ import type { Test } from "uvu";
 import { skips } from "./report.ts";
 
 /**
- * `test` itself where nothing is missing; else something of its shape that skips each test with the reason.
+ * Returns `test` if `missing` is undefined. Otherwise returns a replacement that skips each test with that reason.
  *
  *     const test = needing(base, isRoot ? undefined : "needs root for a network namespace");
  */

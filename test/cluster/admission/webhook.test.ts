@@ -48,7 +48,7 @@ test.before(async () => {
       validators: [{ name: "domains", socketPath: socketPath(), files: ["maps/host.map"] }],
     },
     {
-      // Containers start in any order, so the controller has to outwait its sidecar.
+      // Containers start in any order, so the controller must keep running until its validator sidecar is up.
       async beforeReady(controller) {
         await until("the sidecar is missed", () =>
           controller.faults().some(({ message }) => message.includes("validator domains")),

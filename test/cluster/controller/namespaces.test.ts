@@ -81,7 +81,7 @@ test("Roles are enough to serve and to report status, and other namespaces are n
     await apply({ ...binding, subjects: [{ kind: "User", name: "dev" }] });
   for (const library of all("HAProxyTemplateLibrary")) await apply(library);
   const { podSelector: _, ...spec } = get("HAProxyTemplateConfig").spec;
-  // The test's pod has no /etc/haproxy for the worker socket.
+  // Override the snippet that binds HAProxy's stats socket under /etc/haproxy, which does not exist in this test.
   await cluster.configure({
     ...spec,
     templateSnippets: { "global-settings-100-process": { template: "default-path config\n" } },

@@ -101,7 +101,8 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
   const settled = () =>
     cluster.until("the queues are empty", () => {
       const writers = Object.values(replica.variables["writeBack"]());
-      // The third writer maintains EndpointSlices of the HAProxy pods, and this configuration renders none.
+      // Only two of the three write-back queues hold objects. The third is for EndpointSlices of the HAProxy pods, and
+      // this configuration renders none.
       return writers.filter(({ objects }) => objects > 0).length === 2 && writers.every(({ queued }) => queued === 0);
     });
 

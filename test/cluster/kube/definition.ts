@@ -33,7 +33,7 @@ const spec = {
   },
 } as const;
 
-/** The kind cannot be derived from the plural name. */
+/** The plural is deliberately unrelated to the kind, so that a client cannot guess one from the other. */
 export const definition: KubeObject = {
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",

@@ -31,7 +31,7 @@ const programmed = () => condition(stage.get("Gateway", "edge").status, "Program
 const parentOf = (name) => stage.get("HTTPRoute", name).status?.parents?.[0];
 const site = (id, routes) => ingress(id, routes, { ingressClassName: "haptic" });
 
-// uvu hides errors that hooks throw, so the start is a test.
+// uvu hides errors that hooks throw, so the first test does the setup instead of a `before` hook.
 test("an Ingress and a Gateway report the addresses of their Services", async () => {
   stage = await startStage("127.41.7.1");
   const ports = [{ name: "http", port: 80 }];

@@ -1,7 +1,7 @@
 // runner: tier ci
 // runner: beside
 // runner: limit 600 s
-/** More certificates than an agent without `large_sets` accepts, from the plan through the check to real handshakes. */
+/** Deploys more than 4,096 certificates (the file limit of older agents), and checks them with real TLS handshakes. */
 import "reflect-metadata";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
@@ -46,7 +46,7 @@ async function deploy() {
   const token = { leader_epoch: 1, render_seq: ++seq };
   const delivery = plan ? deltaDelivery(next, plan, state, token) : fullDelivery(next, state, token, []);
   const parts = new Map(delivery.parts.map(({ path, bytes }) => [path, bytes]));
-  // Promoting the previous plan makes the agent write a new directory for each step.
+  // Marking the previous file set as last known good makes the agent write a new directory for each apply.
   const { result } = await pod.client.apply({ ...delivery.manifest, validated_plan_id: plan?.id }, parts);
   assert.is(
     result.mode,

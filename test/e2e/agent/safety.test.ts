@@ -474,7 +474,7 @@ check(
     await pod.killHaproxy();
     const paths = agentPaths({ baseDir: pod.baseDir });
     const prepared = await prepareStart({ ...paths, haproxy: binary!, now: Date.now });
-    // The file is a hard link to that of the last known good set, so both sets are corrupt.
+    // The overwritten haproxy.cfg is hard-linked into the last known good file set, so that set is corrupt too.
     assert.is(prepared.set, "bootstrap");
     await pod.startHaproxy();
     await pod.startAgent();

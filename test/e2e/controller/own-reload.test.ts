@@ -35,8 +35,8 @@ check("a reload that nobody asked for is published with what differed, counted, 
     addHost(stage.api, "shop", "shop.example", [upstream], 9080);
     await until("the agent has healed it", () => serves("shop.example"), 30_000);
     await until("it reloaded", async () => (await pod!.client.state({ plan: false })).own_reload !== undefined, 30_000);
-    // Change a single object. A new host has three, which may take two applies, and only the last one's reasons are
-    // published.
+    // Change a single object. Adding a host creates several objects, which may take two applies, and the status shows
+    // only the reload reasons of the last apply.
     setEndpoints(stage.api, "web", [], 9080);
     await until("the next change is in force", async () => !(await serves("web.example")), 30_000);
     const reason = /the worker was read back: map maps\/path-prefix.map: an entry has another value/;

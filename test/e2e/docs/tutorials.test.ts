@@ -82,7 +82,7 @@ for (const page of [
 ]) {
   test(`${page} works as written`, async () => {
     const text = readFileSync(join(root, page), "utf8");
-    // That section starts another `haptic dev`.
+    // The section "Try it" starts another `haptic dev`, so only the full test tier runs it.
     const tested = isFullTier ? text : text.split("\n## Try it\n")[0];
     const blocks = [...tested.matchAll(/^```(\w*)\n(.*?)\n```$/gms)];
     assert.ok(blocks.some(([, language]) => language === "console"));

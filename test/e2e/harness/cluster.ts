@@ -148,7 +148,7 @@ export class Cluster {
     return this.#authority!;
   }
 
-  /** The pod ports of the Gateway's listeners; undefined with the example. */
+  /** The pod ports of the Gateway's listeners. Undefined if the option `example` is set. */
   get gatewayPorts(): Ports | undefined {
     return this.#gatewayPorts;
   }

@@ -92,7 +92,8 @@ export class InstalledRelease {
       const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
       await this.client.mergePatch(PODS, name, { status }, { subresource: "status" });
     }
-    // Nothing connects to this documentation address. Tests label their objects as the release's own, which the webhook skips.
+    // The webhook's endpoint is a dummy address that is never contacted: tests give their objects the release's
+    // `app.kubernetes.io/instance` label, which exempts them from the webhook.
     await this.client.create(
       { apiVersion: "discovery.k8s.io/v1", resource: "endpointslices", namespace: "edge" },
       {

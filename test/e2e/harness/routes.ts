@@ -35,7 +35,7 @@ export function routeOf(kind: RouteKind, service: string, host: string, gatewayP
   return { kind, host: `${service}.${GATEWAY.domain}`, ports: gatewayPorts };
 }
 
-/** The Ingress or HTTPRoute. An HTTPRoute always has the Gateway's certificate. */
+/** Builds the Ingress or HTTPRoute. An HTTPRoute ignores `secretName`, because its Gateway holds the certificate. */
 export function routeObject({ kind, host }: Route, service: string, secretName?: string): object {
   if (kind === "httproute") {
     const modifier = { set: [{ name: "X-Route", value: "httproute" }] };

@@ -43,7 +43,7 @@ function addValidationTest(project: string) {
   assert.match(run(project, binary(project), "validate", "-f", file, `--haproxy=${testHaproxy("3.4")}`), "1 passed");
 }
 
-/** The bundle must find the libraries and recognize their Lua as its own. */
+/** The packaged `explain` must find the bundled libraries and trust their Lua scripts without `--run-lua`. */
 function checkExplain(project: string) {
   const args = ["explain", "http://none.test/", "--library=default", `--haproxy=${testHaproxy("3.4")}`];
   const { stdout, stderr } = spawnSync(binary(project), args, { cwd: project, env, encoding: "utf8" });

@@ -55,8 +55,8 @@ export async function slowReload(stage: Stage, holdMs: number): Promise<string[]
       again.release();
       await stage.loaded(last);
 
-      // The agent has already responded for a reload that waited for its interval. An endpoint change during that
-      // reload must not cause another.
+      // If the minimum reload interval delays a reload, the agent responds to the controller before the reload starts.
+      // An endpoint change that arrives during such a reload must not cause another one.
       await stage.loaded(await stage.edit());
       const waiting = stage.hold();
       await stage.edit();

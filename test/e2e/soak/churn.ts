@@ -42,7 +42,7 @@ export interface Tally {
 
 export const hostOf = (name: string): string => `${name}.example`;
 
-/** The certificates that rotate and break belong to plain Ingresses. */
+/** A Service with its own certificate always gets a plain Ingress. The others cycle through the kinds of route. */
 const kindOf = (index: number) => (index % TLS_EVERY === 0 ? "plain" : ROUTE_KINDS[index % ROUTE_KINDS.length]!);
 
 export class Churn {

@@ -52,7 +52,7 @@ test("a listener is reported only after both pods have reloaded", async () => {
 test("a ready pod whose agent is frozen is named", async () => {
   const pid = cluster.pods[1].pod.pid("agent");
   process.kill(pid, "SIGSTOP");
-  // The kubelet would need several failed probes to mark it unready.
+  // Keep the pod ready, as a real kubelet would until several probes have failed.
   const { pod } = cluster.pods[1];
   pod.probe = () => Promise.resolve(true);
   try {

@@ -1,4 +1,4 @@
-/** Requests to every pod, written as `HOST/PATH`, `HOST/PATH KEY` or `tls HOST`. */
+/** Sends requests to every HAProxy pod. A request is written as `HOST/PATH`, `HOST/PATH API_KEY` or `tls HOST`. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { send } from "../../libraries/harness/index.ts";
 import { eventually, type System } from "./system.ts";

@@ -39,7 +39,10 @@ export const keySecret = (namespace: string, ...keys: string[]) => secret(namesp
 /** A line of a key Secret that makes the Ingresses which read it fail, through `POISON_SNIPPET`. */
 export const POISON = "#poison";
 
-/** Stands for any way in which a Secret's content breaks a render, such as exhausting its budget, but costs no time. */
+/**
+ * Fails the render of an Ingress whose API key Secret contains `POISON`. It is a fast substitute for real failures
+ * caused by a Secret's content, such as exceeding a render limit.
+ */
 export const POISON_SNIPPET = {
   requires: ["ingresses", "secrets"],
   incremental: { source: "ingresses", group: "routes" },
@@ -92,7 +95,7 @@ export const workload = (namespace: string) => [
   endpoints(namespace, "blue"),
 ];
 
-/** An open site with the certificate `first`, and a guarded `/admin` that accepts `key-0`. */
+/** A tenant's objects: a public site with the certificate `first`, and `/admin`, which requires the API key `key-0`. */
 export const tenant = async (namespace: string) => [
   ...workload(namespace),
   await tlsSecret(namespace, "first"),

@@ -46,14 +46,17 @@ const snippets = {
   },
 };
 
-/** Blocks every controller's `haproxy -c` while `work` runs. `holdFullFile` lets reduced checks run. */
+/**
+ * Blocks every controller's `haproxy -c` while `work` runs. With `holdFullFile` as `file`, it blocks only checks of the
+ * full configuration, and checks of just the changed parts still run.
+ */
 async function withChecksHeld(work: () => Promise<unknown>, file = holdFile): Promise<void> {
   writeFileSync(file, "");
   await work().finally(() => rmSync(file));
 }
 
 test("the system starts", async () => {
-  // Only full checks run at the lowest priority.
+  // The script recognizes a check of the full configuration by its niceness of 19.
   const isHeld = `[ -e ${holdFile} ] || [ -e ${holdFullFile} -a "$(nice)" = 19 ]`;
   const wait = `for _ in $(seq 1200); do ${isHeld} || break; sleep 0.1; done`;
   const wrapper = join(system.root, "haproxy");

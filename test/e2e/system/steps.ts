@@ -9,7 +9,7 @@ export const REFUSED = [401, 503];
 export class Tenant {
   readonly name: string;
   color: Color = "blue";
-  /** The valid key is `key-N`; lower ones are revoked. */
+  /** The number N of the valid API key, `key-N`. Keys with lower numbers are revoked. */
   key = 0;
   keys: "valid" | "poisoned" | "deleted" = "valid";
   isAdminValid = true;

@@ -31,7 +31,7 @@ import { POISON_SNIPPET } from "./objects.ts";
 
 const LEASE_TIMES = { leaseDuration: "4s", renewDeadline: "3s", retryPeriod: "500ms" };
 const POD = { apiVersion: "v1", kind: "Pod", namespace: "default" };
-/** Only a failure waits this long. */
+/** The timeout for waits. It is generous, because only a failing test reaches it. */
 const LIMIT_MS = Number(process.env["HAPTIC_WAIT_MS"] ?? 60_000);
 
 // Each HAProxy runs in its pod's directory.

@@ -17,7 +17,8 @@ const HOST = "app.example";
 const NAME = "app";
 /**
  * A removed pod responds for only 100 ms more, and the clients, backends and API server share the CPUs with HAPTIC.
- * This load leaves half of two slow CPUs idle. With no idle CPU, HAProxy alone needs those 100 ms for six commands.
+ * This load leaves half of two slow CPUs idle. On saturated CPUs, HAProxy needs all of those 100 ms to execute six
+ * runtime API commands.
  */
 const LOAD = {
   host: HOST,

@@ -32,7 +32,7 @@ export interface TestFile {
   quick: boolean;
   limitMs: number;
   readonly needs: Part[];
-  /** Parts needed only in the full tier. */
+  /** External dependencies that the file needs only in the full tier. */
   readonly fullNeeds: Part[];
   readonly areas: string[];
 }

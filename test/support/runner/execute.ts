@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import type { Row, Skip } from "../report.ts";
 import type { TestFile } from "./directives.ts";
 
-/** The flags the product runs with, and xstate's warnings for developers. */
+/** The Node.js hardening flags that HAPTIC runs with. The directive `open realm` turns them off for a test file. */
 const CLOSED_REALM = ["--disallow-code-generation-from-strings", "--disable-proto=throw"];
 const COMMON = ["--max-semi-space-size=4", "--enable-source-maps", "-C", "development"];
 

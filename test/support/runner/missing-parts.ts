@@ -1,4 +1,6 @@
-/** In the `ci` tier, a test that was skipped for a missing part is a failure. */
+/**
+ * In the `ci` tier, a test that was skipped for a missing "part" (an external dependency, such as helm) is a failure.
+ */
 import type { FileResult } from "./execute.ts";
 
 /** Privileges cannot be installed, so tests that lack them stay skipped. */

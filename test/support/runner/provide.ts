@@ -1,4 +1,7 @@
-/** Installs the real parts that the selected test files need. A test whose part is unavailable skips itself. */
+/**
+ * Installs the "parts" (external dependencies, such as HAProxy or helm) that the selected test files need. A test whose
+ * part is unavailable skips itself.
+ */
 import { installableVersions, locateHaproxy } from "../../../src/haproxy/index.ts";
 import { provideAioquic } from "../../parts/aioquic.ts";
 import { provideNginx } from "../../parts/nginx.ts";
