@@ -243,7 +243,7 @@ test("components and edges light as events pass, and states that last no time ar
     new MutationObserver((changes) => {
       for (const { target } of changes) {
         const name = target.dataset.component ?? target.dataset.id ?? target.dataset.edge;
-        // A render that overlaps a frame is shown as the current state instead.
+        // A state that is still active when the page updates gets the class "on" instead of "passed".
         if (target.classList.contains("on")) window.seen.add("passed " + name);
         for (const kind of ["lit", "passed", "taken"])
           if (target.classList.contains(kind + "-a") || target.classList.contains(kind + "-b")) window.seen.add(kind + " " + name);

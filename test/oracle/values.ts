@@ -299,7 +299,7 @@ export function truth(v: Value): boolean {
 
 const scalar = (v: Value): boolean => v === null || typeof v !== "object" || v instanceof Failure;
 
-/** Equality of values by value; two composites cannot be compared. */
+/** Compares scalars, structs and arrays by value, and pointers by identity. Two slices or maps cannot be compared. */
 export function equal(a: Value, b: Value): boolean {
   if (a instanceof Pointer || b instanceof Pointer) return a === b;
   if (a instanceof Composite && b instanceof Composite)

@@ -9,7 +9,10 @@ const CONFIG = "main";
 const LIBRARIES = ["base", "waf"];
 const MEMBERS = [...LIBRARIES, "config"];
 
-/** A release writes its objects in any order, may be cut short, and may overlap with deletions and relists. */
+/**
+ * A release writes its libraries and configuration in any order. It may be cut short, and may overlap with deletions
+ * and relists.
+ */
 const release = fc.record({
   revision: fc.constantFrom("1", "2", "3"),
   order: fc.shuffledSubarray([...MEMBERS, "delete", "relist"], { minLength: 3 }),

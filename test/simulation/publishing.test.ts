@@ -89,7 +89,7 @@ test("the interval of the configuration is kept between two publications", async
 
 test("a refused render leaves what is published, says so, and the next good one heals it", async () => {
   const world = await startWorld(4);
-  // No object is to blame, so isolation cannot repair the render.
+  // No single object causes the failure, so leaving objects out (`isolate`) cannot repair the render.
   const failure = { reason: "HAProxyValidationFailed", message: "poison" };
   const isolate = mock.method(AcceptedInputs.prototype, "isolate", async () => failure);
   world.addPod("one");

@@ -20,7 +20,7 @@ execFileSync(process.execPath, [join(import.meta.dirname, "../../../tools/bundle
 const interruption = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => interruption.abort());
 
-/** Measures the rows in a new cluster, so that no size inherits statuses, Leases or routes from another. */
+/** Runs the benchmarks in `rows` in a new cluster, so that no size inherits statuses, Leases or routes from another. */
 async function measureCluster(kind: string, size: number, rows: string[]) {
   const plane = await realControlPlane({ address: "127.98.51.1", controllers: "" });
   if (isMissing(plane)) exitWith(`The benchmark ${plane.reason}. \`npm run bench:parts\` runs without a cluster.`);

@@ -65,7 +65,7 @@ export async function installChart() {
     { status: { loadBalancer: { ingress: [{ ip: POD_IP }] } } },
     "/status",
   );
-  // The chart's registration names a Service, which leads nowhere here. Its settings are reused with a URL.
+  // The chart's webhook configuration names a Service, which is unreachable here. Its settings are reused with a URL.
   const registration = {
     apiVersion: "admissionregistration.k8s.io/v1",
     kind: "ValidatingWebhookConfiguration",

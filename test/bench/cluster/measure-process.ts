@@ -18,11 +18,11 @@ import { measureNewPod } from "./rows/new-pod.ts";
 import { measureRequests } from "./rows/requests.ts";
 import { measureTraefik } from "./rows/traefik.ts";
 
-/** Rows that add many routes or replace the leader come last. */
+/** The benchmarks, by the row name that `--only` selects. Those that add many routes or replace the leader come last. */
 const STEPS = [
   ["memory", measureSteadyMemory],
   ["endpoints", measureEndpoints],
-  // The webhook's share of a new route is part of the admission figures too.
+  // measureChanges times new routes with and without the webhook, so the "admission" row needs it too.
   [isSelected("changes") ? "changes" : "admission", measureChanges],
   ["admission", measureAdmission],
   ["requests", measureRequests],

@@ -26,7 +26,10 @@ const issuer = options.expiring ? await createAuthority("old", new Date(Date.now
 const template = await issuer.issue([hostOf(0)], "server");
 const templateDer = new X509Certificate(template.certificate).raw.toString("latin1");
 
-/** Signing 10,000 certificates would take longer than the measurements. No proxy verifies its own, so only the name is replaced. */
+/**
+ * Copies one certificate and replaces its host name, because signing 10,000 would take longer than the measurements.
+ * The signature becomes invalid, but no proxy verifies its own certificate.
+ */
 export function certificateFor(id) {
   const body = btoa(templateDer.replaceAll(hostOf(0), hostOf(id)))
     .match(/.{1,64}/g)

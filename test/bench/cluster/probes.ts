@@ -1,4 +1,4 @@
-/** Changes and observations that several rows use. */
+/** Changes and observations that several benchmarks in rows/ use. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { create, forAll, replace, watch } from "./api.ts";
 import { addressOf, endpointSlice, range, secret, service } from "./objects.ts";
@@ -54,7 +54,7 @@ const hasStatus = ({ status }) =>
   status?.loadBalancer?.ingress?.length > 0 ||
   status?.parents?.[0]?.conditions.some(({ type, status: value }) => type === "Accepted" && value === "True");
 
-/** Records when routes of the example's kind get their status. */
+/** Records when routes of the same kind as `example` get their status. */
 export async function watchStatuses(example) {
   const writtenAt = new Map();
   const stop = await watch(example, (route) => {

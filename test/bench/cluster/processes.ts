@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { descendants } from "../../e2e/harness/memory.ts";
 import { options } from "./options.ts";
 
-/** The parent process removes it. */
+/** The run's temporary folder, which the parent process removes. */
 export const folder = process.env.BENCH_FOLDER;
 export const haproxy = process.env.HAPTIC_HAPROXY;
 const running = new Set<ChildProcess>();

@@ -1,5 +1,5 @@
 // runner: tier ci
-/** Checks that are generated from the coverage declarations and the embedded tests. */
+/** Tests generated from each library's list of annotations and from its own validation tests. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -19,7 +19,10 @@ const MINIMUM = { "haptic-annotations": 150, "nginx-ingress": 86, haproxytech: 5
 const KINDS = { services: "Service", endpointSlices: "EndpointSlice", secrets: "Secret", configMaps: "ConfigMap" };
 const PAYLOADS = ["\nzzz zzz", "'zzz", '"zzz', "#zzz", "\\zzz", "%[zzz]", "${zzz}", " zzz"];
 
-/** Below the full tier, this gives every payload to one annotation of each type, and all payloads at once to the others. */
+/**
+ * Outside the full test tier, only the first annotation of each type gets each payload separately. The others get one
+ * combined payload.
+ */
 const seenTypes = new Set();
 function payloadsFor({ type }) {
   const isFirst = !seenTypes.has(type);
@@ -63,7 +66,8 @@ for (const { library, detect, annotations } of loadCoverage()) {
       live.put(objects.map((each) => ({ kind: KINDS[alias], ...each })));
     let count = 0;
     for (const annotation of annotations) {
-      // The rest of the example enables the feature. Snippets are not allowed here and would close the route.
+      // The example's other annotations enable the feature. Raw snippets are not allowed here and would block the
+      // route.
       const { metadata, spec } = exampleOf(annotation) ?? { metadata: { annotations: {} }, spec: {} };
       const rest = Object.fromEntries(Object.entries(metadata.annotations).filter(([key]) => !key.includes("config-")));
       for (const payload of payloadsFor(annotation)) {

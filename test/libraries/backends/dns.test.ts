@@ -33,7 +33,7 @@ const objects = [
   site("auth", native({ "auth-url": `http://app.example.test:${local.port}/` })),
   [gateway("edge", [listener("http", "HTTP", 80)]), route("app", [rule("/", "app")])],
 ];
-/** Without a route for IPv6, newer versions do not ask for AAAA records. */
+/** On a machine without an IPv6 route, HAProxy 3.2 and later ask for AAAA records only with this setting. */
 const snippets = { "global-settings-900-ipv6": ".if version_atleast(3.2)\ndns-accept-family ipv4,ipv6\n.endif\n" };
 const REACHED = { app: "local", checked: "local", listed: "local", unready: 503, auth: "web", gateway: "local" };
 
@@ -42,7 +42,10 @@ async function eventually(what, condition) {
   assert.ok(await condition(), what);
 }
 
-/** The same configuration with shorter periods, in which a silent server would lose its address at once by default. */
+/**
+ * Shortens the resolver's timeouts. With these hold times, HAProxy would by default drop an address as soon as the DNS
+ * server stops responding.
+ */
 function hurried(rendered) {
   const periods = "timeout resolve 100ms\n    timeout retry 50ms\n    hold nx 1ms\n    hold timeout 1ms";
   return {

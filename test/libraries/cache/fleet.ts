@@ -33,7 +33,10 @@ export async function eventually(what, check) {
   throw new Error(`timed out waiting until ${what}`);
 }
 
-/** Numbers its responses in X-Serial. The query sets the status and further headers, unless `hooks` has the path. */
+/**
+ * Response handlers of the origin, by path. They run after it has numbered the response in X-Serial and set the status
+ * and headers from the query.
+ */
 export const hooks = new Map();
 let serial = 0;
 export const startOrigin = (name) =>
@@ -71,7 +74,7 @@ async function startFleet(version, objects, { shards: count = 2, responseTimeout
   for (const socket of sockets)
     proxies.push(await serve(rendered, { HAPTIC_CACHE_TOKEN: TOKEN, HAPTIC_WORKER_SOCKET: socket }));
 
-  // Stands for the origin Service. Without an origin, it closes each connection.
+  // Stands in for the Service through which Varnish reaches HAProxy. Without targets, it closes each connection.
   const originService = { targets: proxies.map(({ address }) => address), sockets: new Set(), turn: 0 };
   const relay = createServer((client) => {
     const { targets } = originService;

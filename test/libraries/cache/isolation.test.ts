@@ -1,4 +1,4 @@
-/** Who may get which entry, and who may talk to Varnish and the origin port. */
+/** Which clients may get which cached response, and which may connect to Varnish and to HAProxy's origin port. */
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { native, opaque, withTls } from "../annotations/fixtures.ts";

@@ -16,7 +16,7 @@ export const weakAuthority = execFileSync(
   { encoding: "utf8", stdio: "pipe" },
 );
 
-/** A name is an Ingress, its Service and its Secret. */
+/** Each name is shared by an Ingress, its Service and its Secret. */
 export const NAMES = Array.from({ length: 48 }, (_, index) => `app${index}`);
 
 const annotate = (settings) =>
@@ -63,7 +63,7 @@ export type Change = { readonly put: object } | { readonly remove: object };
 /** `backends` lists the names in the current plan, for changes that refer to another object's output. */
 export function randomChange(random: () => number, backends: readonly string[]): Change {
   const pick = (choices) => choices[whole(random, choices.length)];
-  // Changes meet often enough to depend on one another.
+  // Prefer a few names, so that changes often touch the same objects and depend on one another.
   const name = pick(random() < 0.6 ? NAMES.filter((_, index) => index % 7 === 0) : NAMES);
   const other = pick(NAMES.filter((_, index) => index % 7 === 0));
   const backend = pick(backends.filter((each) => new RegExp(`${other}(?!\\d)`).test(each))) ?? "missing";

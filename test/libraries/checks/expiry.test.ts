@@ -1,4 +1,4 @@
-/** Expiry warnings follow the clock, and cost nothing while they stand. */
+/** Certificate expiry warnings change with the time. An unchanged warning reruns no template. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { Libraries, reasons, service } from "../harness/index.ts";

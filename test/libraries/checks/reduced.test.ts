@@ -1,6 +1,9 @@
 // runner: tier ci
 // runner: limit 1800 s
-/** The reduced check against the full check, with the bundled libraries and a real HAProxy. */
+/**
+ * Compares the reduced check (`haproxy -c` on only the changed parts of a configuration) with the full check, using the
+ * bundled libraries and a real HAProxy.
+ */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { ChangeChecker } from "../../../src/controller/gate/change-checker.ts";
@@ -43,7 +46,7 @@ async function setUp(objects) {
     plan: undefined,
     /** The files of each HAProxy run of the last reduced check. */
     runs: [],
-    /** Returns the change that undoes it. */
+    /** Applies a change and returns its inverse. */
     apply(change) {
       const object = change.put ?? change.remove;
       const before = stored.get(keyOf(object));

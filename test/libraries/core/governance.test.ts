@@ -24,7 +24,7 @@ const governed = (governance, version?) =>
 const onIngresses = (fields) => ({ enabled: true, resource: "ingresses", ...fields });
 const annotation = (name) => `metadata.annotations['haproxy-haptic.org/${name}']`;
 
-/** The denial of the object, or else its Events. */
+/** Renders as admission does. Returns the reason for denying the object, or else its Events. */
 const admit = (libraries, object, alias = "ingresses") =>
   libraries
     .put(object)
@@ -45,7 +45,7 @@ const rules = {
 };
 const sites = [site("unset"), site("low", { "rate-limit-requests": 3 }), site("high", { "rate-limit-requests": 50 })];
 
-// Without one, HAProxy 3.0 warns about the HTTPS listener.
+// Without a certificate, HAProxy 3.0 warns about the HTTPS listener.
 const defaultCertificate = secret("default-certificate", await issue(["default.test"]));
 
 explainedSuite(

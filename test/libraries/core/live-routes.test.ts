@@ -15,7 +15,10 @@ import { ingress, Libraries } from "../harness/index.ts";
 const test = needing(base, missingHaproxy("3.4"));
 const site = await demoSite();
 
-/** Its clock stands still, so that no table is kept past a change and no run uses up time. */
+/**
+ * Runs a routes server whose clock stands still, so that it never serves an outdated route table or rate-limits
+ * explanations.
+ */
 async function serving(libraries, run, options = {}) {
   const began = Date.now();
   const server = await startRoutesServer({ now: () => began, ...options });

@@ -1,4 +1,7 @@
-/** The closed forms of quarantined routes keep their claims and answer 503. */
+/**
+ * A route that broke the configuration is replaced by a placeholder (`closedFormOf`), which keeps its hosts and paths
+ * and answers 503.
+ */
 import * as assert from "uvu/assert";
 import { closedFormOf } from "../../../src/stores/index.ts";
 import { native } from "../annotations/fixtures.ts";

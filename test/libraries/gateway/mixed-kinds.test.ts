@@ -10,7 +10,7 @@ const http = (name: string) => route(`${name}-http`, [rule("/", "web")], { hostn
 const rpc = (name: string, rules: object[] = [{ backendRefs: [backendRef("grpc")] }]) =>
   route(`${name}-grpc`, rules, { hostnames: [`${name}.test`] }, "GRPCRoute");
 
-// Objects are as old as their position.
+// An object that comes earlier in this list has an earlier creationTimestamp.
 const objects = [
   [web, grpc].map((backend) => workload(backend)),
   gateway("edge", [listener("http", "HTTP", 80)]),
@@ -20,7 +20,7 @@ const objects = [
   [http("method"), rpc("method", [rule({ method: { method: "Get" } }, "grpc")])],
 ];
 
-// Without one, HAProxy 3.0 warns about the HTTPS listener.
+// Without a certificate, HAProxy 3.0 warns about the HTTPS listener.
 const defaultCertificate = secret("default-certificate", await issue(["default.test"]));
 
 explainedSuite(

@@ -1,4 +1,4 @@
-/** sessionPersistence, with the manifests of its guide. */
+/** Tests sessionPersistence with the manifests in docs/guides/session-persistence.md. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:http2";

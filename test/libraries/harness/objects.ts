@@ -4,7 +4,7 @@ import type { Backend } from "./backend.ts";
 
 let created = 0;
 
-/** Objects are as old as the order in which they were made. */
+/** Each object's creationTimestamp is one second after that of the previous object. */
 function metadata(id: string, more: object = {}) {
   const [name = "", namespace = "default"] = id.split("/").reverse();
   const creationTimestamp = new Date(Date.UTC(2025, 0, 1, 0, 0, created++)).toISOString().replace(".000", "");

@@ -1,6 +1,6 @@
 // runner: tier full
 // runner: limit 300 s
-/** The work of an ejection round depends on the failing backends only. */
+/** The agent's periodic search for failing servers to eject does work only for the backends that have failures. */
 import * as assert from "uvu/assert";
 import { Ejector } from "../../../src/agent/ejection/ejector.ts";
 import { agentPaths } from "../../../src/agent/index.ts";

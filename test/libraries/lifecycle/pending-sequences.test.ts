@@ -1,6 +1,9 @@
 // runner: tier ci
 // runner: limit 300 s
-/** Random edits during one long wait for a reload: guards always hold, and only a moved route may be closed. */
+/**
+ * Random edits while a reload is pending. Allow lists must always apply, and only a route whose Service has changed may
+ * be unavailable.
+ */
 import fc from "fast-check";
 import * as assert from "uvu/assert";
 import { isFullTier, testSeed } from "../../support/tier.ts";

@@ -79,7 +79,7 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
       rendered = await libraries.put(...objects).render();
       const { result } = rendered;
       plans.put(result.plan);
-      // The pod's state is stale after a deferred reload, so the first attempt may be fenced.
+      // After a deferred reload, the session's view of the pod is stale, so the agent may reject the first attempt.
       let reply = await sessions.send("pod", result.plan.id, ++seq, "delta", AbortSignal.timeout(60_000));
       if (reply.kind === "moved")
         reply = await sessions.send("pod", result.plan.id, seq, "delta", AbortSignal.timeout(60_000));

@@ -1,4 +1,4 @@
-/** Pages of any size replace the errors of pods, of HAProxy and of a route's steps. */
+/** Custom error pages of any size replace error responses from pods, from HAProxy and from a route's access checks. */
 import { once } from "node:events";
 import { request } from "node:http";
 import { connect as connectH2 } from "node:http2";

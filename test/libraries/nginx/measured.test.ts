@@ -7,7 +7,7 @@ import { loadCoverage } from "../../../tools/generate/annotation-coverage.ts";
 const read = (...files) => files.map((file) => readFileSync(new URL(file, import.meta.url), "utf8")).join("");
 const [translation, compared] = [read("oracle-config.ts"), read("annotations.test.ts", "connections.test.ts")];
 const followed = read("controller-code.test.ts");
-/** Its only value in the comparisons is the default. */
+/** The comparisons with NGINX use only this annotation's default, so oracle-config.ts need not translate it. */
 const NEEDS_NO_DIRECTIVE = new Set(["auth-secret-type"]);
 
 test("every annotation that migrate-check reports as same is compared with NGINX or follows ingress-nginx's code", () => {

@@ -27,7 +27,10 @@ const ingressesOf = ({ server, root, app, hasRoot }, i) => [
   ...(hasRoot ? [ingress(`root-${i}`, { [`p${i}.test/`]: "web" }, {}, nginx({ "configuration-snippet": root }))] : []),
 ];
 
-/** The Host of a proxy_pass is the Service's name, which the oracle has to replace with an address. */
+/**
+ * The parts of a response to compare. The Host header after a proxy_pass is left out, because the NGINX configuration
+ * has an address in place of the Service's name.
+ */
 function view(response) {
   const seen = observe(response, { include: ["cache-control"] });
   if (seen.pod?.service === "other") delete seen.pod.headers.host;

@@ -100,7 +100,7 @@ const objects = [
   checked("path", { path: "/sick" }),
   checked("port", { port: 1 }),
   checked("disabled", { path: "/sick", enabled: false }),
-  // HAProxy 3.0 may notice the timeout only when that of the connection has passed.
+  // HAProxy 3.0 may notice the check timeout only after the connect timeout has passed.
   checked("timeout", { path: "/slow", interval: "2s" }, { timeouts: { check: "50ms", connect: "200ms" } }),
   checked("eager", { path: "/toggle", rise: 1, fall: 1 }),
   checked("tolerant", { path: "/toggle/counted", fall: 99_999 }).slice(0, 2),
@@ -227,7 +227,7 @@ trafficSuite(
     });
 
     both("bandwidth", async ({ get, kind }) => {
-      // These take minutes, and end with HAProxy.
+      // These requests would take minutes. They end when HAProxy stops.
       const slow = [get("throttled/bytes/200000"), get("throttled", { method: "POST", body: "x".repeat(200_000) })];
       const first = Promise.race([...slow.map((each) => each.catch(() => "failed")), setTimeout(500, "pending")]);
       assert.is(await first, "pending");

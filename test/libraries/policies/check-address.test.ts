@@ -1,5 +1,8 @@
 // runner: tier full
-/** Checks that go to another address than the pod's. Loopback is not allowed there, so they use one of this machine. */
+/**
+ * Health checks that go to an address other than the pod's. Loopback addresses are not allowed for that, so the tests
+ * use another address of this machine.
+ */
 import { once } from "node:events";
 import { createServer as createHttp1Server } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";

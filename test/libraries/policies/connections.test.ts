@@ -76,7 +76,7 @@ trafficSuite(
       try {
         const tables = await text(connect(socket).end("show table\n"));
         const sizes = [...tables.matchAll(/haptic-limits\/(\w+)-\d+s,.* size:(\d+)/g)].map((m) => `${m[1]} ${m[2]}`);
-        // A client has one entry for each of two windows.
+        // A table holds two entries per client, one for each of two time windows.
         assert.equal([...new Set(sizes)].toSorted(), ["default 204800", "large 400000"]);
       } finally {
         await proxy.close();

@@ -1,4 +1,4 @@
-/** A policy that cannot be enforced closes its rules, shows in the status and is denied at admission. */
+/** A policy that cannot be enforced blocks the route rules that use it, shows in the status and is denied at admission. */
 import { generateKeyPairSync } from "node:crypto";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -25,7 +25,7 @@ const rsa = (modulusLength) =>
   generateKeyPairSync("rsa", { modulusLength }).publicKey.export({ type: "spki", format: "pem" });
 const jwt = (more) => ({ authentication: { jwt: { secretRef: { name: "issuer" }, algorithm: "ES256", ...more } } });
 
-/** For each kind of dependency: the spec that names it, its entry, valid content and malformed ones. */
+/** For each kind of Secret: the policy spec that refers to it, its data key, a valid value and malformed values. */
 const SECRETS = {
   basic: [(name) => ({ authentication: { basic: { secretRef: { name } } } }), "auth", `ann:${BCRYPT}`, "ann:$9$x"],
   keys: [apiKey, "keys", "key", "# none", "key:a\nkey:b"],

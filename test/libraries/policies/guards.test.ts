@@ -1,4 +1,4 @@
-/** The guards of an HAProxyRoutePolicy. */
+/** The fields of an HAProxyRoutePolicy that admit or reject requests. */
 import { once } from "node:events";
 import * as assert from "uvu/assert";
 import { native, repeat } from "../annotations/fixtures.ts";

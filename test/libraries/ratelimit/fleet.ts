@@ -117,7 +117,7 @@ export async function startFleet({ version, failClosed = false, stores = 1, obje
     cli,
     count,
     output: () => output,
-    // Only pods that both use the store admit exactly three of eight.
+    // Exactly three of eight requests are admitted only if both pods count them in Valkey.
     untilShared: () =>
       eventually("both pods share the limit", async () => {
         const counts = await count("small", 8);

@@ -63,7 +63,7 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
     const seen = await outcomesDuring(send, async () => {
       for (const variant of [...variants.slice(1), ...variants]) assert.is(await pod.deploy(variant), "runtime");
     });
-    // A request that is being routed while its list is deleted fails closed.
+    // A request that is being routed while its address list is deleted is rejected with 403 or 503.
     const served = seen.filter((each) => !/ [45]03$/.test(each));
     assert.equal([served, seen.includes("127.0.2.1 403")], [["127.0.1.1 web"], true]);
   });

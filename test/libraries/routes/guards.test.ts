@@ -1,4 +1,7 @@
-/** Guards work the same for both APIs, and come from three layers. */
+/**
+ * Access checks (guards) work the same for Ingresses and HTTPRoutes. They come from cluster defaults, from host or
+ * Gateway defaults, or from the route itself.
+ */
 import { generateKeyPairSync, sign } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:net";
@@ -51,7 +54,7 @@ const objects = [
   opaque("keys", { keys: "key" }),
   opaque("jwt", { "pubkey.pem": pem(current) + pem(next) }),
   site("native", { ...simple, "request-set-header": `X-In: ${"i".repeat(2400)}` }),
-  // The body limit needs Lua, so the whole chain runs there.
+  // The body limit needs Lua, so all of this route's checks run in Lua.
   site("lua", { ...simple, "request-set-header": `X-In: ${"i".repeat(2400)}`, "max-request-body-size": "1m" }),
   site("moved", { ...OFFICE, "permanent-redirect": "https://$host:8/new$request_uri" }),
   site("basic", { "auth-secret": "users" }),

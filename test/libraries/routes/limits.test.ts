@@ -179,7 +179,7 @@ trafficSuite(
       await untilHeld(180);
       assert.ok(await isReady(proxy));
       assert.is((await proxy.request({ host: "plain.test", tls: true })).outcome, "web");
-      // The backend has its share of 90 %.
+      // The backend has reached its limit, 90% of maxconn.
       assert.is((await proxy.request({ host: "hanging.test" })).outcome, 503);
       releaseAll();
       assert.equal([...new Set((await Promise.all(clients)).map(({ outcome }) => outcome))], ["hanging"]);

@@ -21,7 +21,7 @@ export const httpRoute = (id, host, rules, annotations = {}) =>
     native(annotations),
   );
 
-/** `target` is `host/path`, with a leading `=` for an exact path. The annotations are native ones. */
+/** `target` is `host/path`, with a leading `=` for an exact path. Annotation names get the prefix haproxy-haptic.org/. */
 export function site(id, annotations = {}, target = `${id.split("/").at(-1)}.test/`, backend = "web") {
   const [, exact, host, value] = /^(=?)([^/]*)(.*)/.exec(target);
   const path = { type: exact ? "Exact" : "PathPrefix", value };

@@ -30,7 +30,7 @@ export class Replayer {
     });
     this.machine = machine.provide({
       actors: mapValues(actors, () => stub),
-      // Built-in actions (assign, emit, …) have `resolve`; the others are placeholders for the wiring.
+      // Built-in actions (assign, emit, …) have `resolve` and run unchanged. The others are only recorded.
       actions: mapValues(actions, (action: object, name) =>
         "resolve" in action ? action : (_: unknown, params: unknown) => this.#effects.push(["does", name, params]),
       ),

@@ -102,7 +102,7 @@ function setUp(stored = [], overrides = {}) {
   const world = {
     checks: 0,
     inputs,
-    /** Takes objects or partial requests. */
+    /** Each argument is a Kubernetes object or a partial admission request. */
     async review(...requests) {
       world.batch = requests.map((given) => {
         const { promise: decision, resolve } = Promise.withResolvers();

@@ -3,7 +3,10 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { watchNamespaces } from "../../../src/kube/namespaced-watch.ts";
 
-/** `send("a", "PAGE x y")` feeds one namespace and returns what the consumer received. */
+/**
+ * Returns `send`. `send("a", "PAGE x y")` emits a page with objects x and y in namespace a, and returns what the
+ * subscriber received.
+ */
 function start() {
   const sources = { a: new Subject(), b: new Subject() };
   const received = [];

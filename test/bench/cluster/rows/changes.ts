@@ -27,7 +27,7 @@ export async function timeChanges(untilIdle, { hasWebhook }) {
   for (const round of rounds()) {
     const idOf = (kind) => ids[round * kinds.length + kind];
     for (const index of kinds.keys()) {
-      // A change pays for the background work of the one before it, so the order rotates.
+      // Background work from one change slows the next, so the order rotates.
       const kind = (index + round) % kinds.length;
       const [name, build, port] = kinds[kind];
       await time(

@@ -28,7 +28,7 @@ async function timeBurst(haptic, ids: number[]) {
   const served = Date.now() - start;
   const statusAt = await statuses.untilWritten(admitted.map(nameOf)).finally(statuses.stop);
   const cpu = cpuMs(haptic.leader.process) - cpuBefore;
-  // The others are verified afterwards, because their handshakes would count as the controller's time.
+  // The other Ingresses are requested only now, so that their TLS handshakes do not add to the measured time.
   await forAll(admitted, untilServed);
   const figures = {
     "all written": written,

@@ -1,4 +1,4 @@
-/** Traefik on the same Ingresses, without its throttle. */
+/** Measures Traefik on the same Ingresses, with its throttling of configuration updates turned off. */
 import { programPath } from "../../../parts/index.ts";
 import { POD_IP, PORTS } from "../objects.ts";
 import { isSelected } from "../options.ts";

@@ -76,7 +76,7 @@ test("it leads to the state of the set in force, fold after fold, and what was t
   const baseDir = folder();
   const first = open(baseDir);
   await first.recover();
-  // An agent without the link has kept its state in the set.
+  // Simulate an agent that has saved its state without creating the symlink to it.
   first.append({ type: "token", seq: first.nextSeq(), token: { leader_epoch: 7, render_seq: 1 } });
   await first.checkpoint();
   first.close();

@@ -42,7 +42,10 @@ frontend http
   },
 };
 
-/** `line` goes into the backend and `rule` into the frontend; `fail` breaks the snippet, an `owner` without a slash the root template. */
+/**
+ * `line` goes into the backend and `rule` into the frontend. `fail` breaks the snippet, and an `owner` without a slash
+ * breaks the root template.
+ */
 export const route = (
   name: string,
   data: Partial<Record<"host" | "line" | "rule" | "fail" | "owner", string>> = {},

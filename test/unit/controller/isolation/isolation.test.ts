@@ -86,7 +86,7 @@ function cluster(routes: number, policy = {}) {
       if ("plan" in outcome) world.inputs = inputs;
       return outcome;
     },
-    /** What the control loop does after a change; returns the valid haproxy.cfg. */
+    /** Renders, isolates and retries objects as the controller does after a change. Returns the valid haproxy.cfg. */
     async settle(sweep = false) {
       await world.inputs.render(signal);
       assert.is((await world.inputs.isolate(signal))?.message, undefined);

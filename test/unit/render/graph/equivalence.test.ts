@@ -90,7 +90,7 @@ function summary({ result, problems, isolated }) {
   return { files: texts(result.plan), id: result.plan.id, events: result.events, effects };
 }
 
-// With 40 routes, the candidates of one key no longer fit in an array.
+// With 40 routes, the renderer's MultiMap stores the values of one key in a tree instead of an array.
 for (const [size, runs] of [
   [0, 4],
   [40, 1],
