@@ -46,7 +46,7 @@ const result = await build({
   sourcesContent: false,
   legalComments: "linked",
   metafile: true,
-  // The package offers Node only its CommonJS build, from which unused operators cannot be removed.
+  // RxJS offers Node only its CommonJS build, from which unused operators cannot be removed.
   alias: { rxjs: join(root, "node_modules/rxjs/dist/esm/index.js") },
   plugins: [requireBuiltins],
   // CommonJS packages in an ES module bundle still call `require`.

@@ -53,7 +53,7 @@ const flagSpecs = {
   verbose: { help: "Print the output of all processes" },
 } as const;
 
-/** Leaves time to shut down within the smoke test's 50 s budget. */
+/** The smoke test's time limit since process start. `--once` must exit within 50 s, including the shutdown. */
 const ONCE_LIMIT_MS = 46_000;
 
 function manifestFolder(wanted: string | undefined): string {

@@ -13,10 +13,10 @@ import { type ConfigTemplate, toTemplateSources } from "./sources.ts";
 interface ArgumentRule {
   /** Limits the rule to snippets whose names start with this. */
   readonly prefix?: string;
-  /** A function and the index of its argument. */
+  /** The function whose calls are checked. `argument` is the index of the argument to check. */
   readonly call?: string;
   readonly argument?: number;
-  /** A map that the snippet inherits. */
+  /** Instead of a call's argument, checks the keys that a snippet assigns to the map variable of this name. */
   readonly variable?: string;
   /** The valid strings, or the valid keys of a map. */
   readonly values?: readonly string[];

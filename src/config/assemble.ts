@@ -39,7 +39,7 @@ export interface Assembled {
   readonly state: "assembled";
   /** The name of the configuration, as `objectName` prints it. */
   readonly object: string;
-  /** The merged spec. Operational fields come from the configuration alone. */
+  /** The merged spec. Fields other than `LIBRARY_FIELDS` come from the configuration alone. */
   readonly spec: HAProxyTemplateConfigSpec;
   /** By field path of a template or test, e.g. `spec.maps["host.map"].template`. */
   readonly origins: ReadonlyMap<string, Origin>;
@@ -62,8 +62,8 @@ export interface Held {
 }
 
 /**
- * Merges in the order of `libraryRefs`, the configuration's own content last (CRD reference, libraryRefs). `libraries`
- * may hold more than those referred to; only objects of the configuration's namespace count.
+ * Merges the libraries in the order of `libraryRefs`, and the configuration's own content last. `libraries` may hold
+ * more than those referred to; only objects of the configuration's namespace count.
  */
 export function assemble(
   config: HAProxyTemplateConfig,
@@ -127,7 +127,7 @@ function findIsolatedTests(libraries: readonly Member[]): IsolatedTests {
   };
 }
 
-/** Libraries contribute content only, never operational settings. */
+/** Keeps the spec fields that a library may contribute: templates, their settings and tests. */
 function pick(spec: object): JsonMap {
   const fields = new Set<string>(LIBRARY_FIELDS);
   return Object.fromEntries(Object.entries(spec as JsonMap).filter(([key]) => fields.has(key)));

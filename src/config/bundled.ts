@@ -174,7 +174,7 @@ function indexTemplates(fragments: readonly Document[]): LoadedObject["templates
   );
 }
 
-/** The field belongs to the file that has the longest part of its path. */
+/** Locates a field of a library that spans several files, in the file that defines the longest prefix of its path. */
 function locateInFragments(fragments: readonly Document[], field: string): SourcePosition {
   const path = field.replace(/^spec\./, "");
   const depth = ({ value }: Document): number => splitField(value, path).length;

@@ -68,7 +68,7 @@ export function dataplaneTimings(
   };
 }
 
-/** Name of the Lease that carries the leader's epoch. */
+/** The name of the Lease for leader election. */
 export function leaseNameOf(spec: HAProxyTemplateConfigSpec): string {
   const name = spec.controller?.leaderElection?.leaseName;
   return name === undefined || name === "" ? LEADER_ELECTION_DEFAULTS.leaseName : name;
@@ -91,7 +91,9 @@ export function electionTimings(
   return electionTimings({}, LEADER_ELECTION_DEFAULTS);
 }
 
-/** Bytes above which published content is compressed; 0 counts as not set. */
+/**
+ * The size in bytes above which rendered files are compressed when they are published in the cluster. 0 means unset.
+ */
 export function compressionThresholdOf(spec: HAProxyTemplateConfigSpec): number {
   const threshold = spec.controller?.configPublishing?.compressionThreshold ?? 0;
   return threshold === 0 ? COMPRESSION_THRESHOLD : threshold;

@@ -6,7 +6,7 @@ import { type ConfigProblem, fieldPath, type SourcePosition } from "./problems.t
 
 interface LocatedText {
   readonly text: string;
-  /** The first line of the text. */
+  /** The file and line at which the text starts. */
   readonly position: SourcePosition;
 }
 

@@ -7,7 +7,7 @@ export const LIBRARY_KIND = "HAProxyTemplateLibrary";
 export const PODS_ALIAS = "haproxy-pods";
 /** The `validationTests` entry that all tests inherit from. */
 export const GLOBAL_TEST = "_global";
-/** On a library whose tests assert on its own defaults, as those of the bundled libraries do. */
+/** Marks a library whose tests run with its default settings instead of the user's. The bundled libraries have it. */
 export const ISOLATED_TESTS_ANNOTATION = "haproxy-haptic.org/isolated-tests";
 /** In `httpResources`, the mock for every URL that has none of its own. */
 export const ANY_URL = "*";

@@ -24,8 +24,8 @@ function templateText({ spec }: Member): string {
 }
 
 /**
- * Warns about settings that are ignored or overridden under another name. One that the user's own templates read is
- * left alone.
+ * Warns about a setting that is given under both its former and its current name, and about one that has no effect
+ * unless the user's own templates read it.
  */
 function checkRenamedSettings(own: JsonMap, defaults: JsonMap, bundledDefaults: JsonMap, ownText: string): Finding[] {
   const read = new Set(ownText.match(/(?<=extraContext\W{1,4}(?:dig\W{1,2})?)\w+/g));
@@ -84,7 +84,7 @@ export function checkOverrides(
       toProblems(member, checkRenamedSettings(settingsOf(member), defaults, bundledDefaults, ownText)),
     ),
     ...own.flatMap((member) => {
-      // A library's own defaults define its settings, so it is compared with the bundled ones only.
+      // A user's library may define new settings, so check its settings only against the bundled libraries' defaults.
       const context = { defaults: member === config ? defaults : bundledDefaults, bundledDefaults, ownText };
       return toProblems(member, checkSettings(settingsOf(member), context));
     }),

@@ -3,7 +3,10 @@ import type { HAProxyTemplateConfigSpec, TemplateSnippet, ValidationTest } from 
 
 export interface RenamedResource {
   readonly to: string;
-  /** The keys of `Fetch` and `GetSingle` under this name. Such a lookup reads the whole store. */
+  /**
+   * The lookup keys of the template methods `Fetch` and `GetSingle` when they are called through the alternative name.
+   * Such a lookup reads all objects of the resource.
+   */
   readonly indexBy?: readonly string[];
 }
 

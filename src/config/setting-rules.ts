@@ -16,7 +16,7 @@ export interface SettingRule {
   readonly orOwn?: boolean;
 }
 
-/** Libraries use these keys to describe themselves. */
+/** The `extraContext` keys under which libraries declare rules and alternative names, rather than settings. */
 export const DECLARATIONS: ReadonlySet<string> = new Set([
   "argumentRules",
   "renamedResources",
@@ -26,7 +26,7 @@ export const DECLARATIONS: ReadonlySet<string> = new Set([
   "templateWarnings",
 ]);
 
-/** The entries of a declaration that are maps. */
+/** Returns the entries of `settings[key]`, skipping those whose value is not a map. */
 export function readDeclaration<T>(settings: JsonMap | undefined, key: string): [name: string, T][] {
   const declared = settings?.[key];
   return Object.entries(isMap(declared) ? declared : {}).filter(([, entry]) => isMap(entry)) as [string, T][];

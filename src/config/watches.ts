@@ -8,7 +8,7 @@ export interface WatchSpec {
   readonly alias: string;
   readonly target: { readonly apiVersion: string; readonly resource: string };
   readonly indexBy: readonly string[];
-  /** watchedResourcesIgnoreFields, then the entry's own. */
+  /** The spec's `watchedResourcesIgnoreFields`, followed by this resource's own `ignoreFields`. */
   readonly ignoreFields: readonly string[];
   /** Equality only, `k=v[,k=v]`; "" = every object. The API server applies it. */
   readonly labelSelector: string;

@@ -1,4 +1,4 @@
-/** Tracks the current faults and the objects that they concern. A fault is listed until it is resolved. */
+/** Tracks the controller's unresolved problems (faults) and the objects that they concern. */
 
 export interface Fault {
   /** `Kind namespace/name`, or the component's name. */

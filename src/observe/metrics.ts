@@ -47,7 +47,7 @@ export interface MetricSources {
   readonly wallClock: () => number;
 }
 
-/** Histogram buckets, from a runtime operation (a millisecond) to a cold render of a large cluster. */
+/** Histogram buckets, from an HAProxy runtime API call (a millisecond) to an uncached render of a large cluster. */
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
 export class ControllerMetrics {

@@ -1,5 +1,6 @@
 /**
- * Puts the table of all reasons for a reload into docs/concepts/reloads.md, between `<!-- reasons -->` and `<!-- end of reasons -->`.
+ * Puts the table of all reasons for a reload into docs/concepts/reloads.md, between `<!-- reasons -->` and
+ * `<!-- end of reasons -->`.
  *
  *     node tools/generate/reloads-page.ts            writes
  *     node tools/generate/reloads-page.ts --check    fails if the page is out of date

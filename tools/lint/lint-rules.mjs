@@ -1,4 +1,4 @@
-// The project's own lint rules (an ESLint-compatible plugin that oxlint loads; see .oxlintrc.json for where each applies).
+// The project's own lint rules, as an ESLint-compatible plugin for oxlint. .oxlintrc.json says where each applies.
 // An exception is a comment `oxlint-disable-next-line haptic/RULE -- REASON`.
 
 /** Forbids timers. Timing belongs in a state machine, or in an RxJS stream that a state machine invokes. */

@@ -18,7 +18,7 @@ function mergeEvents(transitions: readonly TransitionModel[]): TransitionModel[]
   const merged = new Map<unknown, TransitionModel>();
   for (const transition of transitions) {
     const { event, guard, actions, target, targetLabel, edgeIds = [] } = transition;
-    // The order of an event's alternatives matters, so they stay as they are.
+    // If an event has several transitions, their order matters, so they are not merged.
     const hasAlternatives = transitions.some((other) => other !== transition && other.event === event);
     const key = hasAlternatives ? transition : JSON.stringify([guard, actions, target, targetLabel]);
     const first = merged.get(key);

@@ -1,6 +1,6 @@
 /**
- * Mutation testing for the state machines: changes one guard, target, action or initial state at a time and runs the machine's
- * model test. Prints the surviving mutants, and fails if less than `--min-score` percent are killed.
+ * Mutation testing for the state machines: changes one guard, target, action or initial state at a time and runs the
+ * machine's model test. Prints the surviving mutants, and fails if less than `--min-score` percent are killed.
  *
  *     npm run mutate -- [--machine ID]… [--list] [--bounded N [--seed S]] [--min-score PERCENT]
  */

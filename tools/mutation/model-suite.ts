@@ -12,7 +12,7 @@ Object.assign(globalThis, { UVU_DEFER: 1, UVU_INDEX: 0, UVU_QUEUE: [queue] });
 process.env["CHART_MUTATION"] = "1";
 const { declaredModels } = await import("../../test/model/harness.ts");
 
-/** Ordinary tests import `original`, so it is replaced in place while they run. */
+/** Whether a uvu suite fails for the mutant. The suites import `original`, so it is overwritten while they run. */
 async function suitesFail(
   suites: readonly UvuRun[],
   original: AnyStateMachine,
@@ -43,7 +43,10 @@ async function suitesFail(
   }
 }
 
-/** Returns a function that tells whether an assertion fails for a mutant. A mere coverage gap does not count. */
+/**
+ * Returns a function that tells whether an assertion fails for a mutant. Unvisited states or transitions alone do not
+ * count.
+ */
 export async function loadModelSuite(
   original: AnyStateMachine,
 ): Promise<(mutant: AnyStateMachine) => Promise<boolean>> {

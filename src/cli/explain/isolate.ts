@@ -26,7 +26,7 @@ export interface IsolatedConfig {
   readonly text: string;
   readonly binds: readonly Bind[];
   readonly backends: ReadonlyMap<string, BackendSection>;
-  /** The Lua files that it loads. */
+  /** The Lua files that the configuration loads. */
   readonly scripts: ReadonlySet<string>;
 }
 
@@ -82,7 +82,7 @@ const DROPPED = new RegExp(
     "|load-server-state-from-file|filter (?!comp|decomp|cache|bwlim|fcgi-app)\\S+" +
     "|option (\\S*log\\S*|transparent|external-check)|tcp-request \\S+ (expect-\\S+|attach-srv)" +
     "|http-\\S+ (set-log-level|do-log)|(http-request|tcp-request content) do-resolve\\S*" +
-    // Without the cache lookup, a request goes directly to its pod.
+    // Also drop the shared cache's lookup, so that a request goes directly to its backend.
     "|http-request lua.route_cache)( |$)",
 );
 const INTERNAL_SOCKET = /^unix@\$\{HAPTIC_WORKER_SOCKET-[^}]*\}\.[\w-]+$/;

@@ -44,7 +44,7 @@ export function findListeners(
   const shared = Number(publicPorts?.[scheme]) === port ? onPodPort(Number(ports?.[scheme])) : [];
   let found = [...shared, ...owned.filter((each) => each.port === port)];
   if (found.length === 0) found = onPodPort(port);
-  // Custom templates do not say which Service port leads to which bind.
+  // Custom templates may not say which Service port leads to which bind, so fall back to all binds for this scheme.
   if (found.length === 0 && port === (tls ? 443 : 80))
     found = binds.filter((bind) => bind.tls === tls && !/^stat(s|us)$/.test(bind.frontend)).map((bind) => ({ bind }));
   if (gateway !== undefined)

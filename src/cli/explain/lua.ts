@@ -5,7 +5,7 @@ import { packagePath } from "../../common/package-path.ts";
 
 const COMMENT_OR_STRING = /(--)?\[(=*)\[[^]*?\]\2\]|(--).*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/g;
 
-/** True for generated settings: a script that calls no function. */
+/** Whether a script calls no function, and so only holds data, such as generated settings. */
 function isDataOnly(script: string): boolean {
   const code = script.replaceAll(COMMENT_OR_STRING, (text) => (text.startsWith("--") ? " " : '"'));
   return !/[(']|[\w\]}"]\s*["{]/.test(code);

@@ -9,7 +9,7 @@ export interface Step {
   /** The encoded form. It may hold credentials. */
   readonly text: string;
   readonly name: string;
-  /** Without empty fields. Text that may be a credential is masked. */
+  /** The step's non-empty fields. Text that may be a credential is masked. */
   readonly fields: Readonly<Record<string, string>>;
 }
 
@@ -113,7 +113,7 @@ export class RouteData {
     });
   }
 
-  /** The steps of all entries of a route. */
+  /** The steps of a route, from all map entries that contain its ID. */
   stepsOfRoute(id: string): Step[] {
     return ["path-exact", "path-prefix", "gateway-paths", "candidate-entries"]
       .flatMap((name) => [...this.readMap(name).values()].filter((value) => value.includes(`:${id}:`)))

@@ -22,7 +22,10 @@ interface Entry {
   readonly isExact: boolean;
 }
 
-/** Keys are HOST/PATH and HOST~, or [=~]HOST|LISTENER/PATH for a Gateway. */
+/**
+ * Parses the map keys: HOST/PATH and HOST~, or [=~]HOST|LISTENER/PATH for a Gateway. `=` marks an exact path, and `~` a
+ * regular expression.
+ */
 function listEntries(data: RouteData, maps: readonly string[], listener: string | undefined): Entry[] {
   const pattern = listener === undefined ? /^()([^/~]*)()(?:~|(\/.*))$/ : /^(?:grpc\|)?([=~]?)([^|]*)\|([^/]*)(\/.*)?$/;
   return maps.flatMap((name) =>

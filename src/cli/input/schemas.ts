@@ -13,7 +13,7 @@ import { assertValid } from "../output/problems.ts";
 
 export interface SchemaSources {
   readonly schemaDirs?: readonly string[];
-  /** OpenAPI documents from a cluster. They count like a schema directory. */
+  /** OpenAPI documents from a cluster. They are treated like the files of `--schema-dir`. */
   readonly clusterSchemas?: readonly unknown[];
 }
 

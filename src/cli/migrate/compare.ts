@@ -37,7 +37,8 @@ function classify(before: Outcome, after: Outcome, url: string, fields: readonly
   if (before.status === "timeout") return "unverified";
   // A redirect counts as a denial, because it may lead to a sign-in page or to HTTPS.
   if (/^([34]|closed)/.test(before.status) && after.status.startsWith("2")) return "exposed";
-  // A redirect, 404 or 405 may come from the application, which the old proxy did not let the request reach.
+  // If the old proxy denied the request, a redirect, 404 or 405 from the new one may mean that the request now reaches
+  // the application. A redirect to HTTPS does not.
   const isUpgrade = after["location"] === url.replace(/^http:/, "https:");
   if (/^(40[13]|closed)/.test(before.status) && /^(3|40[45])/.test(after.status) && !isUpgrade) return "exposed";
   if (/^[23]/.test(before.status) && !/^[23]/.test(after.status)) return "blocked";

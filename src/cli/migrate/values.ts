@@ -51,7 +51,9 @@ export function extraContextOf(values: object): object {
 export const nestValues = ({ values }: Translation): object =>
   mergeAll(Object.entries(values).map(([path, value]) => nest(path, value)));
 
-/** Downgrades a finding about a controller setting if the user's Helm values differ from the suggested ones. */
+/**
+ * Downgrades a finding about a setting of the old controller if the user's Helm values differ from the suggested ones.
+ */
 export function applyValues(finding: Finding, suggested: Translation, settings: Settings): Finding {
   const values = settings.values ?? nest(CONTEXT, settings.extraContext);
   const changed = finding.helmValues?.filter((path) => !includes(get(values, path), suggested.values[path])) ?? [];

@@ -109,7 +109,6 @@ export class Evaluator {
   /** Compile caches, keyed by the watched resources and their schemas. */
   readonly #caches = new LRUCache<string, CompileCache>({ max: 4 });
   readonly #baselines = new LRUCache<string, { readonly plan: RenderPlan | undefined }>({ max: 4 });
-  /** Runs the `haproxy -c` checks in sequence, because a checker runs only one at a time. */
   #lastLoaded: Loaded | undefined;
 
   constructor(options: EvaluatorOptions) {

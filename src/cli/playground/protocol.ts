@@ -27,7 +27,7 @@ export interface Problem {
 }
 
 export interface LineSource extends Position {
-  /** The template and the source object. */
+  /** The name of the template that wrote the line, and the Kubernetes object that it was rendered for, if any. */
   readonly label: string;
 }
 

@@ -4,7 +4,7 @@ export interface Flag {
   readonly help: string;
   /** Placeholder in the help text, such as `path`. A flag without one is a boolean switch. */
   readonly value?: string;
-  /** Makes the value optional. The flag without a value means this one. */
+  /** Makes the value optional. This value is used if the flag is given without one. */
   readonly preset?: string;
   readonly short?: string;
   /** Precedence: flag, environment variable, default. */

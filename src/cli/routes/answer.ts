@@ -13,7 +13,7 @@ const MAX_OTHER_RULES = 10;
 
 const NO_CREDENTIALS = "This page never checks credentials. Send them with haptic explain -H.";
 
-/** Replaces fixes that need a flag of `haptic explain`, by the cause's reason. */
+/** Suggested fixes for the web page, by failure reason. They replace those that name a flag of `haptic explain`. */
 const PAGE_FIXES: Readonly<Record<string, string>> = {
   address_denied: "This page always uses 192.0.2.1. Try another with haptic explain --client.",
   basic_auth: NO_CREDENTIALS,

@@ -22,8 +22,8 @@ type Listeners = ReadonlyMap<string, RouteEntry["listener"]>;
 const toHost = (key: string): string => key.replace(/^\./, "*.");
 
 /**
- * Parses a map key: HOST/PATH, HOST~, or [=~]HOST|LISTENER/PATH. Returns undefined for a key with the prefix `grpc|`,
- * because the same route also has a key without it.
+ * Parses a map key: HOST/PATH, HOST~, or [=~]HOST|LISTENER/PATH, where `=` marks an exact path and `~` a regular
+ * expression. Returns undefined for a key with the prefix `grpc|`, because the same route also has a key without it.
  */
 function locate(key: string, match: Location["match"], listeners: Listeners): Location | undefined {
   const [, copy, mark, scope, id, rest = ""] = /^(grpc\|)?([=~]?)([^|/]*)\|([\da-f]{24})(\/.*)?$/.exec(key) ?? [];

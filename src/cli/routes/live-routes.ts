@@ -34,7 +34,10 @@ interface Snapshot {
 }
 
 const TIME_LIMIT_MS = 30_000;
-/** On average, explanations run for at most this fraction of the time. A burst may use one full time limit. */
+/**
+ * On average, explanations run for at most this fraction of the time. A burst of them may use up to the time limit of
+ * one explanation.
+ */
 const EXPLAIN_SHARE = 0.2;
 /** While the rendered output keeps changing, rebuilding the table takes at most this fraction of the time. */
 const TABLE_SHARE = 0.1;

@@ -31,5 +31,5 @@ function* parseBlocks<T>(file: PlanFile | undefined, parse: (text: string) => It
 export const mapEntries = (map: PlanFile | undefined): Iterable<MapEntry> => parseBlocks(map, parseMapText);
 export const crtListLines = (list: PlanFile): Iterable<CrtListLine> => parseBlocks(list, splitCrtList);
 
-/** The filters that select a certificate for the host, the most specific first. */
+/** The crt-list SNI filters that select a certificate for the host, the most specific first. */
 export const filtersFor = (host: string): string[] => [host, host.replace(/^[^.]+/, "*")];

@@ -21,7 +21,7 @@ export type JsonSchema = Readonly<Record<string, unknown>>;
 
 /** Deeper levels of `extraContext` are data tables, not settings. */
 const MAX_DEPTH = 3;
-/** Shorter names get no typo rule, because they too easily resemble a setting of the user's own. */
+/** Typos of shorter names are not rejected, because a setting of the user's own too easily resembles such a name. */
 const MIN_TYPO_LENGTH = 7;
 
 function readCommentAbove(library: LoadedObject, path: readonly string[]): string {

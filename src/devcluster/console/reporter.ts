@@ -63,7 +63,7 @@ function parse(line: string): LogLine | undefined {
 }
 
 export class ConsoleReporter implements DevListener {
-  /** The reasons for HAProxy's reloads that the controllers have logged. The reader may clear it. */
+  /** The reasons for HAProxy's reloads that the controllers have logged. Callers may clear the set. */
   readonly reloadReasons = new Set<string>();
   readonly #options: ConsoleReporterOptions;
   readonly #tracker: RolloutTracker;

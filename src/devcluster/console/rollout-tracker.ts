@@ -29,7 +29,7 @@ interface Change {
 /** A change that leads to no new plan is forgotten after this long. */
 const FORGET_MS = 2_000;
 
-/** After this long, an awaited plan is assumed to have been superseded by a newer one. */
+/** If the first plan of an accepted configuration is not applied within this time, assume a newer plan replaced it. */
 const SUPERSEDED_MS = 1_000;
 
 export class RolloutTracker {

@@ -19,7 +19,7 @@ export interface SmokeTestResult {
   readonly reloads: number;
   /**
    * The time from storing a change to the first response that reflects it, on the slowest pod. It includes the clients'
-   * pause.
+   * pause between requests.
    */
   readonly inForceMs: { readonly endpoint: number; readonly host: number };
   /** The time from process start to live traffic. */
@@ -81,7 +81,8 @@ export async function runSmokeTest(cluster: DevCluster, startMs: number): Promis
       return deployments > 0 && count >= session.pods.length ? count : undefined;
     });
     cluster.reporter.reloadReasons.clear();
-    // Watches are ordered: once the scale-up is served, the controller also knows this earlier EndpointSlice.
+    // Create the new host's workload before the scale-up. Watch events are ordered, so once the scale-up is served, the
+    // controller also knows this workload's EndpointSlice.
     await createWorkload(session);
     const seen = new FirstResponses();
     for (const { spec } of session.pods) lanes.push(...startTraffic(spec.name, spec.address, scenario, seen));

@@ -10,7 +10,7 @@ import type { AddressBlock } from "../host/addresses.ts";
 import { ObjectCache } from "./object-cache.ts";
 import { type EchoBackend, startSample } from "./echo-backend.ts";
 
-/** The fields of these objects that the simulation reads. */
+/** This type and the next two declare only the Kubernetes fields that the simulation reads. */
 interface PodTemplate {
   readonly metadata?: { readonly labels?: Readonly<Record<string, string>> };
   readonly spec?: { readonly containers?: readonly Container[] };

@@ -1,6 +1,6 @@
 /**
- * Sends updates to the connected live pages in ten frames per second. Frames have a bounded size, so a page keeps up
- * with any event rate.
+ * Sends ten updates (frames) per second to each open live page, the controller's web view at `/live`. Frames have a
+ * bounded size, so a page keeps up with any event rate.
  *
  * Frames hold only names, counts and ids. Event messages are left out, because they may quote template output. Without
  * a connected page, nothing is inspected and no timer runs.

@@ -1,9 +1,11 @@
-/** The requests of the Routes view. docs/reference/cluster-access.md explains their limits. */
+/**
+ * The HTTP API behind the Routes view of the controller's web page. docs/reference/cluster-access.md has its limits.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { json } from "node:stream/consumers";
 
 export interface RouteQuery {
-  /** Words that a route must all contain. */
+  /** Search words. A route must contain all of them. */
   readonly search: string;
   readonly onlyProblems: boolean;
   readonly offset: number;

@@ -47,7 +47,7 @@ export interface RenderTrace {
   readonly reasons: readonly string[];
   /** The number of changes, by resource alias. */
   readonly changes: Readonly<Record<string, number>>;
-  /** The first of the changed objects, such as `Ingress default/hello`. */
+  /** The first few changed objects, such as `Ingress default/hello`. */
   readonly objects: readonly string[];
   /** The number of other correlation ids whose triggers were merged into this render. */
   readonly merged: number;
@@ -72,7 +72,7 @@ type Draft = { -readonly [Key in keyof RenderTrace]: RenderTrace[Key] } & {
   /** Increases with each change, so that a reader can fetch only the updated traces. */
   revision: number;
   ended: boolean;
-  /** Pods that its deployment addressed. */
+  /** The number of pods that this render's deployment was sent to. */
   total: number;
 };
 

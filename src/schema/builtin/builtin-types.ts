@@ -7,7 +7,8 @@
  *   x any, [T] list, {T} map, or a struct's name. `~Name` is an inlined struct.
  * - Merge suffixes: `()` set, `(a,b)` list map with these keys, `@key` strategic merge key (`@` alone merges as a
  *   set), `!` atomic, `^` retainKeys.
- * - The last suffix says when Go serializes the field: `*` always, `?` unless empty, neither if its pointer is set.
+ * - The last suffix says when Go serializes the field: `*` always, `?` unless empty. Without either, the field is a
+ *   pointer, and is serialized if it is set.
  */
 export const builtinTypes = `
 OwnerReference apiVersion=5:s* kind=1:s* name=3:s* uid=4:s* controller=6:b blockOwnerDeletion=7:b

@@ -42,7 +42,7 @@ export class Results {
     this.#clearLaterSteps();
   }
 
-  /** Dims each badge until its step reports again. */
+  /** Dims each badge until the server sends a new result for it. */
   markPending(): void {
     for (const name of BADGES) element(`${name}-badge`).classList.add("stale");
   }

@@ -1,6 +1,6 @@
 /**
- * Runs a write operation (see operations/admission-steps.ts) through admission. Mutating webhooks are called in sequence, each
- * with the previous one's result, and validating webhooks concurrently.
+ * Runs a write operation (see operations/admission-steps.ts) through admission. Mutating webhooks are called in
+ * sequence, each with the previous one's result, and validating webhooks concurrently.
  */
 import { randomUUID } from "node:crypto";
 import { messageOf } from "../../../common/errors.ts";

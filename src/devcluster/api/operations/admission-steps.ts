@@ -1,7 +1,7 @@
 /**
- * Connects write operations to admission. A write is a generator that yields admission requests (`AdmissionRequest`) and
- * resumes with the mutated object. HTTP requests run it through the webhooks (admission/); in-process callers run it
- * synchronously without them.
+ * Connects write operations to admission. A write is a generator that yields admission requests (`AdmissionRequest`)
+ * and resumes with the mutated object. HTTP requests run it through the webhooks (admission/); in-process callers run
+ * it synchronously without them.
  */
 import type { ApiObject, Fields } from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";

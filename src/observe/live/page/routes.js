@@ -28,7 +28,7 @@ let requests = 0;
 /** @param {number} count */
 const number = (count) => count.toLocaleString("en");
 
-/** @param {string} id @param {string} text Unchanged text is left alone, so that it is not announced again. */
+/** @param {string} id @param {string} text Unchanged text is left alone, so that screen readers do not repeat it. */
 function setText(id, text) {
   if (byId(id).textContent !== text) byId(id).textContent = text;
 }

@@ -69,7 +69,7 @@ const MODES = /** @type {Record<string, string>} */ ({
   noop: "unchanged",
 });
 
-/** How a pod applied a plan. @param {string} mode */
+/** The label for how a pod applied a change. @param {string} mode */
 export const modeLabel = (mode) => MODES[mode] ?? mode;
 
 /** @param {string} id The full id of a leaf state. */

@@ -37,8 +37,8 @@ const STATE_LABELS = /** @type {Record<string, string>} */ ({
 export const stateLabel = ({ state }) => STATE_LABELS[state] ?? state;
 
 /**
- * Describes the triggers of a render, such as `Ingress default/hello and 2 more changes, drift check`. After a relist,
- * only the resources are known, not the objects.
+ * Describes the triggers of a render, such as `Ingress default/hello and 2 more changes, drift check`. After a watch
+ * has listed its resource again, only the resource is known, not the objects that changed.
  * @param {RenderTrace} trace
  */
 export function cause(trace) {
