@@ -44,8 +44,8 @@ async function suitesFail(
 }
 
 /**
- * Returns a function that tells whether an assertion fails for a mutant. Unvisited states or transitions alone do not
- * count.
+ * Returns a function that tells whether an assertion fails for a mutant. A transition or guard result that the test
+ * never reaches does not count as a failure.
  */
 export async function loadModelSuite(
   original: AnyStateMachine,
