@@ -1,7 +1,7 @@
 /**
  * The agent's root machine. It owns the files and runtime sockets of one HAProxy pod. It recovers from a crash,
- * connects to the worker and brings it up to date, then runs one apply at a time. Files are written later, at
- * checkpoints (`fold`), and reloads are rate limited.
+ * connects to the worker and brings it up to date, then runs one apply (an update from the controller) at a time.
+ * Changes go to a journal first and are written to the files later, at checkpoints (`fold`). Reloads are rate limited.
  *
  * Reads: APPLY.REQUESTED (from the HTTP server), START.REQUESTED (from the local socket), WORKER.LOST (the connection
  * to the worker closed), REMOVALS.QUEUED (an apply left servers or backends to remove).
@@ -28,7 +28,7 @@ export type AgentEvent =
  * `whole`: the files are up to date.
  * `more`: new changes arrived meanwhile.
  * `diverged`: runtime operations did not leave the worker in the expected state, so it needs a reload.
- * `owed`: a reload is pending for any reason.
+ * `reloadPending`: a reload is pending for any reason.
  */
 export type CheckpointResult = "whole" | "more" | "diverged" | "reloadPending";
 
@@ -128,7 +128,7 @@ export const agentMachine = setup({
     applyNeedsReload: (_args, params: { next: "done" | "reload" }) => params.next === "reload",
     isWorkerLost: (_args, params: { end: "loaded" | "refused" | "lost" }) => params.end === "lost",
     isReloadAllowedNow: stateIn({ ready: { pacing: "open" } }),
-    isReloadDue: stateIn({ ready: { pacing: "due" } }),
+    isReloadRequestedAndIntervalOver: stateIn({ ready: { pacing: "due" } }),
     wasReloadRequested: stateIn({ ready: { pacing: { quiet: { wish: "pending" } } } }),
     mustDelayReloadForOldWorkerMemory: (_args, params: { restMs: number }) => params.restMs > 0,
   },
@@ -251,7 +251,7 @@ export const agentMachine = setup({
               on: { "RELOAD.OWED": { actions: raise({ type: "RELOAD.WANTED" }) } },
               always: [
                 { guard: "hasQueuedStart", target: "starting" },
-                { guard: "isReloadDue", target: "reloading" },
+                { guard: "isReloadRequestedAndIntervalOver", target: "reloading" },
                 { guard: "hasQueuedApply", target: "applying" },
               ],
             },

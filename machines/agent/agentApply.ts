@@ -1,6 +1,6 @@
 /**
- * Runs one apply in the agent: validates the request, writes a journal entry, runs the runtime operations, commits and
- * responds.
+ * Runs one apply (an update from the controller) in the agent: validates the request, writes a journal entry, runs the
+ * runtime operations, commits and responds.
  *
  * Reads and emits no events. Its output tells the agent whether a reload must follow. If none does, the response has
  * already been sent.
@@ -41,8 +41,8 @@ export const agentApplyMachine = setup({
   },
   actors: {
     /**
-     * Makes a validated plan the rollback target if requested, rejects a former leader and validates the request.
-     * Responds itself if there is nothing to apply.
+     * Makes a validated configuration the rollback target if requested, rejects requests from a controller that is no
+     * longer the leader, and validates the request. Responds itself if there is nothing to apply.
      */
     stage: missing<StageDecision>(),
     /** Writes the journal entry. A large change is written directly to the files. */

@@ -1,7 +1,7 @@
 /**
  * Runs one reload in the agent: writes the files, asks the HAProxy master to reload, and connects to the new worker. If
- * HAProxy rejects the files, it restores the previous ones, and reloads those if the worker had already run operations
- * of the rejected apply.
+ * HAProxy rejects the files, it restores the previous ones, and reloads those if the worker had already run runtime
+ * operations of the rejected update.
  *
  * Reads and emits no events. Its output is the result of the reload.
  */

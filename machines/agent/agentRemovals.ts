@@ -1,8 +1,8 @@
 /**
- * Deletes servers and backends from the worker once their streams have ended. Runs while the worker is known, and
- * starts with the deletions that an earlier agent process left.
+ * Deletes servers and backends from the worker once their streams have ended. Runs while the agent is connected to
+ * HAProxy's worker, and starts with the deletions that an earlier agent process left.
  *
- * Reads: REMOVALS.QUEUED (an apply removed more). Emits: nothing.
+ * Reads: REMOVALS.QUEUED (an update removed more servers or backends). Emits: nothing.
  */
 import { assign, fromPromise, setup } from "xstate";
 

@@ -1,5 +1,5 @@
 /**
- * Queues admission requests and reviews them in batches: whatever arrives during one review forms the next.
+ * Queues admission requests and reviews them in batches: requests that arrive during one review form the next batch.
  *
  * Runs as long as the process.
  * Reads nothing from the bus and emits nothing: the webhook server reports requests by id.

@@ -4,8 +4,8 @@
  * Runs as long as the process.
  * Reads: PODS.LISTED (the candidate pods, after each change of the pod watch); POD.ADMITTED and POD.REJECTED from its
  * children.
- * Emits: PODS.CHANGED (the admitted pods, their addresses or versions changed), POD.UNREACHABLE, and PODS.SETTLED
- * (once, when every initial candidate has been probed or `settleLimit` has passed).
+ * Emits: PODS.CHANGED (the pods whose agent has responded, their addresses or versions changed), POD.UNREACHABLE, and
+ * PODS.SETTLED (once, when every initial candidate has been probed or `settleLimit` has passed).
  */
 import { assign, emit, enqueueActions, setup } from "xstate";
 import type { DiscoveryEmitted, PodCandidate, PodRef, PodsListed } from "./events.ts";
@@ -101,9 +101,8 @@ export const discoveryMachine = setup({
     }),
   },
   guards: {
-    allCandidatesProbed: ({ context }) => context.candidates.every((pod) => context.probed.includes(pod.id)),
-    isCurrentCandidate: ({ context }, params: { pod: string }) =>
-      context.candidates.some((pod) => pod.id === params.pod),
+    allListedPodsProbed: ({ context }) => context.candidates.every((pod) => context.probed.includes(pod.id)),
+    isPodStillListed: ({ context }, params: { pod: string }) => context.candidates.some((pod) => pod.id === params.pod),
   },
   delays: { settleLimit: 5_000 },
 }).createMachine({
@@ -115,14 +114,14 @@ export const discoveryMachine = setup({
       actions: { type: "syncProbesWithCandidates", params: ({ event }) => ({ candidates: event.candidates }) },
     },
     "POD.ADMITTED": {
-      guard: { type: "isCurrentCandidate", params: ({ event }) => ({ pod: event.pod }) },
+      guard: { type: "isPodStillListed", params: ({ event }) => ({ pod: event.pod }) },
       actions: [
         { type: "markPodAdmitted", params: ({ event }) => ({ pod: event.pod, version: event.version }) },
         "announcePodsChanged",
       ],
     },
     "POD.REJECTED": {
-      guard: { type: "isCurrentCandidate", params: ({ event }) => ({ pod: event.pod }) },
+      guard: { type: "isPodStillListed", params: ({ event }) => ({ pod: event.pod }) },
       actions: [
         { type: "markPodProbed", params: ({ event }) => ({ pod: event.pod }) },
         { type: "announceUnreachable", params: ({ event }) => ({ pod: event.pod, message: event.message }) },
@@ -140,7 +139,7 @@ export const discoveryMachine = setup({
       },
     },
     meeting: {
-      always: { guard: "allCandidatesProbed", target: "following" },
+      always: { guard: "allListedPodsProbed", target: "following" },
       after: { settleLimit: "following" },
     },
     following: { entry: "announceSettled" },

@@ -1,7 +1,7 @@
 /**
  * Keeps one bad object from blocking the others: searches for it after a failure, and retries quarantined objects after
- * changes. A sweep retries all quarantined objects, not only those that changed. An alert is a pod's failure whose
- * message contains `[ALERT]`, HAProxy's mark for a fatal error.
+ * changes. A sweep retries all quarantined objects, not only those that changed. HAProxy marks a fatal error with
+ * `[ALERT]`.
  *
  * Runs as long as the process.
  * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED,
@@ -10,10 +10,10 @@
  * object is to blame).
  * Its actors publish QUARANTINE.CHANGED.
  *
- * An object is quarantined while its newest revision is kept out of renders. A search cancels a retry. After a retry,
- * the next one waits for a multiple of its duration, so a bad object cannot take a whole CPU. The sweep retries
- * everything, because an object can conflict with one that it never read; it runs only after a change, so an idle
- * cluster causes no check.
+ * An object is quarantined while its newest revision is kept out of renders. A search cancels a running retry. After a
+ * retry, the next one waits for a multiple of its duration, so a bad object cannot take a whole CPU. Sweeps are needed
+ * because an object can conflict with one that its templates never read. They run only after a change, so an idle
+ * cluster causes no `haproxy -c`.
  */
 import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
 import type { BusEventOf, IsolatorEmitted } from "./events.ts";
@@ -44,7 +44,7 @@ interface IsolatorContext extends IsolatorInput {
   readonly isSearchDue: boolean;
   readonly isRetryDue: boolean;
   readonly isSweepDue: boolean;
-  /** Rejected plans that pods may still run. */
+  /** Ids of the rejected plans (render outputs) that pods may still run. */
   readonly refused: readonly string[];
   readonly tookMs: number;
 }
@@ -96,7 +96,7 @@ export const isolatorMachine = setup({
     isSweepDue: ({ context }) => context.isSweepDue,
     hasQuarantinedObjects: ({ context }) => context.hasRejections(),
     doesRenderPassAfterIsolation: (_, report: IsolationReport) => report.isValid,
-    isHAProxyAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
+    isFatalHAProxyError: (_, { message }: { message: string }) => message.includes("[ALERT]"),
   },
   delays: {
     rest: ({ context }) => Math.min(10_000, Math.max(100, 3 * context.tookMs)),
@@ -120,7 +120,7 @@ export const isolatorMachine = setup({
     "GRAPH.FAILED": { actions: "requestSearch" },
     "PLAN.REFUSED": { actions: ["requestSearch", { type: "storeRejectedPlan", params: ({ event }) => event }] },
     // A pod's reload can reject a plan long before the controller's next `haproxy -c` does.
-    "POD.FAILED": { guard: { type: "isHAProxyAlert", params: ({ event }) => event }, actions: "requestSearch" },
+    "POD.FAILED": { guard: { type: "isFatalHAProxyError", params: ({ event }) => event }, actions: "requestSearch" },
     "PLAN.RENDERED": { guard: "hasQuarantinedObjects", actions: "requestRetry" },
     "GRAPH.WARMED": { guard: "hasQuarantinedObjects", actions: "requestRetry" },
     // Retry even if nothing is quarantined yet, because a running search may be about to quarantine an object for lack

@@ -205,7 +205,7 @@ export const leaderElectionMachine = setup({
   guards: {
     isElectionEnabled: ({ context }) => context.settings.enabled,
     /** The configuration has been accepted or rejected, or election is disabled and there is nothing to wait for. */
-    hasLeaseNameAndConfigIsCheckedOrElectionOff: ({ context }) =>
+    hasLeaseNameAndNoConfigCheckToAwait: ({ context }) =>
       context.settings.leaseName !== "" && (context.isConfigChecked || !context.settings.enabled),
     isFirstAttempt: ({ context }) => !context.hasReadLease && context.attempt === 0,
     hasLeaseName: ({ context }) => context.settings.leaseName !== "",
@@ -232,8 +232,8 @@ export const leaderElectionMachine = setup({
     renewDeadline: ({ context }) => Math.max(0, context.settings.renewDeadlineMs - context.tookMs),
     contestBackoff: ({ context }) => context.contestMs(context.lostTerms),
     /**
-     * The contest counts as over after this time, within which a competing controller with the same backoff would have
-     * displaced this leader again.
+     * After leading for this long, assume that no other controller manages the same pods. One with the same backoff
+     * would have displaced this leader again by then.
      */
     uncontestedPeriod: ({ context }) => 60_000 + context.contestMs(context.lostTerms + 1),
     releaseLimit: 2_000,
@@ -271,7 +271,7 @@ export const leaderElectionMachine = setup({
   },
   states: {
     joining: {
-      always: { guard: "hasLeaseNameAndConfigIsCheckedOrElectionOff", target: "electing" },
+      always: { guard: "hasLeaseNameAndNoConfigCheckToAwait", target: "electing" },
       after: { warmUp: { guard: "hasLeaseName", target: "electing" } },
     },
     electing: {

@@ -2,7 +2,7 @@
  * Turns events, such as resource and pod changes, into render triggers. An iteration is an accepted configuration; only
  * changes to the resources that it watches trigger a render.
  *
- * Runs as long as one iteration (an accepted configuration).
+ * Runs as long as one iteration.
  * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, HTTP.CHANGED,
  * VALIDATORS.RECOVERED, DRIFT.FIRED.
  * Emits: RECONCILE.TRIGGERED.
@@ -57,7 +57,7 @@ export const reconcilerMachine = setup({
     })),
   },
   guards: {
-    isWatchedByIteration: ({ context }, params: { watch: string }) => context.watches.includes(params.watch),
+    isWatchedByActiveConfig: ({ context }, params: { watch: string }) => context.watches.includes(params.watch),
   },
 }).createMachine({
   id: "reconciler",
@@ -71,11 +71,11 @@ export const reconcilerMachine = setup({
     watching: {
       on: {
         "RESOURCES.CHANGED": {
-          guard: { type: "isWatchedByIteration", params: ({ event }) => ({ watch: event.watch }) },
+          guard: { type: "isWatchedByActiveConfig", params: ({ event }) => ({ watch: event.watch }) },
           actions: { type: "triggerRender", params: { reason: "resource_change", coalescible: true } },
         },
         "WATCH.SYNCED": {
-          guard: { type: "isWatchedByIteration", params: ({ event }) => ({ watch: event.watch }) },
+          guard: { type: "isWatchedByActiveConfig", params: ({ event }) => ({ watch: event.watch }) },
           actions: { type: "triggerRender", params: { reason: "resync", coalescible: true } },
         },
         "PODS.CHANGED": { actions: { type: "triggerRender", params: { reason: "pods_changed", coalescible: false } } },

@@ -1,14 +1,14 @@
 /**
  * Runs the same renders on a standby replica as the leader does, without deploying them, so that its render cache is
- * warm at a failover. The graph is that cache. It is stale if a render was triggered after the last one began and no
- * configuration has been accepted since.
+ * warm at a failover. Event and action names call that cache the graph. It is stale if a render was triggered after the
+ * last one began and no configuration has been accepted since.
  *
  * Runs while this replica is not the leader.
  * Reads: RECONCILE.TRIGGERED, ITERATION.ACCEPTED.
  * Emits: GRAPH.WARMED, GRAPH.FAILED.
  *
- * It renders as often as the leader does, so it has the same plans. It can therefore take over at any moment, even
- * before the leader has uploaded the serialized plan to the pods.
+ * It renders as often as the leader does, so it has the same plans (render outputs). It can therefore take over at any
+ * moment, without having to read the deployed plan back from the pods.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type { ControllerEmitted, ReconcilerEmitted, WarmerEmitted } from "./events.ts";
@@ -39,7 +39,7 @@ export const warmerMachine = setup({
     announceFailed: emit((_, params: { message: string }) => ({ type: "GRAPH.FAILED", ...params })),
   },
   guards: {
-    isGraphStale: ({ context }) => context.stale,
+    isRenderCacheStale: ({ context }) => context.stale,
     didRenderSucceed: (_, params: WarmReply) => params.planId !== "",
   },
 }).createMachine({
@@ -53,7 +53,7 @@ export const warmerMachine = setup({
     "ITERATION.ACCEPTED": { actions: "markGraphCurrent" },
   },
   states: {
-    idle: { always: { guard: "isGraphStale", target: "rendering" } },
+    idle: { always: { guard: "isRenderCacheStale", target: "rendering" } },
     rendering: {
       entry: "markGraphCurrent",
       invoke: {

@@ -68,7 +68,7 @@ export const watcherMachine = setup({
   guards: {
     isDebounceDisabled: ({ context }) => context.windowMs === 0,
     wasFaulted: ({ context }) => context.faulted,
-    changedDuringWindow: stateIn({ live: { refractory: "dirty" } }),
+    changedDuringDebounce: stateIn({ live: { refractory: "dirty" } }),
   },
   delays: {
     window: ({ context }) => context.windowMs,
@@ -122,7 +122,7 @@ export const watcherMachine = setup({
           },
           after: {
             window: [
-              { guard: "changedDuringWindow", target: "refractory", reenter: true, actions: "announceChange" },
+              { guard: "changedDuringDebounce", target: "refractory", reenter: true, actions: "announceChange" },
               { target: "quiet" },
             ],
           },

@@ -1,6 +1,6 @@
 /**
- * The rate limiter's connection to Valkey. The store is used only in `ready`. In every other state requests are
- * answered at once as degraded, so that a hanging store delays only the requests that were already waiting for it.
+ * The rate limiter's connection to Valkey. Valkey (the store) is used only in `ready`. In every other state requests
+ * are answered at once without it, so that a hanging store delays only the requests that were already waiting for it.
  *
  * Reads: nothing. Emits: nothing.
  */

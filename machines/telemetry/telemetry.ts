@@ -1,5 +1,6 @@
 /**
- * The telemetry sidecar. It retries instead of exiting, because a pod with an exited sidecar is not ready and gets no traffic.
+ * The telemetry sidecar. It retries instead of exiting, because a pod with an exited sidecar is not ready and gets no
+ * traffic.
  *
  * Lives as long as the process.
  * Reads: nothing. Emits: nothing.

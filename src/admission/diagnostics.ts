@@ -36,7 +36,10 @@ export function locateDiagnostics(messages: readonly string[], transaction: Rend
   }));
 }
 
-/** Whether the proposed object wrote the text, itself or through a snippet of another object in its namespace. */
+/**
+ * Whether the text comes from the proposed object: the snippet that wrote it ran for that object, or ran for another
+ * object in its namespace and read a value that the proposed object published.
+ */
 function isWrittenBy(proposal: Proposal, writer: Attribution): boolean {
   if (writer.source === undefined || !isInNamespace(proposal, writer.source)) return false;
   return isSubject(proposal, writer.source) || writer.publishers.some((key) => isSubject(proposal, key));

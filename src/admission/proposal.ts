@@ -1,4 +1,4 @@
-/** Turns an admission request into the store changes that its watches would see. */
+/** Turns an admission request into the changes that the watched-object stores would get if it were allowed. */
 import type { WatchSpec } from "../config/index.ts";
 import { objectId, sameJson } from "../stores/index.ts";
 import type { KubeObject, ObjectKey, OverlayEntry, StoreSnapshot } from "../stores/types.ts";

@@ -121,7 +121,8 @@ class GroupReview {
       const baseline = trial.base.outcome.result?.plan;
       return await this.#scope.check(trial.transaction.outcome.result!.plan, { baseline }, this.#signal);
     } catch (error) {
-      // Objects that leave the output alone, such as those of another class, do not depend on the check.
+      // Objects that leave the output alone, such as Ingresses of another class, are allowed even if the check cannot
+      // run.
       for (const [proposal, single] of await this.#renderEach(group, trial))
         if (single.isUnchanged) proposal.decide({ result: "allowed", warnings: eventWarnings(proposal, single) });
       throw error;

@@ -19,7 +19,10 @@ export interface Bundle {
   readonly members: readonly PublishedFile[];
 }
 
-/** With more files of one kind than this, they are bundled. The limits keep a status list below its 4,096 entries. */
+/**
+ * With more files of one kind than this, they are bundled. The limits keep each list of files in the HAProxyCfg's
+ * status below its maximum of 4,096 entries.
+ */
 const MAX_SINGLE = { secrets: 100, others: 3_000 } as const;
 const MAX_MEMBERS = 256;
 /** Leaves room for the index below a Secret's 1 MiB. */

@@ -18,7 +18,7 @@ export interface PodIdentity {
   readonly name: string;
 }
 
-/** An agent's response to an apply. */
+/** An agent's response to an apply, the request that brings its pod to a plan. */
 export interface PodApply {
   readonly pod: string;
   readonly planId: string;

@@ -1,4 +1,7 @@
-/** Describes the objects that a plan is published as: one for haproxy.cfg, and others for the auxiliary files. */
+/**
+ * Describes the objects that a plan (the output of a render) is published as: one for haproxy.cfg, and others for the
+ * auxiliary files.
+ */
 import { sha256 } from "../plan/index.ts";
 import type { Pause, PlanFile, RenderPlan } from "../plan/index.ts";
 import type { FileReference, HAProxyCfgStatus } from "../config/index.ts";

@@ -221,7 +221,7 @@ export class Publisher {
       if (planId === "" || this.#checksumOf.has(planId)) continue;
       const plan = this.#deps.plan(planId);
       const file = plan === undefined ? undefined : mainFile(plan);
-      // A plan that was read back from a pod has no contents.
+      // A plan that was read back from a pod has no file contents to hash.
       if (file === undefined || file.blocks.some(({ bytes, size }) => bytes.length !== size)) continue;
       remember(this.#checksumOf, planId, await this.#checksums.of(file, this.#deps.pause));
     }

@@ -17,7 +17,7 @@ export interface PublishProblem {
 
 export interface StatusParts {
   readonly gate: GateUpdate;
-  /** Why the newest accepted plan is not published. */
+  /** Why the newest plan (render output) that HAProxy accepted is not published. */
   readonly problem: PublishProblem | undefined;
   /** The plan that is published. */
   readonly planId: string;

@@ -1,4 +1,4 @@
-/** One mistake in a shared template fails many tests. Reports state it once. */
+/** Finds failures that several tests share, so that a report states a mistake in a common template only once. */
 import type { AssertionResult, TestResult } from "./types.ts";
 
 const SHARED_CHECKS = new Set(["rendering", "deployed_context", "haproxy_valid"]);

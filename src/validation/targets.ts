@@ -10,7 +10,7 @@ export const RENDERING_ERROR = "rendering_error";
 
 export interface Output {
   readonly text: string;
-  /** May hold a key: failures do not quote it. */
+  /** The text may hold a private key, so failures do not quote it. */
   readonly secret?: boolean;
   /** A file's path below the base directory. */
   readonly path?: string;

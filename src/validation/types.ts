@@ -6,7 +6,7 @@ export interface Failure {
   readonly error: string;
   /** The value that caused the failure, if it is a setting. */
   readonly position?: SourcePosition | undefined;
-  /** Numbered lines of the output near the failure. Never from a file that may hold a key. */
+  /** Numbered lines of the output near the failure. Never from a file that may hold a private key. */
   readonly excerpt?: string | undefined;
   /** The template line that wrote the first line that HAProxy rejected. */
   readonly origin?: LineOrigin | undefined;

@@ -36,7 +36,7 @@ export type CoordinatorEvent =
 export const coordinatorReads = ["RECONCILE.TRIGGERED", "ITERATION.ACCEPTED", "PODS.SETTLED"] as const;
 
 export interface CoordinatorInput {
-  /** A configuration is already active. This is the case when the term begins some time after startup. */
+  /** A configuration is already active. This is the case when this replica becomes leader some time after startup. */
   readonly iterationReady: boolean;
   readonly podsSettled: boolean;
 }
@@ -82,7 +82,7 @@ export const coordinatorMachine = setup({
   },
   guards: {
     isConfigAcceptedAndDiscoverySettled: ({ context }) => context.iterationReady && context.podsSettled,
-    hasQueuedReasons: ({ context }) => context.pending.length > 0,
+    hasQueuedRenderTriggers: ({ context }) => context.pending.length > 0,
     didRenderSucceed: (_, params: { reply: RenderReply }) => params.reply.kind === "rendered",
   },
 }).createMachine({
@@ -98,7 +98,7 @@ export const coordinatorMachine = setup({
   },
   states: {
     waiting: { always: { guard: "isConfigAcceptedAndDiscoverySettled", target: "idle" } },
-    idle: { always: { guard: "hasQueuedReasons", target: "rendering" } },
+    idle: { always: { guard: "hasQueuedRenderTriggers", target: "rendering" } },
     rendering: {
       entry: "takeQueuedReasons",
       invoke: {

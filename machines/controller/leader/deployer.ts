@@ -147,7 +147,7 @@ export const deployerMachine = setup({
   },
   guards: {
     allPodsReported: ({ context }) => context.waiting.length === 0,
-    isAwaitedResult: ({ context }, { report }: { report: Settled }) =>
+    isAwaitedResultOfCurrentDeployment: ({ context }, { report }: { report: Settled }) =>
       report.planId === context.planId && report.outcome !== "reverted" && context.waiting.includes(report.pod),
   },
   delays: { slowPodTimeout: 1_000 },
@@ -190,7 +190,7 @@ export const deployerMachine = setup({
         },
         "POD.SETTLED": [
           {
-            guard: { type: "isAwaitedResult", params: ({ event }) => ({ report: event }) },
+            guard: { type: "isAwaitedResultOfCurrentDeployment", params: ({ event }) => ({ report: event }) },
             actions: [
               { type: "countPodResult", params: ({ event }) => ({ report: event }) },
               { type: "announcePodResult", params: ({ event }) => ({ report: event }) },

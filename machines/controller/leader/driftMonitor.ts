@@ -1,5 +1,6 @@
 /**
- * Requests a drift check of every pod when no deployment has completed for the configured interval.
+ * Requests a drift check of every pod when no deployment has completed for the configured interval. A drift check
+ * compares a pod's files with those that were deployed to it.
  *
  * Runs during a leadership term.
  * Reads: DEPLOYMENT.COMPLETED (restarts the timer), ITERATION.ACCEPTED (sets the interval).

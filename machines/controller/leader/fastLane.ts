@@ -1,7 +1,7 @@
 /**
- * While the newest render is not deployed, because it failed or waits for a check, deploys its endpoint and map changes
- * on the structure that the pods run. An alert is a pod's failure whose message contains `[ALERT]`, HAProxy's mark for
- * a fatal error.
+ * While the newest render is not deployed, because it failed or waits for a check, deploys only the endpoint and map
+ * changes, on top of the plan that the pods run. A plan is the output of one render. HAProxy marks a fatal error with
+ * `[ALERT]`.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RENDERED, RENDER.FAILED, PLAN.RELEASED, PLAN.REFUSED, POD.FAILED, POD.REVERTED.
@@ -64,10 +64,10 @@ export const fastLaneMachine = setup({
     logError: (_args, _params: { error: unknown }) => {},
   },
   guards: {
-    isExpediteRequested: ({ context }) => context.isDue,
+    mayHaveUndeployedEndpointOrMapChanges: ({ context }) => context.isDue,
     isRenderFailing: ({ context }) => context.isRenderFailing,
     hasPlanToDeploy: (_, { planId }: FastLaneResult) => planId !== "",
-    isHAProxyAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
+    isFatalHAProxyError: (_, { message }: { message: string }) => message.includes("[ALERT]"),
   },
   // While validation passes, a plan is released for deployment in the same event loop turn as its render. A short wait
   // therefore shows whether it is being held back.
@@ -80,7 +80,7 @@ export const fastLaneMachine = setup({
     "PLAN.RENDERED": { actions: [{ type: "storeRenderedPlan", params: ({ event }) => event }, "requestExpedite"] },
     "RENDER.FAILED": { actions: ["markRenderFailing", "requestExpedite"] },
     "PLAN.REFUSED": { actions: "requestExpedite" },
-    "POD.FAILED": { guard: { type: "isHAProxyAlert", params: ({ event }) => event }, actions: "requestExpedite" },
+    "POD.FAILED": { guard: { type: "isFatalHAProxyError", params: ({ event }) => event }, actions: "requestExpedite" },
     "POD.REVERTED": { actions: "requestExpedite" },
     "PLAN.RELEASED": [
       { guard: "isRenderFailing", target: ".waiting" },
@@ -88,7 +88,7 @@ export const fastLaneMachine = setup({
     ],
   },
   states: {
-    idle: { always: { guard: "isExpediteRequested", target: "waiting" } },
+    idle: { always: { guard: "mayHaveUndeployedEndpointOrMapChanges", target: "waiting" } },
     waiting: { after: { gateTurn: "expediting" } },
     expediting: {
       entry: "clearExpediteRequest",

@@ -1,13 +1,13 @@
 /**
- * Deploys plans to one HAProxy pod. It also uploads the serialized plan (the blob), and promotes a validated plan to be
- * the pod's rollback target.
+ * Deploys plans (render outputs) to one HAProxy pod. It also uploads the serialized plan (the blob), and promotes a
+ * validated plan to be the pod's rollback target.
  *
  * Child of `deployer`, one for each admitted pod.
  * Reads from its parent: POD.APPLY, POD.PROMOTE, POD.REVERT. Reports to its parent: POD.SETTLED, POD.DEPOSED.
  *
  * The pod's state is cached from each response, so an ordinary change is a single POST with the difference. The state
- * is read only for a new pod, after a failed request, after a conflict, and for a drift check. A newer plan replaces
- * the waiting one and ends a backoff.
+ * is read only for a new pod, after a failed request, after a conflict, and for a drift check, which compares the pod's
+ * files with its plan. A newer plan replaces the waiting one and ends a backoff.
  *
  * An agent that does not respond in time is reported as failed, but the request continues: a slow reload cannot be told
  * from a frozen agent.
@@ -223,7 +223,7 @@ export const podApplyMachine = setup({
       refused !== "" && known !== undefined && known.applied === refused && known.lastGood !== refused,
     hasNoDesiredPlan: ({ context }) => context.wanted === "",
     isUpToDate: ({ context }) => context.form === "delta" && context.known?.applied === context.wanted,
-    canPromoteAppliedPlan: ({ context: { known, validated } }) =>
+    isAppliedPlanValidatedButNotLastGood: ({ context: { known, validated } }) =>
       validated !== "" && known !== undefined && known.applied === validated && known.lastGood !== validated,
     isUpToDateButUnreported: ({ context }) =>
       context.form === "delta" && context.known?.applied === context.wanted && context.isReportPending,
@@ -412,11 +412,16 @@ export const podApplyMachine = setup({
               target: "settling",
               actions: { type: "storeValidatedPlan", params: ({ event }) => ({ planId: event.planId }) },
             },
-            "PLAN.HEARD": { guard: "canPromoteAppliedPlan", target: "settling" },
+            "PLAN.HEARD": { guard: "isAppliedPlanValidatedButNotLastGood", target: "settling" },
           },
         },
         settling: {
-          after: { promotionSettle: [{ guard: "canPromoteAppliedPlan", target: "promoting" }, { target: "none" }] },
+          after: {
+            promotionSettle: [
+              { guard: "isAppliedPlanValidatedButNotLastGood", target: "promoting" },
+              { target: "none" },
+            ],
+          },
         },
         promoting: {
           on: {

@@ -1,6 +1,6 @@
 /**
- * Publishes the accepted configuration, its files and each pod's deployed plan as Kubernetes objects, for users and
- * tools to read.
+ * Publishes the accepted configuration, its files and each pod's deployed plan (render output) as Kubernetes objects,
+ * for users and tools to read.
  *
  * Runs during a leadership term.
  * Reads: every event that may change the published objects (`publisherReads`).

@@ -1,6 +1,6 @@
 /**
- * Stores the list of quarantined objects after it changes, so that a restarted or newly elected controller excludes the
- * same objects.
+ * Stores the list of quarantined objects (those kept out of renders because they break the configuration) after it
+ * changes, so that a restarted or newly elected controller excludes the same objects.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RENDERED, RENDER.FAILED. Every change of the quarantine leads to one of them. A new leader's first render

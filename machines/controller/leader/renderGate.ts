@@ -1,13 +1,13 @@
 /**
- * Validates plans with `haproxy -c`. While checks pass (`open`), plans are deployed at once and checked in the
- * background. In all other states a plan must pass before it is deployed. The candidate is the newest rendered plan.
- * The gate is pinned once two different plans in a row were rejected: no new plan is released until one passes. An
- * alert is a pod's failure whose message contains `[ALERT]`, HAProxy's mark for a fatal error.
+ * Validates plans (render outputs) with `haproxy -c`. While checks pass (`open`), plans are deployed at once and
+ * checked in the background. In all other states a plan must pass before it is deployed. The candidate is the newest
+ * rendered plan. The gate is pinned once two different plans in a row were rejected: no new plan is released until one
+ * passes. HAProxy marks a fatal error with `[ALERT]`.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RENDERED, POD.FAILED.
- * Emits: PLAN.RELEASED (may be deployed), PLAN.PASSED (agents may promote it), PLAN.REFUSED (the isolator looks for the
- * cause), PLAN.UNPROVEN (the check could not run), GATE.HELD, GATE.PINNED, GATE.RECOVERED.
+ * Emits: PLAN.RELEASED (may be deployed), PLAN.PASSED (agents may make it their rollback target), PLAN.REFUSED (the
+ * isolator looks for the cause), PLAN.UNPROVEN (the check could not run), GATE.HELD, GATE.PINNED, GATE.RECOVERED.
  *
  * `closed`: no plan has passed in this term, the configuration changed, a pod's HAProxy rejected a plan, or the plan
  * could crash HAProxy on reload.
@@ -129,7 +129,7 @@ const gate = setup({
       params.reasons.includes("configuration") || context.isRisky(params.planId),
     isCandidateConfigChangeOrCrashRisk: ({ context: { candidate, isRisky } }) =>
       candidate.reasons.includes("configuration") || isRisky(candidate.planId),
-    isAlertWhileCandidateUnchecked: ({ context }, { message }: { message: string }) =>
+    isFatalHAProxyErrorWhileNewestPlanUnchecked: ({ context }, { message }: { message: string }) =>
       message.includes("[ALERT]") && verdictFor(context, context.candidate.planId) === undefined,
     tooManyChecksCancelled: ({ context }) => context.superseded >= context.maxSuperseded,
     hasNewerCandidate: ({ context }) => context.candidate.planId !== context.checking,
@@ -245,7 +245,7 @@ export const renderGateMachine = gate.createMachine({
         // A pod's HAProxy rejected a plan, so check before deploying more. Later plans would fail there too, and their
         // endpoint changes would be lost with them.
         "POD.FAILED": {
-          guard: { type: "isAlertWhileCandidateUnchecked", params: ({ event }) => event },
+          guard: { type: "isFatalHAProxyErrorWhileNewestPlanUnchecked", params: ({ event }) => event },
           target: "closed.deciding",
         },
       },

@@ -1,6 +1,7 @@
 /**
- * Follows a deployment until every ready pod enforces it. An agent that has to delay a reload acknowledges the apply first, so it is
- * probed until the reload is done.
+ * Follows a deployment until every ready pod enforces its plan (the output of a render), which means that the pod's
+ * HAProxy worker serves it. An agent that has to delay a reload acknowledges the update first, so it is probed until
+ * the reload is done.
  *
  * Runs during a leadership term.
  * Reads: DEPLOYMENT.SCHEDULED, PODS.CHANGED, PODS.LISTED. Emits: ROLLOUT.CHANGED.

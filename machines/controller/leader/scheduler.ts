@@ -1,13 +1,14 @@
 /**
- * Schedules deployments: one runs at a time, and only the newest plan waits. There is no rate limit here, because the
- * agents limit reloads.
+ * Schedules deployments: one runs at a time, and only the newest plan (render output) waits. There is no rate limit
+ * here, because the agents limit reloads.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RELEASED, PLAN.EXPEDITED, PLAN.REFUSED, PODS.CHANGED, DEPLOYMENT.COMPLETED.
  * Emits: DEPLOYMENT.SCHEDULED.
  *
- * A plan that all pods already have is scheduled again only for a drift check. When the set of pods changes, the newest
- * released plan is scheduled again; pods that have it do nothing.
+ * A plan that all pods already have is scheduled again only for a drift check, which compares the pods' files with it.
+ * When the set of pods changes, the newest plan that was released for deployment is scheduled again; pods that have it
+ * do nothing.
  */
 import { assign, emit, setup } from "xstate";
 import type {

@@ -6,8 +6,8 @@ import type { CheckFiles } from "../gate/change-checker.ts";
 import type { ControllerServices } from "../services.ts";
 
 /**
- * `checkFiles` runs `haproxy -c` for admission alone, so that admission and the validation of deployments never wait
- * for each other.
+ * Returns a getter for the active configuration's `ReviewScope`. `checkFiles` runs `haproxy -c` for admission alone, so
+ * that admission and the validation of deployments never wait for each other.
  */
 export function followReviewScope(
   { iterations, planChecker, bus }: ControllerServices,

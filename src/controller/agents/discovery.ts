@@ -1,4 +1,4 @@
-/** Wires the `discovery` machine. A probe is one state request to a candidate's agent. */
+/** Wires the `discovery` machine. A probe is one state request to the agent of a HAProxy pod. */
 import { fromPromise } from "xstate";
 import { discoveryMachine, discoveryReads } from "../../../machines/controller/discovery.ts";
 import { podProbeMachine } from "../../../machines/controller/podProbe.ts";

@@ -10,7 +10,7 @@ interface Container {
 interface ContainerStatus {
   readonly name: string;
   readonly containerID?: string;
-  /** For the agent container, this means that it accepts applies. */
+  /** For the agent container, this means that it accepts updates from the controller. */
   readonly ready?: boolean;
   readonly state?: { readonly running?: unknown };
 }

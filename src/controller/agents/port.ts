@@ -16,7 +16,7 @@ export interface ApplyPart {
 }
 
 export interface AgentPort {
-  /** `verify` re-hashes the pod's files; `plan` asks for the stored plan blob. */
+  /** `verify` re-hashes the pod's files; `plan` asks for the serialized plan that the pod stores. */
   state(options: { readonly verify: boolean; readonly plan: boolean }, signal: AbortSignal): Promise<AgentState>;
   apply(manifest: Manifest, parts: readonly ApplyPart[], signal: AbortSignal): Promise<ApplyAnswer>;
   /** Resolves to false if the pod has another plan by now. The caller reuses the blob's memory afterwards. */

@@ -7,7 +7,10 @@ import type { CompileConfig } from "./iteration.ts";
 import { readResourceSchemas } from "./resource-schemas.ts";
 import { withRelativeBaseDir } from "./relative-base-dir.ts";
 
-/** Each time slice starts a watchdog thread. At startup, only probes and the Lease wait for the end of a slice. */
+/**
+ * How long the first render may run at startup before it yields to the event loop. Each such time slice starts a
+ * watchdog thread, so long slices are cheaper, and at startup they delay only health probes and the Lease.
+ */
 const STARTUP_SLICE_MS = 50;
 
 interface CompilerOptions extends Pick<ControllerPorts, "kube" | "log"> {

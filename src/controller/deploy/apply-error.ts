@@ -1,4 +1,7 @@
-/** Describes why an agent rejected an apply, for the log, the fault and the pod's entry in the HAProxyCfg status. */
+/**
+ * Describes why an agent rejected an apply (a request that updates its pod), for the log, the fault and the pod's entry
+ * in the HAProxyCfg status.
+ */
 import type { ApplyResult } from "../../agent/api.ts";
 import { rejectionMessage } from "../../haproxy/index.ts";
 

@@ -18,8 +18,8 @@ import { agentReload, describeReasons } from "./reload-reasons.ts";
 export const MAX_OPS = LIMITS.opsPerBatch * LIMITS.opBatches;
 
 /**
- * How long a replaced backend is kept. It covers the time between a request's routing and its backend selection, as
- * during external authentication.
+ * How long a deleted backend keeps serving after its routes have moved to another one. A client's HTTP request may have
+ * been routed to it just before, and still be waiting for a step such as external authentication.
  */
 const LINGER_MS = 1_000;
 

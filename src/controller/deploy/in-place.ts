@@ -37,7 +37,7 @@ interface InPlaceChange extends Omit<InPlaceDiff, "view"> {
   readonly workers: readonly KnownWorker[];
 }
 
-/** The id of a worker that has run a plan's in-place operations. */
+/** The `worker_ops_plan_id` of a worker that has run a plan's in-place operations but has not reloaded yet. */
 export const partialId = (plan: RenderPlan): string => sha256(`haptic-in-place ${plan.id}`);
 
 export const definitionsBetween = (ops: readonly Op[], before: RenderPlan, after: RenderPlan): Record<string, string> =>

@@ -183,8 +183,8 @@ export class PodSessions {
   }
 
   /**
-   * Promotes the plan to be the pod's last good one. This runs concurrently with applies, so the plan ids in its
-   * response are otherwise ignored.
+   * Makes the plan the pod's last good one, which is its rollback target. This runs concurrently with applies, so the
+   * plan ids in its response are otherwise ignored.
    */
   async promote(podId: string, planId: string, signal: AbortSignal): Promise<ApplyReply> {
     const session = this.#session(podId);
@@ -234,7 +234,7 @@ export class PodSessions {
 
   /**
    * Uploads the serialized plan. A plan that is no longer cached or is too large is skipped, and the next controller
-   * then sends the pod a full set.
+   * then sends the pod the whole file set instead of a difference.
    */
   async storeBlob(podId: string, planId: string, signal: AbortSignal): Promise<BlobReport> {
     const started = this.#deps.now();
@@ -453,8 +453,8 @@ function afterApply(before: PodState | undefined, result: ApplyResult): PodState
 }
 
 /**
- * Returns the worker's loaded files after an apply. An agent reports changes in its response; an older one without
- * `cert_del` does not, so its list becomes unknown.
+ * Returns the worker's loaded files after an apply. An agent reports changes in its response; an older agent,
+ * recognized by its lack of the `cert_del` operation, does not, so its list becomes unknown.
  */
 function loadedAfter(before: PodState, result: ApplyResult): PodState["loaded"] {
   if (result.runtime_inventory !== undefined) return loadedFiles(result.runtime_inventory);

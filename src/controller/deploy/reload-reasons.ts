@@ -6,11 +6,11 @@ import type { RenderPlan } from "../../plan/types.ts";
 
 export const describeReasons = (reasons: readonly ReloadReason[]): readonly string[] => reasons.map(describeReason);
 
-/** The reason for a reload that the agent needs although no apply requested it. */
+/** The reason for a reload that the agent needs although the controller requested none. */
 export const agentReload = (reason: string): ReloadReason =>
   reloadReason("worker-other", `the agent is restoring the worker's state: ${reason}`);
 
-/** Explains why the agent reloaded for an apply that was meant to need no reload. */
+/** Explains why the agent reloaded for an update that was meant to need no reload. */
 export function agentReasons(
   { op_results: results, failure, limit, name_in_use: name, reload_owed: pendingReload }: ApplyResult,
   ops: readonly Op[],

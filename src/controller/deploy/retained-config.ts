@@ -1,5 +1,5 @@
 /**
- * Restores the last accepted configuration on empty pods: from memory, or after a restart from the published
+ * Restores the last accepted configuration on pods that have none: from memory, or after a restart from the published
  * HAProxyCfg.
  */
 import { fromPromise } from "xstate";

@@ -58,7 +58,7 @@ export class BaseTracker {
       this.#pending = [];
   }
 
-  /** Notes a complete plan that is on its way to the pods. */
+  /** Records a fully rendered plan that is on its way to the pods. */
   add(plan: RenderPlan): void {
     const released = { plan, position: this.#position++ };
     this.#released.set(plan, released);

@@ -85,8 +85,8 @@ export class FastLanePlanner {
 
   /**
    * Deploys the whole plan when the pods' current plan is unknown, because a partial plan could then roll changes back.
-   * This is the state after a failover. A replica checks nothing on standby, so structural changes since its last check
-   * need a reduced one first.
+   * This is the state after a failover. A standby replica does not check each render. So if more than servers and map
+   * entries differ from the last validated plan, HAProxy checks the changed parts first.
    */
   async #expediteWhole(serving: Iteration, plan: RenderPlan | undefined, signal: AbortSignal): Promise<FastLaneResult> {
     const validated = serving.inputs.validatedPlan;

@@ -2,7 +2,7 @@ import { backendDigest, fileDigest, treeDifferences } from "../../plan/index.ts"
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 
 /**
- * Whether a change of this file can be ignored here. That includes haproxy.cfg, whose sections and backends are
+ * Whether `hasSameStructure` ignores changes of this file: a map, or haproxy.cfg, whose sections and backends are
  * compared separately.
  */
 const isData = (file: PlanFile | undefined): boolean => file?.kind === "map" || file?.kind === "config";

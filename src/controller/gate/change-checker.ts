@@ -28,7 +28,7 @@ export class ChangeChecker {
   readonly #pause: () => Promise<void>;
   readonly #verdicts = new LRUCache<string, CheckVerdict>({ max: 256 });
   readonly #certificates = new LRUCache<string, true>({ maxSize: MAX_CERTIFICATES, sizeCalculation: () => 1 });
-  /** The newest valid plan of the serving configuration and of its successor. */
+  /** The newest valid plan of the active configuration and of the one being tested. */
   readonly #valid = new LRUCache<string, RenderPlan>({ max: 2 });
   /** A plan that failed a full check, kept until a reduced check has been compared with that result. */
   #rejected: RenderPlan | undefined;

@@ -32,7 +32,7 @@ export function hasOpenQuote(text: Uint8Array): boolean {
   return quote !== 0;
 }
 
-/** Checks successive plans, scanning only the blocks that differ from the previous plan. */
+/** Checks the haproxy.cfg of successive renders, scanning only the blocks that differ from the previous one. */
 export class UnclosedQuotes {
   #blocks: readonly Block[] = [];
   #isOpen = false;

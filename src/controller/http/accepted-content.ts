@@ -175,8 +175,8 @@ export class AcceptedContent {
   }
 
   /**
-   * Reverts to the last confirmed content if newer content makes the render invalid. Objects can change between a trial
-   * and the deployment; if an object and the content fail only in combination, no object is blamed.
+   * Reverts to the content of the last validated render if newer content makes the render invalid. Objects can change
+   * between a trial and the deployment; if an object and the content fail only in combination, no object is blamed.
    */
   async revoke(signal: AbortSignal): Promise<void> {
     const [confirmed, { accepted }] = [this.#confirmed, this.store];

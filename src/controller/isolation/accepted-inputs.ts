@@ -95,8 +95,8 @@ export class AcceptedInputs {
   }
 
   /**
-   * Takes over the quarantine of another process. An object that changed since is tried, and falls back to the recorded
-   * revision.
+   * Takes over the quarantine of another process. An object that has changed since then is rendered again; if it still
+   * fails, the earlier revision from its record replaces it.
    */
   restore(records: readonly QuarantineRecord[]): void {
     const { snapshot: observed } = this.#observe();

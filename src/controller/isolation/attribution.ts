@@ -1,6 +1,7 @@
 /**
- * Finds the objects that caused HAProxy's alerts, without running further checks. An input is one watched Kubernetes
- * object. A plan is the output of one render: haproxy.cfg, its other files and a description of its backends.
+ * Finds the objects that caused HAProxy's alerts (its fatal errors), without running further checks. An input is one
+ * watched Kubernetes object. A plan is the output of one render: haproxy.cfg, its other files and a description of its
+ * backends.
  */
 import { findLocations, type Location, splitDiagnostics } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";

@@ -27,7 +27,7 @@ export interface FirstRenderOptions {
   readonly check: CheckPlan;
 }
 
-/** With fewer bad objects than this, the configuration is not blamed, even if they are all objects of their kind. */
+/** With fewer bad objects than this, the configuration is not blamed, even if no object of their kind is valid. */
 const MIN_EXCESSIVE = 3;
 /** Objects keep changing during a search, so the render after it can fail again. */
 const MAX_SEARCHES = 3;

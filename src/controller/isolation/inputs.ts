@@ -76,7 +76,7 @@ export class InputCatalog {
     return this.keysOf(at).some(({ alias }) => this.#policy.failClosed.has(alias));
   }
 
-  /** Blanks the entries of an earlier revision for the aliases that must never serve one. */
+  /** Removes the earlier revision from the entries of the aliases that must never serve one. */
   retainable(entries: readonly OverlayEntry[]): OverlayEntry[] {
     return entries.map((entry) => (this.#policy.failClosed.has(entry.alias) ? { ...entry, object: undefined } : entry));
   }

@@ -18,7 +18,7 @@ export interface QuarantineRecord extends Pick<Rejection, "reason" | "message" |
 
 /**
  * Returns the content to digest. It omits the resourceVersion, which can differ between replicas, except for an object
- * of an on-demand store, whose content is not in memory.
+ * that is fetched on demand, whose content is not in memory.
  */
 function contentOf(object: KubeObject | undefined): unknown {
   if (object === undefined) return null;

@@ -51,7 +51,7 @@ export async function blameSnippetFailures(
   return [cause === undefined ? close(fault) : reject(history.stepDown(cause, snapshot), fault, [sourceOf(fault)])];
 }
 
-/** The first change that makes the snippet fail. Deletions always take effect. */
+/** The first change that makes the snippet fail. Deletions are never blamed, so they always take effect. */
 async function findCause(
   { source, id }: IsolatedFault,
   { catalog, trials, snapshot, rendered }: SnippetScope,

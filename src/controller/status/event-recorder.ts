@@ -6,13 +6,13 @@ import { onBus } from "../runtime/component.ts";
 import { component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
 
-/** The namespace is gone, the permission is missing or the Event is invalid, so a retry would fail too. */
+/** HTTP statuses that are not retried: the permission is missing, the namespace is gone or the Event is invalid. */
 const FINAL: ReadonlySet<number> = new Set([403, 404, 422]);
 const statusOf = (error: unknown): number => (error as { status?: number }).status ?? 0;
 
 /**
- * The `eventRecorder` state machine pauses for a second after a full batch. Events expire after an hour, so five
- * repeats a second keep 18,000 warnings visible.
+ * Batch sizes for new Events and for repeats of active warnings. The `eventRecorder` state machine pauses for a second
+ * after a full batch. Events expire after an hour, so five repeats a second keep 18,000 warnings visible.
  */
 const BATCH = 100;
 const REPEATS_PER_BATCH = 5;

@@ -47,10 +47,13 @@ const PERSISTENT_FAILURES: ReadonlySet<string> = new Set<PublishFailure>([
   "TooLarge",
 ]);
 
-/** Single failures are normal while a pod starts or stops, and get no Event. */
+/** The number of failed applies in a row that causes an Event. Fewer are normal while a pod starts or stops. */
 const PERSISTENT_APPLY_FAILURES = 3;
 
-/** An agent can be up before its HAProxy. With the backoff, this many failures take about ten seconds. */
+/**
+ * The number of failed applies that are ignored because an agent can be up before its HAProxy. With the backoff, they
+ * take about ten seconds.
+ */
 const STARTUP_APPLY_FAILURES = 6;
 
 const MISSING =

@@ -13,7 +13,7 @@ export class ObjectWarnings {
   readonly #faults: FaultRegistry;
   readonly #queue: EventQueue;
   #table: EffectTable<TemplateEvent> | undefined;
-  /** The `recordEvent` calls of the latest render, by object. */
+  /** The warnings that templates raised with `recordEvent` in the latest render, by object. */
   readonly #byObject = new Map<string, Map<string, TemplateEvent>>();
 
   constructor(faults: FaultRegistry, queue: EventQueue) {
@@ -25,7 +25,7 @@ export class ObjectWarnings {
     return this.#table?.size ?? 0;
   }
 
-  /** The `recordEvent` calls of the latest render. */
+  /** Reports the latest render's warnings, and resolves those that it no longer has. */
   setEvents(table: EffectTable<TemplateEvent>): void {
     const changes = Map.groupBy(table.changesSince(this.#table), ({ before, after }) =>
       describe((after ?? before)!.object),

@@ -1,4 +1,4 @@
-/** Publishes the validated plan as a HAProxyCfg and its file objects. */
+/** Publishes the newest validated render output as a HAProxyCfg and its file objects. */
 import { fromPromise } from "xstate";
 import { jitteredBackoff } from "../../common/backoff.ts";
 import { publisherMachine, publisherReads } from "../../../machines/controller/leader/publisher.ts";

@@ -1,4 +1,4 @@
-/** Finds the plan that the live page's Routes view describes. It keeps only one plan id as state. */
+/** Finds the plan (render output) that the live page's Routes view describes. It keeps only one plan id as state. */
 import type { Fault } from "../../observe/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { RenderEffects } from "../../render/types.ts";

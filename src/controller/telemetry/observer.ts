@@ -37,7 +37,7 @@ export interface LastApply {
   readonly at: number;
 }
 
-/** The events between a change and the start of its applies. Their processing is deferred. */
+/** The events between a change and the start of its deployment to the pods. Their processing is deferred. */
 const ON_THE_WAY: ReadonlySet<string> = new Set([
   "RESOURCES.CHANGED",
   "RECONCILE.TRIGGERED",

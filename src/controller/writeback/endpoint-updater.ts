@@ -1,6 +1,6 @@
 /**
- * Keeps the `endpoints` of labelled EndpointSlices equal to the HAProxy pods. It works from its own watches and needs
- * no render, so traffic follows the pods while the configuration is invalid or a check is slow.
+ * Keeps the `endpoints` of EndpointSlices with the label `ENDPOINTS_LABEL` equal to the HAProxy pods. It works from its
+ * own watches and needs no render, so traffic follows the pods while the configuration is invalid or a check is slow.
  */
 import { ignoreNotFound } from "../../kube/index.ts";
 import type { KubeClient } from "../../kube/types.ts";

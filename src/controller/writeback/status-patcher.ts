@@ -22,7 +22,7 @@ import {
 import type { Synchronizer } from "./synchronizer.ts";
 import type { JsonObject, ObjectAddress, Scope, WriteStrategy } from "./types.ts";
 
-/** Keeps a condition's message short in a large fleet. */
+/** The most lagging pods that a message names, so that it stays short in a large fleet. */
 const MAX_NAMED_PODS = 5;
 
 interface DesiredStatus {

@@ -55,7 +55,10 @@ interface Entry<Desired> {
   writes: number;
 }
 
-/** Gives a new leader's watches time to deliver what its predecessor had already seen. */
+/**
+ * The delay before objects that are no longer desired are looked for. It gives a new leader's watches time to deliver
+ * the changes that its predecessor had already seen.
+ */
 const SWEEP_DELAY_MS = 3_000;
 const MAX_REPAIR_DELAY_MS = 30_000;
 
@@ -129,7 +132,7 @@ export class Synchronizer<Desired> {
     this.#queueEntry(keyOf(address), delayMs);
   }
 
-  /** `key` is as in `onError` and `onWrite`. */
+  /** Returns an object's desired state. `key` comes from `keyOf`, as in `onError` and `onWrite`. */
   desiredOf(key: string): Desired | undefined {
     return this.#entries.get(key)?.desired;
   }

@@ -34,7 +34,7 @@ export interface WriteStrategy<Desired> {
   /** The body to apply; undefined when the live object needs no change. */
   plan(desired: Desired, live: KubeObject | undefined): KubeObject | undefined;
   apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject>;
-  /** Whether this configuration has written something there that `remove` should undo. */
+  /** Whether this configuration has written something to the object that `remove` should undo. */
   owns(live: KubeObject, scope: Scope): boolean;
   remove(target: ResourceTarget, live: KubeObject, scope: Scope, signal: AbortSignal): Promise<unknown>;
 }

@@ -1,4 +1,7 @@
-/** Reports the failed writes of one writer as faults, and those that need a person as Events on the object's owner. */
+/**
+ * Reports the failed writes of one writer as faults, and those that the user has to fix as Events on the object's
+ * owner.
+ */
 import { ControllerError, KubeError } from "../../common/errors.ts";
 import type { EventSubject } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/types.ts";

@@ -105,7 +105,7 @@ class Sidecar {
     const data = files.filter(this.#isData);
     const configs = files.filter((file) => this.#isConfig(file) && !this.#isData(file));
     const send = (file: PlanFile): Promise<Findings> => this.#limit(() => this.#request(file, data, signal));
-    // Queueing only a few files at a time lets admission and reconciliation take turns.
+    // Queueing only a few files at a time lets admission requests and the leader's renders take turns at the sidecar.
     return lastValueFrom(from(configs).pipe(mergeMap(send, this.#maxConnections), toArray()));
   }
 
