@@ -99,7 +99,7 @@ export interface Manifest {
   changed?: ManifestFile[];
   removed?: string[];
   ops: Op[];
-  /** Operations that also run while a reload is pending (they do not depend on the pending set). */
+  /** The in-place operations: those that also run while a reload is pending, because they do not depend on it. */
   in_place_ops: Op[];
   /** Up to seven more batches, run in order after `ops`. Requires the feature `runtime_batches`. */
   op_batches?: Op[][];
@@ -226,7 +226,7 @@ export interface AgentState {
   lkg_plan_id: string;
   lkg_plan_proof?: string;
   applied_token: Token;
-  /** base64; omitted with plan=0 or when none is stored. */
+  /** The serialized plan in base64. Omitted if none is stored, or if the query has `plan=0`. */
   applied_plan?: string;
   applied_plan_stored: boolean;
   files: Record<string, { digest: string; size: number }>;
@@ -241,7 +241,7 @@ export interface AgentState {
   invariant_violation?: string;
 }
 
-/** Body of a 409 response when the fencing checks reject the apply. */
+/** Body of a 409 response when the apply comes from a former leader or expects another state than the pod has. */
 export interface Conflict {
   reason: "prev_mismatch" | "stale_epoch" | "unknown_baseline" | "worker_ops_mismatch";
   message: string;

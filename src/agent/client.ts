@@ -50,16 +50,22 @@ export type PlanOutcome =
 
 /** All methods throw AgentClientError for an unexpected response. Its `status` is 0 if there was no response. */
 export interface AgentClient {
-  /** `verify` makes the agent checkpoint and re-hash its files. `plan: false` omits the stored plan blob. */
+  /** `verify` makes the agent write its files to disk and re-hash them. `plan: false` omits the serialized plan. */
   state(query?: { readonly verify?: boolean; readonly plan?: boolean }, signal?: AbortSignal): Promise<AgentState>;
-  /** `parts` maps each path with new content to its blocks' bytes, in order. Callers need not concatenate them. */
+  /**
+   * Sends an update. `parts` maps each path with new content to the pieces of that content, in order. Callers need not
+   * concatenate them.
+   */
   apply(
     manifest: Manifest,
     parts?: ReadonlyMap<string, readonly Uint8Array[]>,
     planBlob?: Uint8Array,
     signal?: AbortSignal,
   ): Promise<ApplyOutcome>;
-  /** Stores the plan blob on the agent. `proof` is the checksum of the plan's files, or "" if unknown. */
+  /**
+   * Stores a serialized plan, the record of a render's output, on the agent. `proof` is the checksum of the plan's
+   * files, or "" if unknown.
+   */
   putPlan(planId: string, blob: Uint8Array, signal?: AbortSignal, proof?: string): Promise<PlanOutcome>;
   close(): Promise<void>;
 }

@@ -6,12 +6,14 @@ import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "./manifest/validate-paths
 export interface AgentPaths {
   /** Absolute. */
   readonly baseDir: string;
-  /** Path of HAProxy's configuration, relative to the file set. */
+  /** Path of HAProxy's configuration, relative to the directory that holds the file set (all of HAProxy's files). */
   readonly config: string;
   /** Absolute. */
   readonly masterSocket: string;
   readonly workerSocket: string;
-  /** The agent's own unix socket: `haptic agent state`, `health`, and the start wrapper. */
+  /**
+   * The agent's own unix socket, for `haptic agent state`, `haptic agent health` and the command that starts HAProxy.
+   */
   readonly localSocket: string;
   /** The socket on which a preStop hook requests a drain; undefined if disabled. */
   readonly drainSocket: string | undefined;
@@ -51,7 +53,10 @@ export function agentPaths(flags: PathFlags): AgentPaths {
   return paths;
 }
 
-/** On the first start, none of the reserved paths exists yet, so the link could be created over one of them. */
+/**
+ * Rejects a link path that the agent or HAProxy needs. On the first start, none of those paths exists yet, so the link
+ * could be created in its place.
+ */
 function checkStateFile({ stateFile, baseDir, config, ...sockets }: AgentPaths): void {
   if (stateFile === undefined) return;
   const taken = [

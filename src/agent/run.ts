@@ -41,7 +41,7 @@ export interface AgentSettings extends PathFlags {
   readonly pacing?: Partial<Omit<ReloadLimits, "leastMs">>;
   /** At most 60,000 ms; default 60,000. */
   readonly reloadTimeoutMs?: number;
-  /** How long streams may keep a removed server. Default: until they end. */
+  /** How long a removed server's streams may continue before they are closed. Default: until they end. */
   readonly removalGraceMs?: number | undefined;
   /** Timeouts for request bodies. Default: `BODY_TIMES`. */
   readonly bodyTimes?: BodyTimeouts;
@@ -54,7 +54,7 @@ export interface AgentSettings extends PathFlags {
   readonly monotonic: () => number;
 }
 
-/** Prepares the files before HAProxy starts. Imported lazily, because only the start wrapper needs it. */
+/** Prepares the files before HAProxy starts. Imported lazily, because a running agent does not need it. */
 export async function prepareStart(options: PrepareOptions): Promise<Prepared> {
   return (await import("./lifecycle/prepare.ts")).prepareStart(options);
 }
@@ -67,7 +67,7 @@ export const drainDefaults: DrainTiming = { quietMs: 5_000, limitMs: 45_000, ign
 export interface RunningAgent {
   /** For example `https://127.0.0.1:5555`. */
   readonly url: string;
-  /** True from when HAProxy is connected and matches the applied plan, until it stops after a drain. */
+  /** True from when HAProxy is connected and up to date with the agent's files, until it stops after a drain. */
   readonly isReady: () => boolean;
   /** 0 if metrics are not served. */
   readonly metricsPort: number;
@@ -76,7 +76,7 @@ export interface RunningAgent {
 
 /**
  * Starts the agent. Resolves when it listens; it becomes ready when HAProxy is found.
- * @throws AgentTreeError when another agent owns the tree or the certificates cannot be read.
+ * @throws AgentTreeError when another agent owns the base directory or the certificates cannot be read.
  */
 export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
   const paths = agentPaths(options);
@@ -167,8 +167,8 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     const readState = async (query: { verify: boolean; plan: boolean }): Promise<AgentResponse> => {
       if (!store.recovered) return { status: 503, body: { error: "the agent has not loaded its state yet" } };
       if (query.verify) {
-        // Writing the files to disk empties the journal, so wait until the worker is up to date. Only the journal
-        // records which operations it lacks.
+        // Write the files to disk only once the worker is up to date. Writing them empties the journal, which is the
+        // only record of the operations that the worker lacks.
         if (ready)
           await store
             .checkpoint()
@@ -287,7 +287,8 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     const bound = server.address() as AddressInfo;
     const scheme = options.basic === undefined ? "https" : "http";
     const url = `${scheme}://${host === "" ? "127.0.0.1" : host.includes(":") ? `[${host}]` : host}:${bound.port}`;
-    // Failures are logged at debug level, because a reload closes the connection to HAProxy in the middle of a round.
+    // Failures are logged at debug level, because any reload can close the connection to HAProxy during an ejection
+    // check.
     const ejection = startEjection(ejector, (err) =>
       log.debug({ event: "agent.ejection_failed", err }, "Ejection round failed"),
     );

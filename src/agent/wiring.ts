@@ -72,7 +72,8 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       }),
       adopt: fromPromise(() => handler.adopt()),
       restore: fromPromise(async ({ input }: { input: ByReload }) => {
-        // The master re-executes itself even for a rejected reload, which ends a session that it relays.
+        // The master re-executes itself even for a rejected reload. That ends a runtime API connection that goes
+        // through the master socket, so reconnect.
         if (store.session?.isRelayed === true)
           await store.attach().catch((error: unknown) => deps.onFailure("attach", error));
         store.note({ what: "rollback" });
@@ -104,9 +105,9 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       acceptApplyAndPostponeReload: fromPromise(({ input }: { input: ById }) => handler.schedule(input.id)),
       reload,
       verifyWorkerAndWriteFiles: fromPromise(async ({ signal }): Promise<CheckpointResult> => {
-        // Detect a reload from outside the agent before writing the files to disk. That empties the journal, whose
-        // operations the new worker may lack. Checking right after the operations would compete for HAProxy with
-        // clients that wait for the change.
+        // Detect a reload from outside the agent before writing the files to disk. Writing them empties the journal,
+        // whose operations the new worker may lack. The check is not made right after the operations, because it would
+        // then compete for HAProxy with clients that wait for the change.
         await store.checkWorker();
         if (signal.aborted) return "whole";
         // Verify the effect of the runtime operations so far. Those of an apply in progress are verified next time.

@@ -228,7 +228,7 @@ export type PublishFailure =
   | "Unreachable"
   | "Failed";
 
-/** Publishing failed. Traffic is unaffected. */
+/** Publishing the rendered configuration as Kubernetes objects failed. Traffic is unaffected. */
 export class PublishError extends HapticError {
   readonly reason: PublishFailure;
 

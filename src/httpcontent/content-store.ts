@@ -18,9 +18,11 @@ export class ContentStore {
   accepted: Contents = new Map();
   /** What to fetch, by `HttpRequest.key`. */
   readonly requests = new Map<string, HttpRequest>();
-  /** The requests of the last successful reconcile render, by `HttpRequest.key`. */
+  /** The requests of the last successful render for deployment (not for admission), by `HttpRequest.key`. */
   readonly used = new Map<string, HttpRequest>();
-  /** Content fetched with a caller's previous credentials. It is served until the new credentials yield content. */
+  /**
+   * Content that was fetched before a template's credentials changed. It is served until the new ones yield content.
+   */
   readonly #carried = new Map<string, HttpBody>();
   readonly #unusedSince = new Map<string, number>();
   readonly #views = new WeakMap<Contents, External>();

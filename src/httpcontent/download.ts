@@ -1,4 +1,4 @@
-/** One attempt to fetch a source, with its redirects and limits. */
+/** One attempt to fetch a URL for a template, with its redirects and limits. */
 import { createHash } from "node:crypto";
 import { lookup } from "node:dns";
 import { isIP, type LookupFunction } from "node:net";
@@ -16,7 +16,7 @@ const REDIRECTS = new Set([301, 302, 303, 307, 308]);
  * fetched list, such as an allow list.
  */
 const INCOMPLETE = new Set([202, 206]);
-/** A wrong header must not stop the refreshes for days. */
+/** A wrong Retry-After header must not stop the refreshes for days. */
 const MAX_RETRY_AFTER_MS = 3_600_000;
 
 export class StatusError extends Error {
@@ -31,7 +31,8 @@ export class StatusError extends Error {
 }
 
 /**
- * Seconds or a date (RFC 9110, 10.2.3). A date is compared with the server's own clock, and means a minute without it.
+ * Retry-After is seconds or a date (RFC 9110, 10.2.3). A date is compared with the response's Date header. If that
+ * header is missing, the wait is one minute.
  */
 function parseRetryAfter({ "retry-after": value, date }: Dispatcher.ResponseData["headers"]): number {
   if (typeof value !== "string") return 0;

@@ -13,7 +13,10 @@ const MAX_RUNNING_PER_ORIGIN = 4;
 const MAX_TOTAL_BYTES = 256 * 1024 * 1024;
 const MIN_INTERVAL_MS = 1_000;
 const MAX_BACKOFF_MS = 300_000;
-/** A longer Retry-After is reported at once, so that a starting controller does not wait for the retries. */
+/**
+ * With a longer Retry-After, the error is reported at once, so that a starting controller does not wait for the
+ * retries.
+ */
 const MAX_SILENT_WAIT_MS = 5_000;
 
 interface Source {
@@ -70,7 +73,8 @@ export class Downloads {
   }
 
   /**
-   * Starts due downloads and drops sources that are no longer requested. Returns the ms until the next, or Infinity.
+   * Starts due downloads and drops sources that are no longer requested. Returns the milliseconds until the next
+   * download is due, or Infinity.
    */
   schedule(requests: readonly HttpRequest[], isServed: (source: string) => boolean): number {
     const now = this.#deps.now();

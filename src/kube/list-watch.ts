@@ -16,7 +16,10 @@ import { objectName, resourcePath } from "./http/resource-path.ts";
 import type { KubeTransport } from "./http/transport.ts";
 import type { ResourceTarget, WatchOptions, WatchSignal } from "./types.ts";
 
-/** An attempt that lasts `livedMs` resets the backoff. A response does not, as the server may fail right after. */
+/**
+ * An attempt that lasts `livedMs` resets the backoff. A successful response alone does not, because the server may fail
+ * right after it.
+ */
 export type WatchBackoff = Readonly<Record<"baseMs" | "capMs" | "livedMs", number>>;
 
 export interface ListWatchDeps {

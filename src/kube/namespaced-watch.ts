@@ -17,8 +17,8 @@ function identityOf({ apiVersion, kind, metadata: { name, namespace = "" } }: Ku
 }
 
 /**
- * The result has one list, which ends when every namespace has been listed. A later list of one namespace is reported
- * as single changes, and a fault stays in effect until its namespace recovers.
+ * The joined stream reports one initial list, which ends when every namespace has been listed. A later relist of one
+ * namespace is reported as single changes, and a fault stays in effect until its namespace recovers.
  */
 export function watchNamespaces(
   namespaces: readonly string[],

@@ -74,7 +74,7 @@ export interface KubeClient {
   /** PUT; carries the object's resourceVersion (compare-and-swap). */
   replace(target: ResourceTarget, object: KubeObject, options?: PatchOptions): Promise<KubeObject>;
   mergePatch(target: ResourceTarget, name: string, patch: unknown, options?: PatchOptions): Promise<KubeObject>;
-  /** Server-side apply. `fieldManager` is required (default `haptic`). */
+  /** Server-side apply. `fieldManager` defaults to `haptic`. */
   apply(target: ResourceTarget, object: KubeObject, options?: PatchOptions): Promise<KubeObject>;
   delete(
     target: ResourceTarget,

@@ -6,7 +6,7 @@ import { type Documents, parseDocuments } from "./documents.ts";
 import { MAX_FILE_BYTES } from "./limits.ts";
 
 const STDIN = "-";
-/** Standard input can be consumed once, but `haptic diff` reads common files for each side. */
+/** Cached, because standard input can be read only once, but `haptic diff` may need it for both sides of the diff. */
 let stdinText: string | undefined;
 
 const POLL_MS = 2;

@@ -1,7 +1,8 @@
 /**
  * Serializes a plan (the output of a render) as a blob, so that a new leader can read from an agent what its pod runs.
- * Each chunk is compressed separately and cached, so encoding the next plan costs only its changed chunks. File
- * contents are omitted, except for maps and crt-lists, which are diffed entry by entry.
+ * A plan keeps its entries in trees of small chunks. Each chunk is compressed into its own frame and cached, so
+ * encoding the next plan costs only its changed chunks. File contents are omitted, except for maps and crt-lists, which
+ * are diffed entry by entry.
  */
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { PlanBlobError } from "../common/errors.ts";
@@ -28,7 +29,10 @@ const FRAMES = { structure: 1, backends: 2, profiles: 3, files: 4, maps: 5, bloc
 
 const frames = new WeakMap<object, Buffer>();
 
-/** A file as stored in the blob: only block digests and sizes. Contents are in separate frames. */
+/**
+ * A file as stored in the blob: only the digests and sizes of its blocks (runs of whole lines). Contents are in
+ * separate frames.
+ */
 interface StoredFile extends Omit<PlanFile, "blocks"> {
   readonly blocks: readonly (readonly [digest: string, size: number])[];
 }

@@ -1,4 +1,4 @@
-/** Render plans: identity, files as blocks, differences. */
+/** Plans, the output of a render: building, serializing and comparing them. */
 export { decodePlan, encodePlan, MAX_BLOB_BYTES, type Pause } from "./blob.ts";
 export {
   blockOf,

@@ -6,7 +6,7 @@ import { baseName } from "./files/paths.ts";
 
 const PREFIX = "haptic-setting-";
 
-/** File name of a setting's map; `pathResolver` gives its path. */
+/** File name of a setting's map, without its directory. */
 export function settingsMapName(setting: string): string {
   return `${PREFIX}${setting}.map`;
 }

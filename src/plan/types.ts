@@ -139,12 +139,13 @@ export interface PlanConfiguration {
   locate(section: string, line?: string, other?: PlanConfiguration): TemplateLocation | undefined;
 }
 
-/** The sources of a plan's parts, for reload reasons. Not part of the plan ID, and not stored in the blob. */
+/** The sources of a plan's parts, for reload reasons. Not part of the plan ID, and not stored on the agent. */
 export interface PlanOrigins {
   readonly configuration: PlanConfiguration;
   /**
-   * The objects whose change last altered or removed each part, by structure key, `file PATH`, `backend NAME` or
-   * `profile NAME`. Parts that are unchanged since their first render have no entry.
+   * The Kubernetes objects whose change last altered or removed each part. A part is named by its key in
+   * `RenderPlan.structure`, or as `file PATH`, `backend NAME` or `profile NAME`. Parts that are unchanged since their
+   * first render have no entry.
    */
   readonly objects: ReadonlyMap<string, string>;
 }
@@ -159,7 +160,7 @@ export interface RenderPlan {
   readonly profiles: KeyedTree<PlanProfile>;
   /** Keyed by path. */
   readonly files: KeyedTree<PlanFile>;
-  /** Keyed by path; `ordered` as declared for the map. */
+  /** Keyed by path. `ordered` is true if the order of the map's entries matters. */
   readonly maps: KeyedTree<{ readonly ordered: boolean; readonly fileDigest: Digest }>;
   readonly origins?: PlanOrigins;
 }
@@ -172,7 +173,7 @@ export interface PlanDiff {
   /** The texts of `reloads`. */
   readonly reasons: readonly string[];
   readonly ops: readonly Op[];
-  /** Server operations on remaining backends, which may run at once while a reload is deferred. */
+  /** Server operations on backends that exist both before and after a deferred reload. They need not wait for it. */
   readonly inPlaceOps: readonly Op[];
   /** Files whose content changed or appeared, and paths that are gone. */
   readonly changed: readonly PlanFile[];

@@ -1,5 +1,6 @@
 /**
- * The UDP socket for request records. HAProxy never waits for it: when its buffer is full, the kernel drops records.
+ * The UDP socket that receives HAProxy's log record for each request. HAProxy never waits for it: when its buffer is
+ * full, the kernel drops records.
  */
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";

@@ -17,7 +17,7 @@ export interface RequestRecord {
 
 const RECORD = /^<\d+>1 (?:\S+ ){5}haptic1 (\S+) (\S+) (\S+) (-?\d+) \+?(-?\d+) (\d+) \+?(\d+) /;
 const ROUTE = /^[\w.-]+\/[\w.-]*\/[\w.-]+/;
-/** The libraries name a backend NAMESPACE_SERVICE_PORT, with an optional suffix. */
+/** The template libraries name a backend NAMESPACE_SERVICE_PORT, with an optional suffix. */
 const SERVICE = /^[a-z\d-]+_([a-z\d-]+)_/;
 const REASON = /^\w{1,64}$/;
 

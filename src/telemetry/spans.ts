@@ -1,6 +1,6 @@
 /**
- * Exports a server span for each sampled request, and a client span if it was sent to a pod. Loaded only with an
- * endpoint.
+ * Exports a server span for each sampled request, and a client span if the request was forwarded to a pod. Imported
+ * only if an OTLP endpoint is configured.
  */
 import {
   type Attributes,
@@ -32,8 +32,8 @@ export interface SpanWriter {
 }
 
 /**
- * Matches the trace fields that the snippet `telemetry-trace-fields` logs, for a sampled request only. Its W3C trace
- * flags have the lowest bit set.
+ * Matches the trace fields that the snippet `telemetry-trace-fields` logs, but only if the request is sampled, that is,
+ * if its W3C trace flags have the lowest bit set.
  */
 const SAMPLED = new RegExp(
   String.raw`^[\da-f][13579bdf] (?<traceId>[\da-f]{32}) (?<parentId>[\da-f]{16}|-) (?<serverId>[\da-f]{16}) ` +

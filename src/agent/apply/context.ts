@@ -44,7 +44,7 @@ export interface ApplyContext {
   outcomes: readonly OpOutcome[];
   verdict?: ReloadVerdict & { readonly tookMs: number };
   rolledBack?: { readonly reloaded: boolean };
-  /** Set if HAProxy recently rejected the same file set, so no reload was attempted. */
+  /** Set if HAProxy recently rejected the same files, so no reload was attempted. */
   knownBad?: Rejection;
 }
 

@@ -81,9 +81,7 @@ export class ApplyHandler {
     return { id, response };
   }
 
-  /**
-   * Checks from the manifest alone whether the request is outdated, so that the body of such a request is not stored.
-   */
+  /** Rejects an outdated request from its manifest alone, so that the files that follow the manifest are not stored. */
   preview(manifest: Manifest): AgentResponse | undefined {
     const verdict = admit(this.#store.model, manifest, this.#store.tree);
     return verdict.ok ? undefined : { status: 409, body: verdict.conflict };
@@ -310,8 +308,8 @@ export class ApplyHandler {
     const result = resultOf(this.#store, context, mode, times, error, scheduledAt);
     const { inventory, options } = this.#store;
     Object.assign(result, reportInventory(options.baseDir, inventory, context.manifest.inventory_generation));
-    // A reload that the agent started itself is reported only once. Save it for another response than `noop`, which the
-    // controller does not write to the status.
+    // A reload that the agent started itself is reported only once. Do not report it in a `noop` response, because the
+    // controller does not write those to the status.
     const own = mode === "noop" ? undefined : this.ownReloads.takeUnreported();
     if (own !== undefined) result.own_reload = own;
     this.#store.lastApply = result;

@@ -1,6 +1,7 @@
 /**
- * Turns a manifest and its body parts into file changes, verifying each new block's digest and each file's digest. A
- * block is a run of whole lines of a file, identified by its digest.
+ * Turns an update request from the controller into file changes. The request has a manifest, which lists the files, and
+ * a body part for each file with new content. The digest of each new block (a run of whole lines) and of each file is
+ * verified.
  */
 import { AgentRequestError } from "../../common/errors.ts";
 import { totalSize } from "../../plan/index.ts";

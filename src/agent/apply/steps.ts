@@ -111,7 +111,10 @@ function differenceTo(store: StateStore, files: ReadonlyMap<string, StoredFile>)
   return { ...NOTHING, changes, removed, large: true };
 }
 
-/** Whether the worker's runtime state is the one that the in-place operations were computed against. */
+/**
+ * Whether the worker's runtime state is the one that the manifest's in-place operations were computed against. Those
+ * are the operations that run while a reload is pending.
+ */
 export function fitsWorker(store: StateStore, manifest: Manifest): boolean {
   const { expected_worker_ops_plan_id: expected, expected_worker_ops_plan_proof: checksum } = manifest;
   const { model } = store;
@@ -218,8 +221,9 @@ export function commitEntry(store: StateStore, entry: EntryRecord, set: StagedSe
 }
 
 /**
- * Accepts the file set after a rejected operation, and marks a reload as pending to repair the worker. The model takes
- * the entry even if the checkpoint fails, because it is already in the journal and the next entry builds on it.
+ * Accepts the file set after a rejected operation, and marks a reload as pending to repair the worker. The entry is
+ * applied to the model even if the checkpoint fails, because it is already in the journal and the next entry builds on
+ * it.
  */
 export async function requireReload(
   store: StateStore,

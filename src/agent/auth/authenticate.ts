@@ -70,7 +70,7 @@ export function basicGate({ username, password }: BasicCredentials): Gate {
 }
 
 /**
- * Returns HTTP Basic credentials if TLS is off and both variables are set.
+ * Returns HTTP Basic credentials from DATAPLANE_USERNAME and DATAPLANE_PASSWORD if TLS is off.
  * @throws UsageError if a variable is missing without TLS, or set with TLS. The message never contains their values.
  */
 export function chosenBasic(

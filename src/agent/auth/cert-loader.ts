@@ -38,8 +38,8 @@ export class CredentialDirectory {
 
   /**
    * Reloads changed files, and returns true if the credentials changed. Unchanged files cost only three stat calls,
-   * because applies wait for this. Unusable files, such as half-written ones, keep the previous credentials and are
-   * retried on the next call.
+   * because requests wait for this. If the files are unusable, for example half written, the previous credentials stay
+   * in use and the next call tries again.
    */
   refresh(): boolean {
     try {

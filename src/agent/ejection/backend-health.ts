@@ -8,7 +8,8 @@ import { exponentialBackoff } from "../../common/backoff.ts";
 import type { ServerStats } from "../../haproxy/index.ts";
 
 /**
- * Consecutive failures that make a server a suspect, not counting the first one, which made HAProxy report its backend.
+ * Consecutive failures that make a server a suspect. The first failure is not among them, because a backend's counters
+ * are read only after one of its requests has failed.
  */
 const THRESHOLD = 2;
 const MIN_EJECTION_MS = 5_000;
@@ -18,7 +19,7 @@ const MIN_EJECTION_MS = 5_000;
  */
 const FIRST_TRIAL_MS = 10_000;
 const MAX_TRIAL_WAIT_MS = 60_000;
-/** The wait before a trial for a server that fails probes. It gets one too, because it may serve requests anyway. */
+/** The wait before a trial for a server that fails probes. Such a server may still be able to serve real requests. */
 const UNPROBED_TRIAL_MS = 300_000;
 /** A server that has not failed its trial after this time, and has no request in flight, returns to the rotation. */
 const IDLE_TRIAL_MS = 60_000;
@@ -26,11 +27,13 @@ const IDLE_TRIAL_MS = 60_000;
 export interface Action {
   readonly kind: "eject" | "trial" | "restore";
   readonly server: string;
-  /** The limit to set: a low one for a trial, and the configured one after it. */
+  /** The connection limit to set: a low one for a trial, and the configured one after it. */
   readonly maxconn?: number;
   /** For a trial: the configured limit, to restore afterwards. */
   readonly configuredMaxconn?: number;
-  /** Whether the server changes between serving and ejected, as opposed to a trial's start or failure. */
+  /**
+   * True if the server leaves or rejoins the rotation. False for a trial's start or failure, or a repeated ejection.
+   */
   readonly isNew: boolean;
 }
 
@@ -178,7 +181,7 @@ export class BackendHealth {
     return Math.floor(enabled.length / 2) - out.length;
   }
 
-  /** If all servers fail, the cause is elsewhere, such as a timeout that is too short. */
+  /** Ejection requires a healthy server. If all fail, the cause is elsewhere, such as a timeout that is too short. */
   get #hasHealthyServer(): boolean {
     return [...this.#servers.values()].some((server) => this.#isInRotation(server) && failures(server) === 0);
   }

@@ -1,7 +1,7 @@
 /**
  * Takes failing servers out of HAProxy's rotation. HAProxy marks a backend in a map when one of its requests fails.
- * Only marked backends and those with an ejected server are read. An ejection changes the server's operational state,
- * which deployments neither set nor verify.
+ * Each round reads the counters only of marked backends and of those with an ejected server. An ejection changes the
+ * server's operational state, which deployments neither set nor verify.
  */
 import { readServerStats, sameWorker } from "../../haproxy/index.ts";
 import type { RuntimeSession, ServerStats, WorkerIdentity } from "../../haproxy/index.ts";
@@ -17,7 +17,7 @@ const MAP = "virt@haptic-ejection";
 const TCP_FAILURE = "proc.haptic.failure";
 const NAME = /^[\w.:-]+$/;
 
-/** Bounds on the work of one round. The rest waits its turn. */
+/** The most backends to read and servers to probe in one round. The others wait for a later round. */
 const MAX_BACKENDS = 100;
 const MAX_PROBES = 200;
 const FORGET_AFTER_MS = 600_000;
@@ -128,7 +128,7 @@ export class Ejector {
         this.#queue.add(backend);
         commands.push(`del map ${MAP} ${backend}`);
       } else if (NAME.test(server) && this.#watched.get(backend)?.health.ejected.includes(server) !== true) {
-        // An earlier agent process ejected it.
+        // An earlier agent process ejected this server and nothing tracks it now, so restore it.
         const maxconn = /^\d+$/.test(value) ? { maxconn: Number(value) } : {};
         commands.push(...commandsFor(key, { kind: "restore", server, isNew: false, ...maxconn }));
       }

@@ -1,4 +1,4 @@
-/** Provides the actors of the ejection state machine. */
+/** Provides the actors of the state machine that takes failing servers out of HAProxy's rotation. */
 import { createActor, fromPromise } from "xstate";
 import { agentEjectionMachine } from "../../../machines/agent/agentEjection.ts";
 import type { Ejector } from "./ejector.ts";

@@ -25,8 +25,8 @@ export interface BodyTimeout {
 const tooSlow = (what: string): AgentRequestError => new AgentRequestError(`the body came too slowly: ${what}`, 408);
 
 /**
- * Starts the timeouts. `onIdle` is called on the idle timeout, while the reader is still waiting. The socket is checked
- * once more first, because after a process pause the timer fires before buffered data is read.
+ * Starts the timeouts. `onIdle` is called on the idle timeout, while the body is still being read. Before that, the
+ * socket is checked once more, because after a process pause the timer fires before buffered data is read.
  */
 export function watchBody(
   request: IncomingMessage,

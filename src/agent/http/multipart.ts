@@ -1,6 +1,7 @@
 /**
- * The body of an apply: `multipart/form-data`, the part `manifest` first, then one raw part per file (its filename is
- * the manifest path), then optionally `plan`. Small parts stay in memory, large ones stream to staged files.
+ * Parses the `multipart/form-data` body of `POST /v1/apply`: the part `manifest` first, then one raw part per file (its
+ * filename is the file's path in the manifest), then optionally `plan`. Small parts stay in memory, and large ones are
+ * streamed to temporary files.
  */
 import type { IncomingMessage } from "node:http";
 import { closeSync, openSync, rmSync } from "node:fs";
@@ -16,7 +17,7 @@ export interface ApplyBody {
 }
 
 export interface BodyOptions {
-  /** Called with the manifest before any part is staged. Throws to reject the request. */
+  /** Called with the manifest before any other part is stored. Throws to reject the request. */
   readonly onManifest: (manifest: Manifest) => void;
   readonly stagingPath: () => string;
   /** Called for each chunk. Throws to reject a body that is too slow. */

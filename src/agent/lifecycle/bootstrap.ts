@@ -1,11 +1,13 @@
-/** The configuration before the first apply: HAProxy runs and can be reloaded, and nothing public listens. */
+/**
+ * The configuration before the controller's first update: HAProxy runs and can be reloaded, and nothing public listens.
+ */
 import { blockOf } from "../../plan/index.ts";
 import { rootDigest } from "../state/digests.ts";
 import { emptyModel, type StoredFile, type Model } from "../state/model.ts";
 import type { Tree } from "../state/file-tree.ts";
 
 export interface BootstrapOptions {
-  /** Path of the configuration inside the set. */
+  /** Path of the configuration, relative to the directory that holds HAProxy's files. */
   readonly config: string;
   /** Absolute. */
   readonly workerSocket: string;
@@ -33,8 +35,8 @@ frontend haptic-bootstrap
 }
 
 /**
- * The agent's state for the bootstrap configuration. Its plan ID is empty on purpose, so that the controller's first
- * update sends all files.
+ * The agent's state for the bootstrap configuration. It names no deployed configuration (`planId` is empty), so that
+ * the controller's first update sends all files.
  */
 export function bootstrapModel(options: BootstrapOptions): Model {
   const block = blockOf(Buffer.from(bootstrapConfig(options)));

@@ -31,9 +31,9 @@ export interface Drained {
   readonly came: number;
 }
 
-/** Configurations fail their readiness path while `var(proc.haptic.draining) -m bool` is true. */
+/** The rendered haproxy.cfg fails readiness probes while this variable is set. */
 const SET_DRAINING = "set var proc.haptic.draining bool(true)";
-/** Configurations add `Connection: close` to responses while this variable is set. */
+/** The rendered haproxy.cfg adds `Connection: close` to responses while this variable is set. */
 const CLOSE_CONNECTIONS = "set var proc.haptic.closing bool(true)";
 /** Statistics of all frontends. The arguments are proxy, type mask and server. */
 const SHOW_FRONTENDS = "show stat -1 1 -1";
@@ -45,7 +45,10 @@ export interface Drain {
   stop(): void;
 }
 
-/** Starts a drain. `letGo` is called when HAProxy stops afterwards; the caller must then close its own connection. */
+/**
+ * Starts a drain. `letGo` is called when HAProxy stops after the drain. The caller must then close its own connection
+ * to HAProxy.
+ */
 export function startDrain(options: DrainOptions, letGo: () => void): Drain {
   const { promise, resolve } = Promise.withResolvers<Drained>();
   const actor = createActor(

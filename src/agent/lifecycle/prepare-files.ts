@@ -21,8 +21,8 @@ export async function checkpointForStart(store: StateStore): Promise<void> {
 }
 
 /**
- * Restores the last known good set, or the bootstrap set if there is none or it is already active. Runs while HAProxy
- * is down.
+ * Restores the last known good set. If there is none or it is already active, writes the minimal bootstrap
+ * configuration instead. Runs while HAProxy is down.
  */
 export async function returnToLastGood(store: StateStore): Promise<void> {
   const { model, tree } = store;

@@ -23,7 +23,7 @@ export class PrepareHandler {
 
   /** The promise settles when the files are ready for HAProxy to read. */
   open(fallBack: boolean): { id: number; done: Promise<void> } {
-    // IDs are negative, so that they cannot collide with apply IDs in the state machine.
+    // IDs are negative, because the state machine also receives the positive IDs of the controller's requests.
     this.#last -= 1;
     const id = this.#last;
     const done = new Promise<void>((resolve, reject) => this.#requests.set(id, { fallBack, resolve, reject }));

@@ -1,7 +1,7 @@
 /**
  * The work of the start wrapper, the command that runs before `exec haproxy`. It writes the journaled changes to disk,
  * validates the files with HAProxy, falls back to the last known good ones if needed, and returns the configuration's
- * path. If an agent is running, it writes the files, so that there is only one writer.
+ * path. If an agent is running, the wrapper asks it to write the files, so that there is only one writer.
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ export interface Prepared {
   /** Absolute path for `haproxy -f`. */
   readonly configPath: string;
   readonly set: "current" | "last-good" | "bootstrap";
-  /** HAProxy's output for each set that it rejected. */
+  /** HAProxy's output for each configuration that it rejected. */
   readonly refusals: readonly string[];
 }
 

@@ -1,12 +1,15 @@
-/** Validates manifest paths: none may leave the agent's directory or collide with the agent's own files. */
+/**
+ * Validates the file paths that the controller sends in a manifest. None may leave the agent's directory or collide
+ * with the agent's own files.
+ */
 import { AgentRequestError } from "../../common/errors.ts";
 import { LIMITS } from "../api.ts";
 
-/** The link that HAProxy loads through; no file of a manifest may lie there. */
+/** The symlink to the directory with HAProxy's active files. No path in a manifest may begin with it. */
 export const CURRENT_LINK = "current";
 /** The agent's own folder inside the base directory (a manifest cannot name it: it begins with a dot). */
 export const PRIVATE_DIR = ".haptic";
-/** The state file that describes a set, stored in the set's directory. */
+/** The file that describes one version of HAProxy's files, stored in that version's directory. */
 export const STATE_FILE = ".haptic-agent.json";
 
 /**

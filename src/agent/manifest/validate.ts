@@ -1,4 +1,7 @@
-/** Validates a manifest's types, limits and paths. Fencing and digests are checked later. */
+/**
+ * Validates the types, limits and paths of a manifest, the part of the controller's request that lists files and
+ * operations. Digests, and whether the request is outdated, are checked later.
+ */
 import { AgentRequestError } from "../../common/errors.ts";
 import { isRecord } from "../../common/json.ts";
 import { IDENTITY_VERSION, LIMITS, type BlockRef, type Manifest, type ManifestFile, type Token } from "../api.ts";
@@ -13,7 +16,7 @@ function need(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AgentRequestError(`manifest: ${message}`);
 }
 
-/** The file digest encodes each block's size in 32 bits. */
+/** A file is sent in blocks of whole lines. Its digest encodes each block's size in 32 bits. */
 const BLOCK_BYTES = 0xffff_ffff;
 
 const isToken = (value: Token | undefined): boolean => isCount(value?.leader_epoch) && isCount(value?.render_seq);

@@ -1,5 +1,6 @@
 /**
- * Optional manifest fields that carry the configuration's reload timings. Each overrides its flag until the next apply.
+ * The reload timings of the HAProxyTemplateConfig, which the controller may send with each update. Each overrides the
+ * agent's flag until the next update.
  */
 import { AgentRequestError } from "../../common/errors.ts";
 

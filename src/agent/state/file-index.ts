@@ -1,4 +1,7 @@
-/** Checksum and directories of a file set, updated with each change so that an apply never walks all files. */
+/**
+ * Checksum and directories of HAProxy's set of files. They are updated with each change, so that no change has to walk
+ * all files.
+ */
 import { formatChecksum, checksumTerm, type ChecksumFile } from "../../plan/index.ts";
 
 export interface IndexedFile extends ChecksumFile {
@@ -38,7 +41,7 @@ function indexOf(files: Files): FileIndex {
   return index;
 }
 
-/** The only way to modify the model's files: it keeps their index current. */
+/** Modifies `files` and keeps their index current. Any other modification would leave the index stale. */
 export function changeFiles<F extends IndexedFile>(files: Map<string, F>, changes: Changes<F>): void {
   const index = indexOf(files);
   for (const [path, file] of changes) {

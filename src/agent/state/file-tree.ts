@@ -101,7 +101,10 @@ export class Tree {
     return this.#private("journal");
   }
 
-  /** The file that stores the opaque plan blob. Its first line is the plan ID. */
+  /**
+   * The file that stores the controller's serialized record of the deployed render (its plan). The first line is the
+   * plan ID.
+   */
   get planPath(): string {
     return this.#private("plan");
   }

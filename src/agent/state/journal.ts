@@ -51,12 +51,15 @@ export interface EntryRecord {
   readonly prev_plan_id: string;
   readonly token: Token;
   readonly worker: WorkerIdentity | null;
-  /** The ID of the worker's runtime state after `ops`; "" if unknown. */
+  /**
+   * The ID of the worker's runtime state after `ops`; "" if unknown. It is `plan_id`, the ID of the render that this
+   * change deploys, unless a reload is pending.
+   */
   readonly worker_ops_plan_id: string;
-  /** Set only if that state is an intermediate one that matches no file set. */
+  /** The checksum of that state. Set only if it is an intermediate one that matches no complete set of files. */
   readonly worker_ops_plan_proof?: string;
   readonly ops: readonly Op[];
-  /** True if the set waits for a reload. `ops` are then only the in-place operations. */
+  /** True if the change waits for a reload. `ops` are then only the operations that can run before it. */
   readonly scheduled: boolean;
   /** True if the files are in the checkpoint with this `seq`. The entry then holds none of their bytes. */
   readonly staged: boolean;
@@ -79,7 +82,7 @@ export type JournalRecord =
 
 export interface ReadRecord {
   readonly record: JournalRecord;
-  /** The bytes of the blocks that `record` inserts, in order. */
+  /** The bytes of the blocks (runs of whole lines) that `record` inserts into files, in order. */
   readonly blocks: readonly Uint8Array[];
 }
 

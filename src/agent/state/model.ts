@@ -11,7 +11,7 @@ import { notePending } from "../worker/removal-queue.ts";
 import { changeFiles, copyFiles } from "./file-index.ts";
 import { keepChecksums } from "./plan-checksums.ts";
 
-/** A block of a stored file. `bytes` is kept in memory until a checkpoint has written it. */
+/** A run of whole lines of a stored file. `bytes` is kept in memory until a checkpoint has written it. */
 export interface StoredBlock extends BlockRef {
   bytes?: Uint8Array;
 }
@@ -32,7 +32,10 @@ export interface Model {
   seq: number;
   /** Increases with each accepted change of the file set. */
   generation: number;
-  /** "" = unknown: the next apply must bring the full set and reload. */
+  /**
+   * The ID of the render (plan) that the files belong to. "" = unknown: the controller must then send all files and
+   * request a reload.
+   */
   planId: string;
   token: Token;
   /** The highest leader epoch ever seen, which increases with each change of leader. It survives a rollback. */
@@ -130,8 +133,8 @@ function fileFromJournal(
 export function replay(model: Model, { record, blocks }: ReadRecord, checkpointName: string | null): boolean {
   if (record.seq <= model.seq) return true;
   if (record.type === "entry") {
-    // The files of a staged entry are only in its checkpoint. That was never written, so none of the entry's operations
-    // ran. Skip it.
+    // A `staged` entry holds no file content, because its files go directly into a checkpoint. That checkpoint was
+    // never written, so none of the entry's operations ran. Skip the entry.
     if (record.staged) return true;
     const changes = new Map<string, StoredFile | null>();
     const bytes = blocks.values();

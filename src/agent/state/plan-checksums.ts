@@ -22,7 +22,8 @@ export function checksumOf(model: ChecksumSource, planId: string): string {
 }
 
 /**
- * Saves the applied plan's checksum if the worker still runs that plan, and drops unused ones. Call before it changes.
+ * Saves the applied plan's checksum if the worker still runs that plan, and drops unused checksums. Call before the
+ * applied plan changes.
  */
 export function keepChecksums(model: ChecksumSource): void {
   const referenced = new Set([model.runningPlanId, model.workerOpsPlanId]);

@@ -1,4 +1,7 @@
-/** Stores the controller's plan as an opaque blob, from which a new leader learns what the pod has. */
+/**
+ * Stores the controller's plan, its record of the deployed render, as an opaque blob. A new leader reads it to learn
+ * what the pod runs.
+ */
 import { renameSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { discard } from "./symlinks.ts";

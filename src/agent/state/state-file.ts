@@ -1,4 +1,7 @@
-/** The state file, which describes a file set on disk: the agent's model and the digests of each file's blocks. */
+/**
+ * The state file, which describes one version of HAProxy's files on disk. It holds the agent's in-memory state (the
+ * model) and the digests of each file's blocks (runs of whole lines).
+ */
 import { crc32 } from "node:zlib";
 import type { WorkerIdentity } from "../../haproxy/index.ts";
 import type { FileKind } from "../../plan/types.ts";
@@ -23,9 +26,11 @@ export interface StateDocument {
   readonly former: string | null;
   readonly pending_servers: readonly string[];
   readonly pending_backends: readonly string[];
-  /** Unix time in microseconds, taken before `current` was replaced. A worker started later has loaded this set. */
+  /**
+   * Unix time in microseconds, taken before these files became the active ones. A worker started later has loaded them.
+   */
   readonly folded_at: number;
-  /** The directory's inode number. A mismatch shows that the tree was copied. */
+  /** The inode number of the directory with the files. A mismatch shows that the directory was copied. */
   readonly folder?: number;
   readonly files: Readonly<
     Record<string, readonly [FileKind, boolean, string, readonly (readonly [string, number])[]]>

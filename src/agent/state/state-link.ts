@@ -1,4 +1,4 @@
-/** Creates the `--state-file` link, which points to the active set's state file. */
+/** Creates the `--state-file` link, which points to the file that describes the active set of HAProxy's files. */
 import { lstatSync, mkdirSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { messageOf } from "../../common/errors.ts";

@@ -39,7 +39,7 @@ export interface StateStoreOptions {
   readonly workerSocket: string;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** How long streams may keep a removed server. Default: until they end. */
+  /** How long a removed server's streams may continue before they are closed. Default: until they end. */
   readonly removalGraceMs?: number;
   /** Receives events for logs and metrics. */
   readonly note?: Note;
@@ -120,7 +120,8 @@ export class StateStore {
   }
 
   /**
-   * Loads the checkpoint and replays the journal. Damaged state makes the plan unknown instead of stopping the agent.
+   * Loads the checkpoint and replays the journal. Damaged state does not stop the agent. It forgets which render (plan)
+   * its files belong to, so that the controller sends them again.
    */
   async recover(): Promise<{ intact: boolean }> {
     this.#recovered = false;
@@ -282,7 +283,7 @@ export class StateStore {
     return this.#open !== undefined;
   }
 
-  /** Applies an entry whose operations were interrupted by the worker's exit. Entries are never undone. */
+  /** Applies to the model an entry whose operations were interrupted by the worker's exit. Entries are never undone. */
   settle(): void {
     if (this.#open !== undefined) this.take(this.#open.entry, this.#open.changes);
   }

@@ -21,7 +21,7 @@ export interface AgentMetricSources {
   readonly oldWorkers: () => Promise<OldWorkers | undefined>;
 }
 
-/** The `stage` label for a rejected apply; undefined if the apply succeeded. */
+/** The `stage` label for a response that rejects an update from the controller; undefined if the update succeeded. */
 export function rejectionStage({ status, body }: AgentResponse): string | undefined {
   switch (status) {
     case 200:

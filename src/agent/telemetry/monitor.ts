@@ -59,19 +59,19 @@ export class AgentMonitor {
     this.#metrics?.recordResponse(response);
   }
 
-  /** Reports the invariants that a completed apply violated. */
+  /** Reports the invariants that a completed update from the controller violated. */
   checkInvariants(result: ApplyResult, before: ObservedState, after: ObservedState): void {
     for (const invariant of findViolations(result, before, after)) this.note({ what: "broken", invariant });
   }
 
-  /** Checks that the sets, staged files and links are on one file system, which renames and hard links require. */
+  /** Checks that the agent's directories are all on one file system, which renames and hard links require. */
   checkMounts(baseDir: string): void {
     const folders = [baseDir, join(baseDir, PRIVATE_DIR, "sets"), join(baseDir, PRIVATE_DIR, "staging")];
     if (new Set(folders.map((folder) => statSync(folder).dev)).size > 1)
       this.note({ what: "broken", invariant: "mount_probe_found_every_mount" });
   }
 
-  /** After `verify=1`: reports damaged files, and a journal that should be empty. */
+  /** Reports damaged files, and a journal that should be empty. Called after a state request with `verify=1`. */
   checkFiles(store: StateStore, damaged: readonly string[]): void {
     if (damaged.length === 0 && this.broken === "disk_is_the_desired_set") this.broken = undefined;
     if (damaged.length > 0) {

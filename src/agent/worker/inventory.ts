@@ -61,7 +61,7 @@ function patternFiles(text: string | undefined): string[] {
 /** `ca.pem - 2 certificate(s)` → `ca.pem` */
 const withoutCount = (line: string): string => line.replace(/ - \d+ .*$/, "");
 
-/** Converts the worker's file names to manifest paths, which the controller compares with its plan. */
+/** Converts the worker's file names to the relative paths that the controller uses in its manifests. */
 function manifestPaths(baseDir: string, names: Iterable<string>): string[] {
   const prefixes = [`${join(baseDir, CURRENT_LINK)}/`, `${baseDir}/`, `${CURRENT_LINK}/`];
   return Array.from(names, (name) => {
@@ -102,8 +102,8 @@ export function recordOps(
 }
 
 /**
- * The inventory fields of an apply response. If the controller has the version that was reported last, only the changes
- * since then are included.
+ * The inventory fields of a response to the controller. If the controller has the version that was reported last, only
+ * the changes since then are included.
  */
 export function reportInventory(
   baseDir: string,

@@ -46,9 +46,9 @@ interface Draining {
 
 /** When to try each deletion next. It is not persisted: a restarted agent starts every grace period again. */
 export class RemovalSchedule {
-  /** The draining names that the current apply takes back into service. */
+  /** The draining servers and backends that the update in progress takes back into service. */
   readonly revived = new Set<string>();
-  /** The backends that the current apply deletes, but leaves in traffic for now. */
+  /** The backends that the update in progress deletes, but leaves in traffic for now. */
   readonly lingering = new Set<string>();
   readonly #entries = new Map<string, Draining>();
   readonly #now: () => number;
@@ -79,7 +79,7 @@ export class RemovalSchedule {
     return this.#entries.get(name)?.definition;
   }
 
-  /** Whether requests may still be waiting for this server, and are allowed to. */
+  /** Whether this server or backend was left in traffic after its removal, and its grace period has not ended. */
   isLingering(name: string): boolean {
     const entry = this.#entries.get(name);
     return entry?.lingers === true && this.#now() - entry.since < this.#graceMs;

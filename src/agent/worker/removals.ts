@@ -15,7 +15,7 @@ import type { Manifest } from "../api.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { backendOf, isPending, isServerName, subjectOf } from "./removal-queue.ts";
 
-/** An apply waits for at most this many deletions. */
+/** The number of deletions sent at once. An apply that arrives meanwhile waits for at most this many. */
 const BATCH = 32;
 
 /** Tries the deletions that are due. Returns the milliseconds until the next one, or undefined if none is left. */
@@ -40,8 +40,8 @@ export async function removePending(store: StateStore, signal: AbortSignal): Pro
 }
 
 /**
- * Stops new requests to the backends of these names that were left in traffic after their deletion. Returns the
- * backends in which a request still waits for a server.
+ * A deleted backend can be left in traffic for a while. This stops new requests to such backends among `names`, which
+ * are backends or `backend/server`. Returns the backends in which a request still waits for a server.
  */
 async function backendsWithWaitingRequests(
   store: StateStore,
@@ -77,8 +77,8 @@ function noteRemoval(store: StateStore, name: string, outcome: "done" | "superse
 }
 
 /**
- * Prepares the draining names that these operations add again. An object with the same definition returns to service
- * with its streams. Any other must be deleted first.
+ * Handles the servers and backends that these operations add while an old one of the same name still drains. If its
+ * definition is the same, the old object returns to service with its streams. Otherwise it must be deleted first.
  * @returns the names whose old object still has streams. Only a reload can replace it without ending them.
  */
 export async function reclaimNames(

@@ -54,8 +54,9 @@ export async function differsFrom(store: StateStore, ops: readonly Op[]): Promis
 const READ_OPS = 1_000;
 
 /**
- * Verifies the operations since the last read-back. On a difference, marks a reload as pending and returns true. If an
- * apply runs meanwhile, the result is discarded and the next read-back covers these operations too.
+ * Verifies the operations since the last read-back. On a difference, marks a reload as pending and returns true. If
+ * another update from the controller runs meanwhile, the result is discarded and the next read-back covers these
+ * operations too.
  */
 export async function readBack(store: StateStore): Promise<boolean> {
   const { operated, model } = store;

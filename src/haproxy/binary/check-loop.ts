@@ -1,7 +1,7 @@
 /**
- * Keeps one `haproxy -c` started and waiting for its configuration, because HAProxy spends half of a small check before
- * it reads a line. A shell starts it on a pipe, feeds the pipe when we send a line, reports the exit status and starts
- * the next. Both end with our process.
+ * Keeps one `haproxy -c` started and waiting for its configuration, because in a small check HAProxy spends half of the
+ * time starting up. A shell starts HAProxy on a pipe, writes the configuration to the pipe when we send a line, reports
+ * the exit status and starts the next one. The shell and HAProxy exit with our process.
  */
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
@@ -39,7 +39,9 @@ export class CheckLoop {
     symlinkSync("/dev/stdin", this.#pipe);
   }
 
-  /** Checks the files that are now in the mirror directory. Calls must not overlap. */
+  /**
+   * Checks the files that are now in the mirror, the temporary directory with the pod's layout. Calls must not overlap.
+   */
   async run(signal: AbortSignal): Promise<SpawnResult> {
     signal.throwIfAborted();
     const shell = (this.#shell ??= this.#start());

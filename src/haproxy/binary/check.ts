@@ -30,8 +30,8 @@ export interface CheckerOptions {
   /** Niceness of the check; default 19, because it runs concurrently with a deployment. */
   readonly nice?: number;
   /**
-   * Keeps the next HAProxy started, at normal priority, so that a check takes less time. `costMs` then leaves HAProxy
-   * out.
+   * Starts the next HAProxy in advance, at normal priority, so that a check takes less time. `costMs` then does not
+   * include HAProxy's CPU time.
    */
   readonly prestart?: boolean;
   /** Passes `-dr`, so that unresolvable host names are not errors. Default: true. */

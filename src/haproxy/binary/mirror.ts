@@ -1,7 +1,7 @@
 /**
- * A directory with a plan's files in the pod's layout, for `haproxy -c`. It is kept between checks, so only changed
- * files are written. It is on tmpfs if possible, because it contains private keys. A block is a run of whole lines of a
- * file, identified by its digest.
+ * A directory with a render's output files in the pod's layout, for `haproxy -c`. It is kept between checks, so only
+ * changed files are written. It is on tmpfs if possible, because it contains private keys. A block is a run of whole
+ * lines of a file, identified by its digest.
  */
 import { accessSync, constants, mkdirSync, writeFileSync } from "node:fs";
 import { open, rm } from "node:fs/promises";

@@ -12,7 +12,7 @@ const SOCKET_OPTIONS = /^bind\s+"?(quic)?\S*|\s(?:name\s+\S+|accept-proxy|v4v6|v
 /** Global directives that can affect how a certificate is loaded, including conditionals and variables. */
 const TLS_DIRECTIVE = /^(?:\.|(?:no\s+)?\S*(?:ssl|tls|crt|ca-|key|issuers|ocsp|quic|acme|env|default-path))/;
 
-/** The lines that name the list, and the conditionals around them. */
+/** The lines of haproxy.cfg that name the crt-list, and the conditionals (`.if`) of their sections. */
 function bindsOf(list: PlanFile, shared: readonly Section[]): string[] {
   const name = baseName(list.path);
   return shared

@@ -1,4 +1,4 @@
-/** Finds the files of a plan by base name, without visiting its certificates. */
+/** Finds the files of a render's output by base name, without iterating over all its certificates. */
 import { baseName } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan, TreeChunk } from "../../plan/types.ts";
 import { cached, isWord } from "./words.ts";

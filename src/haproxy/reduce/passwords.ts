@@ -1,6 +1,6 @@
 /**
- * HAProxy computes every hash of a userlist when it reads the list, which takes a quarter of a second for bcrypt of
- * cost 12.
+ * Leaves known password hashes out of a configuration check. HAProxy computes every hash of a userlist when it reads
+ * the list, which takes a quarter of a second for one bcrypt hash of cost 12.
  */
 import { linesOf, type Section } from "./sections.ts";
 

@@ -35,7 +35,7 @@ interface Reduction {
   paddedFiles(): PlanFile[];
   /** Digests of the crt-list entries that these files validate. */
   readonly certificates: readonly string[];
-  /** Whether an alert names something that was left out, so that the reduction may have caused it. */
+  /** Whether an alert names something that was left out, in which case the reduction may have caused the alert. */
   namesOmitted(message: string): boolean;
 }
 

@@ -67,7 +67,7 @@ const MADE: Readonly<Record<Noun, RegExp>> = {
 
 /**
  * Activates a PEM bundle under `name`. With `create`, the store is created first unless it exists. A failed transaction
- * is aborted, or the next one would continue it. The outcome never contains keys.
+ * is aborted, because the next update would otherwise continue it. The outcome never contains private keys.
  */
 export async function setCertificate(
   session: RuntimeSession,

@@ -4,7 +4,8 @@ import { masterCommand, masterProcesses } from "./master.ts";
 const TIMEOUT_MS = 2_000;
 
 /**
- * The most streams that an idle worker may have for the runtime API and peers. With more, it certainly serves requests.
+ * An idle worker can have up to this many streams, for the runtime API and peers. With more, it certainly serves
+ * requests.
  */
 const OWN_STREAMS = 4;
 

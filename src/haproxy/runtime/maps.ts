@@ -47,7 +47,7 @@ export async function addEntries(
   return bad === undefined ? ok : rejected(bad);
 }
 
-/** Idempotent addition for replays: ensures that the key exists with this value. */
+/** Ensures that the key exists with this value. Unlike `add map`, it is safe to repeat after a crash. */
 export async function addMissingEntry(
   session: RuntimeSession,
   map: string,
@@ -102,7 +102,10 @@ export function parseMapFile(text: string): Entry[] {
   return entries;
 }
 
-/** An override keeps the position of its key. One whose key is not in the file goes to the end. */
+/**
+ * Applies `overrides`, which replace a key's value or, with null, leave the entry out. A replaced entry keeps its
+ * position, and a key that is not in the file goes to the end.
+ */
 function withOverrides(entries: Entry[], overrides: NonNullable<Op["overrides"]>): Entry[] {
   if (overrides.length === 0) return entries;
   const values = new Map(overrides.map(({ key, value }) => [safePayloadKey(key), value]));

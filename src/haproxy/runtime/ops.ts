@@ -1,6 +1,6 @@
 /**
  * Translates typed operations into runtime API commands and interprets the replies. With `redo`, operations are
- * idempotent, so that an apply interrupted by a crash can be replayed.
+ * idempotent, so that an update interrupted by a crash can be replayed.
  */
 import { isIP } from "node:net";
 import { RuntimeTokenError } from "../../common/errors.ts";
@@ -12,9 +12,9 @@ import { isFailure, isWord, safePayloadText, safeWord, type OpOutcome, type Runt
 import type { RuntimeSession } from "./runtime.ts";
 
 export interface OpsContext {
-  /** The name by which the worker knows a map, certificate or crt-list of the manifest. */
+  /** Converts the path of a map, certificate or crt-list in an operation to the name by which the worker knows it. */
   readonly nameOf: (path: string) => string;
-  /** Reads a file of the new set; undefined if a later change removed it. */
+  /** Reads a file's new content; undefined if a later change removed the file. */
   readonly content: (path: string) => Promise<Uint8Array | undefined>;
   /** The operations may have run before. */
   readonly redo: boolean;
@@ -160,7 +160,7 @@ function addToCrtList(op: Op, context: OpsContext): Step {
 
 /**
  * Replaces all crt-list entries of a certificate with one. The new entry is added first, so that handshakes always find
- * one. Line numbers only grow, so it has the highest.
+ * one. HAProxy's line numbers only grow, so the new entry is the one with the highest.
  */
 function replaceInCrtList(op: Op, context: OpsContext): Step {
   const list = safeWord("crt-list", context.nameOf(op.path ?? ""));
@@ -227,7 +227,10 @@ function deleteNamesFromCrtList(op: Op, context: OpsContext): Step {
   };
 }
 
-/** Deletes all crt-list entries of a certificate. There can be several, because added names get their own entry. */
+/**
+ * Deletes all crt-list entries of a certificate. There can be several, because server names that were added at run time
+ * have their own entry.
+ */
 function deleteFromCrtList(op: Op, context: OpsContext): Step {
   const list = safeWord("crt-list", context.nameOf(op.path ?? ""));
   const cert = safeWord("certificate", context.nameOf(op.cert ?? ""));
@@ -381,7 +384,8 @@ function loneEntry(ops: readonly Op[], at: number, context: OpsContext): Step | 
 
 /**
  * Runs the operations in order, batching adjacent commands, and returns one outcome for each. Nothing is sent if any
- * operation cannot be compiled. A rejection does not stop the rest (the caller reloads), except that of a certificate.
+ * operation cannot be compiled. The caller reloads after a rejection. Only a rejected certificate stops the remaining
+ * operations.
  * @throws RuntimeTokenError for an unsafe name, RuntimeError if the connection ends.
  */
 export async function runOps(session: RuntimeSession, ops: readonly Op[], context: OpsContext): Promise<OpOutcome[]> {

@@ -43,7 +43,10 @@ export function diffBackends(
   }
 }
 
-/** Applies single backend changes to a worker that runs `running`. Each method returns false if it needs a reload. */
+/**
+ * Queues the operations for single backend changes, for a worker that has loaded `running`. Each method returns false
+ * if the change needs a reload.
+ */
 export class BackendEditor {
   readonly #context: DiffContext;
 

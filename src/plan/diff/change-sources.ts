@@ -33,7 +33,10 @@ export class ChangeSources {
     return is.name === "" ? "the configuration" : is.name;
   }
 
-  /** The object that caused a part to change. `rendered` is the object that the part was rendered for, if known. */
+  /**
+   * The object that caused a part of the plan, such as `backend NAME` or `file PATH`, to change. `rendered` is the
+   * object that the part was rendered for, if known.
+   */
   of(part: string, rendered = ""): string {
     const known = this.#next.origins?.objects.get(part);
     const configuration = this.#configuration;
@@ -42,8 +45,8 @@ export class ChangeSources {
   }
 
   /**
-   * Where the templates write a section or a line of it, or wrote a removed one. `editedIn` is set if that template
-   * changed.
+   * Finds the template location that writes a section or one of its lines. With `isRemoved`, the baseline's templates
+   * are searched. `editedIn` names the object with that template, if the template changed.
    */
   locate(section: string, line: string | undefined, isRemoved: boolean): { field: string; editedIn?: string } {
     const [was, is] = [this.#baseline.origins?.configuration, this.#next.origins?.configuration];

@@ -91,7 +91,7 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
   if (long !== undefined)
     return requireReload("entry-size", `: the entry of ${long.cert} has 12 KiB or more`, `entry ${long.cert}`);
   const add = (entry: CrtListEntry, filters: readonly string[]): Op => ({
-    // `crtlist_set` is for a remaining certificate whose options changed or that lost names.
+    // `crtlist_set` is for a certificate that stays in the list, but with other options or fewer names.
     kind: replaced.has(entry.cert) ? "crtlist_set" : "crtlist_add",
     path: after.path,
     cert: entry.cert,

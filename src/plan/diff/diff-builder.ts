@@ -21,9 +21,9 @@ export interface LoadedFiles {
 }
 
 /**
- * The safe order of operations. Dependencies come first: certificates and settings before the backends and servers that
- * use them, and starting servers before stopping ones, so that no backend is briefly empty. Map entries follow, and
- * objects that are no longer referenced are removed last.
+ * The safe order of operations. Dependencies come first: certificates and the map entries with per-backend settings
+ * before the backends and servers that use them, and starting servers before stopping ones, so that no backend is
+ * briefly empty. Other map entries follow, and objects that are no longer referenced are removed last.
  */
 const STAGES = [
   "certs",
@@ -137,7 +137,8 @@ export class DiffBuilder {
   }
 
   ops(): Op[] {
-    // Entries are added in path order and deleted in reverse, so an entry may refer to one in a map that sorts earlier.
+    // Map entries are added in the order of their maps' paths and deleted in reverse. An entry can therefore safely
+    // refer to an entry of a map whose path sorts earlier.
     const pathOf = (op: Op): string => ("path" in op ? op.path : "");
     const byPathDescending = (a: Op, b: Op): number => Number(pathOf(a) < pathOf(b)) - Number(pathOf(a) > pathOf(b));
     return STAGES.flatMap((stage) => {

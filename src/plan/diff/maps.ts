@@ -90,7 +90,7 @@ export function changedMap(
     // In the rare case that unchanged blocks also contain the key, compare its values in the whole file.
     if ((counts.get(key) ?? 0) > is.length) [was, is] = [valuesOf(old, key), valuesOf(now, key)];
     if (was.length === is.length && was.every((value, index) => value === is[index])) continue;
-    // Duplicates have an order, and a single-entry command may touch the wrong one of them.
+    // The order of entries with the same key matters, and a single-entry command may change the wrong one.
     if (was.length > 1 || is.length > 1 || !isLineSafe(key)) return replace();
     const value = is[0];
     if (isTooLong(`${key} ${value ?? ""}`)) return reload();
@@ -120,8 +120,8 @@ function differingKeys(gone: readonly BlockIndex[], come: readonly BlockIndex[],
 }
 
 /**
- * Whether single-entry operations preserve an ordered map: remaining entries must keep their order, and new ones must
- * be at the end of the file, where the runtime API appends them.
+ * Whether single-entry operations suffice for a map whose entry order matters: remaining entries must keep their order,
+ * and new ones must be at the end of the file, where the runtime API appends them.
  */
 function keepsOrder(
   gone: PlanFile["blocks"],

@@ -25,7 +25,10 @@ import type { RenderPlan } from "../types.ts";
 /** The section types whose reloads could be avoided by moving their changing values into maps. */
 const ROUTING = new Set(["frontend", "listen", "backend"]);
 
-/** Compares the text outside declared backends and profiles, and records one reload reason per changed section. */
+/**
+ * Compares the text outside the backends and profiles that templates declare to the controller, and records one reload
+ * reason per changed section.
+ */
 export function changedText(
   next: RenderPlan,
   baseline: RenderPlan,

@@ -5,8 +5,8 @@ const NAME_CHARACTER = /[\w.-]/;
 const MAP_CONVERTER = /\bmap\w*\([^\s,()]*$/;
 
 /**
- * Whether haproxy.cfg names the file outside comments. A plan that was read back from a pod has no text, so it may
- * name any file.
+ * Whether haproxy.cfg names the file outside comments. Also true if the text is unknown, as in a plan (a render's
+ * output) that was read back from a pod.
  */
 export function isReferenced(path: string, plan: RenderPlan): boolean {
   for (const file of plan.files.values()) {

@@ -1,6 +1,6 @@
 /**
- * Size limits of runtime API payloads. A certificate chain, each block of a CA file and each map or crt-list entry must
- * fit into one payload.
+ * Size limits of runtime API payloads. A certificate chain, each PEM block of a CA file and each map or crt-list entry
+ * must fit into one payload.
  */
 import { joinBlocks } from "../tree/chunks.ts";
 import { pemBlocks } from "./pem.ts";

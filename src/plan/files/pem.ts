@@ -20,7 +20,9 @@ export function withoutEmptyLines(text: string): string {
 
 const scanned = new WeakMap<Block, boolean>();
 
-/** Blocks end at line ends, so a PEM header never spans two. Each block is scanned once. */
+/**
+ * `block` is a run of whole lines of a file, not a PEM block, so a PEM header never spans two. Each is scanned once.
+ */
 export function containsPrivateKey(block: Block): boolean {
   let found = scanned.get(block);
   if (found === undefined) {

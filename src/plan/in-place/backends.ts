@@ -38,7 +38,10 @@ export class InPlaceBackends {
     return backendOf({ backends: this.overrides, base: this.#next }, name);
   }
 
-  /** Gives `loaded` the endpoints of `planned`. Servers that lack one of its guards are taken out of traffic. */
+  /**
+   * Gives `loaded` the endpoints of `planned`. A server is taken out of traffic if it would run without one of the
+   * guards or TLS settings of `planned`.
+   */
   update(loaded: BackendRecord, planned: BackendRecord): void {
     const hasRules = this.protections.hasRules(loaded, planned);
     const remaining = new Map(loaded.servers.map((server) => [server.name, server]));

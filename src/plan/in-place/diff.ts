@@ -26,8 +26,8 @@ export interface InPlaceDiff {
 }
 
 /**
- * Computes the operations that bring the worker as close to `next` as possible. The time taken depends only on what
- * changed since `view.base`, and on where the worker already differs from that.
+ * Computes the operations that bring the worker as close as possible to `next`, the newest render's output. The time
+ * taken depends only on what changed since the render `view.base`, and on where the worker already differs from that.
  */
 export function diffInPlace(next: RenderPlan, view: WorkerView, options: DiffOptions): InPlaceDiff {
   const builder = createDiffBuilder(options);
@@ -59,7 +59,10 @@ export function diffInPlace(next: RenderPlan, view: WorkerView, options: DiffOpt
   };
 }
 
-/** Adds the operations for all files except loaded maps, which depend on the backends and are only prepared. */
+/**
+ * Adds the operations for all files except loaded maps. Those are returned instead, because their values depend on
+ * which backends the worker has.
+ */
 function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptions, builder: DiffBuilder) {
   const context = { next, baseline: view.running, sources: new ChangeSources(next, view.base), builder };
   const changed = Array.from(treeDifferences(view.base.files, next.files, fileDigest), ({ key }) => key);
@@ -92,8 +95,8 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
 
 /**
  * Whether changed templates may encode their maps in a way that the loaded Lua code and rules cannot read. The signs
- * are a changed general file or another set of maps. They count only if the configuration changed, because watched
- * objects can cause both without changing the encoding.
+ * are an added or removed map, or a changed file of kind `general`, such as a Lua script. They count only if the
+ * HAProxyTemplateConfig changed, because watched objects can cause both without changing the encoding.
  */
 function mayHaveNewEncoding(next: RenderPlan, running: RenderPlan): boolean {
   const configuration = running.origins?.configuration.id;

@@ -37,7 +37,8 @@ export class InPlaceMap {
     this.before = before;
     this.#after = after;
     this.#entries = new Map(overrides);
-    // An added entry goes to the end, so one that the worker lacks or keeps would end up in the wrong place.
+    // The runtime API appends new entries. If the worker lacks an entry of the file or has an extra one, single-entry
+    // operations may therefore not reproduce the file's order.
     const isDisordered = [...this.#entries.values()].some(
       (each) => (each.actual === undefined) !== (each.planned === undefined),
     );
@@ -61,7 +62,7 @@ export class InPlaceMap {
   }
 
   /**
-   * Adds the operations. `changes` has the counts of all maps.
+   * Adds the operations. `changes` has the results of `countChanges` for all maps.
    * @returns the entries that differ from the file afterwards, or undefined if the map cannot be changed.
    */
   apply(

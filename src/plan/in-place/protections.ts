@@ -6,7 +6,8 @@
 import type { BackendRecord, RenderPlan, ServerRecord } from "../types.ts";
 
 /**
- * The lines that count as rules. They include `server`, because it can lead to a frontend that holds the actual guard.
+ * The lines that count as rules. They include `server` lines, because a server can point to an internal frontend that
+ * holds the actual guard.
  */
 const RULE = /^(acl|filter|server|use-server|redirect|(http|tcp)-(request|response|after-response))\s/;
 const HARMLESS_ACTIONS = ["set-timeout", "disable-l7-retry", "wait-for-body", "inspect-delay", "content accept"];

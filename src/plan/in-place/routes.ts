@@ -50,7 +50,7 @@ export class InPlaceRoutes {
   readonly #view: WorkerView;
   readonly #backends: InPlaceBackends;
   readonly #hasPendingRules: boolean;
-  /** The planned backends that each loaded one stands in for, because it has their endpoints. */
+  /** For each loaded backend, the backends of `next` that it stands in for because it has the same endpoints. */
   readonly #successors = new Map<string, BackendRecord[]>();
 
   /**
@@ -65,7 +65,7 @@ export class InPlaceRoutes {
   }
 
   valueFor(key: string, { original, actual, planned, hasRelatedChange }: EntryOverride): string | undefined {
-    // A removed backend may still serve, so the entries under its name stay.
+    // A removed backend may serve until the reload, so keep the entries whose key names it.
     if (planned === undefined) return namesIn(key, this.#isRemoved).length > 0 ? actual : undefined;
     const previous = namesIn(original ?? "", this.#isLoaded);
     const isMoveOnly =

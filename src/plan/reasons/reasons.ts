@@ -44,7 +44,7 @@ export function describeHint({ hint }: ReloadReason): string {
   return hint === "" || /^(unavoidable|no action)/.test(hint) ? hint : `to avoid it: ${hint}`;
 }
 
-/** The cause and the advice in one line, for statuses, Events, logs and the live page. */
+/** The cause and the advice in one line, for statuses, Events and logs. */
 export function describeReason(reason: ReloadReason): string {
   const hint = describeHint(reason);
   return hint === "" ? describeCause(reason) : `${describeCause(reason)}; ${hint}`;

@@ -10,7 +10,7 @@ export interface ChangedLines {
   readonly change: string;
   /** The first new or changed line, for locating it in a template; undefined if lines were only removed. */
   readonly line: string | undefined;
-  /** The first line that only the baseline has. */
+  /** The first line that only the old version has. */
   readonly removed: string | undefined;
 }
 
@@ -34,8 +34,8 @@ const PAIRED = new Set(
 );
 
 /**
- * Compares a section in both plans' haproxy.cfg. Undefined if it is too long, or if a plan was read back from a pod and
- * so lacks the text.
+ * Compares a section of haproxy.cfg in two plans (outputs of a render). Undefined if it is too long, or if a plan was
+ * read back from a pod and so lacks the text.
  */
 export function changedLines(section: string, next: RenderPlan, baseline: RenderPlan): ChangedLines | undefined {
   const [before, after] = [sectionLines(section, baseline), sectionLines(section, next)];
@@ -73,7 +73,7 @@ function describeChange(name: string, gone: readonly string[], fresh: readonly s
 
 function directiveOf(line: string): string {
   const [first = "", second = ""] = line.split(/[ \t]+/);
-  // The first word is not a directive name, so do not report it.
+  // If the first word does not look like a directive name, do not report it.
   if (!/^[a-z][a-z0-9._-]*$/i.test(first)) return "a line";
   // Drop parenthesized arguments, such as a variable's name.
   return PAIRED.has(first) ? `${first} ${second.replace(/[(].*/, "")}`.trim() : first;

@@ -9,7 +9,10 @@ type FileKeyword = keyof typeof KINDS;
 
 const isFileKeyword = (name: string): name is FileKeyword => Object.hasOwn(KINDS, name);
 
-/** Queues the loading of files that these operations need. Returns an obstacle if one cannot be loaded at run time. */
+/**
+ * Queues the loading of files that these operations need. Returns a reason to reload if one cannot be loaded at run
+ * time.
+ */
 export function loadServerFiles(ops: readonly Op[], next: RenderPlan, builder: DiffBuilder): ReloadCause | undefined {
   for (const { name, args } of ops.flatMap((op) => op.keywords ?? [])) {
     const path = args[0];

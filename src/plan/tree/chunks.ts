@@ -66,7 +66,10 @@ type BlockRef = { readonly digest: Digest; readonly size: number };
 const ENTRY = 36;
 /** Block lists shorter than this are not cached, because encoding them again is faster. */
 const REMEMBERED = 16;
-/** The encoded hash input of each block list. A list that was derived from another reuses most of its bytes. */
+/**
+ * Caches the bytes that `rootDigest` hashes for each block list. A list that was derived from another reuses most of
+ * them.
+ */
 const entriesOf = new WeakMap<readonly BlockRef[], Buffer>();
 
 /**

@@ -1,4 +1,7 @@
-/** The digests and canonical encodings from which plan IDs are computed. Changing any of them changes every plan ID. */
+/**
+ * The digests and canonical encodings from which the ID of a plan (a render's output) is computed. Changing any of them
+ * changes every plan ID.
+ */
 import { hash } from "node:crypto";
 import type { Digest } from "../types.ts";
 

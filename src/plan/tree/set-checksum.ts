@@ -1,7 +1,7 @@
 /**
- * The checksum of a file set (`plan_proof` in the API), which the agent can compute from the files that it has
- * verified. It is a sum of per-file hashes, so order and history do not matter. It detects mistakes, such as a delta
- * applied to the wrong set; mutual TLS protects against forgery.
+ * The checksum of all of HAProxy's files (`plan_proof` in the API), which the agent can compute from the files that it
+ * has verified. It is a sum of per-file hashes, so order and history do not matter. It detects mistakes, such as a
+ * change applied to the wrong files; mutual TLS protects against forgery.
  */
 import { sha256 } from "./digest.ts";
 import type { FileKind, PlanFile, RenderPlan, TreeChunk } from "../types.ts";
@@ -34,7 +34,9 @@ export const formatChecksum = (sum: bigint): string => (sum % MODULUS).toString(
 
 const chunkSums = new WeakMap<TreeChunk<PlanFile>, bigint>();
 
-/** The checksum of a plan's files. Chunk sums are cached, so only new chunks are summed. */
+/**
+ * The checksum of a render's files. The sum is cached for each chunk of the file tree, so only new chunks are summed.
+ */
 export function planChecksum(plan: RenderPlan): string {
   let total = 0n;
   for (const chunk of plan.files.chunks) {
