@@ -39,7 +39,10 @@ export function attribute(graph: Graph, id: NodeId): Attribution {
   };
 }
 
-/** The source objects of the published values that a node read, transitively. Direct publishers come first. */
+/**
+ * The watched objects whose instances published the values that a node read, directly or through other instances.
+ * Direct publishers come first.
+ */
 function findPublishers(graph: Graph, id: NodeId): ObjectKey[] {
   const found: ObjectKey[] = [];
   const keys = new Set(graph.node(id)?.reads);
@@ -80,7 +83,10 @@ export function findWriters(graph: Graph, assembly: Assembly, path: string, line
   return declarers.length > 0 ? declarers.map(({ id }) => id) : [document.owner];
 }
 
-/** Post-processing can move lines. Finds the same occurrence of the line, or of one shortly before it. */
+/**
+ * Maps a line index in the post-processed file to one in the unprocessed `lines`. It looks for the same text, and falls
+ * back to the lines shortly before it.
+ */
 function unprocessedIndex(lines: readonly Line[], processed: readonly string[], index: number): number {
   for (let at = index; at >= 0 && at > index - 8; at--) {
     const wanted = processed[at]?.trim() ?? "";

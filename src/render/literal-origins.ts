@@ -26,8 +26,8 @@ function* findLiterals({ name, text, origin }: TemplateSource): Generator<Litera
 const firstWord = (text: string): string => text.slice(0, text.indexOf(" ") + 1);
 
 /**
- * Points each origin to the longest matching literal, unless its line already has the directive or two templates match
- * equally.
+ * Moves each output line's origin to the longest string literal that the line starts with. The origin stays if its
+ * template line already contains the directive's keyword, or if two templates have that literal.
  */
 export function refineOrigins(lines: readonly ExplainedLine[], sources: readonly TemplateSource[]): ExplainedLine[] {
   const literals = Map.groupBy(sources.values().flatMap(findLiterals), ({ start }) => firstWord(start));

@@ -37,7 +37,7 @@ export class RenderState {
   #plan: RenderPlan | undefined;
   #graphFailures: readonly Failure[];
 
-  /** Forks `from` at a cost that does not depend on the number of objects. */
+  /** Makes a copy-on-write copy of `from`, at a cost that does not depend on the number of objects. */
   constructor(program: Program, context: RenderContext, from?: RenderState) {
     this.#program = program;
     this.context = context;

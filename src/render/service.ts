@@ -35,13 +35,13 @@ export interface RenderServiceOptions extends CompileOptions, Partial<SliceOptio
   /** Profiles templates from the start. Otherwise profiling starts with the first call of `profile()`. */
   readonly profile?: Profile;
   /**
-   * The secret in the placeholders that `planRegistry` returns to templates. It keeps text in watched objects from
-   * forging one. It is random by default, and never appears in the output.
+   * The secret in the placeholders that `planRegistry` returns to templates instead of a section's text. It keeps text
+   * in watched objects from forging one. It is random by default, and never appears in the output.
    */
   readonly nonce?: string;
 }
 
-/** A program with its first service. */
+/** A compiled configuration, together with a render service for it. */
 export interface CreatedRenderService extends RenderProgram {
   readonly service: RenderService;
 }

@@ -1,6 +1,6 @@
 /**
- * Improves template errors: points errors about a setting to the user's value, and adds hints for replaced library
- * functions.
+ * Improves template errors: points errors about a setting to the user's value, and adds hints for functions that the
+ * template libraries have replaced.
  */
 import { isRecord } from "../common/json.ts";
 import { type JsonMap, settingAt } from "../config/index.ts";

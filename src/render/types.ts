@@ -148,14 +148,14 @@ export interface RenderOutcome {
   readonly isolated: readonly IsolatedFault[];
 }
 
-/** A template run and the objects behind it. */
+/** A template run and the watched objects that its output depends on. */
 export interface Attribution {
   readonly template: string;
-  /** The source object; absent for a root template. */
+  /** The watched object that an instance ran for; absent for a root template. */
   readonly source?: ObjectKey;
   /** Objects that the run fetched by key. */
   readonly reads: readonly ObjectKey[];
-  /** Aliases that the run listed. */
+  /** Aliases whose objects the run read as a whole list. */
   readonly lists: readonly string[];
   /** Source objects of the published values that the run read, directly or indirectly; nearest first. */
   readonly publishers: readonly ObjectKey[];

@@ -1,7 +1,7 @@
 /**
- * The closed form of an object that was rejected for breaking the configuration: a placeholder that lets templates
- * reserve its hosts and paths without serving traffic. It takes the object's place in a snapshot, but only snippets
- * that declare `runsWhenRejected` see it, as their `item`. See docs/concepts/isolation.md.
+ * A closed form is a marked copy of an object that was rejected for breaking the configuration. It lets templates fail
+ * closed: they reserve the object's hosts and paths without serving traffic. It takes the object's place in a snapshot,
+ * but only snippets that declare `runsWhenRejected` see it, as their `item`. See docs/concepts/isolation.md.
  */
 import type { KubeObject } from "./types.ts";
 

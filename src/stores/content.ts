@@ -32,8 +32,8 @@ function freezeDown(value: object, depth: number, deeper: object[]): void {
 }
 
 /**
- * Whether two objects are equal, ignoring key order and `metadata.resourceVersion`, which also changes when only
- * trimmed fields do.
+ * Whether two objects are equal, ignoring key order and `metadata.resourceVersion`, which also changes when only fields
+ * that the store drops (`ignoreFields`) do.
  */
 export function sameContent(a: Json, b: Json): boolean {
   if (a === b) return true;

@@ -1,4 +1,4 @@
-/** Stores: trimmed, indexed copies of watched objects with immutable snapshots. A pure library. */
+/** Stores: indexed copies of watched objects, without their ignored fields, in immutable snapshots. No I/O. */
 export { type EntryChange, OrderedTree } from "./ordered-tree.ts";
 export type * from "./types.ts";
 export { allValues, firstValue, parseJsonPath, trims, withoutPath, type JsonPath } from "./json-path.ts";

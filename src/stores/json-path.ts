@@ -14,7 +14,7 @@ const DIALECT: Dialect = {
   allowsDotBeforeBracket: true,
 };
 
-/** A parsed expression. Reading and trimming with it never throw, whatever the object looks like. */
+/** A parsed expression. Reading and removing fields with it never throw, whatever the object looks like. */
 export interface JsonPath {
   readonly text: string;
   readonly segments: readonly PathSegment[];
@@ -89,8 +89,8 @@ function membersOf(value: unknown): readonly unknown[] {
 }
 
 /**
- * The value without what the path selects. Only the containers on the way are copied; when nothing is selected the very
- * same value comes back. An array element that is selected is taken out.
+ * Returns the value without the fields or array elements that the path selects. Only the containers along the path are
+ * copied. If the path selects nothing, the same value is returned.
  */
 export function withoutPath<T>(value: T, path: JsonPath): T {
   return without(value, path.segments, 0) as T;

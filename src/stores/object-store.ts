@@ -1,4 +1,7 @@
-/** The full store of one watched resource: trimmed, indexed, frozen objects in immutable versions. */
+/**
+ * The store of one watched resource. Objects are trimmed (their `ignoreFields` are removed), indexed and frozen, and
+ * are read through immutable versions.
+ */
 import { deepFreeze, sameContent } from "./content.ts";
 import { parseFieldSelector, scalarText, type FieldSelector } from "./field-selector.ts";
 import { firstValue, parseJsonPath, withoutPath, type JsonPath } from "./json-path.ts";
@@ -103,13 +106,13 @@ export class StoreVersion {
 }
 
 /**
- * Stores the objects of one list and watch. Writes are O(log n), and `version()` is O(1). An object that does not match
- * the field selector or lacks an indexed field is left out, or removed if it was stored before.
+ * Stores the objects of one Kubernetes watch. Writes are O(log n), and `version()` is O(1). An object that does not
+ * match the field selector or lacks an indexed field is left out, or removed if it was stored before.
  */
 export class ObjectStore {
   readonly apiVersion: string;
   readonly indexBy: readonly string[];
-  /** Set on an on-demand store, which holds stubs instead of whole objects. */
+  /** Set on an on-demand store, which holds only each object's metadata and indexed fields and loads the rest. */
   loader: ObjectLoader | undefined;
   readonly #index: readonly JsonPath[];
   readonly #ignored: readonly JsonPath[];

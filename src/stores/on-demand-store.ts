@@ -49,7 +49,7 @@ export class OnDemandStore extends ObjectStore {
   protected override toStored(object: KubeObject, previous: KubeObject | undefined): KubeObject {
     const digest = contentDigest(object);
     if (previous !== undefined && this.#digests.get(previous) === digest) return previous;
-    // Stubs are compared by content, so each one needs a field that differs.
+    // The store detects changes by comparing stubs, so a stub needs a field that changes with the object's content.
     const stub = { ...(pick(object, this.#paths) as KubeObject), stubRevision: `${digest} ${this.revision}` };
     this.#digests.set(stub, digest);
     // Cache the new content at once if the previous content was cached, because the same templates will read it.

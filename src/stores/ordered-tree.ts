@@ -271,7 +271,7 @@ export class OrderedTree<V> extends TreeVersion<V> {
     const a = this.#owned(node.values[left]!);
     const b = node.values[left + 1]!;
     node.values[left] = a;
-    // Keys can simply be concatenated: since its split, a right sibling's first bound equals its key in the parent.
+    // The keys can simply be concatenated, because a right branch's first key equals its lower bound in the parent.
     a.keys.push(...b.keys);
     (a.values as unknown[]).push(...b.values);
     if (a.keys.length <= MAX) {

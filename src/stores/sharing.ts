@@ -1,7 +1,7 @@
 /** Keys for sharing watch streams and their stores between the serving configuration and one that is starting. */
 import type { StoreOptions } from "./types.ts";
 
-/** The request parameters that identify one list and watch. */
+/** The request parameters that identify one Kubernetes watch stream. */
 export interface StreamIdentity {
   readonly apiVersion: string;
   readonly resource: string;
@@ -22,8 +22,8 @@ export function streamKey({
 }
 
 /**
- * The key of a store among those that one stream fills. Order matters in `indexBy` only; the name of the
- * `watchedResources` entry is not part of it.
+ * Watches on one stream with equal keys can share a store. The key ignores the order of `ignoreFields` and the name of
+ * the `watchedResources` entry.
  */
 export function storeKey({
   fieldSelector,

@@ -4,7 +4,7 @@
  * objects are replaced.
  */
 
-/** Any Kubernetes object as the API server sent it, frozen and trimmed; plain JSON. */
+/** A Kubernetes object as frozen plain JSON, without the fields in its store's `ignoreFields`. */
 export interface KubeObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -58,7 +58,10 @@ export interface ObjectKey {
 export interface OverlayEntry extends ObjectKey {
   /** Undefined = absent. The overlay freezes it. */
   readonly object: KubeObject | undefined;
-  /** The object was read from this store, so it is not selected and trimmed again. */
+  /**
+   * The object was read from this store, so its namespace filter, field selector and `ignoreFields` are not applied
+   * again.
+   */
   readonly stored?: boolean;
 }
 
@@ -73,7 +76,7 @@ export interface ObjectLoader {
 /** Read side of one alias at one revision. Immutable: later writes to the store are not seen. */
 export interface AliasView {
   readonly alias: string;
-  /** Grows with each effective change of this alias. */
+  /** Increases whenever the content of this alias's store changes. */
   readonly revision: number;
   readonly size: number;
   /** Resolved `group/version` that the watch uses, e.g. `networking.k8s.io/v1`. */
@@ -83,7 +86,7 @@ export interface AliasView {
    * revision.
    */
   list(): readonly KubeObject[];
-  /** Objects whose index key begins with `keys` (1 ≤ keys.length ≤ indexBy.length), in the same order; none = []. */
+  /** Objects whose index key begins with `keys` (1 ≤ keys.length ≤ indexBy.length), in the order of `list`. */
   fetch(keys: readonly string[]): readonly KubeObject[];
   /** The object with this `namespace/name` id. */
   get(id: string): KubeObject | undefined;
@@ -97,7 +100,7 @@ export interface AliasView {
 
 /** All aliases at one instant. Making one copies and sorts nothing. */
 export interface StoreSnapshot {
-  /** Grows with each effective change of any alias. */
+  /** Increases whenever the content of any store changes. */
   readonly revision: number;
   aliases(): readonly string[];
   alias(name: string): AliasView | undefined;

@@ -25,7 +25,7 @@ export interface CheckedUnit {
 }
 
 export interface PrintedUnit {
-  /** The variants are described in emit/print.ts. */
+  /** The unit's JavaScript in two variants: "resumable" can yield to the event loop, "direct" cannot. */
   readonly text: Readonly<Record<Variant, string>>;
   /** The index of the unit's source map in `Compilation.maps`. */
   readonly number: number;
@@ -39,7 +39,9 @@ export class UnitRecord {
   readonly renders: Parameters<UnitHost["requireUnit"]>[] = [];
   readonly imports: Parameters<UnitHost["requireImport"]>[] = [];
   readonly warnings: Parameters<UnitHost["warn"]>[] = [];
-  /** False if the unit renders a computed name, because it then depends on every snippet. */
+  /**
+   * False if the unit renders a snippet whose name is computed at run time, because it then depends on every snippet.
+   */
   isReusable = true;
   result: { readonly checked: CheckedUnit; readonly printed: PrintedUnit } | undefined;
 

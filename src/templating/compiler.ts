@@ -100,7 +100,10 @@ export class Compiler extends Eta {
   readonly #waiting: Waiting[] = [];
   readonly #requested = new Set<string>();
   readonly #edges: Edge[] = [];
-  /** Invalid units that only a computed name can reach. They fail when they are rendered, not at compile time. */
+  /**
+   * Invalid units that only a `render` with a name computed at run time can reach. They fail when they are rendered,
+   * not at compile time.
+   */
   readonly #broken = new Map<string, TemplateProblem>();
   #current = "";
   #trial = false;
@@ -128,7 +131,8 @@ export class Compiler extends Eta {
         const { text, number, compiled } = this.#printed.get(key)!;
         const load = (variant: Variant): Unit =>
           (compiled[variant] ??= compileInRealm(text[variant], natives.table, `haptic-unit-${number}`) as Unit);
-        // Incremental snippets rarely need their resumable variant, and root templates never need the direct one.
+        // Each unit has a resumable variant, which can yield, and a faster direct one, which cannot. Incremental
+        // snippets rarely need the former and root templates never need the latter, so load only one in advance.
         load(key.startsWith("root") ? "resumable" : "direct");
         // Eta passes the template data as the first argument; here that is the Runtime.
         return (runtime: Parameters<Unit>[0]) => (compiled[runtime.variant] ?? load(runtime.variant))(runtime);
@@ -387,15 +391,15 @@ export class Compiler extends Eta {
 
   #requireUnit(name: string, kind: Kind, from: SourceLocation): string {
     const key = this.#request(name, kind, from);
-    // Renders in imported macros add no edge, because the caller is unknown. The depth limit stops such cycles at run
-    // time.
+    // Cycle detection skips a render in an imported macro, because the macro's caller is unknown. The depth limit stops
+    // such cycles at run time.
     if (this.#open.length === 0) this.#edges.push({ from: this.#current, to: key, location: from });
     return key;
   }
 
   /**
-   * Compiles every snippet for a computed name. An invalid one fails only when rendered, because it may never be
-   * selected.
+   * Compiles every snippet, for a `render` whose snippet name is computed at run time. An invalid one fails only when
+   * rendered, because it may never be selected.
    */
   #requireAny(kind: Kind, from: SourceLocation): string[] {
     const names = this.#snippets.filter((name) => !this.#options.incremental(name));

@@ -223,8 +223,8 @@ class Engine implements CompiledSet {
 }
 
 /**
- * Formats the call chain of an error: inlined macro calls, then the stack's callers. Without callers, it lists the
- * renders through which the template was compiled.
+ * Formats the call chain of an error: inlined macro calls, then the stack's callers. If the stack has no callers, it
+ * lists the `render` expressions through which the compiler reached the template.
  */
 function chain(location: SourceLocation | undefined, callers: readonly SourceLocation[]): string[] {
   const steps: string[] = [];

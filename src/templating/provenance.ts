@@ -1,8 +1,8 @@
 /**
  * Traces each output line to a template location and a watched object. Templates compiled with `provenance` put marks
- * into their output, which `linesOf` reads and removes. Text that a template handles as a value has no marks, so its
- * origins are remembered by content: as a whole, and line by line for text that is trimmed, joined or passed to a
- * registry.
+ * into their output, which `linesOf` reads and removes. Text that a template handles as a value, such as a macro's
+ * result, has no marks. Its origins are looked up by content when it is printed: by the whole text, or line by line if
+ * it was trimmed, joined or passed to `planRegistry` or `fileRegistry`.
  */
 import { lineColumn, type SourceLocation } from "./syntax/problems.ts";
 
@@ -17,7 +17,7 @@ export interface LineOrigin {
   /** Set for templates that were read from files. */
   readonly file?: string;
   readonly fileLine?: number;
-  /** The watched object of the innermost loop, or else the incremental snippet's source object. */
+  /** The watched object of the innermost loop, or else the one that the incremental snippet ran for. */
   readonly object?: ObjectName;
 }
 
@@ -79,7 +79,7 @@ export class Provenance {
     this.#locations = locations;
   }
 
-  /** Sets the source object of the next run; undefined if it has none. */
+  /** Sets the watched object that the next template run is for; undefined if there is none. */
   begin(subject: ObjectName | undefined): void {
     this.#subject = subject;
     this.#loops.length = 0;

@@ -168,7 +168,10 @@ export class Assembly {
     return { ...assemblePlan(trees), origins: this.#origins.origins };
   }
 
-  /** The text that fills a slot, keyed by snippet instance or by the published value's sort key. */
+  /**
+   * The pieces of text that fill a slot, keyed by snippet instance or, for a fragment, by the published value's sort
+   * key.
+   */
   mountedText(slot: MountSlot | FragmentSlot): MountTree {
     return this.#mounts.finalTree(slot);
   }
@@ -223,8 +226,8 @@ export class Assembly {
   }
 
   /**
-   * Picks each changed backend's winner and adds the old and new owner to `stale`. Returns the old and new
-   * declarations.
+   * Picks the winning declaration of each changed backend. Returns the old and new winners, and adds the nodes that
+   * declared them to `stale`.
    */
   async #settleBackends(stale: Map<string, NodeId>, slices: Slices): Promise<Set<BackendDeclaration>> {
     const plans = new Map<string, PlanBackend | undefined>();

@@ -48,7 +48,7 @@ export function splitParts(segments: readonly Segment[], textOf: (slot: Slot) =>
   let afterGroup = false;
   for (const segment of segments) {
     if (typeof segment === "string") {
-      // The profile group ends its own line, so the newline after its token would leave an empty one.
+      // The profile group's text ends with a newline, so a newline directly after it would leave an empty line.
       run.push(afterGroup && segment.startsWith("\n") ? segment.slice(1) : segment);
     } else if (segment.kind === "backend" || segment.kind === "section") {
       run.push(segment);

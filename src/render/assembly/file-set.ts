@@ -164,8 +164,8 @@ export class FileSet {
   }
 
   /**
-   * Root templates that register the same path must agree. Among snippet instances the first wins, so that no object
-   * can block the others.
+   * Root templates that register the same path must give it the same content. If snippets register it for several
+   * watched objects, the first in sort order wins, so that one object cannot fail the render.
    */
   #checkConflict(path: string, first: Contribution<OutputFile> | undefined): void {
     this.failures.delete(path);
@@ -181,8 +181,8 @@ export class FileSet {
 }
 
 /**
- * Compares two registered files. Placeholders are numbered separately in each template run, so they are compared by the
- * published text that they refer to.
+ * Compares two registered files. Their content may have placeholders for strings that snippets published. Each template
+ * run numbers its placeholders separately, so they are compared by what they refer to.
  */
 function sameOutput(a: OutputFile, b: OutputFile): boolean {
   if (a.blocks !== undefined || b.blocks !== undefined) {

@@ -29,13 +29,13 @@ export function wholeLines(parts: readonly Block[]): readonly Block[] {
   return blocks;
 }
 
-/** The content of a registered file that has no placeholders. */
+/** The blocks of a file from `fileRegistry.Register`. Its content must be final, with no text left to insert. */
 export function blocksOf({ blocks, blob, content }: OutputFile): readonly Block[] {
   if (blocks !== undefined) return blocks;
   if (blob !== undefined) return cutBytes(Buffer.from(blob.data, "latin1"));
   return wholeLines(cutBytes(unpooled(bytesOfText(content))));
 }
 
-/** A small buffer would keep its whole pool alive, which during a render is mostly garbage. */
+/** Copies a small buffer out of Node's shared buffer pool. It would keep the whole pool, mostly garbage, alive. */
 const unpooled = (bytes: Buffer): Buffer =>
   bytes.length === bytes.buffer.byteLength ? bytes : Buffer.from(new Uint8Array(bytes).buffer);

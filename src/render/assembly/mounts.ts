@@ -53,7 +53,8 @@ export class Mounts {
     for (const { key, cell, separator } of this.#fragments.values()) {
       const own = changes.get(cell);
       if (own === undefined) continue;
-      // Remove all old positions first: a key can change twice in one render, and another key can take its position.
+      // Remove all old entries first: a published key can change twice in one render, and another key can take its
+      // position (`order`).
       const texts = new Map<string, string | undefined>();
       for (const { before } of own) if (before !== undefined) texts.set(before.order, undefined);
       for (const winner of new Map(own.map((change) => [change.key, change.after])).values())

@@ -4,7 +4,7 @@
  */
 import type { PlanConfiguration, PlanOrigins } from "../../plan/types.ts";
 
-/** The maximum number of recorded parts. The oldest are evicted first. */
+/** The maximum number of backends, files and sections with a recorded origin. The oldest are evicted first. */
 const MAX_OBJECTS = 1000;
 
 export class ProvenanceIndex {

@@ -35,7 +35,7 @@ export class SettingsMaps {
     for (const name of after.settings) this.#of(name).runs++;
   }
 
-  /** Updates a backend's map entries when the declaration that is used for it changes. */
+  /** Replaces a backend's map entries when its declaration changes from `before` to `after`. */
   turn(name: string, before: BackendDeclaration | undefined, after: BackendDeclaration | undefined): void {
     for (const [setting, value] of before?.settings ?? []) if (value !== "") this.#change(setting, name, undefined);
     for (const [setting, value] of after?.settings ?? [])

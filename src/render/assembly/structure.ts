@@ -1,6 +1,6 @@
 /**
  * Digests the structure of haproxy.cfg, which only a reload can change: the template's own text by section, and the
- * text that incremental snippets write outside declared backends, under the section in which they are rendered.
+ * text that incremental snippets write outside declared backends, keyed by the section that they are rendered in.
  *
  * An incremental snippet is a template that runs once per watched object; each such run is cached as an instance.
  */

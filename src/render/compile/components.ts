@@ -24,8 +24,8 @@ export interface Component {
   /** The paths of `whenAnyPathExists`. If there are none, the snippet runs for every object. */
   readonly triggers: readonly JsonPath[];
   /**
-   * Whether the snippet also runs for the stand-in that replaces a rejected object, so that the object's routes fail
-   * closed.
+   * Whether the snippet also runs for an object that was rejected for breaking the configuration, so that it can
+   * reserve the object's hosts and paths without serving traffic.
    */
   readonly runsWhenRejected: boolean;
 }
@@ -42,8 +42,9 @@ export const publishes = (members: readonly Component[] | undefined): boolean =>
   members?.some(({ effects }) => effects.has("publishValue")) === true;
 
 /**
- * Validates the declarations of all snippets, including the `stripped` ones, so that an unavailable resource cannot
- * hide a misspelled group or a cycle. Returns the groups of the snippets that remain.
+ * Validates the declarations and returns the groups of `snippets`. The `stripped` snippets, which were removed because
+ * an optional resource is unavailable, are validated too, so that their removal cannot hide a misspelled group or a
+ * cycle.
  */
 export function declareGroups(snippets: Snippets, stripped: Snippets, reject: Reject): Groups {
   const specs = new Map<string, IncrementalSpec>();
@@ -76,8 +77,8 @@ export function declareGroups(snippets: Snippets, stripped: Snippets, reject: Re
 }
 
 /**
- * Keeps the groups that a file's template can render. `reached` has one set per such root template, with the
- * incremental snippets that it renders directly or indirectly.
+ * Keeps the groups that a root template (one that produces a whole file or Kubernetes objects) can render. `reached`
+ * has one set per root template, with the incremental snippets that it renders directly or indirectly.
  */
 export function selectRenderedGroups(groups: Groups, reached: readonly ReadonlySet<string>[], reject: Reject): Groups {
   const used = new Map(

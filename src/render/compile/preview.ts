@@ -4,7 +4,7 @@ import type { RenderSpec } from "./spec.ts";
 
 /**
  * Incremental snippets that the previewed one may depend on, because they publish values or modify objects, are
- * rendered too, and so is the rest of its own group. Their text is discarded.
+ * rendered too, and so are the snippets with the same `incremental.group`. Their text is discarded.
  */
 export function previewTemplate(spec: RenderSpec, snippet: string): string {
   // Invalid declarations are reported when the result is compiled.

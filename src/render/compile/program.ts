@@ -88,7 +88,8 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
   // template renders is incomplete.
   if (templates.problems.length === 0) for (const problem of renderingProblems) reject(...problem);
   warnings.push(...templates.warnings);
-  // An unused `backendPlan` effect is only a warning, because existing configurations may declare it without using it.
+  // The `backendPlan` effect does nothing in a snippet that haproxy.cfg does not render. That is only a warning,
+  // because existing configurations may declare it there.
   for (const { name, effects } of templates.problems.length === 0 ? components.values() : [])
     if (effects.has("backendPlan") && !reached[0]!.has(name))
       reportTo(warnings)(

@@ -7,7 +7,7 @@ import type { Digest, PlanConfiguration, TemplateLocation } from "../../plan/typ
 import type { RenderSource } from "./spec.ts";
 
 const MAIN = "haproxy.cfg";
-/** Less literal text than this does not identify a line. */
+/** The minimum number of matching characters that identifies a template line. */
 const SHORTEST = 4;
 const TAG = /\{\{.*?(?:\}\}|$)|\{%.*?(?:%\}|$)|\{#.*?(?:#\}|$)/;
 const LEADING_TAGS = /^(?:\s*\{[{%#].*?[}%#]\})+/;

@@ -66,7 +66,7 @@ const EXTERNAL_READS: EffectKind<ExternalRead> = {
   key: externalKey,
 };
 
-/** The number of keys to merge between two checks of the time slice. */
+/** The number of keys to merge between two checks of whether to yield to the event loop. */
 const BATCH = 256;
 
 class OwnedEffects<T> {

@@ -59,7 +59,7 @@ export class Recorder {
 
   /**
    * Publishes a value for other templates to read. `cell` identifies the key-value table and comes from `cellKey`.
-   * `rank` is "" for an unranked value, and `value` must be frozen.
+   * Among values for one key, the smallest `rank` wins; "" means no rank. `value` must be frozen.
    */
   publish(cell: string, key: string, rank: string, value: unknown): Publication {
     const index = this.#callsByCell?.get(cell) ?? 0;
@@ -107,7 +107,8 @@ export class Recorder {
   #output(file: RegisteredFile): OutputFile {
     const segments = this.tokens.split(file.content);
     if (segments.some((segment) => typeof segment !== "string")) return { ...file, segments };
-    // A root template may register thousands of files in each run, and comparing their texts is faster than hashing.
+    // Only a snippet's file is cut into hashed blocks here. A whole-file template may register thousands of files in
+    // each run, and comparing their texts is faster than hashing them.
     return this.#owner.kind === "instance" ? { ...file, content: "", blocks: blocksOf(file) } : file;
   }
 

@@ -11,7 +11,7 @@ export interface RegisteredFile {
   /** The file's bytes, when `content` is a handle from `blob.Fetch`. */
   readonly blob?: HttpBody;
   readonly reloadOnPush: boolean;
-  /** Whether the file is sensitive, so that the controller stores its copy in the cluster only in a Secret. */
+  /** Whether the file is sensitive. The controller then publishes it to the cluster only as a Secret. */
   readonly secret: boolean;
 }
 

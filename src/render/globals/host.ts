@@ -77,7 +77,7 @@ export class Host {
       return { ...this.#forComponents, capabilities, extraContext, ...subject };
     }
     let ownExtraContext: unknown;
-    // With getters, a root template reruns only when a field of the render context that it mentions changes.
+    // The getters record each read, so that a root template reruns only when a global that it uses changes.
     return {
       ...this.#forRoots,
       capabilities,

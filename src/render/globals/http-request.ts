@@ -12,7 +12,7 @@ export interface HttpBody {
 interface Caller {
   readonly call: "http.Fetch" | "blob.Fetch";
   readonly url: string;
-  /** Identifies the root template or snippet instance. */
+  /** Identifies the calling template and, for an incremental snippet, the object that it runs for. */
   readonly reader: string;
   readonly isAdmission: boolean;
 }
@@ -188,7 +188,7 @@ function parseOptions(rest: readonly unknown[]): Omit<HttpRequest, keyof Caller 
 const declaration = (request: HttpRequest): string =>
   [request.source, request.intervalMs, request.timeoutMs, request.retries].join(" ");
 
-/** The requests of one run. Requests for the same URL must have the same options. */
+/** The requests of one template run. Requests for the same URL must have the same options. */
 export class HttpRequests {
   readonly #byUrl = new Map<string, HttpRequest>();
 

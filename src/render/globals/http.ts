@@ -1,6 +1,6 @@
 /**
- * The globals `http` and `blob`. They read from `RenderContext.external`: the source `http` returns a body or null, and
- * `httpPending` a boolean.
+ * The globals `http` and `blob`. They read two entries of `RenderContext.external`: `http` gives a response body or
+ * null, and `httpPending` whether a URL has no content yet.
  */
 import { hostObject, type HostObject, TemplateFault } from "../../templating/index.ts";
 import type { Run } from "../graph/run.ts";

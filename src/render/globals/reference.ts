@@ -19,8 +19,8 @@ interface Provided {
    */
   readonly examples?: readonly (readonly [template: string, output: string])[];
   /**
-   * The examples run as haproxy.cfg, because other root templates cannot use the name. Their output is the resulting
-   * file.
+   * The examples run as the haproxy.cfg template, because the templates of other files cannot use the name. Their
+   * output is the resulting haproxy.cfg.
    */
   readonly inConfiguration?: boolean;
 }

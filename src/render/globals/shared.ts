@@ -19,8 +19,8 @@ export class SharedValues {
   readonly values = new Map<string, unknown>();
   readonly #seen = new Set<string>();
   /**
-   * The placeholders that `planRegistry` returned. Templates that share values must share these too, because one may
-   * print a placeholder that another stored.
+   * The placeholders that `planRegistry` returned for sections whose text is inserted later. Templates that share
+   * values must share these too, because one may print a placeholder that another stored.
    */
   tokens: Tokens | undefined;
 

@@ -49,8 +49,8 @@ export class Evaluator {
   /** The context that the graph was last evaluated with. */
   readonly #previous: RenderContext | undefined;
   /**
-   * Instances whose output may change because their value for a published key replaced, or was replaced by, that of
-   * another instance.
+   * If several instances publish a value under the same key, only one wins. These instances may have won or lost a key,
+   * which can change their output.
    */
   readonly #contested = new Map<string, NodeId>();
 

@@ -22,8 +22,8 @@ import type { Slices } from "./time-slicer.ts";
 const ROOT_FUEL = 50_000_000;
 const INSTANCE_FUEL = 5_000_000;
 /**
- * Up to this many instances of an incremental render start without the watchdog, because arming it costs as much as
- * running several.
+ * Except in the first render, a batch of up to this many instances runs its first slice without the watchdog, because
+ * arming it costs as much as running several instances.
  */
 const UNWATCHED_JOBS = 64;
 
@@ -101,7 +101,10 @@ export class Executor {
     }
   }
 
-  /** Returns undefined if the job needs to run in time slices. A run records its effects only in itself. */
+  /**
+   * Runs a job without yielding. Returns undefined if it needs time slices instead; an abandoned attempt leaves no
+   * effects behind.
+   */
   #runDirectly(job: Job): RunResult | undefined {
     const { profile, provenance } = this.#options;
     if (job.id.kind !== "instance" || profile !== undefined || provenance !== undefined) return undefined;
@@ -143,7 +146,8 @@ export class Executor {
       renderIncremental: (snippet: string): string => run.snippetText(snippet),
       onTimeBucket: (ms: number): void => void run.context("timeBucket", String(ms)),
       limits: { fuel: id.kind === "root" ? ROOT_FUEL : INSTANCE_FUEL },
-      // An incremental snippet's output is cached, so it gets no `now`. Only transitionTime reads `instant`.
+      // An incremental snippet's output is cached, so it gets no `now`. It gets the time as `instant`, which only the
+      // template function `transitionTime` reads.
       ...(id.kind === "root" ? { now: inputs.instant } : { instant: inputs.instant }),
       ...(profile !== undefined && { profile }),
       ...(provenance !== undefined && { provenance }),

@@ -1,7 +1,7 @@
 /**
- * The inputs of one transaction that may need loading: objects of on-demand stores, and external content. A run that
- * reads an unloaded input is discarded. The missing inputs of all runs are then loaded in one batch, and those runs
- * restart.
+ * The inputs of one render that may need loading: objects of on-demand stores, and external content. A template run
+ * that reads an unloaded input is discarded. The missing inputs of all runs are then loaded in one batch, and those
+ * runs restart.
  *
  * An on-demand store keeps only a stub of each Kubernetes object in memory and loads the full object when it is read.
  */
@@ -11,7 +11,10 @@ import { externalKey } from "../state/dependency-index.ts";
 import type { ObservedRead } from "../state/nodes.ts";
 import type { ExternalRead, RenderContext } from "../types.ts";
 
-/** The pseudo external source for fields of the render context. Its values are compared by identity. */
+/**
+ * The source name under which reads of render context fields are tracked, like reads of external content. Its values
+ * are compared by identity.
+ */
 export const CONTEXT = "\u0002context";
 
 const NO_SUBJECT = Object.freeze({});
@@ -100,9 +103,7 @@ export class Inputs {
     ]);
   }
 
-  /**
-   * Queues the objects after the missed one. A loop that fails on each stub would otherwise need one round per object.
-   */
+  /** Queues up to `count` more objects: those that follow the last unloaded one that was read from each store. */
   #readAhead(count: number): void {
     const limit = this.#missingObjects.size + count;
     const lastMisses = new Map([...this.#missingObjects].map(([stub, view]) => [view, stub]));

@@ -1,6 +1,6 @@
 /**
- * Runs the pending root templates (those that produce a whole file or Kubernetes objects) in order. If one that uses
- * `shared` values must run, all that use them run.
+ * Runs the pending root templates (those that produce a whole file or Kubernetes objects) in order. Templates that use
+ * `shared.Get`, `shared.ComputeIfAbsent` or `first_seen` share state, so if one of them must run, all of them do.
  */
 import { sameJson } from "../../stores/index.ts";
 import { SharedValues } from "../globals/shared.ts";

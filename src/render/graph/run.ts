@@ -111,16 +111,16 @@ export class Run {
     return found.flatMap((stub) => {
       const object = this.scope.inputs.object(view, stub);
       if (object !== undefined) return object ?? NONE;
-      // Continue with the object's stub, which lacks its content, to find the other unloaded objects that this run
-      // reads. All are then loaded in one batch.
+      // Continue with the object's stub (its metadata and indexed fields), to find the other unloaded objects that this
+      // run reads. All are then loaded in one batch.
       this.suspended = true;
       return stub;
     });
   }
 
   /**
-   * Builds the run's result. Throws TemplateFault for errors that show only at the end, such as an incomplete snippet
-   * group.
+   * Builds the run's result. Throws TemplateFault for errors that show only at the end, such as rendering only some of
+   * the snippets with the same `incremental.group`.
    */
   finish(segments: readonly Segment[]): RunResult {
     const result = this.recorder.result(segments, this.sequence?.finish());
@@ -164,7 +164,10 @@ export class Run {
     return this.external(CONTEXT, `${field}:${argument}`, argument);
   }
 
-  /** The output of all instances of a snippet as one string. Their backends become placeholder tokens of this run. */
+  /**
+   * The output of all instances of a snippet as one string. Each backend that they declared appears as a placeholder,
+   * which is replaced with its text later.
+   */
   snippetText(snippet: string): string {
     this.sequence?.mount(snippet);
     this.reads.add(Dependency.snippetText + snippet);

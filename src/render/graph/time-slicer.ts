@@ -73,8 +73,9 @@ export class Slices {
   }
 
   /**
-   * Lengthens the remaining slices of a render with a backlog. Each slice starts and joins a watchdog thread, which
-   * takes milliseconds on a busy host, and between slices the changes for the next render keep arriving.
+   * Lengthens the remaining slices, so that a render with many changes finishes sooner. Each slice starts and joins a
+   * watchdog thread, which takes milliseconds on a busy host, and each pause lets more changes pile up for the next
+   * render.
    */
   catchUp(): void {
     this.#sliceMs = this.#options.sliceMs * CATCH_UP_FACTOR;

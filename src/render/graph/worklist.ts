@@ -29,8 +29,8 @@ export class Worklist {
   /** Pending instances by snippet, then by node order. */
   readonly #instances = new Map<string, Map<string, NodeId>>();
   /**
-   * Dependency keys with many readers, which have already been queued. Queuing them once is enough, because all writers
-   * of a key run before its readers.
+   * Dependency keys (each names one input) whose many readers are already queued. Queuing them once is enough, because
+   * all writers of an input run before its readers.
    */
   readonly #invalidated = new Set<string>();
   readonly #graph: Graph;
@@ -72,8 +72,8 @@ export class Worklist {
       reads: run.reads.size === 0 ? NONE : [...run.reads],
       externalReads: run.externalReads === undefined ? NONE : [...run.externalReads.values()],
       result: result ?? before?.result ?? EMPTY_RESULT,
-      // Which instance gets to print a `shared.Unique` text is decided only after all snippets of the group have run,
-      // so keep the previous output until then.
+      // If several instances print a `shared.Unique` text with the same key, only one is kept. The winner is known only
+      // after all snippets that share those keys have run, so keep the previous output until then.
       output: result === undefined || result.uniques.length > 0 ? outputOf(before) : result,
       problem,
       item: problem && id.source && views.get(id.source.alias)?.get(id.source.id),

@@ -4,11 +4,11 @@ import { sectionKeyword } from "../../plan/index.ts";
 export interface SectionCut {
   /** The text before the first section header. */
   readonly head: string;
-  /** The last section, which may continue in the next text. "" if the text has no section header. */
+  /** The last section, which may continue in the next part of the file. "" if the text has no section header. */
   readonly last: string;
   /**
-   * The complete sections between `head` and `last`. It takes the same text again, so that cached cuts do not retain
-   * them.
+   * The complete sections between `head` and `last`. Pass the text that was split; the sections are not stored, to keep
+   * a cached `SectionCut` small.
    */
   whole(text: string): readonly string[];
 }

@@ -28,7 +28,7 @@ export interface SettingsContext {
   readonly known: KnownSettings;
 }
 
-/** Cached readers, by proxy mode, HAProxy version, setting name and rules. */
+/** Caches how to apply each setting, by proxy mode, HAProxy version, setting name and rules. */
 export type KnownSettings = Map<string, Reader>;
 
 /** How to apply a setting. `lines` read it from a map; if there are none, the value is written into the profile. */

@@ -22,7 +22,7 @@ export interface Declared {
   readonly mapOrder: ReadonlyMap<string, boolean>;
   /** Whether a crt-list's first entry is its default certificate, by path. */
   readonly crtLists: ReadonlyMap<string, boolean>;
-  /** Paths of sensitive maps and files, whose copies in the cluster are stored only in Secrets. */
+  /** Paths of sensitive maps and files, which are published to the cluster only as Secrets. */
   readonly sensitive: ReadonlySet<string>;
   /** Settings that the profiles read from maps. */
   readonly settings: ReadonlySet<string>;

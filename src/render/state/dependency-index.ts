@@ -23,7 +23,7 @@ export const Dependency = {
   cellIsText: "s",
   /** The text of a snippet's instances. */
   snippetText: "t",
-  /** The snippet groups that haproxy.cfg renders. */
+  /** The `incremental.group`s whose snippets haproxy.cfg has all rendered. */
   mainGroups: "g",
   /** Whether an hour, counted from 1970, has passed. */
   hour: "h",

@@ -18,7 +18,8 @@ import type { ExternalRead, StatusPatch, TemplateEvent } from "../types.ts";
 export interface NodeId {
   readonly kind: "root" | "bindings" | "instance";
   /**
-   * A unique sort key that also decides conflicts: root templates first, then by snippet, alias, namespace and name.
+   * A unique sort key: root templates first, then by snippet, watched resource, namespace and name. In a conflict, the
+   * node that sorts first wins.
    */
   readonly order: string;
   /** The root template or the snippet. */
@@ -37,7 +38,7 @@ export function sourceName({ source }: NodeId): string {
   return source === undefined ? "" : objectName(source.kind, source.id);
 }
 
-/** A value that a node adds to a shared table. */
+/** A value that a node adds to a table that several nodes fill, such as the backends by name. */
 export interface Contribution<T> {
   readonly order: string;
   readonly owner: NodeId;
@@ -65,9 +66,9 @@ export interface Publication extends Contribution<unknown> {
 export type Bindings = ReadonlyMap<string, Readonly<Record<string, unknown>>>;
 
 export interface OutputFile extends RegisteredFile {
-  /** Set when the content contains placeholders. */
+  /** The content, split at its placeholders for published strings that are inserted later. Unset if it has none. */
   readonly segments?: readonly Segment[];
-  /** Replaces `content`, so that the plan shares the bytes instead of holding a second copy. */
+  /** Replaces `content`, so that the render's output shares these bytes instead of holding a second copy. */
   readonly blocks?: readonly Block[];
 }
 
@@ -87,7 +88,7 @@ export interface RunResult {
   readonly statusPatches: readonly StatusPatch[];
   readonly publications: readonly Publication[];
   readonly derived: readonly OverlayEntry[];
-  /** `shared.Unique` calls; also listed in `publications`. */
+  /** The texts passed to `shared.Unique`, which prints only one text per key. They are also in `publications`. */
   readonly uniques: readonly Publication[];
   /**
    * The backends declared with `BackendWhenAny`. Each is used only if this node wins one of the listed published keys.
@@ -121,7 +122,7 @@ export interface ObservedRead extends ExternalRead {
 
 export interface GraphNode {
   readonly id: NodeId;
-  /** Dependency keys of the last run, even if it failed. */
+  /** The keys of the inputs that the last run read, even if it failed. */
   readonly reads: readonly string[];
   readonly externalReads: readonly ObservedRead[];
   /** The result of the last successful run. */

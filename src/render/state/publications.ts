@@ -69,7 +69,7 @@ export class Publications {
       if (!sameValue || count > 1) invalidates.push(Dependency.cell + cell);
       yield { key, before, after, invalidates };
     }
-    // Counts are compared last: one key may leave a cell while another enters it.
+    // Compare each cell's key count only after all changes: one key may leave a cell while another enters it.
     for (const [cell, { was, winner }] of resized) {
       const now = this.stats(cell);
       const invalidates = now.count === was.count ? [] : [Dependency.count + cell];

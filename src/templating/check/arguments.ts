@@ -76,7 +76,8 @@ export abstract class Arguments extends Rendering {
 
   /**
    * Converts one argument to its parameter's type. With `plain` (the callee is written in TypeScript), an `any`
-   * parameter gets a number for a boxed float, the target for a pointer, and null for a nil list or map.
+   * parameter gets a plain JavaScript value: a number for a float, the target for a pointer, and null for a nil list or
+   * map.
    */
   protected argument(name: string, value: Value, to: Type, at: number, plain: boolean): Code {
     if (plain && to.kind === "any") {

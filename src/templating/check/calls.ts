@@ -334,7 +334,10 @@ export abstract class Calls extends NativeCalls {
     return this.type(node);
   }
 
-  /** The extra argument of `$.append` that tags the result with its type, if the type is known. */
+  /**
+   * The extra argument of the runtime's `append` that records the result's type, for type assertions. "" if it is
+   * unknown.
+   */
   protected appendTag(list: Type): string {
     return list.kind === "slice" ? `, ${literal(typeKey(list))}` : "";
   }

@@ -97,7 +97,7 @@ export class Declarations {
     return nested === "T" ? type : type.nested(nested);
   };
 
-  /** Whether this is a host object that cannot be shown or stored in an `any`. */
+  /** Whether this is the type of a host's object, such as `resources`, that cannot be printed or stored in an `any`. */
   readonly isBound = (type: Type): boolean => type.kind === "host" && this.hostTypes.get(type.name)?.value !== true;
 
   readonly isHostType = (name: string): boolean => this.hostTypes.has(name);

@@ -145,7 +145,10 @@ export abstract class Expressions extends Composites {
     }
   }
 
-  /** A redundant assertion is allowed, so that one template works with and without schemas. */
+  /**
+   * Emits the `x` of `x.(T)`. Unlike in Go, `x` may already have the type, so that one template works with and without
+   * resource schemas.
+   */
   protected assertedOperand(x: Expression & { kind: "assert" }, to: Type): Code {
     const value = this.expression(x.x);
     if (value.type.kind !== "error" && assignable(value.type, to) === "no")

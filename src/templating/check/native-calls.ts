@@ -32,7 +32,7 @@ function isPure(x: Expression): boolean {
 }
 
 const IS_LIST = "R_isArray($r = ";
-/** Functions with an inlined fast path, and the start of the JavaScript test for "the argument needs no conversion". */
+/** Functions with an inlined fast path. The value starts the JavaScript test that the argument needs no conversion. */
 const IN_PLACE: ReadonlyMap<string, string> = new Map([
   ["dig", ""],
   ["toSlice", IS_LIST],
@@ -92,8 +92,8 @@ export abstract class NativeCalls extends Arguments {
         };
       });
     } catch (fault) {
-      // The body failed to check against the element type, so check it again with an untyped parameter. Do not if it
-      // uses Go-style field names, because those would silently be nil on an untyped value.
+      // The body failed to check against the element type, so check it again with an untyped parameter. Skip that if it
+      // uses Go-style (capitalized) field names, because those would silently be nil on an untyped value.
       let needsTypes = false;
       visitNodes(x.body, (node) => {
         needsTypes ||= node.kind === "selector" && /^\p{Lu}/u.test(node.name);
@@ -104,7 +104,8 @@ export abstract class NativeCalls extends Arguments {
   }
 
   /**
-   * The target of unmarshalJSON and unmarshalYAML, followed by its type. Here `&m` is a real pointer even for a map.
+   * Emits the target argument of unmarshalJSON or unmarshalYAML, followed by a description of its type. Elsewhere `&m`
+   * is just `m` for a map; here it is a real pointer.
    */
   private decodeTarget(x: Expression): Code {
     const operand = x.kind === "unary" && x.op === "&" ? x.x : undefined;

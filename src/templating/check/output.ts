@@ -24,7 +24,9 @@ export abstract class Output extends Assignments {
 
   protected abstract block(statements: readonly Statement[]): Steps<Code[]>;
 
-  /** Code that records the provenance of the text that a macro or capture returns. Empty without provenance. */
+  /**
+   * Code that records the provenance of the text that a macro or a `captured` block returns. Empty without provenance.
+   */
   protected get recordOrigins(): string {
     return this.host.piece === undefined ? "" : "$.told(o, q); ";
   }
@@ -157,8 +159,8 @@ export abstract class Output extends Assignments {
       // The snippet cannot break out of the caller's loops.
       this.jumps = [];
       const tree = yield* this.host.tree(source);
-      // The snippet gets copies of the caller's variables. Only those that it assigns need one.
-      // A list that it only appends to stays shared: templates collect options such as `verify required` that way.
+      // The snippet gets copies of the caller's variables. Only those that it assigns need one. A list that it only
+      // appends to stays shared, so that snippets can add HAProxy options to the caller's list.
       const copies = [...assignedNames(tree)].map((assigned) => {
         const symbol = this.scope.lookup(assigned);
         if (symbol?.kind !== "var" || symbol.imported === true) return "";

@@ -31,7 +31,7 @@ export abstract class Rendering extends Expressions {
         "use fallback() for values that may be nil",
       );
     const local = this.scope.lookup(name.name);
-    // Under inherit_context, the variable may exist for only some callers.
+    // Do not warn in a snippet that is rendered with inherit_context: only some callers may declare the variable.
     if (left.kind === "name" && local?.kind === "var" && local.imported !== true && this.inlineEnd === undefined)
       this.host.warn(
         this.location(left.at),
@@ -47,7 +47,8 @@ export abstract class Rendering extends Expressions {
   }
 
   /**
-   * `_ = render_glob …` runs snippets for their effects. A directive that one of them prints would silently be lost.
+   * Warns if a snippet in `_ = render_glob …` prints text. That statement discards the output, so an HAProxy directive
+   * in it would silently be lost.
    */
   protected warnOfDiscardedText(x: RenderExpression): void {
     if (!x.glob || x.path === undefined) return;

@@ -13,7 +13,7 @@ export interface MacroParam {
 export interface MacroInfo {
   readonly node: FunctionNode;
   readonly params: readonly MacroParam[];
-  /** The macro's name in emitted code: `M_3`, or `i_1.M_3` if it is imported. */
+  /** The macro's name in emitted code: `M_Name_3`, or `i_1.M_Name_3` if it is imported. */
   readonly target: Code;
   /** Set after the body was checked, if calls of the macro can be inlined. */
   inline?: InlineMacro | undefined;
@@ -63,7 +63,10 @@ export class Scope {
 export interface Value {
   /** For an optional field: like `code`, but yields null instead of the zero value when the field is absent. */
   readonly nullable?: Code;
-  /** A resource field selected by its JSON name. Missing entries can be tested for nil, as without a schema. */
+  /**
+   * Set for a resource field that was selected by its JSON name. If the field is a map, a missing entry can be compared
+   * with nil, as in a resource without a schema.
+   */
   readonly json?: boolean;
   readonly code: Code;
   readonly type: Type;

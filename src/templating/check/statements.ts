@@ -168,8 +168,8 @@ export class Statements extends Functions {
   }
 
   /**
-   * `{% show itea; using %}…{% end %}`: `itea` is in scope only in this statement, but the statement's own declarations
-   * remain.
+   * Checks `{% STATEMENT; using %}BODY{% end %}`, where the name `itea` stands for BODY. It is in scope only in
+   * STATEMENT, but the names that STATEMENT declares stay in scope afterwards.
    */
   private *using(n: Statement & { kind: "using" }): Steps<Code> {
     const { names } = this.scope;

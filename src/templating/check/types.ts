@@ -1,6 +1,6 @@
 /**
- * The static types of the template language. `any` accepts every value; other types are checked when a value leaves an
- * `any`.
+ * The static types of the template language. `any` accepts every value; using an `any` as another type is checked at
+ * run time.
  */
 import { literal } from "../emit/code.ts";
 import { StatementParser } from "../syntax/statements.ts";

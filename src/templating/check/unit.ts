@@ -30,11 +30,11 @@ export interface UnitHost {
   snippetNames(): readonly string[];
   isIncremental(name: string): boolean;
   incrementalNames(): readonly string[];
-  /** Schedules the snippet for compilation as its own unit and returns its key. Undefined on a cycle. */
+  /** Schedules the snippet for compilation as its own unit and returns its key. */
   requireUnit(name: string, from: SourceLocation): string | undefined;
   /**
-   * Compiles all snippets, for a render with a computed name, and returns their keys. Invalid ones fail only when
-   * rendered.
+   * Compiles all snippets and returns their keys, for a `render` whose snippet name is computed at run time. Invalid
+   * ones fail only when rendered.
    */
   requireAny(from: SourceLocation): readonly string[];
   /** Checks an imported file and returns its key and exports. Undefined on an import cycle. */

@@ -1,9 +1,9 @@
 /**
  * The checker's output: JavaScript text, plus nodes for the parts that the printer decides, such as yields and source
- * locations. A function is a thunk, evaluated at print time, when all uses of a variable are known.
+ * locations. A `Code` that is a function is evaluated at print time, when all uses of each variable are known.
  *
- * A unit is one template compiled to JavaScript. Fuel is the work budget of a template run; one unit is about one loop
- * iteration.
+ * A unit is one template compiled to JavaScript. Fuel is the work budget of a template run; a loop iteration costs
+ * about 1.
  */
 import type { SourceLocation } from "../syntax/problems.ts";
 
@@ -25,8 +25,9 @@ export type CodeNode =
   /** Maps the following code to a template location, or to none. */
   | { readonly node: "site"; readonly location: SourceLocation | undefined }
   /**
-   * The start of a loop iteration: charges fuel for the body's length and may yield. `output` says whether long output
-   * is flushed to the run's output, kept in the string, or absent.
+   * The start of a loop iteration: charges fuel for the body's length and may yield. `output` says what happens to the
+   * text collected so far: "flush" passes long text on to the run's output, "keep" holds it for returning, and "none"
+   * means that the function collects no text.
    */
   | { readonly node: "tick"; readonly output: "flush" | "keep" | "none"; readonly body: Code }
   | { readonly node: "call"; readonly fn: FunctionNode; readonly target: Code; readonly args: Code }
@@ -34,7 +35,10 @@ export type CodeNode =
 
   /** A `yield*` call: a TypeScript method that can yield, a rendered snippet or an import. */
   | { readonly node: "delegate"; readonly code: Code }
-  /** Text that differs between a unit's two variants. Only the printer creates it. */
+  /**
+   * Text that differs between a unit's two variants: the resumable one can yield, the direct one cannot. Only the
+   * printer creates it.
+   */
   | { readonly node: "variants"; readonly resumable: string; readonly direct: string }
   | { readonly node: "function"; readonly fn: FunctionNode }
   | { readonly node: "lambda"; readonly params: string; readonly body: Code }

@@ -3,11 +3,11 @@
  * value, uses `yield*`, or calls another generator. The others stay plain functions, which V8 can inline.
  *
  * Each unit is printed in two variants with the same offsets. The resumable one yields when its time slice is over. The
- * direct one has no generators and is abandoned instead. It suits short runs: V8 creates a prototype and a hidden class
- * for every generator closure, which costs more than most template functions do.
+ * direct one has no generators, so a long run of it is aborted instead. It suits short runs: V8 creates a prototype and
+ * a hidden class for every generator closure, which costs more than most template functions do.
  *
- * A unit is one template compiled to JavaScript. Fuel is the work budget of a template run; one unit is about one loop
- * iteration. A native function is a built-in template function written in TypeScript.
+ * A unit is one template compiled to JavaScript. Fuel is the work budget of a template run; a loop iteration costs
+ * about 1. A native function is a built-in template function written in TypeScript.
  */
 import type { SourceLocation } from "../syntax/problems.ts";
 import type { Code, CodeNode, FunctionNode } from "./code.ts";
@@ -177,13 +177,13 @@ function variants(resumable: string, direct: string): CodeNode {
 
 export const GENERATOR = variants("function*", "function");
 const YIELD = variants("yield $.slice", "$.interrupt()");
-/** Each opens a parenthesis. */
+/** Each of the next three opens a parenthesis, which `written` closes. */
 const CALL_GENERATOR = variants("(yield* ", "(");
 const CALL_VALUE = variants("(yield* $.callG(", "($.callDirect(");
 const DELEGATE = variants("(yield* ", "$.drain(");
 const IS_GENERATOR = variants("true", "false");
 
-/** Code that charges fuel for one iteration, and yields if the time slice is over when the fuel counter runs out. */
+/** Code that charges fuel for one iteration, and at intervals yields if the time slice is over. */
 const look = (weight: number): Code => [
   `if (${weight === 0 ? "--$.fuel" : `($.fuel -= ${weight + 1})`} < 0 && $.due()) `,
   YIELD,

@@ -21,11 +21,11 @@ export interface TemplateFunction {
   readonly resultType?: (args: readonly Type[]) => Type;
   /** The variant that modifies its first argument, used when the call is a statement. */
   readonly runInPlace?: (runtime: Runtime, ...args: never[]) => unknown;
-  /** An absent optional field is passed as nil, not as the zero value, in the first argument. */
+  /** If the first argument is an absent optional field of a resource, it is passed as nil, not as the zero value. */
   readonly testsNil?: boolean;
   /** Whole floats are passed as FloatValue, so that they are formatted as floats. */
   readonly formats?: boolean;
-  /** The second argument is a decoding target; its type is passed as a third argument. */
+  /** The function stores decoded data in its second argument, whose type is passed as a third argument. */
   readonly decodes?: boolean;
   /** The function has a side effect, so it may be called as a statement. */
   readonly effect?: boolean;

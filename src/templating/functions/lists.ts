@@ -124,7 +124,10 @@ function uniqueBy(runtime: Runtime, items: unknown, key: (item: unknown) => unkn
 const maps =
   '[]any{map[string]any{"n": "b", "w": 2, "on": true}, map[string]any{"n": "a", "w": 1}, map[string]any{"n": "c", "w": 2}}';
 
-/** Results of `glob_match` on lists that cannot change, such as `templateSnippets`, which is searched for each object. */
+/**
+ * Results of `glob_match` on lists that cannot change, such as `templateSnippets`, which templates search once per
+ * watched object.
+ */
 const globResults = new WeakMap<readonly unknown[], Map<string, readonly unknown[]>>();
 const MAX_GLOB_RESULTS = 64;
 

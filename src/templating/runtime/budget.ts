@@ -116,7 +116,10 @@ export abstract class Budget {
     return a + b;
   }
 
-  /** Charges a concatenation that needs no byte rejoining. `shorter` is the most that it added. */
+  /**
+   * Like `cat`, for a `text` that is already concatenated and has no split UTF-8 character. `shorter` is at least the
+   * length of the shorter operand.
+   */
   grown(text: string, shorter: number): string {
     if (text.length > MAX_TEXT) this.chargeText(text.length);
     this.chargeText(shorter);

@@ -74,7 +74,8 @@ export abstract class Collections extends Operations {
   }
 
   /**
-   * The slow path of one `dig` step: a non-string key, `__proto__`, or a JavaScript Map. realm.ts has the fast path.
+   * The slow path of one key lookup of the template function `dig`: a non-string key, `__proto__`, or a JavaScript Map.
+   * realm.ts has the fast path.
    */
   dug(map: object, key: unknown): unknown {
     return text.entryOf(map, nameOf(key));
@@ -312,8 +313,8 @@ export abstract class Collections extends Operations {
     if (from < 0 || from > to || to > end || end > capacity)
       throw new TemplateFault(`slice bounds out of range [${from}:${to}] with ${describe(length, capacity)}`);
     if (v === null) return null;
-    // Slicing a whole sub-slice changes nothing. Any other list gets a Proxy over its elements, because it may be a
-    // fixed-length array.
+    // A sub-slice that is sliced in full is returned as it is. Any other list gets a Proxy over its elements even then,
+    // because it may be a fixed-length array and the result must be a slice.
     if (from === 0 && to === length && end === capacity && isView(list)) return list;
     return makeView(base, offset + from, to - from, end - from);
   }

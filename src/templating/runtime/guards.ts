@@ -28,8 +28,8 @@ export const unsafeNames: ReadonlySet<string> = new Set(
     "callee",
     "arguments",
     "prototype",
-    // These are common field names. Only functions and errors inherit them, as strings, and no template value is
-    // either.
+    // `name` and `message` are common field names, and safe to read: only JavaScript functions and errors inherit them,
+    // and no template value is either.
   ].filter((name) => name !== "name" && name !== "message"),
 );
 

@@ -10,11 +10,17 @@ export const DEFAULT_DEPTH = 200;
 export const TICKS_PER_LOOK = 256;
 /** Fuel that a run may use without a chance to yield, such as one function call with its callbacks. About 50 ms. */
 export const MAX_STRETCH = 5_000_000;
-/** The fuel for one loop iteration inside a callback, which is slower than one step of a built-in function. */
+/**
+ * The fuel for one loop iteration in a callback of a built-in function such as `map`. It is slower than one step of the
+ * function itself.
+ */
 export const CALLBACK_WEIGHT = 4;
 /** The extra fuel for calling a function value, which goes through a generator. */
 export const CALL_COST = 8;
-/** A direct run may overrun its time slice until it has used this much fuel, which takes a few milliseconds. */
+/**
+ * A run that cannot yield (`tryRun`) may overrun its time slice until it has used this much fuel, which takes a few
+ * milliseconds.
+ */
 export const DIRECT_FUEL = 100_000;
 /** The maximum length of a list. Growing a list copies it, which blocks the event loop. */
 export const MAX_LIST = 4_000_000;
@@ -25,5 +31,5 @@ export const MAX_ENTRIES = 5_000_000;
 export const MAX_TEXT = 32 * 1024 * 1024;
 /** A run fails when the process uses more than this fraction of its heap limit, before V8 would abort the process. */
 export const MAX_HEAP = 0.9;
-/** Checks of the clock between two checks of the heap. */
+/** The heap is checked once per this many checks of the clock. */
 export const LOOKS_PER_HEAP_CHECK = 128;

@@ -1,5 +1,6 @@
 /**
- * Run-time type tests for `any` values. Types are given as `typeKey` strings. Lists and maps match by their content.
+ * Run-time type tests for `any` values. Types are given as strings from `typeKey`, such as `[]string`. Lists and maps
+ * match by their content.
  */
 import { ownMember } from "./guards.ts";
 import { ErrorValue, FunctionValue, Opaque, HostObject } from "./host.ts";

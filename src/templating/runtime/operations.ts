@@ -124,7 +124,7 @@ export abstract class Operations extends Budget {
     return numbers.unary(op, x);
   }
 
-  /** Converts a float64 to an `any`, boxing it if it is whole. */
+  /** Converts a float64 to an `any`. A whole number is boxed, so that it is not mistaken for an int. */
   float(v: number): unknown {
     return FloatValue.of(v);
   }
@@ -251,7 +251,8 @@ export abstract class Operations extends Budget {
   }
 
   assert(v: unknown, type: string): unknown {
-    // A mismatch would stop the render, so matching content is enough here.
+    // Unlike `is`, accept a list or map of another declared type if its content matches, because a mismatch would stop
+    // the render.
     if (TypeTag.read(v) === type || matcher(type)(v)) return this.narrow(v, type);
     throw new TemplateFault(
       `interface conversion: any is ${text.kindOf(v)}, not ${plainTypeName(type)}`,

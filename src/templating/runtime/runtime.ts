@@ -25,7 +25,10 @@ export type Unit = (runtime: Runtime) => unknown;
 
 export class Interruption extends Error {}
 
-/** The snippet that a computed name resolves to: either a unit's key or an incremental snippet's name. */
+/**
+ * The snippet that a `render` name computed at run time resolves to: either a unit's key or an incremental snippet's
+ * name.
+ */
 export interface NamedUnit {
   readonly key: string | undefined;
   readonly incremental: string | undefined;
@@ -61,12 +64,12 @@ export class Runtime extends Collections {
 
   // --- direct runs -------------------------------------------------------------------------------------------------
 
-  /** Called where a resumable run would yield. */
+  /** Called where a resumable run would yield. Aborts the direct run unless it has done little work so far. */
   interrupt(): void {
     if (this.usedFuel > DIRECT_FUEL) throw new Interruption();
   }
 
-  /** Replaces `yield*`. */
+  /** The direct run's equivalent of `yield*`. */
   drain<T>(steps: Steps<T>): T {
     for (;;) {
       const step = steps.next();
@@ -75,7 +78,7 @@ export class Runtime extends Collections {
     }
   }
 
-  /** Replaces `callG`. */
+  /** The direct run's equivalent of `callG`: calls a function value. */
   callDirect(fn: unknown, args: readonly unknown[]): unknown {
     this.enter();
     this.charge(CALL_COST);

@@ -4,7 +4,8 @@
  */
 
 /**
- * Returning the argument makes a subclass add its private field to that object, which is much faster than a WeakMap.
+ * The constructor returns its argument, so a subclass adds its private field to that existing object. This is much
+ * faster than a WeakMap.
  */
 // oxlint-disable-next-line typescript/no-extraneous-class -- see above
 class Existing {
@@ -21,7 +22,7 @@ export class TypeTag extends Existing {
     this.#key = key;
   }
 
-  /** The object must belong to the current run. An existing tag is kept. */
+  /** The current template run must have created the object. An existing tag is kept. */
   static attach<T extends object>(object: T, key: string): T {
     return #key in object ? object : (new TypeTag(object, key) as object as T);
   }

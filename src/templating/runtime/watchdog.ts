@@ -18,7 +18,7 @@ export function isWatchdogTimeout(error: unknown): boolean {
 
 /**
  * Runs `work` and kills it after `ms` (see `isWatchdogTimeout`). A generator that was killed can never be resumed, so
- * discard it. Each call costs about 0.15 ms, so wrap a whole time slice instead of each snippet instance.
+ * discard it. Each call costs about 0.15 ms, so wrap a whole time slice instead of each template run.
  */
 export function watched<T>(ms: number, work: () => T): T {
   sandbox ??= {

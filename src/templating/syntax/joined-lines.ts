@@ -1,6 +1,6 @@
 /**
- * Finds snippets whose leading `{%- … %}` loses its newline while the output before them may end in the middle of a
- * line.
+ * Finds snippets that may accidentally continue the previous output line: whitespace control removes the newline after
+ * their leading `{%- … %}` tag, and the output before them may end in the middle of a line.
  */
 import { lexTemplate } from "./lexer.ts";
 import type { Expression, RenderExpression, Statement } from "./tree.ts";
@@ -26,7 +26,8 @@ function losesNewline(source: string): boolean {
 }
 
 /**
- * Each method takes whether the current line may already have text, and returns the same for the line on which it ends.
+ * Each method takes `isOpen`, whether the current output line may already have text, and returns whether that is so
+ * after the given code has run.
  */
 class LineFlow {
   /** Snippets that may start in the middle of a line. */

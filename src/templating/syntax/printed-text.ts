@@ -18,8 +18,8 @@ function nestedStatements(statement: Statement): readonly Statement[] {
 }
 
 /**
- * The offset in `source` of the first line that is neither blank nor a `#` comment. Macros and `using` blocks do not
- * count.
+ * The offset in `source` of the first printed line that is neither blank nor a `#` comment. Macros and `using` blocks
+ * do not count.
  */
 export function findPrintedText(body: readonly Statement[], source: string): number | undefined {
   for (const statement of body) {
@@ -30,7 +30,7 @@ export function findPrintedText(body: readonly Statement[], source: string): num
     }
     const start = Math.max(statement.at, source.indexOf(statement.text, statement.at));
     for (const { index } of statement.text.matchAll(/(?<=^[ \t]*)[^\s#]/gm)) {
-      // The text may continue a comment that an expression interrupted.
+      // Skip text that continues a `#` comment after a tag, as in `# {{ name }} text`.
       const lineStart = source.lastIndexOf("\n", start + index) + 1;
       if (
         !source

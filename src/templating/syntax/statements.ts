@@ -1,6 +1,6 @@
 /**
- * Parses statements in brace syntax (inside `{%% %%}` and function bodies), and the headers that tag syntax shares with
- * it.
+ * Parses statements in brace syntax (inside `{%% %%}` and function bodies), and the headers of `if`, `for`, `switch`
+ * and `macro`, which `{% %}` tags use too.
  */
 import { ExpressionParser } from "./expressions.ts";
 import { SyntaxFault } from "./problems.ts";
@@ -404,7 +404,9 @@ export class StatementParser extends ExpressionParser {
     return { kind: "extends", path: path.text, pathAt: path.at, at };
   }
 
-  /** Parses `using` and what follows it: nothing, a format type, or `macro` with parameters. */
+  /**
+   * Parses `using` and what follows it: nothing, a result type such as `string` or `html`, or `macro` with parameters.
+   */
   usingHeader(): { params: Param[] | undefined } {
     this.expect("using");
     if (this.accept("macro")) {

@@ -72,8 +72,8 @@ function applyLineRule(source: string, segments: readonly Segment[], ranges: Ran
 const OPENS_BLOCK: ReadonlySet<string> = new Set(["if", "for", "switch", "macro", "raw"]);
 
 /**
- * In a template that starts with `{%- for %}…{%- end %}`, the newline after the first tag is all that separates the
- * iterations.
+ * Whether the template starts with `{%- for %}…{%- end %}`. The newline after the first tag is then kept, because
+ * nothing else separates the iterations.
  */
 function startsWithTrimmedLoop(segments: readonly Segment[]): boolean {
   const [first] = segments;
@@ -118,7 +118,7 @@ const KEEPS_LINE: ReadonlySet<string> = new Set([
 const keepsLine = (first: Token | undefined): boolean =>
   first === undefined || (first.kind === "keyword" && KEEPS_LINE.has(first.text));
 
-/** Finds a statement that removes its line at any depth, including inside function literals. */
+/** Searches a tag, including its function literals, for a statement that makes the line rule remove the tag's line. */
 class LineProbe extends StatementParser {
   found = false;
 

@@ -10,7 +10,7 @@ import { textOf } from "../../runtime/text.ts";
 
 /** The result of `certificate_info`. Every field is always present. */
 interface CertificateInfo {
-  /** Whether HAProxy can load the pair. An expired certificate is still valid in this sense. */
+  /** Whether HAProxy can load the certificate with its key. An expired certificate is still valid in this sense. */
   valid: boolean;
   /** Why the pair is invalid; "" if it is valid. */
   reason: string;
@@ -94,7 +94,8 @@ interface PairValidation {
 }
 
 /**
- * The size of the validation cache. A root template that lists certificates validates all of them whenever one changes.
+ * The size of the validation cache. A template that loops over all certificates validates each of them again whenever
+ * one changes.
  */
 const KEPT = 8192;
 const validations = new LRUCache<string, PairValidation>({ max: KEPT });

@@ -7,7 +7,10 @@ import type { Runtime } from "../../runtime/runtime.ts";
 import { kindOf } from "../../runtime/text.ts";
 import { numberIn, plainTypeName, PointerValue } from "../../runtime/values.ts";
 
-/** A type as JSON. Other types are referenced by index, because types can be recursive. */
+/**
+ * A JSON description of a template type. It refers to element and field types by their index in the result of
+ * `describeShape`, because types can be recursive.
+ */
 export interface Shape {
   readonly kind: Type["kind"];
   readonly key: string;

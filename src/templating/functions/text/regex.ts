@@ -14,8 +14,9 @@ const CACHE_SIZE = 500;
 const LONGEST = 4096;
 const compiledPatterns = new LRUCache<string, RE2JS>({ max: 64, memoMethod: (pattern) => RE2JS.compile(pattern) });
 /**
- * The number of match results cached across all patterns per generation. A result that goes unused for a whole
- * generation is evicted. The cache helps because a re-rendered object tests the same names and addresses again.
+ * The cache of match results starts a new generation after this many results, counted across all patterns. A result
+ * that goes unused for a whole generation is evicted. The cache helps because a re-rendered object tests the same names
+ * and addresses again.
  */
 const GENERATION = 16_384;
 /** Results for longer texts, in characters, are not cached. */
