@@ -14,7 +14,6 @@ export function apiMonitorFeature({
   ports: { kube, log },
   resolver,
   source,
-  iterations,
   bus,
   actors,
 }: ControllerServices): Feature {
@@ -48,6 +47,5 @@ export function apiMonitorFeature({
   });
   return {
     components: [component("process", onBus(machine, [], bus, actors), () => ({}))],
-    variables: { effectiveConfigResolution: () => iterations.serving?.config.resolution ?? null },
   };
 }

@@ -76,7 +76,7 @@ export class FaultReporter {
   };
   readonly #deps: FaultReporterDeps;
   #conditionState: ConditionState = INITIAL_CONDITION_STATE;
-  #reportedRejection = "";
+  #reportedReload = "";
   #podNames = new Map<string, string>();
   readonly #faultedWatches = new Set<string>();
   readonly objects: ObjectWarnings;
@@ -309,9 +309,9 @@ export class FaultReporter {
   /** Queues one reload Event for a plan, however many pods reload, unless their reasons differ. */
   #reportReload({ planId, reasons }: ApplyRecord): void {
     const message = `HAProxy is reloaded: ${joinedReasons(reasons)}`;
-    const rejection = `${planId} ${message}`;
-    if (this.#reportedRejection === rejection) return;
-    this.#reportedRejection = rejection;
+    const reload = `${planId} ${message}`;
+    if (this.#reportedReload === reload) return;
+    this.#reportedReload = reload;
     this.eventQueue.note({ object: this.#deps.subject(), reason: "HAProxyReloaded", message });
   }
 

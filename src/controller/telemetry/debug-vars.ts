@@ -32,6 +32,7 @@ export function debugVariables(services: ControllerServices): Readonly<Record<st
       generation: iterations.serving?.config.generation ?? null,
     }),
     effectiveConfigResolution: () => ({
+      ...iterations.serving?.config.resolution,
       members: iterations.serving?.config.assembled.members ?? [],
       overrides: iterations.serving?.config.assembled.overrides ?? [],
       warnings: iterations.serving?.config.warnings ?? [],

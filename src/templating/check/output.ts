@@ -135,7 +135,6 @@ export abstract class Output extends Assignments {
       return this.piece([this.site(x.at), `$.incremental(${literal(name)})`], x.at);
     }
     const key = this.host.requireUnit(name, this.location(x.at));
-    if (key === undefined) return "";
     this.includes.add(key);
     if (this.frame.kind === "main")
       return ["o = $.flush(o);\n", { node: "delegate", code: [this.site(x.at), `$.include(${literal(key)})`] }, ";\n"];

@@ -156,7 +156,6 @@ export abstract class Rendering extends Expressions {
         return [this.site(x.at), `$.incremental(${literal(name)})`];
       }
       const key = this.host.requireUnit(name, this.location(x.at));
-      if (key === undefined) return '""';
       this.includes.add(key);
       return { node: "delegate", code: [this.site(x.at), `$.renderText(${literal(key)})`] };
     });

@@ -31,7 +31,7 @@ export interface UnitHost {
   isIncremental(name: string): boolean;
   incrementalNames(): readonly string[];
   /** Schedules the snippet for compilation as its own unit and returns its key. */
-  requireUnit(name: string, from: SourceLocation): string | undefined;
+  requireUnit(name: string, from: SourceLocation): string;
   /**
    * Compiles all snippets and returns their keys, for a `render` whose snippet name is computed at run time. Invalid
    * ones fail only when rendered.

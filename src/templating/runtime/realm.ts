@@ -74,7 +74,7 @@ function bareRealm(): Realm {
       for (const object of all) Object.freeze(object);
       const { defineProperty, getOwnPropertyNames } = Object;
       for (const name of getOwnPropertyNames(global)) try { delete global[name]; } catch {}
-      // What cannot be removed is emptied: V8's gc, where somebody has exposed it.
+      // The gc function of --expose-gc cannot be deleted, so set it to undefined.
       for (const name of getOwnPropertyNames(global))
         if (name !== "NaN" && name !== "Infinity" && global[name] !== undefined) defineProperty(global, name, { value: undefined, writable: false });
     })()`,

@@ -37,6 +37,7 @@ test("an optional CRD is installed, upgraded and removed without a restart", asy
     validationTests: { colour: { requiresFields: ["gadgets.spec.colour"], assertions: contains("gadgets:") } },
   });
   await cluster.serves("gadgets:");
+  assert.equal([resolution().members.length, resolution().overrides, resolution().warnings], [1, [], []]);
   assert.equal(
     [resolution().unavailable, Object.keys(resolution().strippedSnippets)],
     [["gadgets"], ["feature-gadgets"]],
