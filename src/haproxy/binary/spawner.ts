@@ -20,6 +20,8 @@ const SEPARATOR = "\x1f";
 const SCRIPT = `
 set -f
 us=$(printf '\\037')
+idle=
+chrt --idle 0 true && idle='chrt --idle 0'
 while IFS= read -r line; do
   IFS=$us
   set -- $line
@@ -28,6 +30,7 @@ while IFS= read -r line; do
   shift 4
   {
     cd "$dir" || { printf 'E %s 127\\n' "$id"; exit; }
+    [ "$level" = 19 ] && set -- $idle "$@"
     nice -n "$level" "$@" >"$out" 2>&1 </dev/null &
     pid=$!
     printf 'S %s %s\\n' "$id" "$pid"
@@ -45,7 +48,10 @@ export interface SpawnRequest {
   readonly cwd: string;
   /** Killed (SIGKILL) when aborted; `run` then rejects with the signal's reason. */
   readonly signal: AbortSignal;
-  /** 0–19, default 0. */
+  /**
+   * 0–19, default 0. At 19 the command also gets the idle scheduling policy if `chrt` can set it, so that a process
+   * that wakes up preempts it at once.
+   */
   readonly nice?: number;
   /** Bytes of output kept, from the start; default 64 KiB. */
   readonly outputLimit?: number;
