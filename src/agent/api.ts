@@ -21,6 +21,8 @@ export const LIMITS = {
   pathBytes: 255,
   opsPerBatch: 1000,
   opBatches: 8,
+  /** Replaces `opBatches` with the feature `many_batches`, except for `in_place_ops`. */
+  manyOpBatches: 40,
   commandLineBytes: 12 * 1024,
   payloadBytes: 12 * 1024,
   waitBudgetMs: 30_000,

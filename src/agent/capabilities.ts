@@ -51,8 +51,16 @@ export function agentOpsForVersion(version: string): readonly OpKind[] {
  * - `file_patch`: a file can be sent as edits to its previous version.
  * - `worker_fence`: operations run only if the worker's runtime state is the expected one.
  * - `runtime_batches`: a request can have more than one batch of operations.
+ * - `many_batches`: a request can have 40 batches instead of 8.
  * - `large_sets`: a request can exceed 4,096 files and 64 MiB.
  * - `in_place_files`: operations that run while a reload is pending (`in_place_ops`) can be of any kind and as many as
  *   all batches hold, and `map_replace` takes `overrides`.
  */
-export const FEATURES = ["file_patch", "worker_fence", "runtime_batches", "large_sets", "in_place_files"] as const;
+export const FEATURES = [
+  "file_patch",
+  "worker_fence",
+  "runtime_batches",
+  "many_batches",
+  "large_sets",
+  "in_place_files",
+] as const;

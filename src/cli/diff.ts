@@ -148,9 +148,9 @@ function clusterSides(flags: Flags, options: LoadOptions, pod: PodSide | undefin
   });
 }
 
-function optionsOf(before: Side | PodSide, version: string): DiffOptions {
+function optionsOf(before: Side | PodSide, version: string, plan: RenderPlan): DiffOptions {
   if ("state" in before) {
-    return { ...diffOptionsOf(before.state), haproxyVersion: version };
+    return { ...diffOptionsOf(before.state, plan), haproxyVersion: version };
   }
   return { haproxyVersion: version, agentOps: new Set(agentOpsForVersion(version)), maxOps: MAX_OPS };
 }
@@ -170,7 +170,7 @@ function versionsOf(flags: Flags, before: Side | PodSide): readonly string[] {
  * files on its disk.
  */
 function diffOf(before: Side | PodSide, now: RenderPlan, old: RenderPlan | undefined, haproxy: string): PlanDiff {
-  const options = optionsOf(before, haproxy);
+  const options = optionsOf(before, haproxy, old ?? now);
   let diff = diffPlans(now, old, options);
   if (
     diff.verdict === "reload" &&

@@ -81,7 +81,7 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
 function checkBatches(batches: Manifest["op_batches"]): void {
   if (batches === undefined) return;
   need(Array.isArray(batches) && batches.every((batch) => Array.isArray(batch)), "op_batches is not a list of lists");
-  need(batches.length < LIMITS.opBatches, `more than ${LIMITS.opBatches} batches of operations`);
+  need(batches.length < LIMITS.manyOpBatches, `more than ${LIMITS.manyOpBatches} batches of operations`);
   need(
     batches.every((batch) => batch.length > 0 && batch.length <= LIMITS.opsPerBatch),
     `a batch is empty or holds more than ${LIMITS.opsPerBatch} operations`,

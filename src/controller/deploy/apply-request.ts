@@ -14,8 +14,12 @@ import { definitionsBetween, inPlaceChange, type KnownWorker, partialId } from "
 import { loadedFiles, type PodInventory } from "./inventory.ts";
 import { agentReload, describeReasons } from "./reload-reasons.ts";
 
-/** Maximum number of runtime operations in one deployment. Beyond this, a reload is faster. */
+/** With more runtime operations than this, reloading a small configuration is faster. */
 export const MAX_OPS = LIMITS.opsPerBatch * LIMITS.opBatches;
+/** Loading one backend or file takes HAProxy about as long as this many operations. */
+const OPS_PER_LOADED_ITEM = 2;
+/** Half of the agent's limit for a manifest. */
+const MAX_OPS_BYTES = 8 * 1024 * 1024;
 
 /**
  * How long a deleted backend keeps serving after its routes have moved to another one. A client's HTTP request may have
@@ -144,12 +148,19 @@ export function fullDelivery(
   };
 }
 
-/** The operations and limits that a delta for this pod may use. */
-export const diffOptionsOf = (pod: PodState): DiffOptions => ({
+function maxOpsFor({ features }: PodState, plan: RenderPlan): number {
+  if (!features.includes("runtime_batches")) return LIMITS.opsPerBatch;
+  if (!features.includes("many_batches")) return MAX_OPS;
+  const reloadCost = OPS_PER_LOADED_ITEM * (plan.backends.size + plan.files.size);
+  return Math.min(Math.max(MAX_OPS, reloadCost), LIMITS.opsPerBatch * LIMITS.manyOpBatches);
+}
+
+/** The operations and limits that a change of this pod from `plan` may use. */
+export const diffOptionsOf = (pod: PodState, plan: RenderPlan): DiffOptions => ({
   haproxyVersion: pod.haproxyVersion,
   agentOps: new Set(pod.agentOps),
   features: new Set(pod.features),
-  maxOps: pod.features.includes("runtime_batches") ? MAX_OPS : LIMITS.opsPerBatch,
+  maxOps: maxOpsFor(pod, plan),
   ...(pod.loaded !== undefined && { loaded: pod.loaded }),
 });
 
@@ -164,8 +175,10 @@ export function deltaDelivery(
   token: Token,
   known: readonly KnownWorker[] = [],
 ): Delivery {
-  const options = diffOptionsOf(pod);
-  const diff = diffPlans(plan, baseline, options);
+  const options = diffOptionsOf(pod, baseline);
+  let diff = diffPlans(plan, baseline, options);
+  if (diff.ops.length > MAX_OPS && JSON.stringify(diff.ops).length > MAX_OPS_BYTES)
+    diff = diffPlans(plan, baseline, { ...options, maxOps: MAX_OPS });
   const changed: ManifestFile[] = [];
   const parts: ApplyPart[] = [];
   for (const file of diff.changed) {

@@ -66,7 +66,7 @@ export const RELOAD_RULES = {
     hint: "use settings of planRegistry.Profile for values that change",
   },
   "many-operations": {
-    when: "more than 8,000 operations at once",
+    when: "more than 8,000 operations at once; up to 40,000 in a large configuration",
     hint: "no action needed: one reload is faster than this many operations",
   },
   "many-backends": {

@@ -69,21 +69,21 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
   const check = needing(test, missingHaproxy(version));
 
   check(
-    `eight thousand operations of one apply reach HAProxy ${version} in eight batches, in their order`,
+    `twelve thousand operations of one apply reach HAProxy ${version} in twelve batches, in their order`,
     async () => {
       const { pod, controller, hosts, files } = await start(version, `127.107.11.${i + 1}`);
-      const batches: Op[][] = Array.from({ length: 8 }, (_, batch) =>
+      const batches: Op[][] = Array.from({ length: 12 }, (_, batch) =>
         Array.from({ length: 1_000 }, (_unused, n) => entry(`h${batch}-${n}.example`)),
       );
       for (const op of batches.flat()) hosts[op.key!] = "one";
       // The last batch deletes an entry that the first one added.
-      batches[7]![999] = { kind: "map_del", path: "maps/host.map", key: "h0-0.example" };
+      batches[11]![999] = { kind: "map_del", path: "maps/host.map", key: "h0-0.example" };
       delete hosts["h0-0.example"];
-      delete hosts["h7-999.example"];
+      delete hosts["h11-999.example"];
       const [ops, ...rest] = batches;
       const result = await controller.change(files(), ops!, { op_batches: rest });
       assert.is(result.mode, "runtime", JSON.stringify(result.error));
-      assert.is(result.op_results.length, 8_000);
+      assert.is(result.op_results.length, 12_000);
       assert.is(result.op_results.filter(({ ok }) => !ok).length, 0);
       const shown = (await pod.runtime("show map maps/host.map")).split("\n").map((line) => line.split(" ")[1]);
       assert.equal(shown.filter((key) => key !== undefined).toSorted(), Object.keys(hosts).toSorted());
@@ -135,7 +135,7 @@ check34("batches beyond the limits are refused before anything is done", async (
   for (const [batches, why] of [
     [[many], /more than 1000 operations/],
     [[[]], /a batch is empty/],
-    [Array.from({ length: 8 }, () => [entry("a.example")]), /more than 8 batches/],
+    [Array.from({ length: 40 }, () => [entry("a.example")]), /more than 40 batches/],
   ] as const) {
     const reason = await controller.change(files(), [], { op_batches: batches as Op[][] }).then(
       () => "nothing",

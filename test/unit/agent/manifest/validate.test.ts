@@ -72,7 +72,7 @@ const wrong: Record<string, object> = {
   "a batch that is an object": { op_batches: [{}] },
   "a batch of nothing": { op_batches: [[]] },
   "an operation in a batch that is null": { op_batches: [[null]] },
-  "eight batches more": { op_batches: Array.from({ length: 8 }, () => [{ kind: "map_replace", path: "maps/a" }]) },
+  "forty batches more": { op_batches: Array.from({ length: 40 }, () => [{ kind: "map_replace", path: "maps/a" }]) },
   "a proof that is a number": { plan_proof: 7 },
   "a proof that is no digest": { expected_prev_plan_proof: "abc" },
   "a worker's proof that is null": { expected_worker_ops_plan_proof: null },

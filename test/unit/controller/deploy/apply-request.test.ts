@@ -158,6 +158,30 @@ test("operations go in batches of a thousand to agents that take several, in one
   assert.equal([single.verdict, single.manifest.ops.length, single.manifest.op_batches], ["reload", 0, undefined]);
 });
 
+test("a large plan takes more than 8,000 operations without a reload, if the agent can and they fit a manifest", () => {
+  const certs = (content, padding) =>
+    assemblePlan({
+      ...emptyTrees(),
+      files: ChunkedTree.from(
+        Array.from({ length: 9_000 }, (_, i) => {
+          const path = `ssl/${padding}${i}.pem`;
+          return [path, planFile(path, "cert", cutBlocks(`${content} ${i}\n`))];
+        }),
+        fileDigest,
+      ),
+    });
+  const verdictOf = (more, padding = "") => {
+    const before = certs("old", padding);
+    const features = ["file_patch", "worker_fence", "runtime_batches", ...more];
+    const pod = podAt(before, { agentOps: ["cert_set", "cert_new"], features });
+    return deltaDelivery(certs("new", padding), before, pod, token).verdict;
+  };
+  assert.equal(
+    [verdictOf(["many_batches"]), verdictOf([]), verdictOf(["many_batches"], "x".repeat(1_000))],
+    ["runtime", "reload", "reload"],
+  );
+});
+
 test("a manifest proves the plan that it leads to, and names what the pod is believed to hold", () => {
   const [before, after] = [planWith({ "general/a": "old\n" }), planWith({ "general/a": "new\n" })];
   const checksums = { applied: planChecksum(before), workerOps: planChecksum(before), lastGood: "" };
