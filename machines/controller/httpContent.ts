@@ -1,5 +1,6 @@
 /**
- * Fetches the sources of `http.Fetch` and validates new content, without blocking reconciliation.
+ * Fetches the sources of `http.Fetch` and validates new content, without blocking reconciliation. Content that no
+ * template uses any more is dropped.
  *
  * Runs as long as the process.
  * Reads: PLAN.RENDERED, GRAPH.WARMED, ITERATION.ACCEPTED; SOURCES.CHANGED from its own actor.
@@ -35,7 +36,7 @@ export const httpContentMachine = setup({
     logError: (_args, _params: { error: unknown }) => {},
   },
   guards: {
-    hasContentToValidateOrDrop: ({ context }) => context.isPromotionDue(),
+    hasUnvalidatedOrUnusedContent: ({ context }) => context.isPromotionDue(),
     isFetchScheduled: (_, { ms }: { ms: number }) => Number.isFinite(ms),
   },
   delays: {
@@ -75,7 +76,7 @@ export const httpContentMachine = setup({
       initial: "idle",
       states: {
         idle: { on: { "SOURCES.CHANGED": "deciding", "PLAN.RENDERED": "deciding", "GRAPH.WARMED": "deciding" } },
-        deciding: { always: [{ guard: "hasContentToValidateOrDrop", target: "validating" }, { target: "idle" }] },
+        deciding: { always: [{ guard: "hasUnvalidatedOrUnusedContent", target: "validating" }, { target: "idle" }] },
         validating: {
           invoke: {
             id: "promote",

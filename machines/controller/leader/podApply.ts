@@ -215,11 +215,11 @@ export const podApplyMachine = setup({
     })),
   },
   guards: {
-    mustReadPodState: ({ context }) => context.known === undefined || context.verify,
+    isPodStateUnknownOrDriftCheckRequested: ({ context }) => context.known === undefined || context.verify,
     /**
      * The pod applied the rejected plan without a reload. A successful reload would have made it the last good plan.
      */
-    mustRevertRejectedPlan: ({ context: { known, refused } }) =>
+    hasAppliedRejectedPlanWithoutReload: ({ context: { known, refused } }) =>
       refused !== "" && known !== undefined && known.applied === refused && known.lastGood !== refused,
     hasNoDesiredPlan: ({ context }) => context.wanted === "",
     isUpToDate: ({ context }) => context.form === "delta" && context.known?.applied === context.wanted,
@@ -279,8 +279,8 @@ export const podApplyMachine = setup({
         },
         deciding: {
           always: [
-            { guard: "mustReadPodState", target: "reading" },
-            { guard: "mustRevertRejectedPlan", target: "reverting" },
+            { guard: "isPodStateUnknownOrDriftCheckRequested", target: "reading" },
+            { guard: "hasAppliedRejectedPlanWithoutReload", target: "reverting" },
             { guard: "hasNoDesiredPlan", target: "idle" },
             {
               guard: "isUpToDateButUnreported",

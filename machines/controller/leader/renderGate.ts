@@ -121,15 +121,18 @@ const gate = setup({
     didCheckPass: ({ context }) => verdictFor(context, context.checking)?.passed === true,
     hasCandidatePassed: ({ context }) => verdictFor(context, context.candidate.planId)?.passed === true,
     hasCandidateFailed: ({ context }) => verdictFor(context, context.candidate.planId)?.passed === false,
-    isNewPlanAlreadyChecked: ({ context }, params: { planId: string }) =>
+    isIncomingPlanAlreadyChecked: ({ context }, params: { planId: string }) =>
       verdictFor(context, params.planId) !== undefined,
-    hasNewPlanPassed: ({ context }, params: { planId: string }) => verdictFor(context, params.planId)?.passed === true,
-    isNewPlanBeingChecked: ({ context }, params: { planId: string }) => context.checking === params.planId,
-    isNewPlanConfigChangeOrCrashRisk: ({ context }, params: { planId: string; reasons: readonly TriggerReason[] }) =>
-      params.reasons.includes("configuration") || context.isRisky(params.planId),
+    hasIncomingPlanPassed: ({ context }, params: { planId: string }) =>
+      verdictFor(context, params.planId)?.passed === true,
+    isIncomingPlanBeingChecked: ({ context }, params: { planId: string }) => context.checking === params.planId,
+    isIncomingPlanConfigChangeOrCrashRisk: (
+      { context },
+      params: { planId: string; reasons: readonly TriggerReason[] },
+    ) => params.reasons.includes("configuration") || context.isRisky(params.planId),
     isCandidateConfigChangeOrCrashRisk: ({ context: { candidate, isRisky } }) =>
       candidate.reasons.includes("configuration") || isRisky(candidate.planId),
-    isFatalHAProxyErrorWhileNewestPlanUnchecked: ({ context }, { message }: { message: string }) =>
+    isFatalHAProxyErrorWhileCandidateUnchecked: ({ context }, { message }: { message: string }) =>
       message.includes("[ALERT]") && verdictFor(context, context.candidate.planId) === undefined,
     tooManyChecksCancelled: ({ context }) => context.superseded >= context.maxSuperseded,
     hasNewerCandidate: ({ context }) => context.candidate.planId !== context.checking,
@@ -144,7 +147,7 @@ const gate = setup({
 
 const propose = { type: "setCandidate", params: ({ event }: { event: Rendered }) => event } as const;
 const inCheck = {
-  type: "isNewPlanBeingChecked",
+  type: "isIncomingPlanBeingChecked",
   params: ({ event }: { event: Rendered }) => ({ planId: event.planId }),
 } as const;
 const check = {
@@ -173,18 +176,21 @@ const refuse = ["announceRefused", "announceHeld", "storeRejectedPlan"] as const
 const pin = ["announceRefused", "announcePinned", "storeRejectedPlan"] as const;
 
 const hasPassed = {
-  guard: { type: "hasNewPlanPassed", params: ({ event }: { event: Rendered }) => ({ planId: event.planId }) },
+  guard: { type: "hasIncomingPlanPassed", params: ({ event }: { event: Rendered }) => ({ planId: event.planId }) },
 } as const;
 
 /** For the `open` state: releases a new plan at once, unless it must be checked first or already has a result. */
 const releaseUnchecked = [
   {
-    guard: { type: "isNewPlanConfigChangeOrCrashRisk", params: ({ event }: { event: Rendered }) => event },
+    guard: { type: "isIncomingPlanConfigChangeOrCrashRisk", params: ({ event }: { event: Rendered }) => event },
     target: "deciding",
     actions: propose,
   },
   {
-    guard: { type: "isNewPlanAlreadyChecked", params: ({ event }: { event: Rendered }) => ({ planId: event.planId }) },
+    guard: {
+      type: "isIncomingPlanAlreadyChecked",
+      params: ({ event }: { event: Rendered }) => ({ planId: event.planId }),
+    },
     target: "deciding",
     actions: propose,
   },
@@ -245,7 +251,7 @@ export const renderGateMachine = gate.createMachine({
         // A pod's HAProxy rejected a plan, so check before deploying more. Later plans would fail there too, and their
         // endpoint changes would be lost with them.
         "POD.FAILED": {
-          guard: { type: "isFatalHAProxyErrorWhileNewestPlanUnchecked", params: ({ event }) => event },
+          guard: { type: "isFatalHAProxyErrorWhileCandidateUnchecked", params: ({ event }) => event },
           target: "closed.deciding",
         },
       },

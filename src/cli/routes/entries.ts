@@ -1,4 +1,7 @@
-/** Finds the routes in the rendered maps. base/routing.yaml and gateway/haproxy/maps.yaml have their formats. */
+/**
+ * Finds the routes in the rendered HAProxy map files. The bundled templates that write these maps define their keys and
+ * values: base/routing.yaml and gateway/haproxy/maps.yaml in charts/haptic/charts/libraries.
+ */
 import { baseName, type PlanFile, type RenderPlan } from "../../plan/index.ts";
 import { patternOf, type RouteData, type Step } from "../explain/route-data.ts";
 import { forEachSliced, mapEntries } from "./plan-text.ts";

@@ -1,4 +1,4 @@
-/** Splits haproxy.cfg text at section headers, so that a processor can work section by section. */
+/** Splits haproxy.cfg text at section headers, so that a post-processor can work section by section. */
 import { sectionKeyword } from "../../plan/index.ts";
 
 export interface SectionCut {

@@ -45,7 +45,7 @@ export interface MoreLoad {
 export interface LoadReport {
   readonly requests: number;
   readonly failed: number;
-  /** Refused requests that succeeded when retried. */
+  /** Retries of requests that HAProxy refused without processing them, as with an HTTP/2 GOAWAY during a reload. */
   readonly repeated: number;
   readonly failures: readonly string[];
   readonly parts: readonly string[];
