@@ -138,7 +138,9 @@ export async function startStage(host: string, spec = {}) {
   const files = [...readdirSync(join(ROOT, "crds")).map((file) => `crds/${file}`), "examples/gateway/crds.yaml"];
   for (const file of files)
     for (const document of parseAllDocuments(readFileSync(join(ROOT, file), "utf8"))) stage.put(document.toJS());
-  await sleep(0);
+  const isEstablished = ({ status }) =>
+    status?.conditions?.some(({ type, status }) => type === "Established" && status === "True");
+  while (!api.objects.list("apiextensions.k8s.io/v1", "CustomResourceDefinition").every(isEstablished)) await sleep(5);
   const own = emptyConfig();
   // Disable leader election, because jumps of the simulated clock would expire the Lease.
   Object.assign(own.spec, { controller: { leaderElection: { enabled: false } }, ...spec });
