@@ -123,10 +123,10 @@ export const agentMachine = setup({
     hasQueuedStart: ({ context }) => context.starts.length > 0,
     doesWorkerDifferFromAppliedPlan: (_args, params: { end: CheckpointResult }) => params.end === "diverged",
     hasUnwrittenChanges: (_args, params: { end: CheckpointResult }) => params.end === "more",
-    isReloadPending: (_args, params: { end: CheckpointResult }) => params.end === "reloadPending",
+    doWrittenFilesStillNeedReload: (_args, params: { end: CheckpointResult }) => params.end === "reloadPending",
     workerNeedsReload: (_args, params: { value: boolean }) => params.value,
     applyNeedsReload: (_args, params: { next: "done" | "reload" }) => params.next === "reload",
-    isWorkerLost: (_args, params: { end: "loaded" | "refused" | "lost" }) => params.end === "lost",
+    isHAProxyUnreachable: (_args, params: { end: "loaded" | "refused" | "lost" }) => params.end === "lost",
     isReloadAllowedNow: stateIn({ ready: { pacing: "open" } }),
     isReloadRequestedAndIntervalOver: stateIn({ ready: { pacing: "due" } }),
     wasReloadRequested: stateIn({ ready: { pacing: { quiet: { wish: "pending" } } } }),
@@ -310,7 +310,7 @@ export const agentMachine = setup({
                 input: ({ context }) => ({ id: context.current, attempts: context.reloadAttempts }),
                 onDone: [
                   {
-                    guard: { type: "isWorkerLost", params: ({ event }) => ({ end: event.output.end }) },
+                    guard: { type: "isHAProxyUnreachable", params: ({ event }) => ({ end: event.output.end }) },
                     target: "#agent.detached",
                   },
                   { target: "idle" },
@@ -361,7 +361,7 @@ export const agentMachine = setup({
                     target: "dirty",
                   },
                   {
-                    guard: { type: "isReloadPending", params: ({ event }) => ({ end: event.output }) },
+                    guard: { type: "doWrittenFilesStillNeedReload", params: ({ event }) => ({ end: event.output }) },
                     target: "clean",
                     actions: raise({ type: "RELOAD.OWED" }),
                   },

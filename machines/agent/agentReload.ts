@@ -68,7 +68,7 @@ export const agentReloadMachine = setup({
     respondWithError: (_args, _params: { readonly id: number | undefined; readonly error: unknown }) => {},
   },
   guards: {
-    isReloadPending: (_args, params: { isPending: boolean }) => params.isPending,
+    doWrittenFilesStillNeedReload: (_args, params: { isPending: boolean }) => params.isPending,
     didReloadSucceed: (_args, params: { ok: boolean }) => params.ok,
     rollbackNeedsReload: (_args, params: { touched: boolean }) => params.touched,
     wasRolledBack: ({ context }) => context.restored,
@@ -89,7 +89,7 @@ export const agentReloadMachine = setup({
         input: ({ context }) => ({ id: context.id }),
         onDone: [
           {
-            guard: { type: "isReloadPending", params: ({ event }) => ({ isPending: event.output }) },
+            guard: { type: "doWrittenFilesStillNeedReload", params: ({ event }) => ({ isPending: event.output }) },
             target: "loading",
           },
           { target: "answering", actions: "setResultRejectedIfRolledBackElseLoaded" },

@@ -41,9 +41,9 @@ export interface IsolatorInput {
 }
 
 interface IsolatorContext extends IsolatorInput {
-  readonly isSearchDue: boolean;
-  readonly isRetryDue: boolean;
-  readonly isSweepDue: boolean;
+  readonly isSearchRequested: boolean;
+  readonly isRetryRequested: boolean;
+  readonly isSweepRequested: boolean;
   /** Ids of the rejected plans (render outputs) that pods may still run. */
   readonly refused: readonly string[];
   readonly tookMs: number;
@@ -70,12 +70,12 @@ export const isolatorMachine = setup({
   },
   actors: { isolate: provided<undefined>(), retry: provided<{ all: boolean }>() },
   actions: {
-    requestSearch: assign({ isSearchDue: true }),
-    requestRetry: assign({ isRetryDue: true }),
-    requestSweep: assign({ isSweepDue: true }),
-    clearSearchRequest: assign({ isSearchDue: false }),
-    clearRetryRequest: assign({ isRetryDue: false }),
-    clearSweepAndRetryRequests: assign({ isSweepDue: false, isRetryDue: false }),
+    requestSearch: assign({ isSearchRequested: true }),
+    requestRetry: assign({ isRetryRequested: true }),
+    requestSweep: assign({ isSweepRequested: true }),
+    clearSearchRequest: assign({ isSearchRequested: false }),
+    clearRetryRequest: assign({ isRetryRequested: false }),
+    clearSweepAndRetryRequests: assign({ isSweepRequested: false, isRetryRequested: false }),
     // Keep at most two. Only the first can have been deployed, because after a rejection each plan must pass its check
     // first.
     storeRejectedPlan: assign(({ context }, { planId }: { planId: string }) => ({
@@ -91,9 +91,9 @@ export const isolatorMachine = setup({
     logError: (_args, _params: { error: unknown }) => {},
   },
   guards: {
-    isSearchDue: ({ context }) => context.isSearchDue,
-    isRetryDue: ({ context }) => context.isRetryDue,
-    isSweepDue: ({ context }) => context.isSweepDue,
+    isSearchRequested: ({ context }) => context.isSearchRequested,
+    isRetryRequested: ({ context }) => context.isRetryRequested,
+    isSweepRequested: ({ context }) => context.isSweepRequested,
     hasQuarantinedObjects: ({ context }) => context.hasRejections(),
     doesRenderPassAfterIsolation: (_, report: IsolationReport) => report.isValid,
     isFatalHAProxyError: (_, { message }: { message: string }) => message.includes("[ALERT]"),
@@ -108,9 +108,9 @@ export const isolatorMachine = setup({
   id: "isolator",
   context: ({ input }) => ({
     ...input,
-    isSearchDue: false,
-    isRetryDue: false,
-    isSweepDue: false,
+    isSearchRequested: false,
+    isRetryRequested: false,
+    isSweepRequested: false,
     refused: [],
     tookMs: 0,
   }),
@@ -133,13 +133,13 @@ export const isolatorMachine = setup({
       initial: "background",
       states: {
         background: {
-          always: { guard: "isSearchDue", target: "searching" },
+          always: { guard: "isSearchRequested", target: "searching" },
           initial: "idle",
           states: {
             idle: {
               always: [
-                { guard: "isSweepDue", target: "sweeping" },
-                { guard: "isRetryDue", target: "retrying" },
+                { guard: "isSweepRequested", target: "sweeping" },
+                { guard: "isRetryRequested", target: "retrying" },
               ],
             },
             retrying: {

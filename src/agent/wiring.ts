@@ -123,7 +123,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       removals,
       computeReloadDelayForOldWorkers: fromPromise(() => deps.weigh()),
     },
-    guards: { isWorkerLost: (_, { end }) => end === "lost" || store.session?.closed !== false },
+    guards: { isHAProxyUnreachable: (_, { end }) => end === "lost" || store.session?.closed !== false },
     actions: {
       rejectAsBusy: (_, { id }) => handler.reject([id], "too many applies are waiting"),
       rejectAsUnavailable: (_, { ids }) => handler.reject(ids, "HAProxy is not running"),

@@ -9,7 +9,12 @@ modelTests({
   machine: isolatorMachine,
   input: { hasRejections: () => true },
   variants: { rejections: {}, none: { input: { hasRejections: () => false } } },
-  key: ({ isSearchDue, isRetryDue, isSweepDue, refused }) => [isSearchDue, isRetryDue, isSweepDue, refused],
+  key: ({ isSearchRequested, isRetryRequested, isSweepRequested, refused }) => [
+    isSearchRequested,
+    isRetryRequested,
+    isSweepRequested,
+    refused,
+  ],
   events: [
     ...[
       "RENDER.FAILED",

@@ -126,11 +126,11 @@ const gate = setup({
     hasIncomingPlanPassed: ({ context }, params: { planId: string }) =>
       verdictFor(context, params.planId)?.passed === true,
     isIncomingPlanBeingChecked: ({ context }, params: { planId: string }) => context.checking === params.planId,
-    isIncomingPlanConfigChangeOrCrashRisk: (
+    isIncomingPlanFromNewTemplatesOrMayCrashHAProxy: (
       { context },
       params: { planId: string; reasons: readonly TriggerReason[] },
     ) => params.reasons.includes("configuration") || context.isRisky(params.planId),
-    isCandidateConfigChangeOrCrashRisk: ({ context: { candidate, isRisky } }) =>
+    isCandidateFromNewTemplatesOrMayCrashHAProxy: ({ context: { candidate, isRisky } }) =>
       candidate.reasons.includes("configuration") || isRisky(candidate.planId),
     isFatalHAProxyErrorWhileCandidateUnchecked: ({ context }, { message }: { message: string }) =>
       message.includes("[ALERT]") && verdictFor(context, context.candidate.planId) === undefined,
@@ -182,7 +182,10 @@ const hasPassed = {
 /** For the `open` state: releases a new plan at once, unless it must be checked first or already has a result. */
 const releaseUnchecked = [
   {
-    guard: { type: "isIncomingPlanConfigChangeOrCrashRisk", params: ({ event }: { event: Rendered }) => event },
+    guard: {
+      type: "isIncomingPlanFromNewTemplatesOrMayCrashHAProxy",
+      params: ({ event }: { event: Rendered }) => event,
+    },
     target: "deciding",
     actions: propose,
   },
@@ -269,7 +272,7 @@ export const renderGateMachine = gate.createMachine({
               actions: ["selectCandidateForCheck", "releaseCandidate", "announcePassed"],
             },
             // The candidate arrived while an older plan was being checked, and that plan has passed.
-            { guard: "isCandidateConfigChangeOrCrashRisk", target: "#renderGate.closed.deciding" },
+            { guard: "isCandidateFromNewTemplatesOrMayCrashHAProxy", target: "#renderGate.closed.deciding" },
             { target: "settling", actions: "releaseCandidate" },
           ],
         },

@@ -58,14 +58,14 @@ export const statusWriterMachine = setup({
     resetAttempts: assign({ attempt: 0 }),
     countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
   },
-  guards: { isConditionOutdated: ({ context }) => context.differs() },
+  guards: { isValidatedConditionOutdated: ({ context }) => context.differs() },
   delays: { backoff: ({ context }) => context.backoffMs(context.attempt) },
 }).createMachine({
   id: "statusWriter",
   context: ({ input }) => ({ ...input, attempt: 0 }),
   initial: "looking",
   states: {
-    looking: { always: [{ guard: "isConditionOutdated", target: "writing" }, { target: "idle" }] },
+    looking: { always: [{ guard: "isValidatedConditionOutdated", target: "writing" }, { target: "idle" }] },
     idle: {
       on: {
         "CONFIG.LOADED": "looking",

@@ -99,7 +99,7 @@ export function checksumOfFiles(files: Files, changes: Changes<IndexedFile> = []
   return formatChecksum(sum);
 }
 
-/** False if a new file at `path` certainly is neither a directory of the set nor below one of its files. */
+/** Whether `path` may be an existing directory or have an existing file as a parent. False positives are possible. */
 export function mayCollide(files: Files, path: string): boolean {
   return indexOf(files).directories.has(path) || parentsOf(path).some((parent) => files.has(parent));
 }

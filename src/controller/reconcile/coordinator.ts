@@ -15,8 +15,8 @@ import type { FaultReporter } from "../status/fault-reporter.ts";
 import type { Term } from "../leader/term.ts";
 
 /**
- * The timeout for reading the previous leader's rejected objects. The first render, with any endpoint changes, waits
- * for it.
+ * The timeout for reading the previous leader's rejected objects. It is short, because the first render and all
+ * endpoint updates wait for this read.
  */
 const RESTORE_MS = 2_000;
 

@@ -25,7 +25,7 @@ export interface EndpointUpdaterDeps {
   readonly namespace: string;
   /** Selects the objects that this configuration manages. */
   readonly managedBy: string;
-  /** The kinds that `k8sResources` has written. */
+  /** The kinds and namespaces of the objects created from the configuration's `spec.k8sResources` templates. */
   readonly scopes: () => readonly Scope[];
   /** `isAccepted` is false while the only known selector is that of a configuration that does not load. */
   readonly podSelector: () => { readonly labels: Readonly<Record<string, string>>; readonly isAccepted: boolean };

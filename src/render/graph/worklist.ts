@@ -49,7 +49,7 @@ export class Worklist {
     }
   }
 
-  /** Queues the readers of a dependency key. */
+  /** Queues every node that read the value identified by `key`. */
   invalidate(key: string, cause = ""): void {
     if (this.#invalidated.has(key)) return;
     const readers = this.#graph.dependencies.readers(key);
