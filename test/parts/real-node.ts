@@ -127,6 +127,17 @@ export interface NodeOptions {
   readonly loadBalancer?: boolean;
 }
 
+/** Stops the node and deletes its folder when this process ends, even by SIGKILL. The pipe to `cat` closes then. */
+function stopOnExit(folder: string): ChildProcess {
+  const command = 'cat; "$0" stop "$1"; rm -rf "$1"';
+  const watchdog = spawn("sh", ["-c", command, script, folder], {
+    detached: true,
+    stdio: ["pipe", "ignore", "ignore"],
+  });
+  watchdog.unref();
+  return watchdog;
+}
+
 /** Starts a node and imports these image archives. */
 export async function realNode(images: readonly string[], options: NodeOptions = {}): Promise<RealNode> {
   const folder = await mkdtemp(join(tmpdir(), "haptic-node-"));
@@ -146,6 +157,7 @@ export async function realNode(images: readonly string[], options: NodeOptions =
   const archives = [...system.map(({ archive }) => archive), ...images];
   const box = (command: readonly string[]): ChildProcess =>
     spawn(script, ["exec", folder, ...command], { env: environment, stdio: "pipe" });
+  const watchdog = stopOnExit(folder);
   const node: RealNode = {
     folder,
     spawn: box,
@@ -173,6 +185,7 @@ export async function realNode(images: readonly string[], options: NodeOptions =
     stop: async () => {
       await run(script, ["stop", folder]).catch(() => undefined);
       await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+      watchdog.stdin!.end();
     },
   };
   try {
