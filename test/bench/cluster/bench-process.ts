@@ -1,7 +1,7 @@
 /** `npm run bench`: for each size, starts a kube-apiserver in a network namespace and runs the measurements inside it. */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { locateHaproxy } from "../../../src/haproxy/index.ts";
@@ -9,6 +9,13 @@ import { crdFiles } from "../../conformance/cluster.ts";
 import { isMissing, programPath, providePrograms, realControlPlane } from "../../parts/index.ts";
 import { comparesWithTraefik, exitWith, isSelected, options } from "./options.ts";
 import { printFigures, printTargets } from "./report.ts";
+
+try {
+  if (options.logs) mkdirSync(options.logs, { recursive: true });
+  if (options.json) appendFileSync(options.json, "");
+} catch (error) {
+  exitWith(`--logs and --json need writable paths: ${error.message}`);
+}
 
 const haproxy = await locateHaproxy({ wanted: "3.4", environment: process.env, say: console.error });
 const missingHelm = await providePrograms(["helm"]);
@@ -73,6 +80,10 @@ try {
     results.push(await measureCluster(...cluster));
     printFigures(results.at(-1));
   }
+} catch (error) {
+  if (!interruption.signal.aborted) throw error;
+  console.error("The benchmark was interrupted.");
+  process.exitCode = 130;
 } finally {
   if (results.length > 0) printTargets(results);
   if (options.json) writeFileSync(options.json, `${JSON.stringify({ options, results }, null, 2)}\n`);

@@ -19,12 +19,9 @@ export const CONFIG = reference("haproxy-haptic.org/v1alpha1", "HAProxyTemplateC
 export const LEASE = reference("coordination.k8s.io/v1", "Lease", "haptic");
 
 function chartValues() {
-  const names = options.library.includes("all") ? catalog.map(({ name }) => name) : options.library;
-  const libraries = names.map((name) => {
-    const library = catalog.find((each) => each.name === name);
-    if (!library) throw new Error(`--library: "${name}" is not one of ${catalog.map((each) => each.name).join(", ")}`);
-    return [library.valuesKey, { enabled: true }];
-  });
+  const libraries = catalog
+    .filter(({ name }) => options.library.includes(name) || options.library.includes("all"))
+    .map(({ valuesKey }) => [valuesKey, { enabled: true }]);
   return {
     controller: {
       templateLibraries: Object.fromEntries(libraries),

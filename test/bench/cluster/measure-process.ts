@@ -65,7 +65,7 @@ await step("filling the cluster", fillCluster);
 if (isSelected("endpoints")) await record("write to watch", results.haptic, measureWriteToWatch);
 if (comparesWithTraefik) await record("Traefik", results.traefik, measureTraefik);
 
-const coldStart = await step("cold-start", () => measureColdStart(haptic));
+const coldStart = await step("starting HAPTIC", () => measureColdStart(haptic));
 if (isSelected("cold-start")) Object.assign(results.haptic, coldStart);
 for (const [row, measure] of STEPS.filter(([row]) => isSelected(row))) {
   await record(row, results.haptic, async () => {

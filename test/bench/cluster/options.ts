@@ -1,5 +1,6 @@
 /** The flags, which docs/development/benchmarking.md describes. */
 import { parseArgs } from "node:util";
+import { catalog } from "../../cluster/chart/render.ts";
 
 const ROWS = [
   "cold-start",
@@ -16,29 +17,47 @@ const ROWS = [
   "httproutes",
 ];
 
-const { values } = parseArgs({
-  options: {
-    only: { type: "string" },
-    sizes: { type: "string", default: "1000,10000" },
-    burst: { type: "string", default: "1000" },
-    httproutes: { type: "string", default: "5000" },
-    kind: { type: "string", default: "ingress" },
-    library: { type: "string", multiple: true, default: [] },
-    rounds: { type: "string", default: "15" },
-    replicas: { type: "string", default: "2" },
-    expiring: { type: "boolean", default: false },
-    tls: { type: "boolean", default: true },
-    traefik: { type: "boolean", default: true },
-    json: { type: "string" },
-    logs: { type: "string" },
-    profile: { type: "boolean", default: false },
-  },
-  allowNegative: true,
-});
+const FLAGS = {
+  only: { type: "string" },
+  sizes: { type: "string", default: "1000,10000" },
+  burst: { type: "string", default: "1000" },
+  httproutes: { type: "string", default: "5000" },
+  kind: { type: "string", default: "ingress" },
+  library: { type: "string", multiple: true, default: [] },
+  rounds: { type: "string", default: "15" },
+  replicas: { type: "string", default: "2" },
+  expiring: { type: "boolean", default: false },
+  tls: { type: "boolean", default: true },
+  traefik: { type: "boolean", default: true },
+  json: { type: "string" },
+  logs: { type: "string" },
+  profile: { type: "boolean", default: false },
+  help: { type: "boolean", default: false },
+} as const;
+
+const USAGE = `Flags: ${Object.keys(FLAGS)
+  .map((flag) => (["tls", "traefik"].includes(flag) ? `--no-${flag}` : `--${flag}`))
+  .join(", ")}
+Rows: ${ROWS.join(", ")}
+docs/development/benchmarking.md describes them.`;
 
 export function exitWith(message: string): never {
   console.error(message);
   process.exit(1);
+}
+
+function parseFlags() {
+  try {
+    return parseArgs({ options: FLAGS, allowNegative: true }).values;
+  } catch (error) {
+    return exitWith(`${error.message}\n${USAGE}`);
+  }
+}
+
+const values = parseFlags();
+if (values.help) {
+  console.log(USAGE);
+  process.exit(0);
 }
 
 function parseCount(flag: string, text = values[flag], minimum = 1): number {
@@ -69,3 +88,6 @@ for (const row of options.only) if (!ROWS.includes(row)) exitWith(`--only: "${ro
 if (!["ingress", "httproute"].includes(options.kind)) exitWith("--kind must be ingress or httproute");
 if (options.replicas < 2 && isSelected("failover", "failover-kill")) exitWith("A failover needs --replicas 2 or more");
 if (options.profile && !options.logs) exitWith("--profile needs --logs DIR");
+const libraries = [...catalog.map(({ name }) => name), "all"];
+for (const name of options.library)
+  if (!libraries.includes(name)) exitWith(`--library: "${name}" is not one of ${libraries.join(", ")}`);

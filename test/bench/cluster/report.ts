@@ -8,7 +8,8 @@ export function printFigures(result): void {
   const rows = {};
   for (const proxy of ["haptic", "traefik"])
     for (const [name, value] of Object.entries(result[proxy])) (rows[name] ??= {})[proxy] = round(value ?? Number.NaN);
-  console.log(`\n${titleOf(result)}; times are in ms, and the phases of a cold start count from its beginning`);
+  const phases = "cold start" in rows ? ", and the phases of a cold start count from its beginning" : "";
+  console.log(`\n${titleOf(result)}; times are in ms${phases}`);
   console.table(rows);
 }
 
@@ -27,7 +28,7 @@ export function printTargets(results): void {
       };
     }
     if (Object.keys(rows).length > 0) {
-      console.log(`\nTargets at ${titleOf(result)}`);
+      console.log(`\nTargets at ${titleOf(result)}; times are in ms`);
       console.table(rows, ["value", "baseline", "ratio", "target", "met"]);
     }
     if (result.failed.length > 0) console.log(`Failed at ${titleOf(result)}: ${result.failed.join(", ")}`);

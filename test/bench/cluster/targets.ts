@@ -24,7 +24,7 @@ export function comparisons({ kind, size, haptic, traefik }, smallest): Comparis
   const count = (name, atMost) => ({ name, value: haptic[name], atMost });
   const bySize = (limits) => (kind === "ingress" ? limits[size] : undefined);
   const growth = (name, read, atMost) => ({
-    name: `${name} / at ${smallest.size}`,
+    name: `${name} / with ${smallest.size} routes`,
     value: read(haptic, size),
     baseline: size > smallest.size ? read(smallest.haptic, smallest.size) : Number.NaN,
     atMost,
@@ -33,8 +33,8 @@ export function comparisons({ kind, size, haptic, traefik }, smallest): Comparis
     (figures[`cold start: ${to}`] - figures[`cold start: ${from}`]) / routes;
   return [
     toTraefik("cold start", bySize({ 1000: 3, 10_000: 0.5 })),
-    growth("start per route", perRoute("listed", "first response"), 1),
-    growth("status per route", perRoute("first response", "all statuses"), 1),
+    growth("per route: listed to first response", perRoute("listed", "first response"), 1),
+    growth("per route: first response to all statuses", perRoute("first response", "all statuses"), 1),
     ratio("new pod", "new pod: HAProxy's own load", 1.3, "HAProxy's own load"),
     ...["SIGTERM", "SIGKILL"].flatMap((signal) => [
       ratio(`${signal}: change served`, `${signal}: Lease handover`, 1.3, "Lease handover"),
@@ -47,7 +47,12 @@ export function comparisons({ kind, size, haptic, traefik }, smallest): Comparis
     ...["leader", "standby", "agent", "HAProxy"].map((name) =>
       ratio(`memory: ${name} container peak, MiB`, `memory: ${name} container limit, MiB`, 1, "limit"),
     ),
-    ratio("Ingress burst: time per Ingress", "Ingress burst: time per Ingress at a tenth", 1, "at a tenth"),
+    ratio(
+      "Ingress burst: time per Ingress",
+      "Ingress burst: time per Ingress at a tenth",
+      1,
+      "in a tenth of the burst",
+    ),
     count("Ingress burst: not admitted", 0),
     count("Ingress burst: reloads", 0),
     { ...ratio("endpoint burst: events per second", "intended"), baseline: options.burst, atLeast: 0.95 },

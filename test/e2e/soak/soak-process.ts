@@ -50,7 +50,10 @@ function settings(): Settings {
     snapshots: values.snapshots,
   };
   for (const [name, value] of Object.entries(given))
-    if (typeof value === "number" && !(value > 0)) throw new Error(`--${name}: not a number above 0`);
+    if (typeof value === "number" && !(value > 0)) {
+      console.error(`--${name} must be a number above 0`);
+      process.exit(1);
+    }
   process.env["HAPTIC_SOAK"] = JSON.stringify(given);
   return given;
 }
