@@ -23,7 +23,8 @@ export function resolvePlain(text: string): Scalar {
   if (keyword !== undefined) return keyword;
   if (!/^[-+.\d]/.test(text)) return text;
   const digits = text.replaceAll(text.startsWith(".") ? /(?<=\d)_(?=\d)/g : /_/g, "");
-  const [, sign, magnitude] = INTEGER.exec(digits) ?? [];
+  // kubectl also accepts the sign after a binary prefix, as in `0b-1`.
+  const [, sign, magnitude] = INTEGER.exec(digits.replace(/^(0b)([-+])/, "$2$1")) ?? [];
   if (magnitude !== undefined) {
     const value = BigInt(magnitude.replace(/^0(?=\d)/, "0o"));
     if (value < 2n ** 64n) return narrowInteger(sign === "-" ? -value : value);
