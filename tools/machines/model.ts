@@ -110,8 +110,17 @@ const wordsOf = ({ event, guard, actions, targetLabel }: TransitionModel): strin
   ...(targetLabel === undefined ? [] : [`→ ${targetLabel}`]),
 ];
 
+/** Breaks a long guard name at the first capital letter after its middle, to keep the picture narrow. */
+function splitLongGuard(line: string): string[] {
+  if (!/^\[\w{31,}]$/.test(line)) return [line];
+  const middle = Math.floor(line.length / 2) - 2;
+  const offset = line.slice(middle).search(/(?<=[a-z])[A-Z]/);
+  return offset === -1 ? [line] : [line.slice(0, middle + offset), line.slice(middle + offset)];
+}
+
 /** The lines of an arrow's label. */
-export const labelOf = (transition: TransitionModel): string[] => wrap(wordsOf(transition), LABEL_COLUMNS);
+export const labelOf = (transition: TransitionModel): string[] =>
+  wrap(wordsOf(transition), LABEL_COLUMNS).flatMap(splitLongGuard);
 
 /** The lines below a state's name: its invokes, entry and exit actions, and transitions without an arrow. */
 export const detailsOf = (node: StateModel): string[] =>
