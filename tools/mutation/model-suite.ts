@@ -1,9 +1,19 @@
 /** Runs the assertions of test/model/ID.test.ts against mutants of its machine. */
-import type { AnyStateMachine } from "xstate";
+import { type AnyStateMachine, StateMachine } from "xstate";
 import { explore, runScenario } from "../../test/model/harness/checks.ts";
 
 /** The time limit for tests, because a mutant may never do what a test waits for. */
 const TIMEOUT_MS = 5_000;
+
+/** A mutant can make actors restart one another endlessly. No timer fires then, so transitions are limited too. */
+const MAX_TRANSITIONS = 20_000;
+let transitionsLeft = Infinity;
+// oxlint-disable-next-line typescript/unbound-method -- called with `apply`
+const { transition } = StateMachine.prototype;
+StateMachine.prototype.transition = function limitedTransition(...args): ReturnType<typeof transition> {
+  if (--transitionsLeft < 0) throw new Error(`more than ${MAX_TRANSITIONS} transitions`);
+  return transition.apply(this, args);
+};
 
 type UvuRun = () => Promise<readonly [errors: string | true, ...counts: number[]]>;
 const queue: (UvuRun | null)[] = [];
@@ -22,6 +32,7 @@ async function suitesFail(
   const write = process.stdout.write.bind(process.stdout);
   Object.assign(original, mutant);
   process.stdout.write = () => true;
+  transitionsLeft = MAX_TRANSITIONS;
   let timer: NodeJS.Timeout | undefined;
   let fail = (): void => {};
   const failed = new Promise<readonly [string]>((resolve) => {
@@ -36,6 +47,7 @@ async function suitesFail(
     return await Promise.race([new Promise<false>((resolve) => setImmediate(resolve, false)), failed.then(() => true)]);
   } finally {
     clearTimeout(timer);
+    transitionsLeft = Infinity;
     process.off("uncaughtException", fail);
     process.off("unhandledRejection", fail);
     process.stdout.write = write;
