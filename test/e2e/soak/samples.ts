@@ -69,7 +69,9 @@ function complaintOf(text: string): string | undefined {
     parsed = JSON.parse(text) as typeof parsed;
   } catch {
     // HAProxy's own warnings and alerts are not JSON.
-    return /^\[(WARNING|ALERT)\]/.test(text) ? text.replaceAll(/\d+/g, "N") : undefined;
+    return /^\[(WARNING|ALERT)\]/.test(text)
+      ? text.replaceAll(/default_[^\s']+/g, "NAME").replaceAll(/\d+/g, "N")
+      : undefined;
   }
   const { level = 0, msg = "", reason, what, err } = parsed;
   if (level < WARN) return undefined;

@@ -124,7 +124,8 @@ test("a restart of the controller applies nothing, reloads nothing, and checks o
   const pids = await cluster.workerPids();
   await cluster.stopController();
   cluster.startController();
-  await until("the new controller has looked at the pods", async () => (await cluster.counters()).renders > 0);
+  // The start includes the libraries' validation tests.
+  await until("the new controller has rendered", async () => (await cluster.counters()).renders > 0, 120_000);
   await cluster.settled();
   await sleep(2_000);
   const { applies, reloads, checks } = await cluster.counters();
