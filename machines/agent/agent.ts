@@ -130,7 +130,7 @@ export const agentMachine = setup({
     isReloadAllowedNow: stateIn({ ready: { pacing: "open" } }),
     isReloadRequestedAndIntervalOver: stateIn({ ready: { pacing: "due" } }),
     wasReloadRequested: stateIn({ ready: { pacing: { quiet: { wish: "pending" } } } }),
-    doOldWorkersUseTooMuchMemory: (_args, params: { restMs: number }) => params.restMs > 0,
+    mustReloadWaitForOldWorkers: (_args, params: { restMs: number }) => params.restMs > 0,
   },
   delays: {
     reloadInterval: ({ context }) => context.reloadIntervalMs,
@@ -422,7 +422,7 @@ export const agentMachine = setup({
                         onDone: [
                           {
                             guard: {
-                              type: "doOldWorkersUseTooMuchMemory",
+                              type: "mustReloadWaitForOldWorkers",
                               params: ({ event }) => ({ restMs: event.output }),
                             },
                             target: "stretched",

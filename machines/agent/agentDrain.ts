@@ -50,7 +50,7 @@ export const agentDrainMachine = setup({
     disconnectFromWorker: () => {},
   },
   guards: {
-    mayHaveClients: ({ context }) => context.last?.mayHaveClients === true,
+    hadClientsOrOldWorkersAtLastCount: ({ context }) => context.last?.mayHaveClients === true,
     hasIdleConnections: (_args, params: { count: number }) => params.count > 0,
     hasNewConnections: ({ context }, params: { reading: DrainReading }) =>
       connectionsSince(context.last, params.reading) > 0,
@@ -82,7 +82,7 @@ export const agentDrainMachine = setup({
           initial: "looking",
           after: {
             quietPeriod: [
-              { guard: "mayHaveClients", target: "closing" },
+              { guard: "hadClientsOrOldWorkersAtLastCount", target: "closing" },
               {
                 target: "#agentDrain.stopping",
                 actions: { type: "reportDrainResult", params: ({ context }) => ({ end: "quiet", came: context.came }) },

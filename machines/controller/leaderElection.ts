@@ -205,7 +205,7 @@ export const leaderElectionMachine = setup({
   guards: {
     isElectionEnabled: ({ context }) => context.settings.enabled,
     /** The configuration has been accepted or rejected, or election is disabled and there is nothing to wait for. */
-    isLeaseNameKnownAndConfigCheckedOrElectionOff: ({ context }) =>
+    hasLeaseNameAndNeedNotWaitForConfig: ({ context }) =>
       context.settings.leaseName !== "" && (context.isConfigChecked || !context.settings.enabled),
     isFirstAttempt: ({ context }) => !context.hasReadLease && context.attempt === 0,
     hasLeaseName: ({ context }) => context.settings.leaseName !== "",
@@ -271,7 +271,7 @@ export const leaderElectionMachine = setup({
   },
   states: {
     joining: {
-      always: { guard: "isLeaseNameKnownAndConfigCheckedOrElectionOff", target: "electing" },
+      always: { guard: "hasLeaseNameAndNeedNotWaitForConfig", target: "electing" },
       after: { warmUp: { guard: "hasLeaseName", target: "electing" } },
     },
     electing: {

@@ -2,7 +2,7 @@
  * Validates plans (render outputs) with `haproxy -c`. While checks pass (`open`), plans are deployed at once and
  * checked in the background. In all other states a plan must pass before it is deployed. The candidate is the newest
  * rendered plan. The gate is pinned once two different plans in a row were rejected: no new plan is released until one
- * passes. HAProxy marks a fatal error with `[ALERT]`.
+ * passes. HAProxy marks a fatal error with `[ALERT]`. A plan may crash HAProxy if a line has an unclosed quote.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RENDERED, POD.FAILED.
