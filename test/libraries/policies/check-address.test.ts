@@ -8,7 +8,9 @@ import { createServer as createHttp1Server } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
 import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
+import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { needing } from "../../support/skip.ts";
 import { trafficSuite } from "../harness/index.ts";
 import { withEdge } from "../routes/site.ts";
 import { eventually, guarded, onKinds, serviceOf, startPod } from "./fixtures.ts";
@@ -22,7 +24,10 @@ async function listen(server) {
   return { address, port: server.address().port, interval: "100ms" };
 }
 
-if (address !== undefined) {
+if (address === undefined) {
+  needing(test, "needs an IPv4 address other than loopback")("check addresses of route policies");
+  test.run();
+} else {
   let status = 200;
   const respond = (_, response) => response.writeHead(status).end();
   // Checks use the backend's protocol.
