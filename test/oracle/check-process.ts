@@ -8,12 +8,13 @@ import { agreement, type Tally } from "./agreement.ts";
 import { brokenBound } from "./bounds.ts";
 import { brokenCorner } from "./corners.ts";
 import { Coverage } from "./generate/expressions.ts";
+import { wrongKnownResult } from "./known-results.ts";
 
 const { values } = parseArgs({
   options: { programs: { type: "string", default: "3000" }, seed: { type: "string", default: "1" } },
 });
 
-let reason = brokenBound() ?? brokenCorner();
+let reason = brokenBound() ?? wrongKnownResult() ?? brokenCorner();
 const tally: Tally = { programs: 0, compiled: 0, agreed: 0, left: 0 };
 const steps = agreement({ seed: Number(values.seed), coverage: new Coverage() }, tally);
 while (reason === undefined && tally.programs < Number(values.programs)) reason = steps.next().value;

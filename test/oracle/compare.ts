@@ -96,7 +96,7 @@ export function compileFiles(files: Readonly<Record<string, string>>): CompiledS
     },
     hostTypes: {
       Store: STORE,
-      Stores: { members: { pods: "Store" } },
+      Stores: { members: { pods: "Store" }, element: "Store" },
       Shared: {
         methods: {
           ComputeIfAbsent: { signature: "func(key string, make func() any) (any, bool)", suspends: true },

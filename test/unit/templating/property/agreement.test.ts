@@ -9,6 +9,7 @@ import { brokenBound } from "../../../oracle/bounds.ts";
 import { brokenCorner } from "../../../oracle/corners.ts";
 import { Coverage } from "../../../oracle/generate/expressions.ts";
 import { CALLS, WHOLE } from "../../../oracle/generate/functions.ts";
+import { wrongKnownResult } from "../../../oracle/known-results.ts";
 import { isFullTier } from "../../../support/tier.ts";
 
 const LEAST = isFullTier ? 1_000 : 5;
@@ -34,6 +35,10 @@ test("generated programs call every function that the oracle models", () => {
 
 test("the edges of all operators, conversions and guards give what the oracle gives", () => {
   assert.is(brokenCorner(isFullTier ? 1 : 7), undefined);
+});
+
+test("features outside the oracle give their known results", () => {
+  assert.is(wrongKnownResult(), undefined);
 });
 
 test("runs are stopped and interrupted where they must be", () => {
