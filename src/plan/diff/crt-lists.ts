@@ -105,7 +105,10 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
 
 /** HAProxy looks certificates up by server name, so the order matters only among the entries of one name. */
 function hasSameOrderPerName(old: readonly CrtListEntry[], now: readonly CrtListEntry[]): boolean {
-  if (old.some(({ filters }) => filters.length === 0 || filters.some((filter) => filter.startsWith("!")))) return false;
+  const hasMoved = (entry: CrtListEntry, i: number): boolean => entry.line !== now[i]?.line;
+  const reordered = old.slice(old.findIndex(hasMoved), old.findLastIndex(hasMoved) + 1);
+  if (reordered.some(({ filters }) => filters.length === 0 || filters.some((filter) => filter.startsWith("!"))))
+    return false;
   const linesByName = (entries: readonly CrtListEntry[]): Map<string, string> => {
     const lines = new Map<string, string>();
     for (const { filters, line } of entries)
