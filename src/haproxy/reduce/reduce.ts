@@ -61,9 +61,11 @@ export async function reducePlan(
   const [before, after] = [await indexSections(baseline, pause), await indexSections(plan, pause)];
   const [added, removed] = [sectionsNotIn(after, before), sectionsNotIn(before, after)];
   const index = new FileIndex(plan);
+  const maps = baseNames(changed.filter(isEditedMap));
+  const mapWords = new Set(differences.flatMap(({ before: old, after: now }) => wordsOfChangedEntries(old, now)));
   const sections = selectSections(
     after,
-    { added, removed, files: changedFiles, replacedFiles, maps: baseNames(changed.filter(isEditedMap)) },
+    { added, removed, files: changedFiles, replacedFiles, maps, mapWords },
     (words) => wordsInFiles(index.named(words)),
   );
 
@@ -119,6 +121,14 @@ const sharedSections = (index: readonly Span[]): Section[] =>
 
 const wordsInFiles = (files: readonly PlanFile[]): string[] =>
   files.flatMap(({ kind, blocks }) => (kind === "general" ? blocks.flatMap((block) => [...wordsOfBlock(block)]) : []));
+
+/** The words of the entries that only one of two versions of a map has. A value may join several fields. */
+function wordsOfChangedEntries(before: PlanFile | undefined, after: PlanFile | undefined): string[] {
+  const onlyIn = (file?: PlanFile, other?: PlanFile): Piece[] => (file?.kind === "map" ? newEntries(file, other) : []);
+  return [...onlyIn(after, before), ...onlyIn(before, after)]
+    .flatMap(({ text }) => [...wordsOf(text)])
+    .flatMap((word) => [word, ...word.split(/[:;|]/)]);
+}
 
 /**
  * Returns the words of the new configuration lines. The line that names a map decides how its entries are parsed, so

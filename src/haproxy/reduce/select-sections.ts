@@ -11,6 +11,8 @@ export interface SectionChanges {
   readonly removed: readonly Section[];
   /** Base names of the maps whose entries changed. */
   readonly maps: ReadonlySet<string>;
+  /** The words of the map entries that appeared or disappeared. */
+  readonly mapWords: ReadonlySet<string>;
   /** Base names of the other files that changed, appeared or disappeared. */
   readonly files: ReadonlySet<string>;
   /** Those of `files` that the previously validated configuration had too. */
@@ -35,6 +37,9 @@ export function selectSections(
   // Add the sections that name a changed map. HAProxy loads the map while it parses that line, so the backends that
   // inherit such a profile are not needed.
   for (const section of findReferrers(index, changes.maps)) selected.add(section);
+  // A new route can use an unchanged backend that is invalid, if the baseline has not been validated. Removed entries
+  // count too, so that the reverse comparison shows that the baseline has the same fault.
+  for (const section of findNamed(index, changes.mapWords)) selected.add(section);
 
   const seen = new Set<string>();
   for (let pending = [...selected]; pending.length > 0;) {
@@ -42,9 +47,7 @@ export function selectSections(
     for (const section of pending) for (const word of referencesOf(section)) if (!seen.has(word)) names.add(word);
     for (const word of wordsInFiles(names)) names.add(word);
     for (const name of names) seen.add(name);
-    pending = index
-      .filter((span) => intersects(span.names, names))
-      .flatMap(({ sections }) => sections.filter((section) => names.has(section.name) && !selected.has(section)));
+    pending = findNamed(index, names).filter((section) => !selected.has(section));
     for (const section of pending) selected.add(section);
   }
   return selected;
@@ -89,6 +92,12 @@ function findDependents(index: readonly Span[], changed: ReadonlySet<string>): S
     names = new Set(sections.filter(({ keyword }) => keyword === "defaults").map(({ name }) => name));
   }
   return found;
+}
+
+function findNamed(index: readonly Span[], names: ReadonlySet<string>): Section[] {
+  return index
+    .filter((span) => intersects(span.names, names))
+    .flatMap(({ sections }) => sections.filter(({ name }) => names.has(name)));
 }
 
 function findReferrers(index: readonly Span[], names: ReadonlySet<string>): Section[] {

@@ -63,8 +63,16 @@ test("the system starts", async () => {
   const tenants = await Promise.all(["edited", "added", "renewed", "poisoned", "grown"].map(tenant));
   const listeners = [{ name: "http", protocol: "HTTP", port: 80 }];
   const gateway = [gatewayObject("Gateway", "edge", { gatewayClassName: "haptic", listeners }), httpRoute("site", "/")];
-  const workloads = ["mutual", "typo", "latent", "gateway"].flatMap(workload);
+  const workloads = ["mutual", "typo", "latent", "twin", "gateway"].flatMap(workload);
   await system.start([...(await clusterObjects()), ...tenants.flat(), ...workloads, ...gateway], snippets);
+});
+
+test("the standby denies an Ingress that shares the invalid backend of a stored one", async () => {
+  system.put(ingress("twin", "stored", ["/"], BAD_CIPHERS));
+  await isQuarantined("Ingress twin/stored");
+  await system.admitOnStandby();
+  assert.match(await system.submit(ingress("twin", "new", ["/new"], BAD_CIPHERS)), "denied the request");
+  assert.is(await system.submit(ingress("twin", "valid", ["/valid"])), "admitted");
 });
 
 test("a guarded Ingress with a rejected edit keeps its guard and follows its endpoints", async () => {

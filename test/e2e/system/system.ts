@@ -166,6 +166,13 @@ export class System {
     await kube.close();
   }
 
+  /** Admission requests go to the replica that has been ready for the longest time. */
+  async admitOnStandby(): Promise<void> {
+    const url = this.#webhookUrl((await this.leader()).handle);
+    this.#webhook.setReady(url, false);
+    this.#webhook.setReady(url, true);
+  }
+
   /** Kills all controllers before starting new ones, so that no in-memory state survives. */
   async restartAll(): Promise<void> {
     await Promise.all([...this.replicas.keys()].map((name) => this.stopReplica(name, "kill")));
