@@ -59,6 +59,7 @@ export class Churn {
   readonly #services: readonly string[];
   readonly #random: () => number;
   readonly #extra: string[] = [];
+  readonly #changing = new Set<string>();
   #number = 0;
   #stopping = false;
   #loops: Promise<void>[] = [];
@@ -141,6 +142,13 @@ export class Churn {
 
   async #changeEndpoints(among: readonly string[]): Promise<void> {
     const service = this.#pick(among);
+    // Concurrent changes of one Service would restore a removed endpoint, or remove it twice.
+    if (this.#changing.has(service)) return;
+    this.#changing.add(service);
+    await this.#changeEndpointsOf(service).finally(() => this.#changing.delete(service));
+  }
+
+  async #changeEndpointsOf(service: string): Promise<void> {
     const now = [...this.#cluster.endpointsOf(service)];
     const dice = this.#random();
     if (dice < 0.3 && now.length < MOST_ENDPOINTS) now.push(...(await this.#cluster.newEndpoints(service, 1)));
