@@ -127,7 +127,7 @@ export const agentMachine = setup({
     workerNeedsReload: (_args, params: { value: boolean }) => params.value,
     applyNeedsReload: (_args, params: { next: "done" | "reload" }) => params.next === "reload",
     isHAProxyUnreachable: (_args, params: { end: "loaded" | "refused" | "lost" }) => params.end === "lost",
-    isReloadAllowedNow: stateIn({ ready: { pacing: "open" } }),
+    isReloadAllowedAndNoneDue: stateIn({ ready: { pacing: "open" } }),
     isReloadRequestedAndIntervalOver: stateIn({ ready: { pacing: "due" } }),
     wasReloadRequested: stateIn({ ready: { pacing: { quiet: { wish: "pending" } } } }),
     mustReloadWaitForOldWorkers: (_args, params: { restMs: number }) => params.restMs > 0,
@@ -280,7 +280,7 @@ export const agentMachine = setup({
               },
             },
             deciding: {
-              always: [{ guard: "isReloadAllowedNow", target: "reloading" }, { target: "scheduling" }],
+              always: [{ guard: "isReloadAllowedAndNoneDue", target: "reloading" }, { target: "scheduling" }],
             },
             scheduling: {
               entry: raise({ type: "RELOAD.WANTED" }),
