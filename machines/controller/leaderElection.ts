@@ -214,7 +214,7 @@ export const leaderElectionMachine = setup({
       JSON.stringify(params.settings) !== JSON.stringify(context.settings),
     wasLeaseAcquired: (_, params: { reply: ClaimReply }) => params.reply.kind === "taken",
     wasLeaseRenewed: (_, params: { reply: RenewReply }) => params.reply.kind === "renewed",
-    isLeaseFreeOursOrOffered: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
+    isExistingLeaseUnheldOrOursOrOfferedAndWeServe: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
       lease !== undefined && isFree(lease, context.isServing),
     isOwnLeaseOfferedForTakeover: ({ context }) => context.settings.enabled && context.lease?.isYielding === true,
     hasLeaseChanged: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
@@ -302,7 +302,7 @@ export const leaderElectionMachine = setup({
               on: {
                 "LEASE.SEEN": [
                   {
-                    guard: { type: "isLeaseFreeOursOrOffered", params: ({ event }) => event },
+                    guard: { type: "isExistingLeaseUnheldOrOursOrOfferedAndWeServe", params: ({ event }) => event },
                     target: "claiming",
                     actions: { type: "storeLease", params: ({ event }) => event },
                   },
