@@ -38,13 +38,15 @@ function readPurpose(file: string): string {
   return paragraph.replaceAll(/^ \* /gm, "").trimEnd();
 }
 
+const LEGEND = "Numbered transitions of a state are tried in order, and the first whose guard holds is taken.";
+
 const expected = new Map<string, string>();
 for (const { file, machine } of await loadMachines()) {
   const pictures = splitIntoPictures(toModel(machine));
   const sections = pictures.map(
     (picture, index) => `${index === 0 ? "" : `## ${picture.id}\n\n`}\`\`\`mermaid\n${toMermaid(picture)}\`\`\``,
   );
-  const origin = `Generated from \`machines/${file}\` by \`npm run diagrams\`; do not edit.`;
+  const origin = `Generated from \`machines/${file}\` by \`npm run diagrams\`; do not edit. ${LEGEND}`;
   expected.set(`${machine.id}.md`, `${[`# ${machine.id}`, readPurpose(file), origin, ...sections].join("\n\n")}\n`);
   expected.set(`${machine.id}.svg`, await toSvg(pictures));
 }

@@ -3,6 +3,8 @@ import type { AnyStateMachine, AnyStateNode } from "xstate";
 
 export interface TransitionModel {
   readonly event: string;
+  /** The position, from 1, among several transitions of one event. The first whose guard holds is taken. */
+  readonly priority?: number;
   readonly guard: string | undefined;
   readonly actions: readonly string[];
   /** The id of the target state; undefined for a transition without a target. */
@@ -72,9 +74,10 @@ const visit = (node: AnyStateNode): StateModel => {
     exit: node.exit.map(nameOf).filter(isExplicit),
     invoke: node.invoke.map((invoke) => (typeof invoke.src === "string" ? invoke.src : invoke.id)),
     transitions: all.flatMap(([event, transitions]) =>
-      transitions.flatMap((transition) =>
+      transitions.flatMap((transition, index) =>
         (transition.target?.map((target) => target.id) ?? [undefined]).map((target) => ({
           event: formatEvent(event),
+          ...(transitions.length > 1 && { priority: index + 1 }),
           guard: transition.guard === undefined ? undefined : nameOf(transition.guard),
           actions: transition.actions.map(nameOf),
           target,
@@ -103,8 +106,8 @@ function wrap(words: readonly string[], columns: number): string[] {
   return lines;
 }
 
-const wordsOf = ({ event, guard, actions, targetLabel }: TransitionModel): string[] => [
-  ...event.split(/(?<=,) /),
+const wordsOf = ({ event, priority, guard, actions, targetLabel }: TransitionModel): string[] => [
+  ...(priority === undefined ? event.split(/(?<=,) /) : [`(${priority}) ${event}`]),
   ...(guard === undefined ? [] : [`[${guard}]`]),
   ...(actions.length === 0 ? [] : `/ ${actions.join(", ")}`.split(/(?<=,) /)),
   ...(targetLabel === undefined ? [] : [`→ ${targetLabel}`]),

@@ -17,10 +17,9 @@ const EMPTY = { type: "atomic", entry: [], exit: [], invoke: [], transitions: []
 function mergeEvents(transitions: readonly TransitionModel[]): TransitionModel[] {
   const merged = new Map<unknown, TransitionModel>();
   for (const transition of transitions) {
-    const { event, guard, actions, target, targetLabel, edgeIds = [] } = transition;
+    const { event, priority, guard, actions, target, targetLabel, edgeIds = [] } = transition;
     // If an event has several transitions, their order matters, so they are not merged.
-    const hasAlternatives = transitions.some((other) => other !== transition && other.event === event);
-    const key = hasAlternatives ? transition : JSON.stringify([guard, actions, target, targetLabel]);
+    const key = priority === undefined ? JSON.stringify([guard, actions, target, targetLabel]) : transition;
     const first = merged.get(key);
     merged.set(
       key,
