@@ -3,6 +3,7 @@
  * is the output of one render: haproxy.cfg, its other files and a description of its backends. A term is the time
  * during which one replica leads.
  */
+import type { AppliedMode } from "../../src/agent/api.ts";
 
 export type ConfigLoaderEmitted =
   | { readonly type: "CONFIG.LOADED"; readonly version: string; readonly generation: number }
@@ -71,6 +72,19 @@ export type CoordinatorEmitted =
       readonly cause?: "validatorRejected" | "validatorUnavailable";
     };
 
+export interface PodApplied {
+  readonly mode: AppliedMode;
+  /** The pod's worker serves the plan in full, so no reload is pending. */
+  readonly isLoaded: boolean;
+}
+
+export interface PodFailure {
+  /** `configRejected`: the pod's HAProxy failed to load the files. `unavailable`: HAProxy is not running yet or again. */
+  readonly cause: "configRejected" | "unavailable" | "other";
+  /** For people only. */
+  readonly message: string;
+}
+
 export type DeployerEmitted =
   | {
       readonly type: "DEPLOYMENT.COMPLETED";
@@ -81,8 +95,8 @@ export type DeployerEmitted =
       readonly failed: number;
       readonly pending: number;
     }
-  | { readonly type: "POD.APPLIED"; readonly pod: string; readonly planId: string; readonly mode: string }
-  | { readonly type: "POD.FAILED"; readonly pod: string; readonly planId: string; readonly message: string }
+  | ({ readonly type: "POD.APPLIED"; readonly pod: string; readonly planId: string } & PodApplied)
+  | ({ readonly type: "POD.FAILED"; readonly pod: string; readonly planId: string } & PodFailure)
   | { readonly type: "POD.REVERTED"; readonly pod: string; readonly planId: string }
   | { readonly type: "TERM.DEPOSED"; readonly epoch: number };
 

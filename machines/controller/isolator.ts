@@ -1,7 +1,6 @@
 /**
  * Keeps one bad object from blocking the others: searches for it after a failure, and retries quarantined objects after
- * changes. A sweep retries all quarantined objects, not only those that changed. HAProxy marks a fatal error with
- * `[ALERT]`.
+ * changes. A sweep retries all quarantined objects, not only those that changed.
  *
  * Runs as long as the process.
  * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED,
@@ -16,7 +15,7 @@
  * cluster causes no `haproxy -c`.
  */
 import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
-import type { BusEventOf, IsolatorEmitted } from "./events.ts";
+import type { BusEventOf, IsolatorEmitted, PodFailure } from "./events.ts";
 
 export const isolatorReads = [
   "RENDER.FAILED",
@@ -96,7 +95,7 @@ export const isolatorMachine = setup({
     isSweepRequested: ({ context }) => context.isSweepRequested,
     hasQuarantinedObjects: ({ context }) => context.hasRejections(),
     doesRenderPassAfterIsolation: (_, report: IsolationReport) => report.isValid,
-    isFatalHAProxyError: (_, { message }: { message: string }) => message.includes("[ALERT]"),
+    didHAProxyRejectConfig: (_, { cause }: PodFailure) => cause === "configRejected",
   },
   delays: {
     rest: ({ context }) => Math.min(10_000, Math.max(100, 3 * context.tookMs)),
@@ -120,7 +119,7 @@ export const isolatorMachine = setup({
     "GRAPH.FAILED": { actions: "requestSearch" },
     "PLAN.REFUSED": { actions: ["requestSearch", { type: "storeRejectedPlan", params: ({ event }) => event }] },
     // A pod's reload can reject a plan long before the controller's next `haproxy -c` does.
-    "POD.FAILED": { guard: { type: "isFatalHAProxyError", params: ({ event }) => event }, actions: "requestSearch" },
+    "POD.FAILED": { guard: { type: "didHAProxyRejectConfig", params: ({ event }) => event }, actions: "requestSearch" },
     "PLAN.RENDERED": { guard: "hasQuarantinedObjects", actions: "requestRetry" },
     "GRAPH.WARMED": { guard: "hasQuarantinedObjects", actions: "requestRetry" },
     // Retry even if nothing is quarantined yet, because a running search may be about to quarantine an object for lack

@@ -24,7 +24,7 @@ modelTests({
     { type: "PLAN.ABANDONED", planId: "p1", iteration: 1, message: "no" },
     settled("a", "p1", "applied"),
     settled("b", "p1", "failed"),
-    settled("b", "p1", "unchanged"),
+    settled("b", "p1", "applied"),
     settled("a", "p2", "applied"),
     settled("a", "p1", "reverted"),
     { type: "POD.DEPOSED", pod: "a", epoch: 7 },

@@ -3,7 +3,7 @@ import { done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.
 
 const rendered = { type: "PLAN.RENDERED", planId: "full", seq: 7 };
 const expedited = (planId: string, hasMore = false) => done("expedite", { planId, hasMore });
-const podFailed = (message: string) => ({ type: "POD.FAILED", message });
+const podFailed = (cause: string) => ({ type: "POD.FAILED", cause });
 
 modelTests({
   machine: fastLaneMachine,
@@ -11,8 +11,8 @@ modelTests({
   events: [
     rendered,
     ...["RENDER.FAILED", "PLAN.RELEASED", "PLAN.REFUSED", "POD.REVERTED"].map((type) => ({ type })),
-    podFailed("[ALERT] no"),
-    podFailed("timeout"),
+    podFailed("configRejected"),
+    podFailed("other"),
     expedited("partial"),
     expedited("partial", true),
     expedited("", true),
@@ -45,8 +45,8 @@ modelTests({
       [5, "expediting", "starts expedite"],
     ],
     "a rejection by the gate or by a pod's HAProxy starts a pass, and so does a revert": [
-      [podFailed("timeout"), "idle"],
-      ...[podFailed("[ALERT] no"), "PLAN.REFUSED", "POD.REVERTED"].flatMap((event) => [
+      [podFailed("other"), "idle"],
+      ...[podFailed("configRejected"), "PLAN.REFUSED", "POD.REVERTED"].flatMap((event) => [
         [event, "waiting"],
         5,
         [expedited(""), "idle"],

@@ -7,7 +7,7 @@ import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./h
 
 const known = (applied: string, more: Partial<KnownState> = {}): KnownState => ({
   applied,
-  running: applied,
+  isLoaded: true,
   lastGood: "p0",
   blobStored: true,
   drifted: false,
@@ -51,7 +51,7 @@ modelTests({
         apply("p2"),
         done("readState", known("p1")),
         done("send", { kind: "applied", mode: "runtime", known: known("p2") }),
-        done("send", { kind: "rejected", message: "[ALERT] no", known: known("p0") }),
+        done("send", { kind: "rejected", cause: "configRejected", message: "[ALERT] no", known: known("p0") }),
         done("send", { kind: "deposed", epoch: 9 }),
         failed("readState"),
         failed("send"),
@@ -101,8 +101,8 @@ modelTests({
         { type: "POD.REVERT", planId: "p1" },
         done("readState", known("p0")),
         done("readState", known("p1")),
-        done("readState", known("p1", { running: "p0" })),
-        done("send", { kind: "applied", mode: "runtime", known: known("p1", { running: "p0" }) }),
+        done("readState", known("p1", { isLoaded: false })),
+        done("send", { kind: "applied", mode: "runtime", known: known("p1", { isLoaded: false }) }),
         done("revert", { kind: "applied", mode: "file_only", known: known("p0") }),
         done("revert", { kind: "baseline_unknown" }),
         failed("revert"),
@@ -158,13 +158,34 @@ modelTests({
   scenarios: {
     "a new pod is read once, and later changes take one request": [
       [apply("p1"), "work.reading", "starts readState"],
-      [done("readState", known("p1")), "work.idle", "sends POD.SETTLED outcome=unchanged"],
+      [done("readState", known("p1")), "work.idle", "sends POD.SETTLED outcome=applied mode=noop isLoaded=true"],
       [apply("p2"), "work.sending", "starts send planId=p2 form=delta"],
       [
         done("send", { kind: "applied", known: known("p2") }),
         "work.idle",
         "sends POD.SETTLED outcome=applied planId=p2",
       ],
+    ],
+    "a plan whose reload is pending is not reported as loaded, even when it is unchanged": [
+      apply("p1"),
+      done("readState", known("p0")),
+      [
+        done("send", { kind: "applied", mode: "scheduled", known: known("p1", { isLoaded: false }) }),
+        "work.idle",
+        "sends POD.SETTLED mode=scheduled isLoaded=false",
+      ],
+      [apply("p1"), "work.idle", "sends POD.SETTLED mode=noop isLoaded=false"],
+    ],
+    "a failure is reported with its cause, whatever its message says": [
+      apply("p1"),
+      done("readState", known("p0")),
+      [
+        done("send", { kind: "rejected", cause: "configRejected", message: "exited with code 139" }),
+        "work.backingOff",
+        "sends POD.SETTLED cause=configRejected",
+      ],
+      apply("p2"),
+      [failed("readState", "[ALERT]"), "work.backingOff", "sends POD.SETTLED cause=other"],
     ],
     "an unknown baseline leads to a full upload": [
       apply("p1"),
@@ -258,7 +279,7 @@ test("an agent that does not answer is reported once within 10 s, for a read and
     invoke: { id: "subject", src: "subject", input },
     on: {
       "POD.SETTLED": {
-        actions: { type: "note", params: ({ event }) => `${event.planId} ${event.outcome} ${event.message}` },
+        actions: { type: "note", params: ({ event }) => `${event.planId} ${event.outcome} ${event.message ?? ""}` },
       },
     },
   });

@@ -19,7 +19,7 @@ const judged = (passed: boolean) => ({
   type: "xstate.done.actor.check",
   output: { passed, message: passed ? "" : "[ALERT] new", tookMs: 100 },
 });
-const podFailed = (message: string) => ({ type: "POD.FAILED", pod: "a", planId: "new1", message });
+const podFailed = (cause: string) => ({ type: "POD.FAILED", pod: "a", planId: "new1", cause });
 const unasked = { type: "xstate.error.actor.check", error: "no haproxy" };
 const settled = { type: "xstate.after.settle.renderGate.open.settling" };
 const rested = { type: "xstate.after.rest.renderGate.open.resting" };
@@ -61,8 +61,8 @@ modelTests({
       events: [
         rendered("good"),
         rendered("new1"),
-        podFailed("[ALERT] no"),
-        podFailed("timeout"),
+        podFailed("configRejected"),
+        podFailed("other"),
         judged(true),
         settled,
       ],
@@ -117,8 +117,8 @@ modelTests({
     "after a pod's HAProxy rejected a plan, later plans are checked before they are released": [
       rendered("good"),
       rendered("new1"),
-      [podFailed("timeout"), "open.settling"],
-      [podFailed("[ALERT] no"), "closed.checking", "starts check planId=new1"],
+      [podFailed("other"), "open.settling"],
+      [podFailed("configRejected"), "closed.checking", "starts check planId=new1"],
       [rendered("new2"), "closed.checking", "starts check planId=new2"],
     ],
     "the first plan is checked before its release, later ones concurrently": [

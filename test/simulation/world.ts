@@ -386,7 +386,10 @@ export class FakeAgent {
         lkg_plan_id: this.lastGood,
         applied_token: this.token,
         op_results: this.refusedOp === undefined ? [] : [this.refusedOp],
-        ...(error !== undefined && { error: { stage: "reload", message: error } }),
+        ...(error !== undefined && {
+          error: { stage: "reload", message: error },
+          reload: { performed: true, ok: false, worker_pid: 1, took_ms: 0, output: error },
+        }),
         at: "",
         timing: { stage_ms: 0, admit_ms: 0, write_ms: 0, ops_ms: 0, finish_ms: 0, total_ms: 0 },
       },

@@ -109,13 +109,13 @@ export const deployerMachine = setup({
       succeeded: context.succeeded + (report.outcome === "failed" ? 0 : 1),
       failed: context.failed + (report.outcome === "failed" ? 1 : 0),
     })),
-    announcePodResult: enqueueActions(
-      ({ enqueue }, { report: { pod, planId, outcome, mode, message } }: { report: Settled }) => {
-        if (outcome === "applied" || outcome === "unchanged") enqueue.emit({ type: "POD.APPLIED", pod, planId, mode });
-        if (outcome === "failed") enqueue.emit({ type: "POD.FAILED", pod, planId, message });
-        if (outcome === "reverted") enqueue.emit({ type: "POD.REVERTED", pod, planId });
-      },
-    ),
+    announcePodResult: emit((_, { report }: { report: Settled }) => {
+      const { pod, planId } = report;
+      if (report.outcome === "reverted") return { type: "POD.REVERTED", pod, planId };
+      return report.outcome === "applied"
+        ? { type: "POD.APPLIED", pod, planId, mode: report.mode, isLoaded: report.isLoaded }
+        : { type: "POD.FAILED", pod, planId, cause: report.cause, message: report.message };
+    }),
     announceCompleted: emit(({ context }) => ({
       type: "DEPLOYMENT.COMPLETED",
       deployment: context.deployment,
@@ -130,6 +130,7 @@ export const deployerMachine = setup({
       type: "POD.FAILED",
       pod: params.child.replace("podApply:", ""),
       planId: context.planId,
+      cause: "other" as const,
       message: params.message,
     })),
     /** Replaces a crashed child. The new one starts without any knowledge of the pod's state. */

@@ -1,14 +1,13 @@
 /**
  * While the newest render is not deployed, because it failed or waits for a check, deploys only the endpoint and map
- * changes, on top of the plan that the pods run. A plan is the output of one render. HAProxy marks a fatal error with
- * `[ALERT]`.
+ * changes, on top of the plan that the pods run. A plan is the output of one render.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RENDERED, RENDER.FAILED, PLAN.RELEASED, PLAN.REFUSED, POD.FAILED, POD.REVERTED.
  * Emits: PLAN.EXPEDITED.
  */
 import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
-import type { BusEventOf, FastLaneEmitted } from "../events.ts";
+import type { BusEventOf, FastLaneEmitted, PodFailure } from "../events.ts";
 
 export const fastLaneReads = [
   "PLAN.RENDERED",
@@ -67,7 +66,7 @@ export const fastLaneMachine = setup({
     mayHaveUndeployedEndpointOrMapChanges: ({ context }) => context.isDue,
     isRenderFailing: ({ context }) => context.isRenderFailing,
     hasPlanToDeploy: (_, { planId }: FastLaneResult) => planId !== "",
-    isFatalHAProxyError: (_, { message }: { message: string }) => message.includes("[ALERT]"),
+    didHAProxyRejectConfig: (_, { cause }: PodFailure) => cause === "configRejected",
   },
   // While validation passes, a plan is released for deployment in the same event loop turn as its render. A short wait
   // therefore shows whether it is being held back.
@@ -80,7 +79,10 @@ export const fastLaneMachine = setup({
     "PLAN.RENDERED": { actions: [{ type: "storeRenderedPlan", params: ({ event }) => event }, "requestExpedite"] },
     "RENDER.FAILED": { actions: ["markRenderFailing", "requestExpedite"] },
     "PLAN.REFUSED": { actions: "requestExpedite" },
-    "POD.FAILED": { guard: { type: "isFatalHAProxyError", params: ({ event }) => event }, actions: "requestExpedite" },
+    "POD.FAILED": {
+      guard: { type: "didHAProxyRejectConfig", params: ({ event }) => event },
+      actions: "requestExpedite",
+    },
     "POD.REVERTED": { actions: "requestExpedite" },
     "PLAN.RELEASED": [
       { guard: "isRenderFailing", target: ".waiting" },

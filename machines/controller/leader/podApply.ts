@@ -16,11 +16,13 @@
  * and large plans less often.
  */
 import { assign, enqueueActions, fromPromise, sendParent, setup } from "xstate";
+import type { PodApplied, PodFailure } from "../events.ts";
 
 /** The state that the pod last reported. The strings are plan ids; "" if unknown. */
 export interface KnownState {
   readonly applied: string;
-  readonly running: string;
+  /** The worker serves the applied plan in full. */
+  readonly isLoaded: boolean;
   readonly lastGood: string;
   readonly blobStored: boolean;
   /** The pod's files differ from its applied plan. Only a drift check sets this. */
@@ -34,9 +36,9 @@ export interface KnownState {
 export type ApplyForm = "delta" | "full";
 
 export type ApplyReply =
-  | { readonly kind: "applied"; readonly mode: string; readonly known: KnownState }
-  /** The agent or HAProxy rejected the request. `known` is the pod's resulting state. */
-  | { readonly kind: "rejected"; readonly message: string; readonly known: KnownState }
+  | { readonly kind: "applied"; readonly mode: PodApplied["mode"]; readonly known: KnownState }
+  /** The agent or HAProxy rejected the request. `known` is the pod's resulting state, if the agent reported it. */
+  | ({ readonly kind: "rejected"; readonly known?: KnownState } & PodFailure)
   /** A conflict: the pod's state differs from the cached one. */
   | { readonly kind: "moved" }
   /** The pod cannot apply a delta, because it lacks the base plan or some file content. */
@@ -53,19 +55,15 @@ export type PodApplyEvent =
   | PodApplyCommand
   | { readonly type: "BLOB.STALE" }
   /** Raised internally when the cached pod state has been updated. */
-  | { readonly type: "PLAN.HEARD" };
+  | { readonly type: "STATE.UPDATED" };
 
-export type PodApplyOutcome = "applied" | "unchanged" | "failed" | "reverted";
+type Outcome =
+  | ({ readonly outcome: "applied" } & PodApplied)
+  | ({ readonly outcome: "failed" } & PodFailure)
+  | { readonly outcome: "reverted" };
 
 export type PodApplyReport =
-  | {
-      readonly type: "POD.SETTLED";
-      readonly pod: string;
-      readonly planId: string;
-      readonly outcome: PodApplyOutcome;
-      readonly mode: string;
-      readonly message: string;
-    }
+  | ({ readonly type: "POD.SETTLED"; readonly pod: string; readonly planId: string } & Outcome)
   | { readonly type: "POD.DEPOSED"; readonly pod: string; readonly epoch: number };
 
 export interface PodApplyInput {
@@ -113,7 +111,22 @@ export interface SendRequest {
   readonly form: ApplyForm;
 }
 
-const SILENT = "the agent has not responded for 8 s; still waiting";
+const SILENT = { cause: "other", message: "the agent has not responded for 8 s; still waiting" } as const;
+
+const settled = (pod: string, planId: string, outcome: Outcome): PodApplyReport => ({
+  type: "POD.SETTLED",
+  pod,
+  planId,
+  ...outcome,
+});
+
+const failureOf = (reply: ApplyReply): PodFailure =>
+  reply.kind === "rejected" ? reply : { cause: "other", message: `the agent answered ${reply.kind}` };
+
+const reportError = {
+  type: "reportFailed",
+  params: ({ event }: { event: { error: unknown } }): PodFailure => ({ cause: "other", message: String(event.error) }),
+} as const;
 
 const unprovided = (name: string) => () => Promise.reject(new Error(`the ${name} actor is provided by the wiring`));
 
@@ -149,19 +162,16 @@ export const podApplyMachine = setup({
         verify: false,
         form: params.known.drifted ? "full" : context.form,
       });
-      enqueue.raise({ type: "PLAN.HEARD" });
+      enqueue.raise({ type: "STATE.UPDATED" });
       if (params.known.applied !== "" && !params.known.blobStored) enqueue.raise({ type: "BLOB.STALE" });
     }),
     /** Caches the pod state from the agent's response. A response without a state clears the cache. */
     storePodStateFromReply: enqueueActions(({ enqueue }, params: { reply: ApplyReply }) => {
-      const { reply } = params;
-      if (reply.kind !== "applied" && reply.kind !== "rejected") {
-        enqueue.assign({ known: undefined });
-        return;
-      }
-      enqueue.assign({ known: reply.known });
-      enqueue.raise({ type: "PLAN.HEARD" });
-      if (reply.known.applied !== "" && !reply.known.blobStored) enqueue.raise({ type: "BLOB.STALE" });
+      const known = "known" in params.reply ? params.reply.known : undefined;
+      enqueue.assign({ known });
+      if (known === undefined) return;
+      enqueue.raise({ type: "STATE.UPDATED" });
+      if (known.applied !== "" && !known.blobStored) enqueue.raise({ type: "BLOB.STALE" });
     }),
     markPlanInFlight: assign(({ context }) => ({ inFlight: context.wanted })),
     resetRetryState: assign({ attempt: 0, rereads: 0, form: "delta" }),
@@ -169,38 +179,16 @@ export const podApplyMachine = setup({
     countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
     countReread: assign(({ context }) => ({ rereads: context.rereads + 1 })),
     switchToFullApply: assign({ form: "full" }),
-    reportApplied: sendParent(({ context }, params: { mode: string }) => ({
-      type: "POD.SETTLED",
-      pod: context.pod,
-      planId: context.inFlight,
-      outcome: "applied",
-      mode: params.mode,
-      message: "",
-    })),
-    reportUnchanged: sendParent(({ context }) => ({
-      type: "POD.SETTLED",
-      pod: context.pod,
-      planId: context.wanted,
-      outcome: "unchanged",
-      mode: "noop",
-      message: "",
-    })),
-    reportFailed: sendParent(({ context }, params: { message: string }) => ({
-      type: "POD.SETTLED",
-      pod: context.pod,
-      planId: context.wanted,
-      outcome: "failed",
-      mode: "",
-      message: params.message,
-    })),
-    reportReverted: sendParent(({ context }) => ({
-      type: "POD.SETTLED",
-      pod: context.pod,
-      planId: context.refused,
-      outcome: "reverted",
-      mode: "",
-      message: "",
-    })),
+    reportApplied: sendParent(({ context }, { mode }: Pick<PodApplied, "mode">) =>
+      settled(context.pod, context.inFlight, { outcome: "applied", mode, isLoaded: context.known?.isLoaded === true }),
+    ),
+    reportUnchanged: sendParent(({ context: { pod, wanted, known } }) =>
+      settled(pod, wanted, { outcome: "applied", mode: "noop", isLoaded: known?.isLoaded === true }),
+    ),
+    reportFailed: sendParent(({ context }, { cause, message }: PodFailure) =>
+      settled(context.pod, context.wanted, { outcome: "failed", cause, message }),
+    ),
+    reportReverted: sendParent(({ context }) => settled(context.pod, context.refused, { outcome: "reverted" })),
     reportDeposed: sendParent(({ context }, params: { epoch: number }) => ({
       type: "POD.DEPOSED",
       pod: context.pod,
@@ -292,7 +280,7 @@ export const podApplyMachine = setup({
           ],
         },
         reading: {
-          after: { responseOverdue: { actions: { type: "reportFailed", params: { message: SILENT } } } },
+          after: { responseOverdue: { actions: { type: "reportFailed", params: SILENT } } },
           invoke: {
             id: "readState",
             src: "readState",
@@ -303,13 +291,13 @@ export const podApplyMachine = setup({
             },
             onError: {
               target: "backingOff",
-              actions: { type: "reportFailed", params: ({ event }) => ({ message: String(event.error) }) },
+              actions: reportError,
             },
           },
         },
         sending: {
           entry: "markPlanInFlight",
-          after: { responseOverdue: { actions: { type: "reportFailed", params: { message: SILENT } } } },
+          after: { responseOverdue: { actions: { type: "reportFailed", params: SILENT } } },
           invoke: {
             id: "send",
             src: "send",
@@ -328,7 +316,7 @@ export const podApplyMachine = setup({
                   "resetRetryState",
                   {
                     type: "reportApplied",
-                    params: ({ event }) => ({ mode: event.output.kind === "applied" ? event.output.mode : "" }),
+                    params: ({ event }) => ({ mode: event.output.kind === "applied" ? event.output.mode : "noop" }),
                   },
                   "markSentPlanReported",
                 ],
@@ -353,26 +341,12 @@ export const podApplyMachine = setup({
               },
               {
                 target: "backingOff",
-                actions: [
-                  "clearPodState",
-                  {
-                    type: "reportFailed",
-                    params: ({ event }) => ({
-                      message:
-                        event.output.kind === "rejected"
-                          ? event.output.message
-                          : `the agent answered ${event.output.kind}`,
-                    }),
-                  },
-                ],
+                actions: ["clearPodState", { type: "reportFailed", params: ({ event }) => failureOf(event.output) }],
               },
             ],
             onError: {
               target: "backingOff",
-              actions: [
-                "clearPodState",
-                { type: "reportFailed", params: ({ event }) => ({ message: String(event.error) }) },
-              ],
+              actions: ["clearPodState", reportError],
             },
           },
         },
@@ -412,7 +386,7 @@ export const podApplyMachine = setup({
               target: "settling",
               actions: { type: "storeValidatedPlan", params: ({ event }) => ({ planId: event.planId }) },
             },
-            "PLAN.HEARD": { guard: "isAppliedPlanValidatedButNotLastGood", target: "settling" },
+            "STATE.UPDATED": { guard: "isAppliedPlanValidatedButNotLastGood", target: "settling" },
           },
         },
         settling: {

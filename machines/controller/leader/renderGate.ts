@@ -2,7 +2,7 @@
  * Validates plans (render outputs) with `haproxy -c`. While checks pass (`open`), plans are deployed at once and
  * checked in the background. In all other states a plan must pass before it is deployed. The candidate is the newest
  * rendered plan. The gate is pinned once two different plans in a row were rejected: no new plan is released until one
- * passes. HAProxy marks a fatal error with `[ALERT]`. A plan may crash HAProxy if a line has an unclosed quote.
+ * passes. A plan may crash HAProxy if a line has an unclosed quote.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RENDERED, POD.FAILED.
@@ -24,7 +24,7 @@
  * Results are cached by plan content, so the same plan is not checked twice.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type { BusEventOf, Release, RenderGateEmitted, TriggerReason } from "../events.ts";
+import type { BusEventOf, PodFailure, Release, RenderGateEmitted, TriggerReason } from "../events.ts";
 
 export interface CheckVerdict {
   readonly passed: boolean;
@@ -132,8 +132,8 @@ const gate = setup({
     ) => params.reasons.includes("configuration") || context.isRisky(params.planId),
     isCandidateFromNewTemplatesOrMayCrashHAProxy: ({ context: { candidate, isRisky } }) =>
       candidate.reasons.includes("configuration") || isRisky(candidate.planId),
-    isFatalHAProxyErrorWhileCandidateUnchecked: ({ context }, { message }: { message: string }) =>
-      message.includes("[ALERT]") && verdictFor(context, context.candidate.planId) === undefined,
+    didHAProxyRejectConfigWhileCandidateUnchecked: ({ context }, { cause }: PodFailure) =>
+      cause === "configRejected" && verdictFor(context, context.candidate.planId) === undefined,
     tooManyChecksCancelled: ({ context }) => context.superseded >= context.maxSuperseded,
     hasNewerCandidate: ({ context }) => context.candidate.planId !== context.checking,
     isSamePlanRejectedAgain: ({ context }) => context.refused === context.checking,
@@ -254,7 +254,7 @@ export const renderGateMachine = gate.createMachine({
         // A pod's HAProxy rejected a plan, so check before deploying more. Later plans would fail there too, and their
         // endpoint changes would be lost with them.
         "POD.FAILED": {
-          guard: { type: "isFatalHAProxyErrorWhileCandidateUnchecked", params: ({ event }) => event },
+          guard: { type: "didHAProxyRejectConfigWhileCandidateUnchecked", params: ({ event }) => event },
           target: "closed.deciding",
         },
       },

@@ -5,8 +5,8 @@
  * with an older one.
  */
 import type { PodRef } from "../../../machines/controller/events.ts";
-import type { AgentState, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
-import { ControllerError } from "../../common/errors.ts";
+import type { AgentState, AppliedMode, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
+import { AgentClientError, ControllerError } from "../../common/errors.ts";
 import {
   agentVersion,
   decodePlan,
@@ -39,7 +39,7 @@ import { agentReasons, agentReload, describeReasons } from "./reload-reasons.ts"
 export interface ApplyRecord {
   readonly pod: string;
   readonly planId: string;
-  readonly mode: string;
+  readonly mode: AppliedMode;
   readonly ok: boolean;
   /** Why a reload was needed. */
   readonly reasons: readonly string[];
@@ -175,8 +175,9 @@ export class PodSessions {
     let delivery = await this.#delivery(session, plan, token, form, signal);
     for (let attempt = 0; ; attempt += 1) {
       assertWithinLimits(delivery, state);
-      const reply = await this.#post(session, delivery.manifest, delivery.parts, delivery.reasons, signal);
-      if (reply.kind !== "missing") return reply.reply;
+      const { manifest, parts, reasons } = delivery;
+      const reply = await this.#post(session, manifest, parts, reasons, signal).catch(replyIfUnavailable);
+      if (reply.kind !== "missing") return reply;
       if (attempt > 0 || form === "delta") return { kind: "baseline_unknown" };
       delivery = fullDelivery(plan, state, token, delivery.reasons, true);
     }
@@ -229,7 +230,7 @@ export class PodSessions {
       describeReasons([REFUSED_PLAN]),
       signal,
     );
-    return reply.kind === "missing" ? { kind: "baseline_unknown" } : reply.reply;
+    return reply.kind === "missing" ? { kind: "baseline_unknown" } : reply;
   }
 
   /**
@@ -370,7 +371,7 @@ export class PodSessions {
     parts: readonly ApplyPart[],
     reasons: readonly string[],
     signal: AbortSignal,
-  ): Promise<{ kind: "answer"; reply: ApplyReply } | { kind: "missing" }> {
+  ): Promise<ApplyReply | { kind: "missing" }> {
     const started = this.#deps.now();
     const response = await session.port.apply(manifest, parts, signal);
     if (response.kind === "missing") return { kind: "missing" };
@@ -382,8 +383,8 @@ export class PodSessions {
       // epoch.
       const isSecondOfItsEpoch = epoch === this.#deps.epoch() && seq > this.#deps.seq();
       if (conflict.reason === "stale_epoch" || isSecondOfItsEpoch)
-        return { kind: "answer", reply: { kind: "deposed", epoch: Math.max(epoch, this.#deps.epoch() + 1) } };
-      return { kind: "answer", reply: { kind: conflict.reason === "unknown_baseline" ? "baseline_unknown" : "moved" } };
+        return { kind: "deposed", epoch: Math.max(epoch, this.#deps.epoch() + 1) };
+      return { kind: conflict.reason === "unknown_baseline" ? "baseline_unknown" : "moved" };
     }
     const { result } = response;
     const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);
@@ -407,14 +408,10 @@ export class PodSessions {
       tookMs: this.#deps.now() - started,
       ...(result.reload?.scheduled_at !== undefined && { reloadDue: result.reload.scheduled_at }),
     });
-    if (session.state === undefined) return { kind: "answer", reply: { kind: "moved" } };
+    if (session.state === undefined) return { kind: "moved" };
     const state = known(session.state, false);
-    return {
-      kind: "answer",
-      reply: result.ok
-        ? { kind: "applied", mode: result.mode, known: state }
-        : { kind: "rejected", message, known: state },
-    };
+    if (result.ok) return { kind: "applied", mode: result.mode, known: state };
+    return { kind: "rejected", cause: result.reload?.ok === false ? "configRejected" : "other", message, known: state };
   }
 
   #drifted(state: PodState): boolean {
@@ -427,11 +424,17 @@ export class PodSessions {
 
 const known = (state: PodState, drifted: boolean): KnownState => ({
   applied: state.applied,
-  running: state.running,
+  isLoaded: state.running === state.applied && state.workerOps === state.applied,
   lastGood: state.lastGood,
   blobStored: state.blobStored,
   drifted,
 });
+
+/** An agent responds with 503 while its HAProxy is not running. Any other error is thrown again. */
+function replyIfUnavailable(error: unknown): ApplyReply {
+  if (!(error instanceof AgentClientError) || error.status !== 503) throw error;
+  return { kind: "rejected", cause: "unavailable", message: String(error) };
+}
 
 function afterApply(before: PodState | undefined, result: ApplyResult): PodState | undefined {
   if (before === undefined) return undefined;

@@ -50,11 +50,10 @@ export class BaseTracker {
       if (plan !== undefined) this.add(plan);
     } else if (event.type === "PLAN.PASSED") this.#passed = newer(this.#passed, this.#find(event.planId));
     else if (event.type === "POD.APPLIED") {
-      // A plan that waits for its reload has not been loaded.
-      if (event.mode !== "scheduled") this.#loaded = newer(this.#loaded, this.#find(event.planId));
+      if (event.isLoaded) this.#loaded = newer(this.#loaded, this.#find(event.planId));
     } else if (event.type === "POD.REVERTED") [this.scheduled, this.#loaded] = ["", undefined];
     // Drop all pending plans, because any plan that no pod has loaded may have the same error.
-    else if (event.type === "PLAN.REFUSED" || (event.type === "POD.FAILED" && event.message.includes("[ALERT]")))
+    else if (event.type === "PLAN.REFUSED" || (event.type === "POD.FAILED" && event.cause === "configRejected"))
       this.#pending = [];
   }
 

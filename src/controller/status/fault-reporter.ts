@@ -203,7 +203,7 @@ export class FaultReporter {
           { object: `Pod ${event.name}`, reason: "AgentUnreachable", message: event.message },
         ]);
       case "POD.FAILED":
-        if (this.#tolerateStartupFailure(event.pod, event.message)) return;
+        if (event.cause === "unavailable" && this.#tolerateStartupFailure(event.pod)) return;
         this.#applyFailed(event.pod, event.message);
         return faults.state(`pod:${event.pod}`, [
           {
@@ -260,9 +260,9 @@ export class FaultReporter {
   readonly #startupFailures = new Map<string, number>();
 
   /** Whether a failed apply is excused because the pod's HAProxy is still starting. Only a limited number are. */
-  #tolerateStartupFailure(pod: string, message: string): boolean {
+  #tolerateStartupFailure(pod: string): boolean {
     const failures = this.#startupFailures.get(pod) ?? 0;
-    if (failures >= STARTUP_APPLY_FAILURES || !message.includes("HAProxy is not running")) return false;
+    if (failures >= STARTUP_APPLY_FAILURES) return false;
     this.#startupFailures.set(pod, failures + 1);
     return true;
   }

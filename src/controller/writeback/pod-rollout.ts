@@ -10,8 +10,6 @@ import { readinessOf } from "./pod-endpoints.ts";
 /** A pod that is behind for this long without progress is lagging. It is twice the default reload interval. */
 const LAG_MS = 10_000;
 const MAX_PROBE_DELAY_MS = 5_000;
-/** After an apply in one of these modes, no reload is pending. */
-const COMPLETE_MODES: ReadonlySet<string> = new Set(["runtime", "file_only", "reload"]);
 
 interface PodProgress {
   readonly pod: PodRef;
@@ -109,7 +107,7 @@ export class PodRollout {
       progress.error = event.type === "POD.FAILED" ? event.message : undefined;
       if (event.type === "POD.FAILED") return;
       progress.applied = event.planId;
-      if (COMPLETE_MODES.has(event.mode)) this.#setServing(progress, event.planId);
+      if (event.isLoaded) this.#setServing(progress, event.planId);
     } else return;
     this.#update();
   }

@@ -166,6 +166,7 @@ export class Rig {
     const record = this.#records.findLast((each) => each.planId === planId);
     const reasons = record?.reasons ?? [];
     if (report.outcome === "failed") return { mode: "rejected", reasons, message: report.message };
+    if (report.outcome === "reverted") throw new Error("the rig reverts no plan");
     return { mode: report.mode, reasons, message: record?.message ?? "" };
   }
 

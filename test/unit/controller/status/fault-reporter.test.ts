@@ -71,8 +71,8 @@ test("a pod whose HAProxy is still starting is no fault, unless that lasts or it
     observedGeneration: () => 1,
     isWatched: () => false,
   });
-  const fail = (pod, message = "503 HAProxy is not running") =>
-    reporter.note({ type: "POD.FAILED", pod, planId: "p", message });
+  const fail = (pod, cause = "unavailable") =>
+    reporter.note({ type: "POD.FAILED", pod, planId: "p", cause, message: "failed" });
   const faulty = () =>
     faults
       .list()
@@ -83,7 +83,7 @@ test("a pod whose HAProxy is still starting is no fault, unless that lasts or it
   fail("slow");
   reporter.note({ type: "POD.APPLIED", pod: "crashed", planId: "p", mode: "reload" });
   fail("crashed");
-  fail("full", "ENOSPC");
+  fail("full", "other");
   assert.equal(faulty(), ["Pod crashed", "Pod full", "Pod slow"]);
 });
 

@@ -1,0 +1,57 @@
+/** Tests how an agent's response is classified. */
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { AgentClientError } from "../../../../src/common/errors.ts";
+import { PodSessions } from "../../../../src/controller/deploy/pod-sessions.ts";
+import { PlanCache } from "../../../../src/controller/reconcile/plan-cache.ts";
+import { FakeAgent, planOf } from "../../../simulation/world.ts";
+
+/** Sends a plan to a fake agent, and lets `respond` change the result. */
+function send(respond) {
+  const [port, plans, plan] = [new FakeAgent().port(), new PlanCache(), planOf("global", [])];
+  const apply = async (...request) => ({ kind: "result", result: respond((await port.apply(...request)).result) });
+  const sessions = new PodSessions({
+    connect: () => ({ ...port, apply }),
+    plans,
+    epoch: () => 1,
+    seq: () => 1,
+    now: () => 0,
+    onApply: () => {},
+    pause: async () => {},
+  });
+  sessions.follow([{ id: "a", namespace: "n", name: "a", address: "a:5555", version: "" }]);
+  plans.put(plan);
+  return sessions.send("a", plan.id, 1, "delta", new AbortController().signal);
+}
+const rejecting = (message, reload) => (result) => ({
+  ...result,
+  ok: false,
+  error: { stage: "reload", message },
+  reload,
+});
+const throwing = (status) => () => {
+  throw new AgentClientError("failed", status);
+};
+
+test("a failed reload is a rejected configuration, even if the worker crashed without an alert", async () => {
+  const output = "[WARNING] Failed to load worker (2) exited with code 139";
+  assert.is((await send(rejecting(output, { performed: true, ok: false, output }))).cause, "configRejected");
+});
+
+test("a failure without a reload result blames no configuration, whatever its text", async () => {
+  assert.is((await send(rejecting("cannot write general/[ALERT]"))).cause, "other");
+});
+
+test("status 503 means that HAProxy is unavailable, and other errors are thrown", async () => {
+  assert.is((await send(throwing(503))).cause, "unavailable");
+  assert.instance(await send(throwing(500)).catch((error) => error), AgentClientError);
+});
+
+test("a plan is loaded only if the worker runs it and its state is known", async () => {
+  const isLoaded = async (change) => (await send((result) => ({ ...result, ...change }))).known.isLoaded;
+  assert.is(await isLoaded({}), true);
+  assert.is(await isLoaded({ mode: "noop", running_plan_id: "older" }), false);
+  assert.is(await isLoaded({ mode: "noop", worker_ops_plan_id: "" }), false);
+});
+
+test.run();
