@@ -1,4 +1,4 @@
-// The layout is the architecture: imports go down. `npm run layers` fails on an edge that goes up or sideways.
+// The layout is the architecture: imports go down. `npm run check layers` fails on an edge that goes up or sideways.
 const path = require("node:path");
 
 /** From the top; a layer may import itself and what stands below it. Layers on one line do not see each other. */

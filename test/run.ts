@@ -1,19 +1,35 @@
-/**
- * The test runner: one process per uvu file. See docs/development/testing.md.
- *
- *     node test/run.ts [--tier fast|ci|full] [AREA | FOLDER | FILE …] [--list] [--limit SECONDS] [--json FILE] [--quick]
- *                      [--allow-missing PART,…]
- */
+/** The test runner: one process per uvu file. See docs/development/testing.md. */
 import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { parseArgs } from "node:util";
-import { oneOf, type TestFile, TIERS } from "./support/runner/directives.ts";
+import { join, resolve } from "node:path";
+import { Command, Option } from "commander";
+import { cacheFolder } from "../src/haproxy/binary/locate.ts";
+import { findAffected } from "./support/runner/affected.ts";
+import { listChanged, watchFiles } from "./support/runner/changes.ts";
+import { type TestFile, type Tier, TIERS } from "./support/runner/directives.ts";
 import { execute, type FileResult, killAll } from "./support/runner/execute.ts";
 import { failMissingParts } from "./support/runner/missing-parts.ts";
 import { printResult, printRows, printSummary } from "./support/runner/output.ts";
 import { selectFiles } from "./support/runner/select.ts";
 
-async function runAll(tests: readonly TestFile[], workers: number, env: NodeJS.ProcessEnv): Promise<FileResult[]> {
+interface Options {
+  readonly tier: Tier;
+  readonly changed?: boolean;
+  readonly since?: string;
+  readonly watch?: boolean;
+  readonly list?: boolean;
+  readonly limit?: string;
+  readonly json?: string;
+  readonly allowMissing?: readonly string[];
+}
+
+const root = resolve(import.meta.dirname, "..");
+
+async function runInParallel(
+  tests: readonly TestFile[],
+  workers: number,
+  env: NodeJS.ProcessEnv,
+): Promise<FileResult[]> {
   const results: FileResult[] = [];
   // Long files start first, so that the workers finish at about the same time.
   const queue = tests.toSorted((a, b) => b.limitMs - a.limitMs).values();
@@ -28,45 +44,73 @@ async function runAll(tests: readonly TestFile[], workers: number, env: NodeJS.P
   return results;
 }
 
-async function main(): Promise<void> {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: {
-      tier: { type: "string", default: "fast" },
-      list: { type: "boolean" },
-      json: { type: "string" },
-      limit: { type: "string" },
-      quick: { type: "boolean", default: false },
-      "allow-missing": { type: "string", multiple: true, default: [] },
-    },
-  });
-  const tier = oneOf(TIERS, values.tier, "--tier");
-  const tests = selectFiles(import.meta.dirname, positionals, tier)
-    .filter((test) => !values.quick || test.quick || !test.file.endsWith(".bench.ts"))
-    .map((test) => (values.limit === undefined ? test : { ...test, limitMs: Number(values.limit) * 1_000 }));
-  if (values.list) {
-    for (const test of tests) console.log([test.tier.padEnd(4), test.file, ...new Set(test.needs)].join(" "));
-    return;
-  }
-
+/** Runs the files and prints the summary. Returns whether all passed. */
+async function runTests(tests: readonly TestFile[], { tier, json, allowMissing }: Options): Promise<boolean> {
   const needed = new Set(tests.flatMap((test) => [...test.needs, ...(tier === "full" ? test.fullNeeds : [])]));
   if (needed.size > 0) await (await import("./support/runner/provide.ts")).provideParts(needed, tier);
 
-  const env: NodeJS.ProcessEnv = { HAPTIC_TEST_TIER: tier, ...(values.quick && { HAPTIC_BENCH_QUICK: "1" }) };
+  const env: NodeJS.ProcessEnv = {
+    HAPTIC_TEST_TIER: tier,
+    // Without the cache, every process would strip the types of the same sources again.
+    NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? join(cacheFolder(process.env), "compile-cache"),
+  };
   if (tier === "full") {
     env["HAPTIC_SEED"] = process.env["HAPTIC_SEED"] ?? String(Math.floor(Date.now() / 86_400_000));
     console.log(`HAPTIC_SEED=${env["HAPTIC_SEED"]}`);
   }
   const { parallel = [], alone = [] } = Object.groupBy(tests, (test) => (test.alone ? "alone" : "parallel"));
-  const results = [...(await runAll(parallel, availableParallelism(), env)), ...(await runAll(alone, 1, env))];
+  const results = [
+    ...(await runInParallel(parallel, availableParallelism(), env)),
+    ...(await runInParallel(alone, 1, env)),
+  ];
 
   const rows = results.flatMap((result) => result.rows);
-  const shown = values.quick ? rows.filter((row) => row.ratio !== undefined) : rows;
-  if (shown.length > 0) printRows(shown, values.quick);
-  if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(rows, null, 2)}\n`);
-  const allowed = values["allow-missing"].flatMap((names) => names.split(","));
-  const final = tier === "ci" ? results.map((result) => failMissingParts(result, allowed)) : results;
-  process.exitCode = printSummary(final) ? 0 : 1;
+  if (rows.length > 0) printRows(rows);
+  if (json !== undefined) writeFileSync(json, `${JSON.stringify(rows, null, 2)}\n`);
+  return printSummary(tier === "ci" ? results.map((result) => failMissingParts(result, allowMissing ?? [])) : results);
+}
+
+/**
+ * Runs or lists the selected files of the tier; a file that is named runs whatever its tier. With `changed`, it takes only
+ * those that these files may affect.
+ */
+async function runSelection(selectors: string[], options: Options, changed?: readonly string[]): Promise<boolean> {
+  let tests = selectFiles(import.meta.dirname, selectors);
+  if (changed !== undefined) {
+    const paths = tests.map(({ file }) => resolve(file));
+    const affected = findAffected(root, paths, changed);
+    tests = tests.filter(({ file }) => affected.has(resolve(file)));
+    console.log(`changed files: ${changed.length}; affected test files: ${tests.length} of ${paths.length}`);
+  }
+  const named = new Set(selectors.map((selector) => resolve(selector)));
+  const { taken = [], higher = [] } = Object.groupBy(tests, (test) =>
+    named.has(resolve(test.file)) || TIERS.indexOf(test.tier) <= TIERS.indexOf(options.tier) ? "taken" : "higher",
+  );
+  if (higher.length > 0) {
+    const message = `${higher.length} of ${tests.length} files are in a higher tier than ${options.tier}; --tier selects it`;
+    if (taken.length === 0 && changed === undefined) throw new Error(message);
+    if (!options.list) console.log(message);
+  }
+  if (taken.length === 0) return true;
+  tests = taken.map((test) =>
+    options.limit === undefined ? test : { ...test, limitMs: Number(options.limit) * 1_000 },
+  );
+  if (!options.list) return runTests(tests, options);
+  for (const test of tests) console.log([test.tier.padEnd(4), test.file, ...new Set(test.needs)].join(" "));
+  return true;
+}
+
+async function main(selectors: string[], options: Options): Promise<void> {
+  const waitForSave = options.watch ? watchFiles(root) : undefined;
+  const onlyChanged = options.changed || options.since !== undefined || (options.watch && selectors.length === 0);
+  const changed = onlyChanged ? listChanged(root, options.since ?? "HEAD") : undefined;
+  process.exitCode = (await runSelection(selectors, options, changed)) ? 0 : 1;
+  if (waitForSave === undefined) return;
+  for (;;) {
+    console.log("Watching for changes. Press Ctrl-C to stop.");
+    // A half-written directive must not end the watch.
+    await runSelection(selectors, options, await waitForSave()).catch((error: Error) => console.error(error.message));
+  }
 }
 
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
@@ -75,7 +119,23 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.exit(signal === "SIGINT" ? 130 : 143);
   });
 }
-await main().catch((error: Error) => {
-  console.error(error.message);
-  process.exitCode = 2;
-});
+await new Command("npm test --")
+  .argument("[selector...]", "a test file, a folder, or an area: any folder or file name under test/")
+  .addOption(new Option("--tier <tier>", "each tier includes the previous one").choices(TIERS).default("fast"))
+  .option("--changed", "run only the files that uncommitted changes may affect")
+  .option("--since <revision>", "like --changed, for everything since the branch left this revision")
+  .option("--watch", "run the affected files again whenever a file is saved")
+  .option("--list", "list the files with their tiers and parts")
+  .option("--limit <seconds>", "replace each file's time limit")
+  .option("--json <file>", "save the rows of benchmarks")
+  .option(
+    "--allow-missing <parts>",
+    "skip the tests of these parts if they are missing",
+    (names, known: string[] | undefined) => [...(known ?? []), ...names.split(",")],
+  )
+  .action(main)
+  .parseAsync()
+  .catch((error: Error) => {
+    console.error(error.message);
+    process.exitCode = 2;
+  });

@@ -1,4 +1,4 @@
-// Generated from crds/ by `npm run generate:crds`. Do not edit.
+// Generated from crds/ by `npm run generate crds`. Do not edit.
 import type { KubeObject } from "../stores/types.ts";
 
 export type HapticResource =

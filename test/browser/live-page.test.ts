@@ -28,7 +28,7 @@ const test = needing(
       ? "needs Chromium: apt-get install chromium"
       : undefined,
 );
-/** The folder for screenshots, which `npm run screenshots` sets for the docs. If unset, none are taken. */
+/** The folder for screenshots, which `npm run generate screenshots` sets for the docs. If unset, none are taken. */
 const pictures = process.env["HAPTIC_PICTURES"];
 const SECRET = "planted-5ecret-value";
 

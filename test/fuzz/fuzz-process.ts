@@ -1,5 +1,5 @@
 /**
- * Fuzzes the template engine: `npm run fuzz -- --programs N --inputs M --seed S [--seconds T] [--keep]`.
+ * Fuzzes the template engine: `npm run stress fuzz-templates -- --programs N --inputs M --seed S [--seconds T] [--keep]`.
  * With `--keep` what fails goes into test/fuzz/corpus, which the tests replay. Exit 1 when anything fails.
  */
 import { writeFileSync } from "node:fs";

@@ -18,9 +18,6 @@ export interface Row {
   readonly floor?: number;
   /** p50 / floor. */
   readonly ratio?: number;
-  /** The p99 of that baseline, and p99 / floorP99. */
-  readonly floorP99?: number;
-  readonly ratioP99?: number;
 }
 
 export const skips: Skip[] = [];

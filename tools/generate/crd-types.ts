@@ -120,7 +120,7 @@ function readResource(file: string): JSONSchema {
 process.chdir(fileURLToPath(new URL("../..", import.meta.url)));
 const compiled = await compile({ anyOf: FILES.map(readResource) }, "HapticResource", {
   additionalProperties: false,
-  bannerComment: `// Generated from crds/ by \`npm run generate:crds\`. Do not edit.
+  bannerComment: `// Generated from crds/ by \`npm run generate crds\`. Do not edit.
 import type { KubeObject } from "../stores/types.ts";`,
   style: { printWidth: Infinity },
 });
@@ -134,6 +134,6 @@ const { code } = await format(TARGET, source, { printWidth: 120 });
 
 if (!process.argv.includes("--check")) writeFileSync(TARGET, code);
 else if (readFileSync(TARGET, "utf8") !== code) {
-  console.error(`${TARGET} is out of date; run npm run generate:crds`);
+  console.error(`${TARGET} is out of date; run npm run generate crds`);
   process.exitCode = 1;
 }

@@ -50,7 +50,7 @@ const code = standalone
   .replace('require("ajv/dist/runtime/ucs2length").default', "ucs2length.default")
   .replaceAll(/schemaPath:"[^"]*",/g, "")
   .replaceAll("function validate", "\nfunction validate");
-const text = `// Generated from crds/ by \`npm run generate:crds\`. Do not edit.
+const text = `// Generated from crds/ by \`npm run generate crds\`. Do not edit.
 // @ts-nocheck
 import ucs2length from "ajv/dist/runtime/ucs2length.js";
 export const specSchemas: Readonly<Record<string, object>> = ${JSON.stringify(schemas)};
@@ -60,6 +60,6 @@ ${code}
 const target = new URL("../../src/cli/input/crd-validator.generated.ts", import.meta.url);
 if (!process.argv.includes("--check")) writeFileSync(target, text);
 else if (readFileSync(target, "utf8") !== text) {
-  console.error("src/cli/input/crd-validator.generated.ts is out of date; run npm run generate:crds");
+  console.error("src/cli/input/crd-validator.generated.ts is out of date; run npm run generate crds");
   process.exitCode = 1;
 }

@@ -11,6 +11,6 @@ const page = functionsPage(providedFamilies, valueMethods);
 if (!process.argv.includes("--check")) {
   writeFileSync(path, page);
 } else if (readFileSync(path, "utf8") !== page) {
-  process.stdout.write("docs/reference/functions.md is out of date; run npm run generate:docs\n");
+  process.stdout.write("docs/reference/functions.md is out of date; run npm run generate pages\n");
   process.exitCode = 1;
 }

@@ -36,7 +36,7 @@ const tables = [...sections].map(
 );
 const page = `# Helm values
 
-Generated from [\`values.yaml\`](../../charts/haptic/values.yaml) by \`npm run generate:helm\`. NAME stands for the release's full name.
+Generated from [\`values.yaml\`](../../charts/haptic/values.yaml) by \`npm run generate helm\`. NAME stands for the release's full name.
 The chart rejects unknown values and combinations that cannot work. The keys of \`controller.templateLibraries\` and their defaults
 are in [\`libraries.yaml\`](../../charts/haptic/charts/libraries/libraries.yaml).
 
@@ -47,14 +47,14 @@ const outputs = new Map([
   ["docs/reference/helm-values.md", page],
   [
     "charts/haptic/files/defaults.yaml",
-    `# Generated from values.yaml by \`npm run generate:helm\`.\n${JSON.stringify(values)}\n`,
+    `# Generated from values.yaml by \`npm run generate helm\`.\n${JSON.stringify(values)}\n`,
   ],
   ...crds.map((name) => [`charts/haptic/crds/${name}`, read(`crds/${name}`)] as const),
 ]);
 for (const [path, text] of outputs) {
   if (!process.argv.includes("--check")) writeFileSync(join(root, path), text);
   else if (!existsSync(join(root, path)) || read(path) !== text)
-    errors.push(`${path} is out of date: run \`npm run generate:helm\``);
+    errors.push(`${path} is out of date: run \`npm run generate helm\``);
 }
 for (const name of readdirSync(join(root, "charts/haptic/crds")))
   if (!crds.includes(name)) errors.push(`charts/haptic/crds/${name} is not in crds/: delete it`);

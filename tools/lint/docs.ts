@@ -1,4 +1,4 @@
-/** Checks that the documentation matches the code: error codes, links and commands. `npm run docs:lint`. */
+/** Checks that the documentation matches the code: error codes, links and commands. `npm run check docs`. */
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { commands } from "../../src/cli/program/commands.ts";
@@ -60,7 +60,9 @@ function checkLinks(page: string): void {
 function checkCommands(page: string, scripts: ReadonlySet<string>): void {
   const text = read(page);
   for (const [, script] of text.matchAll(/\bnpm (?:run (?:-s )?)([a-z][a-z:-]*)/g)) {
-    if (!scripts.has(script!)) problems.push(`${page}: package.json has no script ${JSON.stringify(script)}`);
+    // Entries of earlier releases name the scripts of their time.
+    if (!scripts.has(script!) && page !== "CHANGELOG.md")
+      problems.push(`${page}: package.json has no script ${JSON.stringify(script)}`);
   }
   const code = [...text.matchAll(/^```[a-z]*\n([\s\S]*?)^```/gm), ...text.matchAll(/`([^`\n]+)`/g)].map(
     ([, body]) => body!,

@@ -1,4 +1,4 @@
-/** Checks the bundled libraries: line width, setting names, and luacheck for their Lua. `npm run libraries:check`. */
+/** Checks the bundled libraries: line width, setting names, and luacheck for their Lua. `npm run check libraries`. */
 import { spawnSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";

@@ -2,7 +2,7 @@
  * Mutation testing for the state machines: changes one guard, target, action or initial state at a time and runs the
  * machine's model test. Prints the surviving mutants, and fails if less than `--min-score` percent are killed.
  *
- *     npm run mutate -- [--machine ID]… [--list] [--bounded N [--seed S]] [--min-score PERCENT]
+ *     npm run stress mutate-machines -- [--machine ID]… [--list] [--bounded N [--seed S]] [--min-score PERCENT]
  */
 import { parseArgs } from "node:util";
 import { generator } from "../../test/support/random.ts";

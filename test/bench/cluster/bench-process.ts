@@ -30,7 +30,8 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => interruptio
 /** Runs the benchmarks in `rows` in a new cluster, so that no size inherits statuses, Leases or routes from another. */
 async function measureCluster(kind: string, size: number, rows: string[]) {
   const plane = await realControlPlane({ address: "127.98.51.1", controllers: "" });
-  if (isMissing(plane)) exitWith(`The benchmark ${plane.reason}. \`npm run bench:parts\` runs without a cluster.`);
+  if (isMissing(plane))
+    exitWith(`The benchmark ${plane.reason}. \`npm run test:full -- test/bench\` runs without a cluster.`);
   const folder = mkdtempSync(join(tmpdir(), "haptic-bench-"));
   const logs = resolve(options.logs ?? folder, `${kind}-${size}`);
   mkdirSync(logs, { recursive: true });

@@ -8,8 +8,8 @@ import { testSeed } from "../../support/tier.ts";
 
 const check = needing(test, missingHaproxy("3.4"));
 
-// The seed changes daily. Reproduce a failure with `npm run fuzz:agent -- --seed N`.
-const seed = Number(process.env["HAPTIC_FUZZ_SEED"] ?? testSeed(1));
+// The seed changes daily. Reproduce a failure with `npm run stress fuzz-agent -- --seed N`.
+const seed = testSeed(1);
 
 check(
   `requests that break the contract are refused by name, change nothing, and end nothing (seed ${seed})`,

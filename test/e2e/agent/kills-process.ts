@@ -1,4 +1,4 @@
-/** `npm run test:kills -- [--count 2000] [--seed N]` runs kills.test.ts with the given number of kills. */
+/** `npm run stress kills -- [--count 2000] [--seed N]` runs kills.test.ts with the given number of kills. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { parseArgs } from "node:util";

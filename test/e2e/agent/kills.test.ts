@@ -28,9 +28,10 @@ import {
 } from "./harness.ts";
 import { Judge } from "../../unit/agent/cuts/judge.ts";
 import { workerDiffers, type KnownSet } from "./judge.ts";
+import { testSeed } from "../../support/tier.ts";
 
 const KILLS = Number(process.env["HAPTIC_KILLS"] ?? 60);
-const SEED = Number(process.env["HAPTIC_SEED"] ?? 20_261_130);
+const SEED = testSeed(20_261_130);
 const root = scratch("kills");
 const identities = await makeIdentities(root);
 const binary = testHaproxy("3.4");

@@ -1,4 +1,3 @@
-// runner: tier fast
 // runner: beside
 import { spawn } from "node:child_process";
 import { on, once } from "node:events";

@@ -1,4 +1,4 @@
-// runner: tier fast
+// runner: tier ci
 // runner: beside
 // runner: limit 240 s
 import { type ChildProcess, spawn } from "node:child_process";

@@ -1,4 +1,4 @@
-// runner: tier fast
+// runner: tier ci
 // runner: beside
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

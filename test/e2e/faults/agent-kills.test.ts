@@ -17,7 +17,7 @@ import type { KubeObject } from "../../../src/stores/types.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { generator } from "../../support/random.ts";
 import { needing } from "../../support/skip.ts";
-import { clusterVersion } from "../../support/tier.ts";
+import { clusterVersion, testSeed } from "../../support/tier.ts";
 import { ingress, tlsSecret } from "../../unit/examples/objects.ts";
 import { Judge } from "../../unit/agent/cuts/judge.ts";
 import { workerDiffersFromFiles } from "../agent/judge.ts";
@@ -32,7 +32,7 @@ import { AGENT_FLAGS, FULL } from "./extent.ts";
 const network = await isolated(import.meta.filename);
 const test = needing(base, network.missing ?? missingHaproxy(clusterVersion));
 const KILLS = Number(process.env["HAPTIC_KILLS"] ?? (FULL ? 500 : 20));
-const SEED = Number(process.env["HAPTIC_SEED"] ?? 20_261_130);
+const SEED = testSeed(20_261_130);
 const HEALED_MS = 60_000;
 /** About how long a change takes to deploy. Most kills happen within this time. */
 const SPAN_MS = 160;

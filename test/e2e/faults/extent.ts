@@ -1,5 +1,5 @@
 /**
- * Selects which fault tests run. CI runs a subset. HAPTIC_FAULTS=full (`npm run test:faults`) runs all, at full length.
+ * Selects which fault tests run. CI runs a subset. HAPTIC_FAULTS=full (`npm run stress faults`) runs all, at full length.
  */
 import { clusterVersion } from "../../support/tier.ts";
 

@@ -1,5 +1,5 @@
 /**
- * `npm run test:sequences -- [--changes 1000] [--version 3.4] [--seed N]` runs sequences.test.ts with the given number
+ * `npm run stress sequences -- [--changes 1000] [--version 3.4] [--seed N]` runs sequences.test.ts with the given number
  * of changes.
  */
 import { spawnSync } from "node:child_process";

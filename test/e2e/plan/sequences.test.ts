@@ -9,9 +9,10 @@ import { makeIdentities, removeScratch, scratch } from "../agent/harness.ts";
 import { Rig, startTargets } from "./rig.ts";
 import { runSequence, tableOf } from "./sequences.ts";
 import { makeMaterial, type Targets } from "./start.ts";
+import { testSeed } from "../../support/tier.ts";
 
 const CHANGES = Number(process.env["HAPTIC_CHANGES"] ?? 80);
-const SEED = Number(process.env["HAPTIC_SEED"] ?? 20_261_130);
+const SEED = testSeed(20_261_130);
 const ONLY = process.env["HAPTIC_VERSION"];
 /** Compare with a freshly started HAProxy every 50 changes, and at least twice. */
 const COMPARISONS = Math.max(2, Math.ceil(CHANGES / 50));

@@ -1,4 +1,4 @@
-/** The tests of this folder, in two sizes: "whole" for `npm run test:rollout`, and the shorter "bounded" for CI. */
+/** The tests of this folder, in two sizes: "whole" for `npm run stress rollout`, and the shorter "bounded" for CI. */
 import { differentBaselines } from "./baselines.ts";
 import { forcedReloads } from "./forced.ts";
 import { rollingUpdate } from "./rolling.ts";

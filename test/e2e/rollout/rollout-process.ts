@@ -1,5 +1,5 @@
 /**
- * `npm run test:rollout -- [--parts rolling,forced,…] [--bounded]` runs this folder's tests, by default at full size.
+ * `npm run stress rollout -- [--parts rolling,forced,…] [--bounded]` runs this folder's tests, by default at full size.
  * It prints the measurements and exits with 1 if a test fails.
  */
 import { parseArgs } from "node:util";

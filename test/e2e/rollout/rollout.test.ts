@@ -1,5 +1,5 @@
 // runner: limit 600 s
-/** A shorter `npm run test:rollout` for CI, with fewer pods, requests, reloads and backends. */
+/** A shorter `npm run stress rollout` for CI, with fewer pods, requests, reloads and backends. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingAioquic } from "../../parts/aioquic.ts";

@@ -1,5 +1,5 @@
 /**
- * `npm run test:soak -- [--minutes 10] [--services 150] [--seed N] [--json FILE] [--snapshots DIR]` runs the controller
+ * `npm run stress soak -- [--minutes 10] [--services 150] [--seed N] [--json FILE] [--snapshots DIR]` runs the controller
  * and agents as separate processes under constant changes and traffic. It reports memory after garbage collection, the
  * longest event loop turns, reloads, failed requests and logged warnings. It exits with 1 if a goal of
  * docs/reference/performance.md is missed.

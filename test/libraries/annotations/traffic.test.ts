@@ -1,3 +1,4 @@
+// runner: tier fast
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { json } from "node:stream/consumers";

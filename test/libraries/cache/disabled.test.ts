@@ -1,4 +1,3 @@
-// runner: tier fast
 // runner: needs haproxy
 import * as assert from "uvu/assert";
 import { reasons, startBackend, trafficSuite, workload } from "../harness/index.ts";

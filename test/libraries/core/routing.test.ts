@@ -1,3 +1,4 @@
+// runner: tier fast
 import * as assert from "uvu/assert";
 import {
   assertRoutes,

@@ -1,4 +1,3 @@
-// runner: tier fast
 import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,3 +1,4 @@
+// runner: tier fast
 /** The fields of an HAProxyRoutePolicy that admit or reject requests. */
 import { once } from "node:events";
 import * as assert from "uvu/assert";

@@ -1,3 +1,4 @@
+// runner: tier fast
 /**
  * Access checks (guards) work the same for Ingresses and HTTPRoutes. They come from cluster defaults, from host or
  * Gateway defaults, or from the route itself.

@@ -29,7 +29,6 @@ export interface TestFile {
   tier: Tier;
   alone: boolean;
   openRealm: boolean;
-  quick: boolean;
   limitMs: number;
   readonly needs: Part[];
   /** External dependencies that the file needs only in the full tier. */
@@ -47,7 +46,6 @@ function apply(test: TestFile, directive: string, source: string): void {
   const [keyword, ...values] = directive.split(/[ ,]+/);
   if (directive === "alone" || directive === "beside") test.alone = directive === "alone";
   else if (directive === "open realm") test.openRealm = true;
-  else if (directive === "quick") test.quick = true;
   else if (/^limit \d+ s$/.test(directive)) test.limitMs = Number(values[0]) * 1_000;
   else if (keyword === "tier") test.tier = oneOf(TIERS, values.join(" "), source);
   else if (keyword === "needs") test.needs.push(...values.map((value) => oneOf(PARTS, value, source)));
@@ -69,7 +67,6 @@ export function readDirectives(file: string, root: string): TestFile {
     tier: "fast",
     alone: false,
     openRealm: false,
-    quick: false,
     limitMs: 120_000,
     needs: [],
     fullNeeds: [],
@@ -79,5 +76,7 @@ export function readDirectives(file: string, root: string): TestFile {
   const text = readFileSync(file, "utf8");
   for (const [, directive] of text.matchAll(/^\/\/ runner: (.+)$/gm)) apply(test, directive!, file);
   if (/\b(test|missing)Haproxy\(/.test(text)) test.needs.push("haproxy");
+  // `npm test` downloads nothing but HAProxy.
+  if (test.tier === "fast" && test.needs.some((part) => part !== "haproxy")) test.tier = "ci";
   return test;
 }

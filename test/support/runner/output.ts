@@ -23,10 +23,8 @@ function printFailures({ file, output, complaints }: FileResult): void {
   );
 }
 
-export function printRows(rows: readonly Row[], ratiosOnly: boolean): void {
-  const ratios = ["ratio", "ratioP99"] as const;
-  const figures = ["p50", "p95", "p99", "max", "floor", "ratio", "floorP99", "ratioP99"] as const;
-  const columns = ["name", "objects", ...(ratiosOnly ? ratios : figures)] as const;
+export function printRows(rows: readonly Row[]): void {
+  const columns = ["name", "objects", "p50", "p95", "p99", "max", "floor", "ratio"] as const;
   const text = (value: string | number | undefined): string =>
     typeof value === "number" ? (Number.isInteger(value) ? String(value) : value.toFixed(2)) : (value ?? "");
   const table = [columns as readonly string[], ...rows.map((row) => columns.map((column) => text(row[column])))];

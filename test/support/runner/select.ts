@@ -1,17 +1,16 @@
 /** Turns the runner's arguments into test files. */
 import { globSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { readDirectives, type TestFile, type Tier, TIERS } from "./directives.ts";
+import { readDirectives, type TestFile } from "./directives.ts";
 
 /**
  * A selector is a file, a folder, or an area: a folder or file name anywhere below `root`, or an `area` directive.
- * A named file always runs; folders and areas are limited to `tier`. Benchmarks run only by file or folder.
+ * Benchmarks run only by file or folder.
  */
-export function selectFiles(root: string, selectors: readonly string[], tier: Tier): TestFile[] {
+export function selectFiles(root: string, selectors: readonly string[]): TestFile[] {
   const read = (file: string): TestFile => readDirectives(relative(process.cwd(), resolve(file)), root);
   const find = (folder: string, pattern: string): TestFile[] =>
     globSync(pattern, { cwd: folder }).map((file) => read(join(folder, file)));
-  const inTier = (test: TestFile): boolean => TIERS.indexOf(test.tier) <= TIERS.indexOf(tier);
 
   const match = (selector: string): TestFile[] => {
     if (statSync(selector, { throwIfNoEntry: false })?.isFile()) return [read(selector)];
@@ -25,10 +24,9 @@ export function selectFiles(root: string, selectors: readonly string[], tier: Ti
       ),
     ];
     if (found.length === 0) throw new Error(`no test file, folder or area matches "${selector}"`);
-    if (!found.some(inTier)) throw new Error(`"${selector}" has no test in the ${tier} tier. Add --tier full.`);
-    return found.filter(inTier);
+    return found;
   };
 
-  const tests = selectors.length === 0 ? find(root, "**/*.test.ts").filter(inTier) : selectors.flatMap(match);
+  const tests = selectors.length === 0 ? find(root, "**/*.test.ts") : selectors.flatMap(match);
   return [...new Map(tests.map((test) => [test.file, test])).values()].sort((a, b) => a.file.localeCompare(b.file));
 }

@@ -1,3 +1,4 @@
+// runner: tier ci
 // runner: needs haproxy
 /** Tests admission reviews with the real renderer and a real `haproxy -c`. */
 import fc from "fast-check";

@@ -1,9 +1,11 @@
-/** Injects crashes and disk errors into the agent's file writes. `npm run test:disk-faults` runs 10,000 of them. */
+// runner: tier ci
+/** Injects crashes and disk errors into the agent's file writes. `npm run stress disk-faults` runs 10,000 of them. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { cuts, errors } from "./cuts/campaign.ts";
+import { testSeed } from "../../support/tier.ts";
 
-const SEED = Number(process.env["HAPTIC_SEED"] ?? 20_261_130);
+const SEED = testSeed(20_261_130);
 
 test("cut at random points the files are the old set or the new one, and the next agent says which", async () => {
   const report = await cuts(200, SEED);

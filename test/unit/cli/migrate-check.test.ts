@@ -1,3 +1,4 @@
+// runner: tier ci
 import assert from "node:assert/strict";
 import { test } from "uvu";
 import { checkMigration } from "../../../src/cli/migrate/check.ts";

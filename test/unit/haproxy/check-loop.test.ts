@@ -1,3 +1,4 @@
+// runner: tier ci
 // runner: needs haproxy
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,3 +1,4 @@
+// runner: tier ci
 import { setTimeout as delay } from "node:timers/promises";
 import type { Subscription } from "rxjs";
 import { test } from "uvu";

@@ -1,3 +1,4 @@
+// runner: tier ci
 // runner: needs kubectl
 import { execFileSync } from "node:child_process";
 import { truncateSync, writeFileSync } from "node:fs";

@@ -1,3 +1,4 @@
+// runner: tier ci
 import { setImmediate } from "node:timers/promises";
 import fc from "fast-check";
 import { test } from "uvu";

@@ -1,3 +1,4 @@
+// runner: tier ci
 /**
  * Tests the configurations in test/sets, which resemble real libraries and have their own objects. Each must compile,
  * match its golden files and assertions, render the same for any order of objects, and be accepted by HAProxy.

@@ -1,3 +1,4 @@
+// runner: tier ci
 import { spawnSync } from "node:child_process";
 import { resolve } from "node:path";
 import { test } from "uvu";

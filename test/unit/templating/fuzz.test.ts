@@ -67,7 +67,7 @@ test("whatever an author writes is compiled, refused with a place, or fails with
         if (!(error instanceof TemplateError)) throw error;
       }
     }),
-    { numRuns: isFullTier ? 10_000 : 1000, seed: Number(process.env["FUZZ_SEED"] ?? testSeed(1)) },
+    { numRuns: isFullTier ? 10_000 : 1000, seed: testSeed(1) },
   );
   assert.ok(ran > 100, String(ran));
 });

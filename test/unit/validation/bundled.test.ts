@@ -1,3 +1,4 @@
+// runner: tier ci
 // The user's tests and snippets on top of the bundled libraries.
 import { test } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,3 +1,4 @@
+// runner: tier ci
 import { subscribe } from "node:diagnostics_channel";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

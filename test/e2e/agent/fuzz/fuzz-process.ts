@@ -1,5 +1,5 @@
 /**
- * `npm run fuzz:agent -- [--count 20000] [--seed N] [--haproxy 3.4]` sends invalid requests to a real agent. It exits
+ * `npm run stress fuzz-agent -- [--count 20000] [--seed N] [--haproxy 3.4]` sends invalid requests to a real agent. It exits
  * with 1 if the agent mishandles one.
  */
 import { parseArgs } from "node:util";

@@ -1,5 +1,5 @@
 /**
- * `npm run test:disk-faults -- [--count 10000] [--seed N]` injects crashes and disk errors into the agent's writes at
+ * `npm run stress disk-faults -- [--count 10000] [--seed N]` injects crashes and disk errors into the agent's writes at
  * random points. It exits with 1 if the agent does not recover correctly.
  */
 import { parseArgs } from "node:util";

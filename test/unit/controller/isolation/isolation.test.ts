@@ -1,3 +1,4 @@
+// runner: tier ci
 // runner: needs haproxy
 /** Tests the isolation of objects that break the configuration, with the real renderer and a real `haproxy -c`. */
 import { test as base } from "uvu";

@@ -1,3 +1,4 @@
+// runner: tier ci
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, fromCallback, fromPromise } from "xstate";

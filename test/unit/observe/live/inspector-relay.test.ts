@@ -1,3 +1,4 @@
+// runner: tier ci
 import { createWebSocketReceiver } from "@statelyai/inspect";
 import { Subject } from "rxjs";
 import { test } from "uvu";

@@ -1,3 +1,4 @@
+// runner: tier ci
 import fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,3 +1,4 @@
+// runner: tier ci
 // runner: limit 300 s
 /** The engine produces the same results as a naive reference interpreter of the same syntax tree. */
 import { readFileSync } from "node:fs";

@@ -24,7 +24,7 @@ test("nothing that was ever found fails again", () => {
 });
 
 test("generated programs on hostile inputs give output or an error of their own, and change nothing around them", () => {
-  const seed = Number(process.env["FUZZ_SEED"] ?? testSeed(1));
+  const seed = testSeed(1);
   const tally = fuzz({ programs: isFullTier ? 10_000 : 100, inputs: 5, seed: seed * 100_000, seconds: SECONDS });
   const [first] = tally.failures;
   if (first !== undefined)

@@ -1,0 +1,89 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { test } from "uvu";
+import { findAffected } from "../../support/runner/affected.ts";
+import { listChanged, watchFiles } from "../../support/runner/changes.ts";
+
+const root = mkdtempSync(join(tmpdir(), "haptic-affected-"));
+test.after(() => rmSync(root, { recursive: true, force: true }));
+
+function write(files: Record<string, string>) {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  }
+}
+const git = (...args: string[]) =>
+  execFileSync("git", ["-c", "user.name=test", "-c", "user.email=test@example.com", ...args], { cwd: root });
+const names = (files: string[]) => files.map((file) => relative(root, file)).sort();
+
+write({
+  ".gitignore": "ignored\n",
+  "package.json": "{}",
+  "notes.md": "",
+  "data/one.yaml": "",
+  "lib/a.ts": 'import "./b.ts";\nimport type { T } from "./types.ts";',
+  "lib/b.ts": 'await import("./a.ts");',
+  "lib/types.ts": "",
+  "lib/main.ts": "",
+  "t/imports.ts": 'import "../lib/a.ts";',
+  "t/reads.ts": 'read(new URL("../data/", import.meta.url));',
+  "t/spawns.ts": 'spawn(join(resolve(import.meta.dirname, ".."), "lib", "main.ts"));',
+});
+git("init", "-q", "-b", "main");
+git("add", ".");
+git("commit", "-qm", "first");
+
+for (const [title, changed, expected] of [
+  ["a module affects the tests that import it, also through a cycle", "lib/b.ts", ["imports"]],
+  ["a module that is imported for its types affects no test", "lib/types.ts", []],
+  ["a file that is deleted from a folder affects the tests that name the folder", "data/gone.yaml", ["reads"]],
+  ["a script affects the tests that spawn it", "lib/main.ts", ["spawns"]],
+  ["a test file affects only itself", "t/reads.ts", ["reads"]],
+  ["a file that no test names affects none", "notes.md", []],
+  ["package.json affects every test", "package.json", ["imports", "reads", "spawns"]],
+] as const) {
+  test(title, () => {
+    const tests = ["imports", "reads", "spawns"].map((name) => join(root, `t/${name}.ts`));
+    const affected = findAffected(root, tests, [join(root, changed)]);
+    assert.deepEqual([...affected].map((file) => basename(file, ".ts")).sort(), expected);
+  });
+}
+
+test("in this repository, a bundled library affects traffic tests, and a command affects the tests that run it", () => {
+  const path = (file: string) => resolve(import.meta.dirname, "../../..", file);
+  const tests = ["libraries/core/routing", "e2e/cli/render", "model/watcher"].map((name) =>
+    path(`test/${name}.test.ts`),
+  );
+  const affectedBy = (file: string) => {
+    const affected = findAffected(path("."), tests, [path(file)]);
+    return tests.map((each) => affected.has(each));
+  };
+  assert.deepEqual(affectedBy("charts/haptic/charts/libraries/base/routing.yaml"), [true, true, false]);
+  assert.deepEqual(affectedBy("src/main.ts"), [false, true, false]);
+});
+
+test("changed files include untracked ones, and with a revision also the branch's commits", () => {
+  git("checkout", "-qb", "branch");
+  write({ "notes.md": "committed" });
+  git("commit", "-qam", "second");
+  write({ "lib/main.ts": "edited", "lib/new.ts": "", ignored: "" });
+  assert.deepEqual(names(listChanged(root, "HEAD")), ["lib/main.ts", "lib/new.ts"]);
+  assert.deepEqual(names(listChanged(root, "main")), ["lib/main.ts", "lib/new.ts", "notes.md"]);
+  assert.throws(() => listChanged(root, "nonesuch"), /valid revision/);
+});
+
+test("the watch reports replaced, new and deleted files once, and no ignored file", async () => {
+  const waitForSave = watchFiles(root);
+  write({ swap: "replaced", ignored: "again" });
+  renameSync(join(root, "swap"), join(root, "notes.md"));
+  assert.deepEqual(names(await waitForSave()), ["notes.md"]);
+  write({ "data/two.yaml": "" });
+  rmSync(join(root, "data/one.yaml"));
+  assert.deepEqual(names(await waitForSave()), ["data/one.yaml", "data/two.yaml"]);
+});
+
+test.run();
