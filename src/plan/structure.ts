@@ -49,13 +49,33 @@ export const POST_PROCESSING = "postProcessing of haproxy.cfg";
 /** Marks a line that may stay in a running worker after its removal from haproxy.cfg. Its position is not tracked. */
 const REMOVABLE_MARKER = " # haptic:removable";
 
+/**
+ * Marks a line that no route needs for its protection, because it cannot reject a request or can only admit one. On a
+ * header it covers the section. A line with both markers has this one first.
+ */
+export const NO_GUARD_MARKER = " # haptic:no-guard";
+
+/** Marks a line whose addition or removal needs no reload. The worker gets the change with its next one. */
+const DEFERRED_MARKER = " # haptic:deferred";
+
+const withoutSuffix = (line: string, marker: string): string =>
+  line.endsWith(marker) ? line.slice(0, -marker.length).trimEnd() : line;
+
 export const withoutMarker = (line: string): string =>
-  line.endsWith(REMOVABLE_MARKER) ? line.slice(0, -REMOVABLE_MARKER.length).trimEnd() : line;
+  withoutSuffix(withoutSuffix(line, REMOVABLE_MARKER), NO_GUARD_MARKER);
+
+export const isMarkedNoGuard = (line: string): boolean =>
+  withoutSuffix(line, REMOVABLE_MARKER).endsWith(NO_GUARD_MARKER);
+
+/** The guard digest of text that has only marked lines. */
+const NO_GUARDS = "none";
 
 /** A piece of text under one header. */
 export interface StructurePiece {
   readonly header: string;
   readonly digest: Digest;
+  /** The digest that the piece would have without its lines that are marked as no guards. */
+  readonly guardDigest: Digest;
   /** A single marked line, which can be removed without a reload. */
   readonly isRemovable?: true;
 }
@@ -70,28 +90,57 @@ export function structurePieces(
 ): { readonly pieces: readonly StructurePiece[]; readonly header: string } {
   const pieces: StructurePiece[] = [];
   let current = header;
-  let body = "";
+  let [body, guards] = ["", ""];
   const flush = (): void => {
-    if (body !== "") pieces.push({ header: current, digest: sha256(body) });
-    body = "";
+    if (body === "") return;
+    const digest = sha256(body);
+    const guardDigest = guards === body ? digest : guards === "" ? NO_GUARDS : sha256(guards);
+    pieces.push({ header: current, digest, guardDigest });
+    [body, guards] = ["", ""];
   };
   let continued = false;
+  let isSectionMarked = false;
   for (const raw of text.split("\n")) {
     const line = raw.trim();
-    if (line === "" || (line.startsWith("#") && !continued)) continue;
-    const directive = continued ? line : withoutMarker(line);
+    if (line === "" || (!continued && (line.startsWith("#") || line.endsWith(DEFERRED_MARKER)))) continue;
+    const isRemovable = !continued && line.endsWith(REMOVABLE_MARKER);
+    const isMarked = !continued && isMarkedNoGuard(line);
     continued = line.endsWith("\\");
+    // HAProxy also accepts an indented header, so that ends a marked section too.
+    if (sectionKeyword(line) !== undefined) isSectionMarked = isMarked;
+    const isGuard = !isMarked && !isSectionMarked;
     const isHeader = sectionKeyword(raw) !== undefined;
     if (isHeader) {
       flush();
-      current = directive.replace(/\s+/g, " ");
+      current = withoutMarker(line).replace(/\s+/g, " ");
     }
-    if (directive === line) body += `${raw.trimEnd()}\n`;
-    else pieces.push({ header: current, digest: sha256(isHeader ? current : directive), isRemovable: true });
+    if (isRemovable) {
+      const digest = sha256(isHeader ? current : withoutMarker(line));
+      pieces.push({ header: current, digest, guardDigest: isGuard ? digest : NO_GUARDS, isRemovable });
+      continue;
+    }
+    body += `${raw.trimEnd()}\n`;
+    if (isGuard) guards += `${raw.trimEnd()}\n`;
   }
   flush();
   return { pieces, header: current };
 }
+
+/** Combines pieces that share one key of the structure tree. */
+export function joinPieces(pieces: readonly StructurePiece[]): Omit<StructurePiece, "header"> {
+  const guards = pieces.map(({ guardDigest }) => guardDigest).filter((digest) => digest !== NO_GUARDS);
+  return {
+    digest: sha256(pieces.map(({ digest }) => digest).join(" ")),
+    guardDigest: guards.length === 0 ? NO_GUARDS : sha256(guards.join(" ")),
+  };
+}
+
+/** A piece's value in the structure tree: its digest, followed by its guard digest if that differs. */
+export const structureValue = ({ digest, guardDigest }: Omit<StructurePiece, "header">): string =>
+  guardDigest === digest ? digest : `${digest} ${guardDigest}`;
+
+/** The guard digest in a value of the structure tree. An absent piece has no guards. */
+export const guardDigestOf = (value = NO_GUARDS): Digest => value.slice(value.indexOf(" ") + 1);
 
 /** The key of a piece in the structure tree: its section, then a discriminator that is unique within the section. */
 export function structureKey(header: string, discriminator: string): string {

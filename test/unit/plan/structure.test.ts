@@ -30,6 +30,31 @@ test("a line that begins with # but continues the line before it counts", () => 
   );
 });
 
+const guards = (text: string): string =>
+  structurePieces(text, PREAMBLE)
+    .pieces.map((piece) => piece.guardDigest)
+    .join();
+
+test("a line marked as no guard changes the digest, but not the guard digest", () => {
+  const base = "frontend web\n    bind :80\n";
+  const marked = `${base}    bind :81 # haptic:no-guard\n`;
+  assert.is.not(digests(marked), digests(base));
+  assert.is(guards(marked), guards(base));
+  assert.is.not(guards(`${marked}    http-request deny\n`), guards(base));
+});
+
+test("a marked header covers its section up to the next header, even an indented one", () => {
+  const users = (name: string) => `userlist all # haptic:no-guard\n    user ${name}\n`;
+  assert.equal(headers(users("a")), ["userlist all"]);
+  assert.is(guards(users("a")), guards(users("b")));
+  for (const header of ["frontend web", "  frontend web"])
+    assert.is.not(guards(`${users("a")}${header}\n`), guards(`${users("a")}${header}\n    http-request deny\n`));
+});
+
+test("a deferred line does not count", () => {
+  assert.is(digests("peers all\n    table a size 1 # haptic:deferred\n"), digests("peers all\n"));
+});
+
 test("a key tells its section", () => {
   assert.is(sectionOf(structureKey("frontend web", "mount 1 x")), "frontend web");
 });
