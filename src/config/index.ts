@@ -33,6 +33,7 @@ export {
   type SourcePosition,
 } from "./problems.ts";
 export { type ConfigTemplate, MAIN_TEMPLATE, NAME_PREFIX, toTemplateSources } from "./sources.ts";
+export { type Annotation, type Dialect, readRouteCatalog, type RouteCatalog, type Setting } from "./route-catalog.ts";
 export { type ApiCatalog, candidateVersions, type Resolution, resolveConfig, type ResolvedConfig } from "./resolve.ts";
 export { checkStructure } from "./structure.ts";
 export type * from "./types.ts";

@@ -1,13 +1,15 @@
 /**
- * Writes docs/reference/annotations.md from the libraries' coverage declarations. With --check, fails if it is
- * outdated.
+ * Writes docs/reference/annotations.md from the catalog of route features. With --check, fails if it is outdated.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { type Annotation, type Dialect, loadCoverage } from "./annotation-coverage.ts";
-import { groupByFeature } from "./annotation-features.ts";
+import type { Annotation, Dialect } from "../../src/config/index.ts";
+import { loadCatalog, loadCoverage } from "./annotation-coverage.ts";
 
 const PAGE = "docs/reference/annotations.md";
+
+const { features } = loadCatalog();
+const dialects = loadCoverage();
 
 const code = (words: readonly string[]): string => words.map((word) => `\`${word}\``).join(", ");
 const row = (...cells: string[]): string => `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
@@ -25,7 +27,7 @@ function formatSummary({ library, source, annotations }: Dialect): string {
   return row(`[${library}](#${library})`, source, count("supported"), count("different"), count("unsupported"));
 }
 
-function formatFeature([title, annotations]: readonly [string, readonly Annotation[]]): string {
+function formatFeature(title: string, annotations: readonly Annotation[]): string {
   return `### ${title}
 
 | Annotation | Status | Value | Meaning or difference |
@@ -38,17 +40,20 @@ function formatDialect({ library, detect, annotations, controllerDefaults }: Dia
   const defaults = controllerDefaults
     ? ` For that controller's HTTPS defaults, set \`extraContext\` to \`${JSON.stringify(controllerDefaults)}\`.`
     : "";
+  const groups = Map.groupBy(annotations, ({ feature }) => features.find(({ name }) => name === feature));
+  const sections = [...features, undefined]
+    .filter((feature) => groups.has(feature))
+    .map((feature) => formatFeature(feature?.title ?? "Other", groups.get(feature)!));
   return `## ${library}
 
 Prefix: ${code(detect.annotationPrefixes)}.${defaults}
 
-${groupByFeature(annotations).map(formatFeature).join("\n")}`;
+${sections.join("\n")}`;
 }
 
-const dialects = loadCoverage();
 const text = `# Annotation reference
 
-Generated from each library's \`coverage.yaml\`. The [annotation guide](../guides/annotations.md) has the rules that apply to all of them,
+Generated from the [catalog](route-features.md) and each library's \`coverage.yaml\`. The [annotation guide](../guides/annotations.md) has the rules that apply to all of them,
 and the [recipes](../recipes/README.md) have complete examples. Each library's annotations are grouped by feature.
 
 - **different:** implemented, with the stated difference.

@@ -1,3 +1,5 @@
+# The fields of spec are generated from the catalog of route features by `npm run generate`.
+
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -44,109 +46,48 @@ spec:
               description: Guards and traffic settings.
               minProperties: 1
               properties:
-                targetRefs:
-                  type: array
-                  description: Gateways in the policy's namespace. The policy applies to all their routes.
-                  minItems: 1
-                  maxItems: 16
-                  items:
-                    type: object
-                    required:
-                      - group
-                      - kind
-                      - name
-                    properties:
-                      group:
-                        type: string
-                        enum:
-                          - gateway.networking.k8s.io
-                      kind:
-                        type: string
-                        enum:
-                          - Gateway
-                      name:
-                        type: string
-                        minLength: 1
-                        maxLength: 253
-                      sectionName:
-                        type: string
-                        description: Limits the policy to this listener.
-                        minLength: 1
-                        maxLength: 253
-                sourceAddress:
+                accessLog:
                   type: object
-                  description: Rejected clients get 403.
+                  description: What is logged for a request.
                   minProperties: 1
                   properties:
-                    allow:
+                    capture:
                       type: array
-                      description: The only addresses or CIDRs that are admitted.
+                      description: Values for the field capture, such as hdr(NAME), cookie(NAME) or url_param(NAME).
                       minItems: 1
-                      maxItems: 128
+                      maxItems: 32
                       items:
                         type: string
                         minLength: 1
                         maxLength: 256
-                    deny:
-                      type: array
-                      description: Addresses or CIDRs that are rejected, even if allowed.
-                      minItems: 1
-                      maxItems: 128
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 256
-                    configMapRef:
-                      type: object
-                      description: An immutable ConfigMap in the policy's namespace. It has the lists allow and deny as YAML, in place of these fields.
-                      required:
-                        - name
-                      properties:
-                        name:
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                        key:
-                          type: string
-                          description: The default is source-address.yaml.
-                          minLength: 1
-                          maxLength: 253
+                    captureLength:
+                      type: integer
+                      description: Bytes per value. The default is 128.
+                      minimum: 1
+                      maximum: 999999
+                    enabled:
+                      type: boolean
+                      description: The default is true.
                 authentication:
                   type: object
                   description: A client without valid credentials gets 401.
                   minProperties: 1
                   properties:
-                    basic:
-                      type: object
-                      description: Basic authentication.
-                      required:
-                        - secretRef
-                      properties:
-                        secretRef:
-                          type: object
-                          description: An immutable Secret in the policy's namespace. Its entry auth is an htpasswd file.
-                          required:
-                            - name
-                          properties:
-                            name:
-                              type: string
-                              minLength: 1
-                              maxLength: 253
-                        realm:
-                          type: string
-                          description: Realm of the challenge.
-                        format:
-                          type: string
-                          description: auth-map reads one entry for each user instead of an htpasswd file.
-                          enum:
-                            - auth-file
-                            - auth-map
                     apiKey:
                       type: object
                       description: API keys.
                       required:
                         - secretRef
                       properties:
+                        consumerHeader:
+                          type: string
+                          description: Sends the consumer's name to pods in place of the client's header.
+                        header:
+                          type: string
+                          description: The default is X-API-Key.
+                        queryParameter:
+                          type: string
+                          description: Query parameter that may carry the key instead.
                         secretRef:
                           type: object
                           description: An immutable Secret in the policy's namespace. Its entry keys has one KEY or KEY:CONSUMER per line.
@@ -157,24 +98,24 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 253
-                        header:
-                          type: string
-                          description: The default is X-API-Key.
-                        consumerHeader:
-                          type: string
-                          description: Sends the consumer's name to pods in place of the client's header.
-                        queryParameter:
-                          type: string
-                          description: May carry the key instead of the header.
-                    jwt:
+                    basic:
                       type: object
-                      description: Bearer tokens.
+                      description: Basic authentication.
                       required:
                         - secretRef
                       properties:
+                        format:
+                          type: string
+                          description: auth-map reads one entry for each user instead of an htpasswd file.
+                          enum:
+                            - auth-file
+                            - auth-map
+                        realm:
+                          type: string
+                          description: Realm of the challenge.
                         secretRef:
                           type: object
-                          description: An immutable Secret in the policy's namespace. Its entry pubkey.pem has up to eight public keys.
+                          description: An immutable Secret in the policy's namespace. Its entry auth is an htpasswd file.
                           required:
                             - name
                           properties:
@@ -182,6 +123,12 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 253
+                    jwt:
+                      type: object
+                      description: Bearer tokens.
+                      required:
+                        - secretRef
+                      properties:
                         algorithm:
                           type: string
                           description: The default is RS256.
@@ -195,21 +142,18 @@ spec:
                             - ES256
                             - ES384
                             - ES512
-                        issuer:
-                          type: string
-                          description: Required iss.
-                        audience:
-                          type: string
-                          description: Required in aud.
-                        requiredClaims:
+                        allowedGroups:
                           type: array
-                          description: Claims that must be present.
+                          description: Tokens with none of them get 403.
                           minItems: 1
                           maxItems: 32
                           items:
                             type: string
-                            minLength: 1
                             maxLength: 256
+                            pattern: ^\S(.*\S)?$
+                        audience:
+                          type: string
+                          description: Required in aud.
                         forwardClaims:
                           type: array
                           description: Sends claims to pods as headers.
@@ -225,18 +169,21 @@ spec:
                                 type: string
                               header:
                                 type: string
-                        allowedGroups:
+                        groupsClaim:
+                          type: string
+                          description: Has a group or a list of them. The default is groups.
+                        issuer:
+                          type: string
+                          description: Required iss.
+                        requiredClaims:
                           type: array
-                          description: Tokens with none of these groups get 403.
+                          description: Claims that must be present.
                           minItems: 1
                           maxItems: 32
                           items:
                             type: string
+                            minLength: 1
                             maxLength: 256
-                            pattern: ^\S(.*\S)?$
-                        groupsClaim:
-                          type: string
-                          description: Has a group or a list of them. The default is groups.
                         resourceMetadata:
                           type: object
                           description: Publishes OAuth resource metadata (RFC 9728) and names it in the challenge.
@@ -262,41 +209,444 @@ spec:
                               type: string
                               description: The default is /.well-known/oauth-protected-resource.
                               maxLength: 256
+                        secretRef:
+                          type: object
+                          description: An immutable Secret in the policy's namespace. Its entry pubkey.pem has up to eight public keys.
+                          required:
+                            - name
+                          properties:
+                            name:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
                     satisfy:
                       type: string
                       description: Whether this policy's allow list and methods must all pass, which is the default, or just one.
                       enum:
                         - all
                         - any
+                backend:
+                  type: object
+                  description: How HAProxy uses the pods. A more specific policy replaces each of these fields as a whole.
+                  minProperties: 1
+                  properties:
+                    abortOnClose:
+                      type: boolean
+                      description: Drops a queued request when its client leaves.
+                    affinity:
+                      type: object
+                      description: Keeps a client on one pod with a cookie. The rule's own sessionPersistence takes precedence.
+                      properties:
+                        cookieName:
+                          type: string
+                          description: The default is INGRESSCOOKIE.
+                        domain:
+                          type: string
+                          description: Domain attribute.
+                        dynamic:
+                          type: boolean
+                          description: If false, the value is the pod's name instead of a hash.
+                        keywords:
+                          type: array
+                          description: Replaces HAProxy's cookie keywords indirect, nocache and httponly.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                        maxAgeSeconds:
+                          type: integer
+                          description: Max-Age attribute.
+                          minimum: 1
+                          maximum: 999999999
+                        path:
+                          type: string
+                          description: Path attribute. The default is the path of the rule.
+                        preserve:
+                          type: boolean
+                          description: Keeps a cookie that the application sets itself.
+                        sameSite:
+                          type: string
+                          description: SameSite attribute. None implies Secure.
+                          enum:
+                            - None
+                            - Lax
+                            - Strict
+                        secure:
+                          type: boolean
+                          description: Secure attribute.
+                        strategy:
+                          type: string
+                          description: Whether HAProxy adds the cookie, which is the default, or changes the application's.
+                          enum:
+                            - insert
+                            - rewrite
+                            - prefix
+                    agentCheck:
+                      type: object
+                      description: HAProxy agent checks.
+                      required:
+                        - port
+                      properties:
+                        address:
+                          type: string
+                          description: IPv4 address of the agent. The default is the pod's.
+                        interval:
+                          type: string
+                          description: Time between agent checks.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        port:
+                          type: integer
+                          description: Enables HAProxy agent checks on this port.
+                          minimum: 1
+                          maximum: 65535
+                        send:
+                          type: string
+                          description: Text sent to the agent.
+                    bandwidth:
+                      type: object
+                      description: Limits for each request.
+                      minProperties: 1
+                      properties:
+                        download:
+                          type: string
+                          description: Bytes per second for a response, such as 1m.
+                          pattern: ^[1-9][0-9]{0,7}[kmg]?$
+                        downloadThreshold:
+                          type: string
+                          description: Responses up to this Content-Length are not slowed down.
+                          pattern: ^[1-9][0-9]{0,7}[kmg]?$
+                        upload:
+                          type: string
+                          description: Bytes per second for each request body.
+                          pattern: ^[1-9][0-9]{0,7}[kmg]?$
+                    compression:
+                      type: object
+                      description: Response compression.
+                      required:
+                        - enabled
+                      properties:
+                        algorithm:
+                          type: string
+                          description: The default is gzip.
+                          enum:
+                            - gzip
+                            - deflate
+                        enabled:
+                          type: boolean
+                          description: Compresses responses.
+                        types:
+                          type: array
+                          description: The default is the common text types.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                    connectionHeader:
+                      type: string
+                      description: Connection header sent to pods.
+                      enum:
+                        - close
+                        - keep-alive
+                        - upgrade
+                    hashKey:
+                      type: string
+                      description: Balances by a consistent hash of text such as $cookie_user, in place of loadBalancing.
+                    healthCheck:
+                      type: object
+                      description: Active health checks.
+                      minProperties: 1
+                      properties:
+                        address:
+                          type: string
+                          description: IPv4 address to check instead of the pod's.
+                        enabled:
+                          type: boolean
+                          description: Any other field turns the checks on.
+                        fall:
+                          type: integer
+                          description: Failures until a pod is left out.
+                          minimum: 1
+                          maximum: 999999
+                        interval:
+                          type: string
+                          description: Time between checks.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        path:
+                          type: string
+                          description: Checks over HTTP instead of TCP.
+                        port:
+                          type: integer
+                          description: Port to check, without TLS.
+                          minimum: 1
+                          maximum: 65535
+                        rise:
+                          type: integer
+                          description: Successes until a pod is used.
+                          minimum: 1
+                          maximum: 999999
+                    initialWeight:
+                      type: integer
+                      description: Weight of each pod, which agent checks scale.
+                      minimum: 0
+                      maximum: 256
+                    loadBalancing:
+                      type: string
+                      description: An algorithm such as roundrobin, leastconn, source or hdr(NAME).
+                    maxConnections:
+                      type: integer
+                      description: Concurrent requests per pod from each HAProxy. Further requests wait.
+                      minimum: 1
+                      maximum: 999999999
+                    maxQueue:
+                      type: integer
+                      description: Queued requests per pod.
+                      minimum: 1
+                      maximum: 999999999
+                    maxTotalConnections:
+                      type: integer
+                      description: Concurrent requests per pod, divided among the HAProxy pods, in place of maxConnections.
+                      minimum: 1
+                      maximum: 999999999
+                    proxyProtocol:
+                      type: string
+                      description: Sends a PROXY header to pods.
+                      enum:
+                        - v1
+                        - v2
+                        - v2-ssl
+                        - v2-ssl-cn
+                    requestBuffering:
+                      type: boolean
+                      description: Waits for the first 15 KiB of a body of known length before connecting to a pod.
+                    retry:
+                      type: object
+                      description: The rule's own retry takes precedence.
+                      minProperties: 1
+                      properties:
+                        attempts:
+                          type: integer
+                          description: Further attempts after a failure.
+                          minimum: 0
+                          maximum: 256
+                        conditions:
+                          type: array
+                          description: HAProxy's retry-on conditions, such as conn-failure or "503".
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                    standalone:
+                      type: boolean
+                      description: Gives each rule a backend of its own, so that rules share no connection limit.
+                    timeouts:
+                      type: object
+                      description: The rule's own timeouts take precedence.
+                      minProperties: 1
+                      properties:
+                        check:
+                          type: string
+                          description: Time to wait for a health check response.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        connect:
+                          type: string
+                          description: Time to connect to a pod.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        queue:
+                          type: string
+                          description: Time to wait for a free connection slot.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        server:
+                          type: string
+                          description: Time that a pod may be silent.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        tunnel:
+                          type: string
+                          description: Idle time of a WebSocket.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                    tls:
+                      type: object
+                      description: What is offered to pods that use TLS. A BackendTLSPolicy turns TLS on and verifies them.
+                      minProperties: 1
+                      properties:
+                        cipherSuites:
+                          type: string
+                          description: TLS 1.3 cipher suites offered to pods.
+                        ciphers:
+                          type: string
+                          description: Ciphers offered to pods up to TLS 1.2.
+                        versions:
+                          type: array
+                          description: The lowest and highest version, such as TLSv1.2.
+                          minItems: 1
+                          maxItems: 4
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                    websocketProtocol:
+                      type: string
+                      description: Protocol for WebSockets to pods that use HTTP/2. The default is h1.
+                      enum:
+                        - h1
+                        - h2
+                cache:
+                  type: object
+                  description: Serves GET and HEAD requests of HTTPRoutes from the shared cache, separately for each rule and consumer.
+                  properties:
+                    enabled:
+                      type: boolean
+                      description: Serves GET and HEAD requests from the shared cache.
+                    excludedContentTypes:
+                      type: array
+                      description: Media types that are not stored.
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                    excludedPaths:
+                      type: array
+                      description: Path prefixes that bypass the cache.
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                    maxObjectSizeBytes:
+                      type: integer
+                      description: Larger responses, and those of unknown length, are not stored.
+                      minimum: 1
+                      maximum: 999999999
+                    negativeTTLSeconds:
+                      type: integer
+                      description: Time to store 404 and 410. The default is 0.
+                      minimum: 0
+                      maximum: 999999999
+                    revalidateSeconds:
+                      type: integer
+                      description: Seconds to keep an expired entry for a conditional request.
+                      minimum: 0
+                      maximum: 999999999
+                    staleIfErrorSeconds:
+                      type: integer
+                      description: Time to serve an expired entry in place of a 5xx response.
+                      minimum: 0
+                      maximum: 999999999
+                    staleWhileRevalidateSeconds:
+                      type: integer
+                      description: Time to serve an expired entry while it is refreshed. The default is 10.
+                      minimum: 0
+                      maximum: 999999999
+                    stripSetCookie:
+                      type: boolean
+                      description: Removes Set-Cookie from responses that can then be stored.
+                    ttlSeconds:
+                      type: integer
+                      description: Time to store status 200. The default follows the response.
+                      minimum: 1
+                      maximum: 999999999
+                    varyHeaders:
+                      type: array
+                      description: Request headers that are part of the key. X-Haptic-* headers are reserved.
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                errorPages:
+                  type: object
+                  description: Replaces error responses.
+                  minProperties: 1
+                  properties:
+                    service:
+                      type: object
+                      description: A Service in the policy's namespace. It provides the pages, and serves requests while a backend has no ready pod.
+                      required:
+                        - name
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        port:
+                          type: integer
+                          description: The default is the first.
+                          minimum: 1
+                          maximum: 65535
+                    statusCodes:
+                      type: array
+                      description: The responses to replace. Without a Service, they get a plain page.
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: integer
+                        minimum: 400
+                        maximum: 599
+                fixedResponse:
+                  type: object
+                  description: Responds after the guards, without contacting a pod.
+                  properties:
+                    body:
+                      type: string
+                      description: The default is a standard page.
+                      minLength: 1
+                      maxLength: 6000
+                    contentType:
+                      type: string
+                      description: The default is text/plain.
+                    statusCode:
+                      type: integer
+                      description: The default is 503.
+                      minimum: 200
+                      maximum: 599
+                forwardedFor:
+                  type: string
+                  description: How X-Forwarded-For is set. All but add keep what the client sent.
+                  enum:
+                    - add
+                    - update
+                    - ignore
+                    - ifmissing
+                hsts:
+                  type: object
+                  description: Sends Strict-Transport-Security on HTTPS listeners.
+                  properties:
+                    includeSubdomains:
+                      type: boolean
+                      description: Adds includeSubDomains.
+                    maxAgeSeconds:
+                      type: integer
+                      description: The default is extraContext.hsts.maxAge.
+                      minimum: 0
+                      maximum: 999999999
+                    preload:
+                      type: boolean
+                      description: Adds preload.
                 rateLimit:
                   type: object
                   description: Each client has one budget for all rules that use the policy.
                   minProperties: 1
                   properties:
-                    requests:
-                      type: integer
-                      description: Requests per period.
-                      minimum: 1
-                      maximum: 999999999
-                    period:
-                      type: string
-                      description: The default is 1s.
-                      pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
-                    burst:
-                      type: integer
-                      description: Requests that a shared limit admits at once. The default is requests.
-                      minimum: 1
-                      maximum: 999999999
                     algorithm:
                       type: string
                       description: How a shared limit counts. The default is token-bucket.
                       enum:
                         - token-bucket
                         - gcra
-                    key:
-                      type: string
-                      description: Identifies a client. Use ip, which is the default, consumer, or text such as $http_x_tenant.
-                      maxLength: 256
+                    burst:
+                      type: integer
+                      description: Requests that a shared limit admits at once. The default is requests.
+                      minimum: 1
+                      maximum: 999999999
                     concurrentRequests:
                       type: integer
                       description: Concurrent requests per client and HAProxy pod.
@@ -311,16 +661,29 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 256
-                    statusCode:
-                      type: integer
-                      description: The default is 429.
-                      minimum: 200
-                      maximum: 599
+                    key:
+                      type: string
+                      description: Identifies a client. Use ip, which is the default, consumer, or text such as $http_x_tenant.
+                      maxLength: 256
                     maxClients:
                       type: integer
                       description: Clients that a pod tracks for the namespace. The default is 102400.
                       minimum: 102400
                       maximum: 1048576
+                    period:
+                      type: string
+                      description: The default is 1s.
+                      pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                    requests:
+                      type: integer
+                      description: Requests per period and client.
+                      minimum: 1
+                      maximum: 999999999
+                    statusCode:
+                      type: integer
+                      description: The default is 429.
+                      minimum: 200
+                      maximum: 599
                 request:
                   type: object
                   description: What a request must look like.
@@ -335,18 +698,9 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 256
-                    requiredHeaders:
-                      type: array
-                      description: Requests without these headers get 400.
-                      minItems: 1
-                      maxItems: 32
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 256
                     contentTypes:
                       type: array
-                      description: Bodies of other types get 415.
+                      description: Request bodies of other types get 415.
                       minItems: 1
                       maxItems: 32
                       items:
@@ -357,58 +711,25 @@ spec:
                       type: string
                       description: Such as 10m. A larger Content-Length gets 413.
                       pattern: ^[1-9][0-9]{0,7}[kmg]?$
-                waf:
+                    requiredHeaders:
+                      type: array
+                      description: Requests without these headers get 400.
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                requestID:
                   type: object
-                  description: Sends requests to the SPOP agent of the spoa-hub library.
-                  required:
-                    - policy
+                  description: Sends a random ID to pods.
                   properties:
-                    policy:
+                    acceptInbound:
+                      type: boolean
+                      description: Keeps the client's request ID.
+                    header:
                       type: string
-                      description: A policy of the catalog, or else of extraContext.spoaHub.policies.
-                      minLength: 1
-                      maxLength: 63
-                    catalogRef:
-                      type: object
-                      description: An immutable ConfigMap in the policy's namespace. It maps policy names to rules for the agent.
-                      required:
-                        - name
-                      properties:
-                        name:
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                        key:
-                          type: string
-                          description: The default is policies.yaml.
-                          minLength: 1
-                          maxLength: 253
-                    mode:
-                      type: string
-                      description: The default is deny. detect only logs the verdict.
-                      enum:
-                        - deny
-                        - detect
-                rewrites:
-                  type: array
-                  description: Rewrites the path with regular expressions.
-                  minItems: 1
-                  maxItems: 16
-                  items:
-                    type: object
-                    required:
-                      - pattern
-                      - replacement
-                    properties:
-                      pattern:
-                        type: string
-                        pattern: ^\S+$
-                        maxLength: 1024
-                      replacement:
-                        type: string
-                        description: The new path. $1 to $9 are the groups of the pattern.
-                        pattern: ^\S+$
-                        maxLength: 1024
+                      description: The default is X-Request-ID.
                 responseRewrites:
                   type: object
                   description: Changes headers of the pod's response.
@@ -453,92 +774,51 @@ spec:
                       properties:
                         from:
                           type: string
+                          description: Start of the Location header to replace.
                           minLength: 1
                           maxLength: 1024
                         to:
                           type: string
+                          description: Replacement in the Location header.
                           minLength: 1
                           maxLength: 1024
-                forwardedFor:
-                  type: string
-                  description: How X-Forwarded-For is set. All but add keep what the client sent.
-                  enum:
-                    - add
-                    - update
-                    - ignore
-                    - ifmissing
-                requestID:
+                rewrites:
+                  type: array
+                  description: Rewrites the path with regular expressions.
+                  minItems: 1
+                  maxItems: 16
+                  items:
+                    type: object
+                    required:
+                      - pattern
+                      - replacement
+                    properties:
+                      pattern:
+                        type: string
+                        pattern: ^\S+$
+                        maxLength: 1024
+                      replacement:
+                        type: string
+                        description: The new path. $1 to $9 are the groups of the pattern.
+                        pattern: ^\S+$
+                        maxLength: 1024
+                sourceAddress:
                   type: object
-                  description: Sends a random ID to pods.
-                  properties:
-                    header:
-                      type: string
-                      description: The default is X-Request-ID.
-                    acceptInbound:
-                      type: boolean
-                      description: Keeps the client's ID.
-                hsts:
-                  type: object
-                  description: Sends Strict-Transport-Security on HTTPS listeners.
-                  properties:
-                    maxAgeSeconds:
-                      type: integer
-                      description: The default is extraContext.hsts.maxAge.
-                      minimum: 0
-                      maximum: 999999999
-                    includeSubdomains:
-                      type: boolean
-                      description: Adds includeSubDomains.
-                    preload:
-                      type: boolean
-                      description: Adds preload.
-                accessLog:
-                  type: object
-                  description: What is logged for a request.
+                  description: Rejected clients get 403.
                   minProperties: 1
                   properties:
-                    enabled:
-                      type: boolean
-                      description: The default is true.
-                    capture:
+                    allow:
                       type: array
-                      description: Values for the field capture, such as hdr(NAME), cookie(NAME) or url_param(NAME).
+                      description: The only addresses or CIDRs that are admitted.
                       minItems: 1
-                      maxItems: 32
+                      maxItems: 128
                       items:
                         type: string
                         minLength: 1
                         maxLength: 256
-                    captureLength:
-                      type: integer
-                      description: Bytes per value. The default is 128.
-                      minimum: 1
-                      maximum: 999999
-                fixedResponse:
-                  type: object
-                  description: Responds after the guards, without contacting a pod.
-                  properties:
-                    statusCode:
-                      type: integer
-                      description: The default is 503.
-                      minimum: 200
-                      maximum: 599
-                    body:
-                      type: string
-                      description: The default is a standard page.
-                      minLength: 1
-                      maxLength: 6000
-                    contentType:
-                      type: string
-                      description: The default is text/plain.
-                errorPages:
-                  type: object
-                  description: Replaces error responses.
-                  minProperties: 1
-                  properties:
-                    service:
+                    configMapRef:
                       type: object
-                      description: A Service in the policy's namespace. It provides the pages, and serves requests while a backend has no ready pod.
+                      description: An immutable ConfigMap in the policy's namespace. It has the lists allow and deny as YAML, in place of these fields.
                       required:
                         - name
                       properties:
@@ -546,356 +826,81 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 253
-                        port:
-                          type: integer
-                          description: The default is the first.
-                          minimum: 1
-                          maximum: 65535
-                    statusCodes:
+                        key:
+                          type: string
+                          description: The default is source-address.yaml.
+                          minLength: 1
+                          maxLength: 253
+                    deny:
                       type: array
-                      description: The responses to replace. Without a Service, they get a plain page.
+                      description: Addresses or CIDRs that are rejected, even if allowed.
                       minItems: 1
-                      maxItems: 32
+                      maxItems: 128
                       items:
-                        type: integer
-                        minimum: 400
-                        maximum: 599
-                cache:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                targetRefs:
+                  type: array
+                  description: Gateways in the policy's namespace. The policy applies to all their routes.
+                  minItems: 1
+                  maxItems: 16
+                  items:
+                    type: object
+                    required:
+                      - group
+                      - kind
+                      - name
+                    properties:
+                      group:
+                        type: string
+                        enum:
+                          - gateway.networking.k8s.io
+                      kind:
+                        type: string
+                        enum:
+                          - Gateway
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      sectionName:
+                        type: string
+                        description: Limits the policy to this listener.
+                        minLength: 1
+                        maxLength: 253
+                waf:
                   type: object
-                  description: Serves GET and HEAD requests of HTTPRoutes from the shared cache, separately for each rule and consumer.
+                  description: Sends requests to the SPOP agent of the spoa-hub library.
+                  required:
+                    - policy
                   properties:
-                    enabled:
-                      type: boolean
-                      description: If false, a less specific policy's cache is not used.
-                    ttlSeconds:
-                      type: integer
-                      description: Time to store status 200. The default follows the response.
-                      minimum: 1
-                      maximum: 999999999
-                    negativeTTLSeconds:
-                      type: integer
-                      description: Time to store 404 and 410. The default is 0.
-                      minimum: 0
-                      maximum: 999999999
-                    staleWhileRevalidateSeconds:
-                      type: integer
-                      description: Time to serve an expired entry while it is refreshed. The default is 10.
-                      minimum: 0
-                      maximum: 999999999
-                    staleIfErrorSeconds:
-                      type: integer
-                      description: Time to serve an expired entry in place of a 5xx response.
-                      minimum: 0
-                      maximum: 999999999
-                    revalidateSeconds:
-                      type: integer
-                      description: Time to keep an expired entry for a conditional request.
-                      minimum: 0
-                      maximum: 999999999
-                    maxObjectSizeBytes:
-                      type: integer
-                      description: Larger responses, and those of unknown length, are not stored.
-                      minimum: 1
-                      maximum: 999999999
-                    varyHeaders:
-                      type: array
-                      description: Request headers that are part of the key. X-Haptic-* headers are reserved.
-                      minItems: 1
-                      maxItems: 32
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 256
-                    excludedPaths:
-                      type: array
-                      description: Path prefixes that bypass the cache.
-                      minItems: 1
-                      maxItems: 32
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 256
-                    excludedContentTypes:
-                      type: array
-                      description: Media types that are not stored.
-                      minItems: 1
-                      maxItems: 32
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 256
-                    stripSetCookie:
-                      type: boolean
-                      description: Removes Set-Cookie from responses that can then be stored.
-                backend:
-                  type: object
-                  description: How HAProxy uses the pods. A more specific policy replaces each of these fields as a whole.
-                  minProperties: 1
-                  properties:
-                    loadBalancing:
+                    policy:
                       type: string
-                      description: An algorithm such as roundrobin, leastconn, source or hdr(NAME).
-                    maxConnections:
-                      type: integer
-                      description: Concurrent requests per pod from each HAProxy. Further requests wait.
-                      minimum: 1
-                      maximum: 999999999
-                    proxyProtocol:
-                      type: string
-                      description: Sends a PROXY header to pods.
-                      enum:
-                        - v1
-                        - v2
-                        - v2-ssl
-                        - v2-ssl-cn
-                    timeouts:
+                      description: A policy of the catalog, or else of extraContext.spoaHub.policies.
+                      minLength: 1
+                      maxLength: 63
+                    catalogRef:
                       type: object
-                      description: The rule's own timeouts take precedence.
-                      minProperties: 1
-                      properties:
-                        server:
-                          type: string
-                          description: Time that a pod may be silent.
-                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
-                        queue:
-                          type: string
-                          description: Time to wait for a free connection.
-                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
-                        connect:
-                          type: string
-                          description: Time to connect to a pod.
-                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
-                        tunnel:
-                          type: string
-                          description: Idle time of a WebSocket.
-                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
-                        check:
-                          type: string
-                          description: Time to wait for a health check response.
-                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
-                    healthCheck:
-                      type: object
-                      description: Active health checks.
-                      minProperties: 1
-                      properties:
-                        path:
-                          type: string
-                          description: Checks over HTTP instead of TCP.
-                        port:
-                          type: integer
-                          description: Port to check, without TLS.
-                          minimum: 1
-                          maximum: 65535
-                        interval:
-                          type: string
-                          description: Time between checks.
-                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
-                        enabled:
-                          type: boolean
-                          description: Any other field turns the checks on.
-                        address:
-                          type: string
-                          description: IPv4 address to check instead of the pod's.
-                        rise:
-                          type: integer
-                          description: Successes until a pod is used.
-                          minimum: 1
-                          maximum: 999999
-                        fall:
-                          type: integer
-                          description: Failures until a pod is left out.
-                          minimum: 1
-                          maximum: 999999
-                    compression:
-                      type: object
-                      description: Response compression.
+                      description: An immutable ConfigMap in the policy's namespace. It maps policy names to rules for the agent.
                       required:
-                        - enabled
+                        - name
                       properties:
-                        enabled:
-                          type: boolean
-                        algorithm:
+                        name:
                           type: string
-                          description: The default is gzip.
-                          enum:
-                            - gzip
-                            - deflate
-                        types:
-                          type: array
-                          description: The default is the common text types.
-                          minItems: 1
-                          maxItems: 32
-                          items:
-                            type: string
-                            minLength: 1
-                            maxLength: 256
-                    hashKey:
+                          minLength: 1
+                          maxLength: 253
+                        key:
+                          type: string
+                          description: The default is policies.yaml.
+                          minLength: 1
+                          maxLength: 253
+                    mode:
                       type: string
-                      description: Balances by a consistent hash of text such as $cookie_user, in place of loadBalancing.
-                    initialWeight:
-                      type: integer
-                      description: Weight of each pod, which agent checks scale.
-                      minimum: 0
-                      maximum: 256
-                    maxTotalConnections:
-                      type: integer
-                      description: Concurrent requests per pod, divided among the HAProxy pods, in place of maxConnections.
-                      minimum: 1
-                      maximum: 999999999
-                    maxQueue:
-                      type: integer
-                      description: Queued requests per pod.
-                      minimum: 1
-                      maximum: 999999999
-                    abortOnClose:
-                      type: boolean
-                      description: Drops a queued request when its client leaves.
-                    standalone:
-                      type: boolean
-                      description: Gives each rule a backend of its own, so that rules share no connection limit.
-                    websocketProtocol:
-                      type: string
-                      description: Protocol for WebSockets to pods that use HTTP/2. The default is h1.
+                      description: The default is deny. detect only logs the verdict.
                       enum:
-                        - h1
-                        - h2
-                    connectionHeader:
-                      type: string
-                      description: Connection header sent to pods.
-                      enum:
-                        - close
-                        - keep-alive
-                        - upgrade
-                    requestBuffering:
-                      type: boolean
-                      description: Waits for the start of a body of known length before connecting to a pod.
-                    retry:
-                      type: object
-                      description: The rule's own retry takes precedence.
-                      minProperties: 1
-                      properties:
-                        attempts:
-                          type: integer
-                          description: Further attempts after a failure.
-                          minimum: 0
-                          maximum: 256
-                        conditions:
-                          type: array
-                          description: HAProxy's retry-on conditions, such as conn-failure or "503".
-                          minItems: 1
-                          maxItems: 32
-                          items:
-                            type: string
-                            minLength: 1
-                            maxLength: 256
-                    agentCheck:
-                      type: object
-                      description: HAProxy agent checks.
-                      required:
-                        - port
-                      properties:
-                        port:
-                          type: integer
-                          description: Port of the agent.
-                          minimum: 1
-                          maximum: 65535
-                        address:
-                          type: string
-                          description: IPv4 address of the agent. The default is the pod's.
-                        interval:
-                          type: string
-                          description: Time between checks.
-                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
-                        send:
-                          type: string
-                          description: Text sent to the agent.
-                    affinity:
-                      type: object
-                      description: Keeps a client on one pod with a cookie. The rule's own sessionPersistence takes precedence.
-                      properties:
-                        cookieName:
-                          type: string
-                          description: The default is INGRESSCOOKIE.
-                        strategy:
-                          type: string
-                          description: Whether HAProxy adds the cookie, which is the default, or changes the application's.
-                          enum:
-                            - insert
-                            - rewrite
-                            - prefix
-                        dynamic:
-                          type: boolean
-                          description: If false, the value is the pod's name instead of a hash.
-                        keywords:
-                          type: array
-                          description: Replaces HAProxy's cookie keywords indirect, nocache and httponly.
-                          minItems: 1
-                          maxItems: 32
-                          items:
-                            type: string
-                            minLength: 1
-                            maxLength: 256
-                        preserve:
-                          type: boolean
-                          description: Keeps a cookie that the application sets itself.
-                        domain:
-                          type: string
-                          description: Domain attribute.
-                        path:
-                          type: string
-                          description: Path attribute.
-                        maxAgeSeconds:
-                          type: integer
-                          description: Max-Age attribute.
-                          minimum: 1
-                          maximum: 999999999
-                        sameSite:
-                          type: string
-                          description: SameSite attribute. None implies Secure.
-                          enum:
-                            - None
-                            - Lax
-                            - Strict
-                        secure:
-                          type: boolean
-                          description: Secure attribute.
-                    tls:
-                      type: object
-                      description: What is offered to pods that use TLS. A BackendTLSPolicy turns TLS on and verifies them.
-                      minProperties: 1
-                      properties:
-                        ciphers:
-                          type: string
-                          description: OpenSSL cipher list up to TLS 1.2.
-                        cipherSuites:
-                          type: string
-                          description: TLS 1.3 cipher suites.
-                        versions:
-                          type: array
-                          description: The lowest and highest version, such as TLSv1.2.
-                          minItems: 1
-                          maxItems: 4
-                          items:
-                            type: string
-                            minLength: 1
-                            maxLength: 256
-                    bandwidth:
-                      type: object
-                      description: Limits for each request.
-                      minProperties: 1
-                      properties:
-                        download:
-                          type: string
-                          description: Bytes per second for a response, such as 1m.
-                          pattern: ^[1-9][0-9]{0,7}[kmg]?$
-                        downloadThreshold:
-                          type: string
-                          description: Responses up to this Content-Length are not slowed down.
-                          pattern: ^[1-9][0-9]{0,7}[kmg]?$
-                        upload:
-                          type: string
-                          description: Bytes per second for a request body.
-                          pattern: ^[1-9][0-9]{0,7}[kmg]?$
+                        - deny
+                        - detect
             status:
               type: object
               properties:

@@ -160,38 +160,72 @@ templatingSettings:
           auth-tls-error-page: {status: different, note: An untrusted certificate fails the handshake instead.}
           auth-tls-cert-header: {}
 
-          waf: {status: unsupported, security: true, note: &waf Enable the library spoa-hub and connect a WAF.}
-          waf-mode: {status: unsupported, note: *waf}
-          auth-tls-strict: {status: unsupported, accepts: ["true"], note: An unusable CA always closes the routes.}
+          waf:
+            feature: waf
+            status: unsupported
+            security: true
+            note: &waf Enable the library spoa-hub and connect a WAF.
+          waf-mode: {feature: waf, status: unsupported, note: *waf}
+          auth-tls-strict:
+            feature: client-certificates
+            status: unsupported
+            accepts: ["true"]
+            note: An unusable CA always closes the routes.
           auth-external-placement:
+            feature: external-auth
             status: unsupported
             accepts: [frontend]
             note: Authentication always runs in the frontend.
           ssl-options-host: &options
+            feature: client-tls
             status: unsupported
             security: true
             note: Use extraContext.minTLSVersion or haproxy-haptic.org/backend-ssl-protocols.
-          ssl-options-backend: *options
-          tcp-service-port: {status: unsupported, security: true, note: Use a TCPRoute.}
-          http-header-match: &match {status: unsupported, security: true, note: Use an HTTPRoute.}
+          ssl-options-backend:
+            feature: protocols
+            status: unsupported
+            security: true
+            note: Use extraContext.minTLSVersion or haproxy-haptic.org/backend-ssl-protocols.
+          tcp-service-port: {feature: paths, status: unsupported, security: true, note: Use a TCPRoute.}
+          http-header-match: &match {feature: paths, status: unsupported, security: true, note: Use an HTTPRoute.}
           http-header-match-regex: *match
-          blue-green-balance: &split {status: unsupported, note: Use a canary Ingress or an HTTPRoute.}
+          blue-green-balance: &split
+            feature: canaries
+            status: unsupported
+            note: Use a canary Ingress or an HTTPRoute.
           blue-green-deploy: *split
           blue-green-mode: *split
           blue-green-cookie: *split
           blue-green-header: *split
           dynamic-scaling: &slots
+            feature: load-balancing
             status: unsupported
             accepts: ["true", pod]
             note: Servers are added at run time and named after their pods.
           slots-min-free: *slots
           backend-server-slots-increment: *slots
           backend-server-naming: *slots
-          cert-signer: {status: unsupported, note: Use cert-manager.}
+          cert-signer: {feature: client-tls, status: unsupported, note: Use cert-manager.}
           service-upstream: &absent {status: unsupported, accepts: ["false"], note: The libraries have no equivalent.}
-          use-resolver: *absent
-          redirect-from-regex: *absent
-          session-cookie-shared: *absent
-          session-cookie-value-strategy: *absent
-          ssl-fingerprint-lower: *absent
-          var-namespace: *absent
+          use-resolver: {status: unsupported, accepts: ["false"], note: The libraries have no equivalent.}
+          redirect-from-regex:
+            feature: hosts
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          session-cookie-shared:
+            feature: affinity
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          session-cookie-value-strategy:
+            feature: affinity
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          ssl-fingerprint-lower:
+            feature: client-certificates
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          var-namespace: {status: unsupported, accepts: ["false"], note: The libraries have no equivalent.}

@@ -33,6 +33,7 @@ templatingSettings:
             defaults: {cors-allow-methods: ["*"], cors-allow-headers: ["*"], cors-max-age: 5}
             note: HAProxy always answers preflight requests.
           cors-allow-origin:
+            feature: cors
             status: different
             setting: cors-origin-pattern
             type: text
@@ -41,7 +42,11 @@ templatingSettings:
           cors-allow-methods: &any {doc: "The default is `*`."}
           cors-allow-headers: *any
           cors-allow-credentials: {}
-          cors-max-age: {setting: cors-max-duration, type: duration, doc: Time to cache a preflight response.}
+          cors-max-age:
+            feature: cors
+            setting: cors-max-duration
+            type: duration
+            doc: Time to cache a preflight response.
           request-set-header: &headers
             status: different
             reject: '%[\[{]|\s%[A-Za-z]{1,4}\b'
@@ -58,7 +63,7 @@ templatingSettings:
             status: different
             note: "Logs headers, cookies and query parameters in the field `capture`. Converters are invalid."
           request-capture-len: {}
-          request-redirect: {type: text, doc: Redirects to this host and keeps the path.}
+          request-redirect: {feature: redirects, type: text, doc: Redirects to this host and keeps the path.}
           request-redirect-code: {setting: temporary-redirect-code}
           ssl-redirect:
             status: different
@@ -128,17 +133,25 @@ templatingSettings:
           timeout-server-fin: *global
 
           cors-respond-to-options:
+            feature: cors
             status: unsupported
             accepts: ["true"]
             note: HAProxy always answers preflight requests.
-          timeout-client: &frontend {status: unsupported, note: Set extraContext.timeouts.}
+          timeout-client: &frontend {feature: timeouts, status: unsupported, note: Set extraContext.timeouts.}
           timeout-http-request: *frontend
           timeout-http-keep-alive: *frontend
-          scale-server-slots: {status: unsupported, note: Servers are added at run time without slots.}
-          route-acl: {service: true, status: unsupported, note: Use a canary Ingress or an HTTPRoute.}
+          scale-server-slots:
+            feature: load-balancing
+            status: unsupported
+            note: Servers are added at run time without slots.
+          route-acl: {feature: paths, service: true, status: unsupported, note: Use a canary Ingress or an HTTPRoute.}
           cr-backend:
             service: true
             status: unsupported
             security: true
             note: Backend resources are not read and may contain access rules.
-          client-ca: {status: unsupported, security: true, note: Use haproxy-haptic.org/auth-tls-secret.}
+          client-ca:
+            feature: client-certificates
+            status: unsupported
+            security: true
+            note: Use haproxy-haptic.org/auth-tls-secret.

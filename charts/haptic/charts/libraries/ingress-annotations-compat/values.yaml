@@ -32,6 +32,17 @@ templateSnippets:
           return toint(digits) * units[toLower(text[len(digits):])]
         }
 
+        // Returns the pattern and its replacement, in which \1 has become $1, and whether both are supported.
+        var RewritePair = func(pattern string, replacement string) ([]string, bool) {
+          target := regexp(`\\(\d)`).ReplaceAll(replacement, "$$$1")
+          return []string{pattern, target}, IsRegex(pattern) and IsTemplate(target)
+        }
+
+        var MatchesType = func(kind any, text string) bool {
+          hasControls := regex_search(text, `[\x00-\x08\x0b-\x1f\x7f]`)
+          return len(text) <= 6000 and not hasControls and regex_search(text, "^(?:" + kind.pattern + ")$")
+        }
+
         // Durations become milliseconds, sizes bytes, and headers and rewrites pairs.
         var convert = func(kind string, text string) (any, bool) {
           switch kind {
@@ -71,8 +82,8 @@ templateSnippets:
             if len(words) == 1 {
               words = []string{"(.*)", text}
             }
-            target := regexp(`\\(\d)`).ReplaceAll(words[1], "$$$1")
-            return []string{words[0], target}, IsRegex(words[0]) and IsTemplate(target)
+            pair, isValid := RewritePair(words[0], words[1])
+            return pair, isValid
           }
           return text, true
         }
@@ -109,8 +120,7 @@ templateSnippets:
             if len(each) > 6000 {
               return nil, "at most 6000 bytes"
             }
-            hasControls := regex_search(each, `[\x00-\x08\x0b-\x1f\x7f]`)
-            if hasControls or not regex_search(each, "^(?:" + kind.pattern + ")$") {
+            if not MatchesType(kind, each) {
               return nil, kind.expected
             }
             value, valid := convert(entry["type"], each)

@@ -13,15 +13,18 @@ templatingSettings:
             type: seconds
             note: The client gets 503 instead of 504.
           proxy-read-timeout: &timeout
+            feature: timeouts
             status: different
             type: seconds
             note: "The larger of the read and send timeouts applies to both directions, also for WebSockets."
           proxy-send-timeout: *timeout
           proxy-next-upstream:
+            feature: retries
             status: different
             type: tokens
             note: "Only GET, HEAD and OPTIONS are sent twice, even with non_idempotent. http_429 is not retried."
           proxy-next-upstream-tries:
+            feature: retries
             status: different
             type: weight
             note: 0 means four attempts instead of unlimited.
@@ -39,6 +42,7 @@ templatingSettings:
             setting: request-buffering
             note: Buffers the first 15 KiB. It is off by default.
           proxy-buffer-size:
+            feature: bodies
             status: different
             type: size
             lenient: true
@@ -49,17 +53,23 @@ templatingSettings:
             values: {HTTP: h1, AUTO_HTTP: h1, HTTPS: h1-ssl, GRPC: h2, GRPCS: h2-ssl}
             note: AUTO_HTTP means HTTP. FCGI and AJP are invalid.
           proxy-ssl-secret:
+            feature: protocols
             type: reference
             security: true
             doc: Secret with the CA of the pods and an optional client certificate.
           proxy-ssl-verify:
+            feature: protocols
             status: different
             type: bool
             security: true
             needs: proxy-ssl-secret
             note: "Without proxy-ssl-name, any name from the CA is accepted. A rejected pod gives 503 instead of 502."
-          proxy-ssl-name: {type: host, security: true, doc: Name that the pod's certificate must have.}
-          proxy-ssl-server-name: {type: bool, doc: Sends proxy-ssl-name as SNI.}
+          proxy-ssl-name:
+            feature: protocols
+            type: host
+            security: true
+            doc: Name that the pod's certificate must have.
+          proxy-ssl-server-name: {feature: protocols, type: bool, doc: Sends proxy-ssl-name as SNI.}
           proxy-ssl-ciphers: {setting: backend-ciphers}
           proxy-ssl-protocols:
             status: different
@@ -81,14 +91,21 @@ templatingSettings:
           session-cookie-samesite: {}
           session-cookie-secure: {doc: Secure attribute. Responses over HTTPS always have it.}
           session-cookie-max-age: {}
-          session-cookie-expires: {status: different, type: number, note: Sets Max-Age instead of Expires.}
+          session-cookie-expires:
+            feature: affinity
+            status: different
+            type: number
+            note: Sets Max-Age instead of Expires.
 
           use-regex:
+            feature: paths
             status: different
             type: bool
             security: true
             note: Covers the host's Ingresses in this namespace. Lookbehind and backreferences are invalid.
           rewrite-target:
+            feature: rewrites
+            kinds: [Ingress]
             status: different
             type: text
             note: Makes the host's paths in this namespace expressions. Only the first nine groups are available.
@@ -145,6 +162,7 @@ templatingSettings:
             type: piped-headers
             note: Sets response headers. ingress-nginx ignores it.
           configuration-snippet: &snippet
+            feature: snippets
             status: different
             type: lines
             replace: &crlf {"\r\n": "\n"}
@@ -153,6 +171,8 @@ templatingSettings:
             note: Common directives are translated. Any other is reported, and closes the paths that it could protect.
           server-snippet: *snippet
           auth-snippet:
+            feature: external-auth
+            kinds: [Ingress]
             status: different
             type: lines
             replace: *crlf
@@ -200,8 +220,12 @@ templatingSettings:
           limit-connections: {setting: rate-limit-connections, defaults: *limits}
           limit-allowlist: {setting: rate-limit-allowlist}
           limit-whitelist: {setting: rate-limit-allowlist}
-          limit-rate: {type: number, doc: KiB per second for each response.}
-          limit-rate-after: {status: different, type: number, note: A larger response is limited from its first byte.}
+          limit-rate: {feature: bodies, type: number, doc: KiB per second for each response.}
+          limit-rate-after:
+            feature: bodies
+            status: different
+            type: number
+            note: A larger response is limited from its first byte.
 
           auth-type: {status: different, note: digest is invalid.}
           auth-secret: {status: different, note: It is enforced even without auth-type.}
@@ -238,69 +262,151 @@ templatingSettings:
             note: "Copies the request after rewrites, and only if its body has a known length of up to about 15 KiB."
           mirror-host: {}
 
-          stream-snippet: {status: unsupported, note: Use a TCPRoute.}
+          stream-snippet: {feature: snippets, status: unsupported, note: Use a TCPRoute.}
           enable-modsecurity: &waf
+            feature: waf
             status: unsupported
             security: true
             accepts: ["false"]
             note: Enable the library spoa-hub and connect a WAF.
           enable-owasp-core-rules: *waf
           modsecurity-snippet: *waf
-          modsecurity-transaction-id: {status: unsupported, note: There is no built-in WAF.}
+          modsecurity-transaction-id: {feature: waf, status: unsupported, note: There is no built-in WAF.}
           global-rate-limit:
+            feature: rate-limits
             status: unsupported
             security: true
             note: &local Rate limits are counted per HAProxy pod.
-          global-rate-limit-window: &shared {status: unsupported, note: *local}
+          global-rate-limit-window: &shared {feature: rate-limits, status: unsupported, note: *local}
           global-rate-limit-key: *shared
           global-rate-limit-ignored-cidrs: *shared
           enable-global-auth:
+            feature: external-auth
+            kinds: [Ingress]
             type: bool
             security: true
             doc: "If false, the `auth-url` of `routeDefaults` does not apply. If true, an `auth-url` is required."
           auth-tls-verify-depth: &depth
+            feature: client-certificates
             status: unsupported
             note: A chain of any length to the CA is accepted. Limit it with the CA's path length constraint.
-          proxy-ssl-verify-depth: *depth
+          proxy-ssl-verify-depth:
+            feature: protocols
+            status: unsupported
+            note: A chain of any length to the CA is accepted. Limit it with the CA's path length constraint.
           auth-always-set-cookie:
+            feature: external-auth
             status: unsupported
             accepts: ["true"]
             note: The auth service's cookies are always passed on.
-          auth-cache-key: &cache {status: unsupported, note: Every request is checked.}
+          auth-cache-key: &cache {feature: external-auth, status: unsupported, note: Every request is checked.}
           auth-cache-duration: *cache
-          auth-keepalive: &keepalive {status: unsupported, note: Connections to the auth service are always reused.}
+          auth-keepalive: &keepalive
+            feature: external-auth
+            status: unsupported
+            note: Connections to the auth service are always reused.
           auth-keepalive-share-vars: *keepalive
           auth-keepalive-requests: *keepalive
           auth-keepalive-timeout: *keepalive
-          affinity-mode: {status: unsupported, accepts: [persistent], note: Sessions are never rebalanced.}
+          affinity-mode:
+            feature: affinity
+            status: unsupported
+            accepts: [persistent]
+            note: Sessions are never rebalanced.
           session-cookie-change-on-failure:
+            feature: affinity
             status: unsupported
             accepts: ["true"]
             note: A session always leaves a failed pod.
           session-cookie-conditional-samesite-none:
+            feature: affinity
             status: unsupported
             accepts: ["false"]
             note: All browsers get the same cookie.
-          session-cookie-hash: {status: unsupported, note: The cookie is always a SHA-256 hash.}
-          upstream-hash-by-subset: &subset {status: unsupported, accepts: ["false"], note: A key maps to one pod.}
+          session-cookie-hash: {feature: affinity, status: unsupported, note: The cookie is always a SHA-256 hash.}
+          upstream-hash-by-subset: &subset
+            feature: load-balancing
+            status: unsupported
+            accepts: ["false"]
+            note: A key maps to one pod.
           upstream-hash-by-subset-size: *subset
-          proxy-next-upstream-timeout: {status: unsupported, accepts: ["0"], note: Retries are limited by number only.}
-          proxy-buffering: &buffers {status: unsupported, accepts: ["off", "0"], note: HAProxy streams bodies.}
+          proxy-next-upstream-timeout:
+            feature: retries
+            status: unsupported
+            accepts: ["0"]
+            note: Retries are limited by number only.
+          proxy-buffering: &buffers
+            feature: bodies
+            status: unsupported
+            accepts: ["off", "0"]
+            note: HAProxy streams bodies.
           proxy-buffers-number: *buffers
           proxy-busy-buffers-size: *buffers
           proxy-max-temp-file-size: *buffers
           client-body-buffer-size: *buffers
-          proxy-http-version: {status: unsupported, accepts: ["1.1"], note: Requests are not downgraded to HTTP/1.0.}
-          preserve-trailing-slash: {status: unsupported, accepts: ["true"], note: Redirects always keep the path.}
-          ssl-prefer-server-ciphers: {status: unsupported, accepts: ["true"], note: The server's order always applies.}
-          mirror-request-body: {status: unsupported, accepts: ["on"], note: Copies always include the body.}
-          use-proxy-protocol: {status: unsupported, accepts: ["false"], note: Set extraContext.proxyProtocol.}
+          proxy-http-version:
+            feature: protocols
+            status: unsupported
+            accepts: ["1.1"]
+            note: Requests are not downgraded to HTTP/1.0.
+          preserve-trailing-slash:
+            feature: rewrites
+            status: unsupported
+            accepts: ["true"]
+            note: Redirects always keep the path.
+          ssl-prefer-server-ciphers:
+            feature: client-tls
+            status: unsupported
+            accepts: ["true"]
+            note: The server's order always applies.
+          mirror-request-body:
+            feature: mirrors
+            status: unsupported
+            accepts: ["on"]
+            note: Copies always include the body.
+          use-proxy-protocol:
+            feature: protocols
+            status: unsupported
+            accepts: ["false"]
+            note: Set extraContext.proxyProtocol.
           http2-push-preload: &absent {status: unsupported, accepts: ["false"], note: The libraries have no equivalent.}
-          enable-rewrite-log: *absent
-          enable-opentelemetry: *absent
-          opentelemetry-trust-incoming-span: *absent
-          opentelemetry-operation-name: *absent
-          enable-opentracing: *absent
-          opentracing-trust-incoming-span: *absent
-          fastcgi-index: *absent
-          fastcgi-params-configmap: *absent
+          enable-rewrite-log:
+            feature: logging
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          enable-opentelemetry:
+            feature: logging
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          opentelemetry-trust-incoming-span:
+            feature: logging
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          opentelemetry-operation-name:
+            feature: logging
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          enable-opentracing:
+            feature: logging
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          opentracing-trust-incoming-span:
+            feature: logging
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          fastcgi-index:
+            feature: protocols
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.
+          fastcgi-params-configmap:
+            feature: protocols
+            status: unsupported
+            accepts: ["false"]
+            note: The libraries have no equivalent.

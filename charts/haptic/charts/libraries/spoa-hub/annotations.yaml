@@ -2,9 +2,25 @@
 templatingSettings:
   extraContext:
     annotationSettings:
-      waf: {type: bool, security: true, doc: Sends requests to the SPOP agent with the default policy.}
-      waf-policy: {type: token, security: true, doc: Sends requests to the SPOP agent with this policy.}
-      waf-mode: {values: [deny, detect], security: true, doc: Whether the verdict is enforced or only logged.}
+      waf:
+        feature: waf
+        type: bool
+        security: true
+        guard: true
+        native: false
+        doc: Sends requests to the SPOP agent with the default policy.
+      waf-policy:
+        feature: waf
+        type: token
+        security: true
+        guard: true
+        doc: Sends requests to the SPOP agent with this policy.
+      waf-mode:
+        feature: waf
+        values: [deny, detect]
+        security: true
+        guard: true
+        doc: Whether the verdict is enforced or only logged.
     migrationCoverage:
       haptic-annotations:
         annotations:
@@ -15,13 +31,14 @@ templatingSettings:
           waf:
             status: different
             setting: waf-engine
+            guard: true
             values: [modsecurity]
             note: &agent The rules are those of your SPOP agent, and its verdict is enforced by default.
           waf-mode: *supported
       nginx-ingress:
         annotations:
           enable-modsecurity: {status: different, setting: waf, note: *agent}
-          enable-owasp-core-rules: {status: different, setting: waf-core-rules, type: bool, note: *agent}
+          enable-owasp-core-rules: {status: different, setting: waf-core-rules, type: bool, guard: true, note: *agent}
           modsecurity-snippet:
             status: different
             setting: waf-mode

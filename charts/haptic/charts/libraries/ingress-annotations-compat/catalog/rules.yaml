@@ -6,7 +6,12 @@ templatingSettings:
     settingRules:
       annotations.libraries: {open: true}
       annotationTypes: {open: true}
-      annotationTypes.*: {fields: {pattern: "", expected: "", separator: "", max: 0}}
+      annotationTypes.*: {fields: {pattern: "", expected: "", separator: "", max: 0, members: "*"}}
+      routeFeatures: {open: true}
+      routeFeatures.*:
+        fields:
+          {title: "", doc: "", kinds: [], inherited: true, authenticates: false, identifiesConsumer: false,
+           skipsStreams: false}
       migrationCoverage: {open: true}
       migrationCoverage.*:
         fields: {source: "", detect: {}, annotations: {}, controllerDefaults: {}, readsServices: false}
@@ -15,12 +20,15 @@ templatingSettings:
       migrationCoverage.*.annotations.*: &entry
         fields:
           {status: "", note: "", doc: "", setting: "", type: "", values: "*", replace: {}, reject: "", defaults: {},
-           needs: "", security: false, optional: false, lenient: false, yields: false, accepts: [], service: false}
+           needs: "", security: false, optional: false, lenient: false, yields: false, accepts: [], service: false,
+           feature: "", guard: false, kinds: [], native: true, field: "", fieldValue: "*", fieldPrefix: "", section: ""}
       migrationCoverage.*.annotations.*.status: {values: [supported, different, unsupported]}
       migrationCoverage.*.annotations.*.type: &type {keyOf: annotationTypes}
       migrationCoverage.*.annotations.*.setting: &setting {keyOf: annotationSettings, orOwn: true}
       migrationCoverage.*.annotations.*.needs: *setting
+      migrationCoverage.*.annotations.*.feature: &feature {keyOf: routeFeatures}
       annotationSettings: {open: true}
       annotationSettings.*: *entry
       annotationSettings.*.type: *type
       annotationSettings.*.needs: *setting
+      annotationSettings.*.feature: *feature

@@ -1,5 +1,5 @@
 # A value must match the whole pattern. With a separator, each item must. values.yaml has the further checks and
-# conversions.
+# conversions. In a policy, a type with members is an object.
 templatingSettings:
   extraContext:
     annotationTypes:
@@ -19,14 +19,19 @@ templatingSettings:
       snippet: {pattern: "(?s).+", expected: HAProxy directives}
       token: {pattern: '\w[-.\w]*', expected: "a name of letters, digits, dots, dashes and underscores"}
       tokens: {pattern: '[-.\w*]+', separator: '[,\s]+', expected: a list of names}
-      header: {pattern: '\w[-.\w]*', expected: a header name}
+      header: &header {pattern: '\w[-.\w]*', expected: a header name}
       headers: {pattern: '\w[-.\w]*(:\s*|\s+).+', separator: '\n', expected: a header name and value on each line}
       piped-headers:
         pattern: '\w[-.\w]*(:\s*|\s+).+'
         separator: '[\n|]'
         expected: "Name: value pairs, separated by line breaks or vertical bars"
-      claims: {pattern: '\w[-.\w]*:\w[-.\w]*', separator: '[,\s]+', expected: "a list of claim:Header pairs"}
-      claim: {pattern: '[!-~]+', expected: the name of a claim}
+      claim: &claim {pattern: '[!-~]+', expected: the name of a claim}
+      claim-names: {pattern: '[!-~]+', separator: '[,\s]+', expected: a list of claim names}
+      claims:
+        pattern: '[!-~]+:\w[-.\w]*'
+        separator: '[,\s]+'
+        expected: "a list of claim:Header pairs"
+        members: {claim: *claim, header: *header}
       groups: {pattern: ".+", separator: '\n', expected: a group name on each line}
       media-types: {pattern: '[-.+\w]+/[-.+\w]+', separator: '[,\s]+', expected: a list of media types}
       host: {pattern: '[-.\w]+', expected: a DNS name}
@@ -39,17 +44,30 @@ templatingSettings:
         expected: "a list of origins such as https://*.example.com"
       path: {pattern: '/[-.~\w/%@:+=]*', expected: a path}
       target: {pattern: '/([-.~\w/%@:+=]|\\\d)*', expected: a path}
-      pair: {pattern: '[^\s;~$][^\s$]*[ ]+[^$\n]+|off', expected: "the old and the new text, separated by a space"}
+      pair:
+        pattern: '[^\s;~$][^\s$]*[ ]+[^$\n]+|off'
+        expected: "the old and the new text, separated by a space"
+        members:
+          from: {pattern: '[^\s;~$][^\s$]*', expected: "literal text without spaces, variables or a leading ~"}
+          to: {pattern: '[^$\n]+', expected: one line of text without variables}
       regex: {pattern: ".+", expected: a regular expression}
       rewrites:
         pattern: '\S+( +\S+)?'
         separator: '\n'
         expected: "a path, or a regular expression and its replacement, on each line"
+        members:
+          pattern: {pattern: '\S+', expected: a regular expression}
+          replacement: {pattern: '\S+', expected: a path with supported variables}
       template: {pattern: ".+", expected: text with supported variables}
       location: {pattern: '(/|(https?|\$scheme)://)[!-~]*', expected: a URL or path with supported variables}
       url: {pattern: '(https?|svc|service|\$scheme)://[!-~]+', expected: an http or https URL with supported variables}
       reference: {pattern: '(secret://)?([a-z\d][-a-z\d]*/)?[a-z\d][-a-z\d.]*', expected: a name or namespace/name}
-      service: {pattern: '[a-z\d][-a-z\d]*(:[-a-z\d]+)?', expected: "a Service name, optionally with :port"}
+      service:
+        pattern: '[a-z\d][-a-z\d]*(:[-a-z\d]+)?'
+        expected: "a Service name, optionally with :port"
+        members:
+          name: {pattern: '[a-z\d][-a-z\d]*', expected: the name of a Service}
+          port: {pattern: '\d*', expected: a port number}
       ciphers: {pattern: '[-\w:+!@=.]+', expected: an OpenSSL cipher list}
       tls-versions: {pattern: 'TLSv1(\.[123])?', separator: '[,\s]+', expected: a list of versions such as TLSv1.2}
       alpn: {pattern: 'h2|http/1\.[01]', separator: '[,\s]+', expected: a list of h2 and http/1.1}
@@ -73,3 +91,15 @@ templatingSettings:
           40[1348]|425|50[0-4]"
         separator: '[,\s]+'
         expected: a list of HAProxy retry-on conditions
+
+# The schema of a policy field, by the type of its setting. Other types are strings, or lists of strings.
+_typeSchemas:
+  bool: {type: boolean}
+  number: {type: integer, minimum: 1, maximum: 999999999}
+  positive: {type: integer, minimum: 1, maximum: 999999}
+  port: {type: integer, minimum: 1, maximum: 65535}
+  weight: {type: integer, minimum: 0, maximum: 256}
+  status: {type: integer, minimum: 200, maximum: 599}
+  duration: {type: string, pattern: "^[1-9][0-9]{0,8}(ms|s|m|h|d)$"}
+  size: {type: string, pattern: "^[1-9][0-9]{0,7}[kmg]?$"}
+  reference: {type: string, minLength: 1, maxLength: 253}

@@ -1,0 +1,69 @@
+templatingSettings:
+  extraContext:
+    routeFeatures:
+      load-balancing:
+        title: Load balancing
+        doc: "Distributes requests among pods, and limits their load."
+        kinds: [Ingress]
+    annotationSettings:
+      load-balance: {feature: load-balancing, type: balance, field: backend.loadBalancing, doc: Balancing algorithm.}
+      consistent-hash-by:
+        feature: load-balancing
+        type: template
+        field: backend.hashKey
+        section: backend.loadBalancing
+        doc: "Key for consistent hashing, such as `$http_x_user`."
+      initial-weight:
+        feature: load-balancing
+        type: weight
+        field: backend.initialWeight
+        doc: "Weight of each pod, which agent checks scale."
+      maxconn-server:
+        feature: load-balancing
+        type: number
+        field: backend.maxConnections
+        doc: Concurrent requests per pod from each HAProxy.
+      pod-maxconn:
+        feature: load-balancing
+        type: number
+        field: backend.maxTotalConnections
+        section: backend.maxConnections
+        doc: "Concurrent requests per pod, divided among the HAProxy pods."
+      maxqueue-server: {feature: load-balancing, type: number, field: backend.maxQueue, doc: Queued requests per pod.}
+      fullconn: {feature: load-balancing, type: positive, doc: The backend's fullconn.}
+      abort-on-close:
+        feature: load-balancing
+        type: bool
+        field: backend.abortOnClose
+        doc: Drops a queued request when its client leaves.
+      standalone-backend:
+        feature: load-balancing
+        type: bool
+        field: backend.standalone
+        doc: Does not share the backend with other Ingresses.
+      service-upstream:
+        feature: load-balancing
+        type: bool
+        native: false
+        doc: "Sends requests to the Service's cluster IP, if it has one, not to its pods."
+
+_policySchema:
+  backend.loadBalancing: {description: "An algorithm such as roundrobin, leastconn, source or hdr(NAME)."}
+  backend.maxConnections: {description: Concurrent requests per pod from each HAProxy. Further requests wait.}
+  backend.hashKey:
+    description: "Balances by a consistent hash of text such as $cookie_user, in place of loadBalancing."
+  backend.maxTotalConnections:
+    description: "Concurrent requests per pod, divided among the HAProxy pods, in place of maxConnections."
+  backend.standalone: {description: "Gives each rule a backend of its own, so that rules share no connection limit."}
+
+templateSnippets:
+  route-policy-check-600-load-balancing:
+    template: |
+      {%%-
+        if spec.backend.hashKey and spec.backend.loadBalancing {
+          report("spec.backend has both hashKey and loadBalancing. Remove one")
+        }
+        if spec.backend.maxConnections and spec.backend.maxTotalConnections {
+          report("spec.backend has both maxConnections and maxTotalConnections. Remove one")
+        }
+      -%%}

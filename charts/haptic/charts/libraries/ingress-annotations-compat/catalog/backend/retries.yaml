@@ -1,0 +1,18 @@
+templatingSettings:
+  extraContext:
+    routeFeatures:
+      retries:
+        title: Retries
+        doc: Repeats failed requests.
+        kinds: [Ingress]
+    annotationSettings:
+      retries: {feature: retries, type: weight, field: backend.retry.attempts, doc: Further attempts after a failure.}
+      retry-on:
+        feature: retries
+        type: retry-conditions
+        field: backend.retry.conditions
+        doc: "Failures to retry. Only GET, HEAD and OPTIONS are sent twice."
+
+_policySchema:
+  backend.retry: {description: The rule's own retry takes precedence., minProperties: 1}
+  backend.retry.conditions: {description: "HAProxy's retry-on conditions, such as conn-failure or \"503\"."}

@@ -1,0 +1,47 @@
+templatingSettings:
+  extraContext:
+    routeFeatures:
+      timeouts:
+        title: Timeouts
+        doc: Limits how long HAProxy waits.
+        kinds: [Ingress]
+    annotationSettings:
+      timeout-connect:
+        feature: timeouts
+        type: duration
+        field: backend.timeouts.connect
+        doc: Time to connect to a pod.
+      timeout-server:
+        feature: timeouts
+        type: duration
+        field: backend.timeouts.server
+        doc: Time that a pod may be silent.
+      timeout-server-fin: {feature: timeouts, type: duration, doc: Idle time of a half-closed connection to a pod.}
+      timeout-queue:
+        feature: timeouts
+        type: duration
+        field: backend.timeouts.queue
+        doc: Time to wait for a free connection slot.
+      timeout-tunnel:
+        feature: timeouts
+        type: duration
+        field: backend.timeouts.tunnel
+        doc: Idle time of a WebSocket.
+      timeout-check:
+        feature: timeouts
+        type: duration
+        field: backend.timeouts.check
+        doc: Time to wait for a health check response.
+      timeout-http-request:
+        feature: timeouts
+        type: duration
+        native: false
+        doc: Sets the backend's timeout http-request. The frontend's still limits request headers.
+      timeout-keep-alive:
+        feature: timeouts
+        type: duration
+        native: false
+        doc: Sets the backend's timeout http-keep-alive. The frontend's still limits idle clients.
+
+_policySchema:
+  backend.timeouts: {description: The rule's own timeouts take precedence., minProperties: 1}

@@ -1,0 +1,59 @@
+templatingSettings:
+  extraContext:
+    routeFeatures:
+      address-lists:
+        title: Address lists
+        doc: Admits or rejects clients by their address.
+        kinds: [Ingress, HTTPRoute, GRPCRoute, TLSRoute, TCPRoute]
+    annotationSettings:
+      allowlist-source-range:
+        feature: address-lists
+        type: networks
+        security: true
+        guard: true
+        field: sourceAddress.allow
+        doc: "Other clients get 403. `!` marks an exception."
+      denylist-source-range:
+        feature: address-lists
+        type: networks
+        security: true
+        guard: true
+        field: sourceAddress.deny
+        doc: "These clients get 403. `!` marks an exception."
+      src-ip-header:
+        feature: address-lists
+        type: header
+        security: true
+        kinds: [Ingress, HTTPRoute, GRPCRoute]
+        doc: Takes the client address from this header. Clients can forge it unless a proxy sets it.
+      satisfy:
+        feature: address-lists
+        values: [all, any]
+        security: true
+        kinds: [Ingress, HTTPRoute, GRPCRoute]
+        field: authentication.satisfy
+        doc: Whether the allow list and every authentication must pass or just one.
+
+_policySchema:
+  sourceAddress: {description: Rejected clients get 403., minProperties: 1}
+  sourceAddress.allow: {description: The only addresses or CIDRs that are admitted., maxItems: 128}
+  sourceAddress.deny: {description: "Addresses or CIDRs that are rejected, even if allowed.", maxItems: 128}
+  sourceAddress.configMapRef:
+    type: object
+    description: "An immutable ConfigMap in the policy's namespace. It has the lists allow and deny as YAML, in place
+      of these fields."
+    required: [name]
+    properties:
+      name: {type: string, minLength: 1, maxLength: 253}
+      key: {type: string, description: The default is source-address.yaml., minLength: 1, maxLength: 253}
+  authentication.satisfy:
+    description: "Whether this policy's allow list and methods must all pass, which is the default, or just one."
+
+templateSnippets:
+  route-policy-check-100-address-lists:
+    template: |
+      {%%-
+        if lists := spec.sourceAddress; lists.configMapRef and (lists.allow or lists.deny) {
+          report("spec.sourceAddress has both lists and a configMapRef. Remove one")
+        }
+      -%%}

@@ -1,0 +1,112 @@
+templatingSettings:
+  extraContext:
+    routeFeatures:
+      rate-limits:
+        title: Rate limits
+        doc: Limits the rate and the concurrency of a client's requests.
+        kinds: [Ingress, HTTPRoute, GRPCRoute]
+    annotationSettings:
+      rate-limit-rps:
+        feature: rate-limits
+        type: number
+        security: true
+        guard: true
+        doc: Requests per second and client.
+      rate-limit-rpm:
+        feature: rate-limits
+        type: number
+        security: true
+        guard: true
+        doc: Requests per minute and client.
+      rate-limit-requests:
+        feature: rate-limits
+        type: number
+        security: true
+        defaults: {rate-limit-period: 1000}
+        guard: true
+        field: rateLimit.requests
+        doc: Requests per period and client.
+      rate-limit-period:
+        feature: rate-limits
+        type: duration
+        security: true
+        field: rateLimit.period
+        doc: The default is 1s. A bare number is milliseconds.
+      rate-limit-burst-multiplier: {feature: rate-limits, type: weight, doc: Multiplies both the limit and its period.}
+      rate-limit-algorithm:
+        feature: rate-limits
+        values: [token-bucket, gcra]
+        field: rateLimit.algorithm
+        doc: Shares the rate limits among all pods if `rateLimit.shared` is enabled. Otherwise each pod counts alone.
+      rate-limit-burst:
+        feature: rate-limits
+        type: number
+        field: rateLimit.burst
+        doc: Requests that a shared limit admits at once. The default is the limit. Implies `token-bucket`.
+      rate-limit-connections:
+        feature: rate-limits
+        type: number
+        security: true
+        guard: true
+        field: rateLimit.concurrentRequests
+        doc: Concurrent requests per client.
+      rate-limit-key:
+        feature: rate-limits
+        type: template
+        security: true
+        field: rateLimit.key
+        doc: "Identifies a client: `ip` (default), the authenticated `consumer`, or text such as `$http_x_tenant`."
+      rate-limit-size:
+        feature: rate-limits
+        type: size
+        field: rateLimit.maxClients
+        doc: "Clients tracked per namespace, from the default of 100k up to 1m. The largest value in the namespace
+          counts."
+      rate-limit-status-code:
+        feature: rate-limits
+        type: status
+        field: rateLimit.statusCode
+        doc: The default is 429.
+      rate-limit-allowlist:
+        feature: rate-limits
+        type: networks
+        field: rateLimit.exempt
+        doc: Clients without limits.
+
+_policySchema:
+  rateLimit: {description: Each client has one budget for all rules that use the policy., minProperties: 1}
+  rateLimit.period: {description: The default is 1s.}
+  rateLimit.burst: {description: Requests that a shared limit admits at once. The default is requests.}
+  rateLimit.algorithm: {description: How a shared limit counts. The default is token-bucket.}
+  rateLimit.key:
+    description: "Identifies a client. Use ip, which is the default, consumer, or text such as $http_x_tenant."
+    maxLength: 256
+  rateLimit.concurrentRequests: {description: Concurrent requests per client and HAProxy pod.}
+  rateLimit.exempt: {description: Addresses or CIDRs without limits., maxItems: 128}
+  rateLimit.maxClients:
+    description: Clients that a pod tracks for the namespace. The default is 102400.
+    type: integer
+    minimum: 102400
+    maximum: 1048576
+
+templateSnippets:
+  route-policy-check-400-rate-limits:
+    template: |
+      {%%-
+        const hour = 3600000
+        limit, key := spec.rateLimit, tostring(spec.rateLimit.key)
+        refill := tofloat(toint(s["rate-limit-burst"])) * tofloat(toint(s["rate-limit-period"]))
+        switch {
+        case isNil(limit):
+        case not limit.requests and (not limit.concurrentRequests or limit.period or limit.burst or limit.algorithm):
+          report("spec.rateLimit needs requests")
+        case key != "" and not regex_search(key, `\$|^(ip|consumer)$`):
+          report("spec.rateLimit.key is invalid. Use ip, consumer or a variable such as $http_x_tenant")
+        case key == "consumer" and not spec.authentication:
+          report("spec.rateLimit.key is consumer. Add spec.authentication")
+        case key == "consumer" and limit.concurrentRequests:
+          report("spec.rateLimit.concurrentRequests cannot be counted by consumer. Use another key")
+        case limit.burst and refill > tofloat(toint(limit.requests) * hour):
+          report("spec.rateLimit.burst takes more than an hour to refill. Lower it")
+        }
+      -%%}

@@ -1,0 +1,39 @@
+templatingSettings:
+  extraContext:
+    routeFeatures:
+      request-checks:
+        title: Request checks
+        doc: "Rejects requests by their method, headers or size."
+        kinds: [Ingress, HTTPRoute, GRPCRoute]
+        skipsStreams: true
+    annotationSettings:
+      allowed-methods:
+        feature: request-checks
+        type: tokens
+        security: true
+        guard: true
+        field: request.allowedMethods
+        doc: Other methods get 405.
+      require-headers:
+        feature: request-checks
+        type: tokens
+        security: true
+        guard: true
+        field: request.requiredHeaders
+        doc: Requests without these headers get 400.
+      require-content-type:
+        feature: request-checks
+        type: media-types
+        security: true
+        guard: true
+        field: request.contentTypes
+        doc: Request bodies of other types get 415.
+      max-request-body-size:
+        feature: request-checks
+        type: size
+        field: request.maxBodySize
+        doc: A larger Content-Length gets 413. Bodies of unknown length are counted only on Ingresses of ingress-nginx.
+
+_policySchema:
+  request: {description: What a request must look like., minProperties: 1}
+  request.maxBodySize: {description: Such as 10m. A larger Content-Length gets 413.}

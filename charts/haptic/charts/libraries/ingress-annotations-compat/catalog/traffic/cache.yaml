@@ -1,0 +1,165 @@
+templatingSettings:
+  extraContext:
+    routeFeatures:
+      cache:
+        title: Shared cache
+        doc: Serves responses from a cache that all HAProxy pods share.
+        kinds: [Ingress, HTTPRoute, GRPCRoute]
+    annotationTypes:
+      cache-ttl: {pattern: 'auto|[1-9]\d{0,8}', expected: a number of seconds or auto}
+      cache-key:
+        pattern: 'consumer|src|(header|cookie|query):\w[-.\w]*'
+        separator: '[,\s]+'
+        expected: "a list of consumer, src, header:NAME, cookie:NAME and query:NAME"
+      paths: {pattern: '/[-.~\w/%@:+=]*', separator: '[,\s]+', expected: a list of paths}
+    annotationSettings:
+      cache-enable:
+        feature: cache
+        type: bool
+        field: cache.enabled
+        doc: Serves GET and HEAD requests from the shared cache.
+      cache-ttl:
+        feature: cache
+        type: cache-ttl
+        field: cache.ttlSeconds
+        doc: "Seconds to store status 200. The default, `auto`, follows the response."
+      cache-negative-ttl:
+        feature: cache
+        type: number
+        field: cache.negativeTTLSeconds
+        doc: Seconds to store 404 and 410. The default is 0.
+      cache-key:
+        feature: cache
+        type: cache-key
+        field: cache.varyHeaders
+        fieldPrefix: "header:"
+        doc: Further parts of the key. `consumer` also caches requests with credentials.
+      cache-stale-while-revalidate:
+        feature: cache
+        type: number
+        field: cache.staleWhileRevalidateSeconds
+        doc: Seconds to serve an expired entry while it is refreshed. The default is 10.
+      cache-stale-if-error:
+        feature: cache
+        type: number
+        field: cache.staleIfErrorSeconds
+        doc: Seconds to serve an expired entry in place of a 5xx response.
+      cache-revalidate:
+        feature: cache
+        type: number
+        field: cache.revalidateSeconds
+        doc: Seconds to keep an expired entry for a conditional request.
+      cache-max-object-size:
+        feature: cache
+        type: size
+        field: cache.maxObjectSizeBytes
+        doc: "Larger responses, and those of unknown length, are not stored."
+      cache-exclude-paths:
+        feature: cache
+        type: paths
+        field: cache.excludedPaths
+        doc: Path prefixes that bypass the cache.
+      cache-exclude-content-types:
+        feature: cache
+        type: media-types
+        field: cache.excludedContentTypes
+        doc: Media types that are not stored.
+      cache-strip-set-cookie:
+        feature: cache
+        type: bool
+        field: cache.stripSetCookie
+        doc: Removes Set-Cookie from responses that can then be stored.
+
+_policySchema:
+  cache:
+    description: "Serves GET and HEAD requests of HTTPRoutes from the shared cache, separately for each rule and
+      consumer."
+  cache.ttlSeconds:
+    description: Time to store status 200. The default follows the response.
+    type: integer
+    minimum: 1
+    maximum: 999999999
+  cache.negativeTTLSeconds: {description: Time to store 404 and 410. The default is 0., minimum: 0}
+  cache.staleWhileRevalidateSeconds:
+    description: Time to serve an expired entry while it is refreshed. The default is 10.
+    minimum: 0
+  cache.staleIfErrorSeconds: {description: Time to serve an expired entry in place of a 5xx response., minimum: 0}
+  cache.revalidateSeconds: {minimum: 0}
+  cache.maxObjectSizeBytes: {type: integer, minimum: 1, maximum: 999999999}
+  cache.varyHeaders: {description: "Request headers that are part of the key. X-Haptic-* headers are reserved."}
+
+templateSnippets:
+  annotation-policy-900-cache:
+    template: |
+      {%%-
+        if s["cache-enable"] {
+          show render "annotation-cache" inherit_context
+        }
+      -%%}
+
+  annotation-cache:
+    template: |
+      {%- import "util-annotations" for Invalid, Report -%}
+      {%- import "util-route-cache" for Cache, CacheStep -%}
+      {%%-
+        if not extraContext.sharedCache.enabled {
+          problem := "the shared cache is disabled. Set the Helm value cache.varnish.enabled"
+          Report(a, a.sources["cache-enable"], "CacheDisabled", problem, true)
+          return
+        }
+        if toStringSlice(s["cache-key"]) | filter(part => hasPrefix(toLower(part), "header:x-haptic-")) {
+          Invalid(a, "cache-key", "X-Haptic-* headers are reserved. Use another header")
+        }
+        // Without its key or an exclusion, the route would share responses that must stay apart.
+        if toStringSlice(a.reported) | filter(setting => hasPrefix(setting, "cache-")) {
+          return
+        }
+        ttl := 0
+        if isdigit(tostring(s["cache-ttl"])) {
+          ttl = toint(s["cache-ttl"])
+        }
+        show CacheStep(Cache{
+          TTL: ttl,
+          NegativeTTL: toint(s["cache-negative-ttl"]),
+          StaleWhileRevalidate: toint(s["cache-stale-while-revalidate"] | fallback(10)),
+          StaleIfError: toint(s["cache-stale-if-error"]),
+          Revalidate: toint(s["cache-revalidate"]),
+          MaxObjectSize: toint(s["cache-max-object-size"]),
+          Key: toStringSlice(s["cache-key"]),
+          ExcludedPaths: toStringSlice(s["cache-exclude-paths"]),
+          ExcludedTypes: toStringSlice(s["cache-exclude-content-types"]),
+          StripSetCookie: s["cache-strip-set-cookie"] == true,
+        })
+      -%%}
+
+  # A backend's own rules may be a guard, and a hit would skip them.
+  annotation-backend-890-cache:
+    template: |
+      {%%-
+        if s["config-backend"] and extraContext.sharedCache.enabled and serverOpts.mode != "tcp" {
+          add("body", "http-request set-var(txn.uncacheable) int(1)")
+        }
+      -%%}
+
+  route-policy-check-500-cache:
+    template: |
+      {%%-
+        const unusableHeader = `^(?i)x-haptic-|[^-.\w]`
+        if not isNil(spec.cache) and fallback(spec.cache.enabled, true) and not extraContext.sharedCache.enabled {
+          report("spec.cache needs the shared cache. Set the Helm value cache.varnish.enabled")
+        }
+        if toStringSlice(spec.cache.varyHeaders) | filter(name => regex_search(name, unusableHeader)) {
+          report("spec.cache.varyHeaders is invalid. Use header names that do not start with X-Haptic-")
+        }
+      -%%}
+
+  # spec.cache turns the cache on, with separate entries for each consumer.
+  route-policy-read-050-cache:
+    template: |
+      {%%-
+        if not isNil(object.spec.cache) {
+          cache := merge(map[string]any{"cache-enable": true}, policy.sections.cache)
+          cache["cache-key"] = append([]any{"consumer"}, toSlice(cache["cache-key"])...)
+          policy.sections["cache"] = cache
+        }
+      -%%}

@@ -1,0 +1,48 @@
+templatingSettings:
+  extraContext:
+    routeFeatures:
+      client-tls:
+        title: TLS to clients
+        doc: Sets HSTS and the TLS parameters of a host.
+        kinds: [Ingress, HTTPRoute, GRPCRoute]
+    annotationSettings:
+      ssl-ciphers:
+        feature: client-tls
+        type: ciphers
+        security: true
+        kinds: [Ingress]
+        doc: "Ciphers up to TLS 1.2, for hosts whose certificate this Ingress provides."
+      ssl-ciphersuites:
+        feature: client-tls
+        type: ciphers
+        security: true
+        kinds: [Ingress]
+        doc: "TLS 1.3 cipher suites, for hosts whose certificate this Ingress provides."
+      tls-alpn:
+        feature: client-tls
+        type: alpn
+        kinds: [Ingress]
+        doc: Protocols offered for hosts whose certificate this Ingress provides.
+      hsts:
+        feature: client-tls
+        type: bool
+        field: hsts
+        fieldValue: true
+        doc: Sends Strict-Transport-Security over HTTPS.
+      hsts-max-age:
+        feature: client-tls
+        type: number
+        defaults: {hsts: true}
+        field: hsts.maxAgeSeconds
+        doc: Seconds. The default is `hsts.maxAge`.
+      hsts-include-subdomains:
+        feature: client-tls
+        type: bool
+        defaults: {hsts: true}
+        field: hsts.includeSubdomains
+        doc: Adds includeSubDomains.
+      hsts-preload: {feature: client-tls, type: bool, defaults: {hsts: true}, field: hsts.preload, doc: Adds preload.}
+
+_policySchema:
+  hsts: {description: Sends Strict-Transport-Security on HTTPS listeners.}
+  hsts.maxAgeSeconds: {description: The default is extraContext.hsts.maxAge., minimum: 0}

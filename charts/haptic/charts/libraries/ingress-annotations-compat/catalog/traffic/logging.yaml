@@ -1,0 +1,26 @@
+templatingSettings:
+  extraContext:
+    routeFeatures:
+      logging:
+        title: Logging and tracing
+        doc: Chooses what is logged for a request.
+        kinds: [Ingress, HTTPRoute, GRPCRoute]
+    annotationSettings:
+      access-log: {feature: logging, type: bool, field: accessLog.enabled, doc: "If false, requests are not logged."}
+      request-capture:
+        feature: logging
+        type: samples
+        defaults: {request-capture-len: 128}
+        field: accessLog.capture
+        doc: Values for the access log field `capture`.
+      request-capture-len:
+        feature: logging
+        type: positive
+        field: accessLog.captureLength
+        doc: Bytes logged per value.
+
+_policySchema:
+  accessLog: {description: What is logged for a request., minProperties: 1}
+  accessLog.enabled: {description: The default is true.}
+  accessLog.capture: {description: "Values for the field capture, such as hdr(NAME), cookie(NAME) or url_param(NAME)."}
+  accessLog.captureLength: {description: Bytes per value. The default is 128.}

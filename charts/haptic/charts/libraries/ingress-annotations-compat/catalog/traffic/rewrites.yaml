@@ -1,0 +1,67 @@
+templatingSettings:
+  extraContext:
+    routeFeatures:
+      rewrites:
+        title: Rewrites
+        doc: "Changes the path of requests, and the cookies and redirects of responses."
+        kinds: [Ingress, HTTPRoute, GRPCRoute]
+    annotationSettings:
+      path-rewrite:
+        feature: rewrites
+        type: rewrites
+        field: rewrites
+        doc: 'Replaces the path. `\1` is the first group.'
+      prefix-rewrite:
+        feature: rewrites
+        type: target
+        kinds: [Ingress]
+        doc: 'Replaces the matched prefix. With `\1`, it replaces the whole path, using the groups of an expression
+          path.'
+      response-cookie-domain:
+        feature: rewrites
+        type: pair
+        field: responseRewrites.cookieDomain
+        doc: Replaces the Domain of cookies.
+      response-cookie-path:
+        feature: rewrites
+        type: pair
+        field: responseRewrites.cookiePath
+        doc: Replaces the start of the Path of cookies.
+      response-location-rewrite-from:
+        feature: rewrites
+        type: template
+        needs: response-location-rewrite-to
+        field: responseRewrites.location.from
+        doc: Start of the Location header to replace.
+      response-location-rewrite-to:
+        feature: rewrites
+        type: template
+        field: responseRewrites.location.to
+        doc: Replacement in the Location header.
+
+_policySchema:
+  rewrites:
+    description: Rewrites the path with regular expressions.
+    maxItems: 16
+    items:
+      type: object
+      required: [pattern, replacement]
+      properties:
+        pattern: {type: string, pattern: '^\S+$', maxLength: 1024}
+        replacement:
+          type: string
+          description: The new path. $1 to $9 are the groups of the pattern.
+          pattern: '^\S+$'
+          maxLength: 1024
+  responseRewrites: {description: Changes headers of the pod's response., minProperties: 1}
+  responseRewrites.cookieDomain:
+    type: object
+    required: [from, to]
+    properties: {from: {type: string, minLength: 1, maxLength: 1024}, to: {type: string, minLength: 1, maxLength: 1024}}
+  responseRewrites.cookiePath:
+    type: object
+    required: [from, to]
+    properties: {from: {type: string, minLength: 1, maxLength: 1024}, to: {type: string, minLength: 1, maxLength: 1024}}
+  responseRewrites.location: {description: Replaces the start of the Location header., required: [from, to]}
+  responseRewrites.location.from: {minLength: 1, maxLength: 1024}
+  responseRewrites.location.to: {minLength: 1, maxLength: 1024}

@@ -1,0 +1,215 @@
+// runner: tier ci
+/** Every field of the HAProxyRoutePolicy CRD has an effect. A field that nothing reads would be accepted and ignored. */
+import { generateKeyPairSync } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { parse } from "yaml";
+import { caBundle, gateway, listener, certificates, resource, route, backendRef } from "../gateway/objects.ts";
+import { issue, secret, service } from "../harness/index.ts";
+import { BCRYPT, withEdge } from "../routes/site.ts";
+import { immutable, immutableMap, on, policy, serviceOf, uses } from "./fixtures.ts";
+
+/** Two valid values of a field. The first is used while another field varies. */
+class Either {
+  constructor(first, second) {
+    this.values = [first, second];
+  }
+}
+const or = (first, second) => new Either(first, second);
+const [flag, count, time, size] = [or(true, false), or(5, 6), or("5s", "6s"), or("1k", "2k")];
+const [header, networks] = [or("X-A", "X-B"), or(["10.0.0.0/8"], ["11.0.0.0/8"])];
+const [mediaTypes, address] = [or(["a/b"], ["a/c"]), or("192.0.2.1", "192.0.2.2")];
+const secretRef = { name: or("one", "two") };
+const entry = (name) => ({ name: or(`${name}-1`, `${name}-2`), key: or("a", "b") });
+const fromTo = { from: or("/a", "/b"), to: or("/c", "/d") };
+
+const SPECS = [
+  { sourceAddress: { allow: networks, deny: networks } },
+  { sourceAddress: { configMapRef: entry("lists") } },
+  {
+    authentication: {
+      satisfy: or("all", "any"),
+      basic: { secretRef, realm: or("a", "b"), format: or("auth-file", "auth-map") },
+      apiKey: { secretRef, header, consumerHeader: or("X-C", "X-D"), queryParameter: or("a", "b") },
+      jwt: {
+        secretRef,
+        algorithm: or("ES256", "ES384"),
+        issuer: or("a", "b"),
+        audience: or("a", "b"),
+        requiredClaims: or(["a"], ["b"]),
+        forwardClaims: [{ claim: or("a", "b"), header: or("X-E", "X-F") }],
+        allowedGroups: or(["a"], ["b"]),
+        groupsClaim: or("a", "b"),
+        resourceMetadata: { configMapRef: entry("metadata"), path: or("/a", "/b") },
+      },
+    },
+  },
+  {
+    rateLimit: {
+      requests: count,
+      period: time,
+      burst: count,
+      algorithm: or("token-bucket", "gcra"),
+      key: or("ip", "$http_x_a"),
+      concurrentRequests: count,
+      exempt: networks,
+      statusCode: or(429, 503),
+      maxClients: or(200000, 300000),
+    },
+    request: {
+      allowedMethods: or(["GET"], ["PUT"]),
+      requiredHeaders: or(["X-A"], ["X-B"]),
+      contentTypes: mediaTypes,
+      maxBodySize: size,
+    },
+    waf: { policy: or("a", "b"), catalogRef: entry("rules"), mode: or("deny", "detect") },
+  },
+  {
+    rewrites: [{ pattern: or("/a", "/b"), replacement: or("/c", "/d") }],
+    responseRewrites: { cookieDomain: fromTo, cookiePath: fromTo, location: fromTo },
+    forwardedFor: or("update", "ignore"),
+    requestID: { header, acceptInbound: flag },
+    hsts: { maxAgeSeconds: count, includeSubdomains: flag, preload: flag },
+    accessLog: { enabled: flag, capture: or(["src"], ["path"]), captureLength: count },
+    fixedResponse: { statusCode: or(503, 200), body: or("a", "b"), contentType: or("a/b", "a/c") },
+    errorPages: { service: { name: or("web", "pages"), port: or(80, 81) }, statusCodes: or([404], [500]) },
+  },
+  {
+    cache: {
+      enabled: flag,
+      ttlSeconds: count,
+      negativeTTLSeconds: count,
+      staleWhileRevalidateSeconds: count,
+      staleIfErrorSeconds: count,
+      revalidateSeconds: count,
+      maxObjectSizeBytes: count,
+      varyHeaders: or(["X-A"], ["X-B"]),
+      excludedPaths: or(["/a"], ["/b"]),
+      excludedContentTypes: mediaTypes,
+      stripSetCookie: flag,
+    },
+  },
+  { backend: { hashKey: or("$uri", "$args"), maxTotalConnections: count } },
+  {
+    backend: {
+      loadBalancing: or("leastconn", "first"),
+      maxConnections: count,
+      maxQueue: count,
+      initialWeight: count,
+      abortOnClose: flag,
+      standalone: flag,
+      proxyProtocol: or("v1", "v2"),
+      websocketProtocol: or("h1", "h2"),
+      connectionHeader: or("close", "upgrade"),
+      requestBuffering: flag,
+      timeouts: { server: time, queue: time, connect: time, tunnel: time, check: time },
+      retry: { attempts: count, conditions: or(["conn-failure"], ["503"]) },
+      healthCheck: {
+        enabled: flag,
+        path: or("/a", "/b"),
+        port: count,
+        interval: time,
+        address,
+        rise: count,
+        fall: count,
+      },
+      agentCheck: { port: count, address, interval: time, send: or("a", "b") },
+      compression: { enabled: flag, algorithm: or("gzip", "deflate"), types: mediaTypes },
+      bandwidth: { download: size, downloadThreshold: size, upload: size },
+      tls: { ciphers: or("A", "B"), cipherSuites: or("A", "B"), versions: or(["TLSv1.2"], ["TLSv1.3"]) },
+      affinity: {
+        cookieName: or("a", "b"),
+        strategy: or("insert", "prefix"),
+        dynamic: flag,
+        keywords: or(["indirect"], ["nocache"]),
+        preserve: flag,
+        domain: or("a.test", "b.test"),
+        path: or("/a", "/b"),
+        maxAgeSeconds: count,
+        sameSite: or("Lax", "Strict"),
+        secure: flag,
+      },
+    },
+  },
+];
+
+const varyingFields = (node, path = "") =>
+  node instanceof Either
+    ? [path]
+    : Object.entries(node).flatMap(([key, child]) =>
+        varyingFields(child, Array.isArray(node) ? path : `${path}.${key}`),
+      );
+
+/** The spec with the second value for `field`. */
+function choose(node, field, path = "") {
+  if (node instanceof Either) return node.values[path === field ? 1 : 0];
+  if (Array.isArray(node)) return node.map((child) => choose(child, field, path));
+  return Object.fromEntries(Object.entries(node).map(([key, child]) => [key, choose(child, field, `${path}.${key}`)]));
+}
+
+function leavesOf(schema, path = "") {
+  const { properties } = schema.items ?? schema;
+  return properties ? Object.entries(properties).flatMap(([key, child]) => leavesOf(child, `${path}.${key}`)) : [path];
+}
+
+test("each field of the CRD has two example values", () => {
+  const crd = parse(readFileSync(new URL("../../../crds/haproxyroutepolicies.yaml", import.meta.url), "utf8"));
+  const { targetRefs: _, ...properties } = crd.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties;
+  const covered = new Set(SPECS.flatMap((spec) => varyingFields(spec)));
+  assert.equal(
+    leavesOf({ properties }).filter((field) => !covered.has(field)),
+    [],
+  );
+});
+
+const credentials = (name) =>
+  immutable(name, {
+    auth: `${name}:${BCRYPT}`,
+    ann: BCRYPT,
+    keys: name,
+    "pubkey.pem": generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey.export({ type: "spki", format: "pem" }),
+  });
+const configMaps = (name, text) => [1, 2].map((n) => immutableMap(`${name}-${n}`, { a: text(n), b: text(n + 2) }));
+
+test("changing any one field changes what HAProxy gets", async () => {
+  const certificate = await issue(["app.test"]);
+  const extraContext = {
+    spoaHub: { allowCatalogs: true },
+    sharedCache: { enabled: true, service: "web" },
+    sharedRateLimit: { enabled: true },
+  };
+  const live = withEdge({ libraries: ["spoa-hub"], extraContext }).put(
+    ["web", "pages"].map((name) => serviceOf(name)),
+    service("rpc", { ports: [{ name: "http", port: 80, appProtocol: "kubernetes.io/h2c" }] }),
+    ["one", "two"].map(credentials),
+    configMaps("lists", (n) => `allow: [10.0.0.${n}]`),
+    configMaps("metadata", (n) => `{"resource": "https://${n}.test"}`),
+    configMaps("rules", (n) => `{a: ${n}, b: ${n}}`),
+    secret("app", certificate),
+    caBundle("ca", certificate.certificate),
+    gateway("secure", [listener("https", "HTTPS", 443, { tls: certificates("app") })]),
+    resource("BackendTLSPolicy", "web", {
+      targetRefs: [{ group: "", kind: "Service", name: "web" }],
+      validation: { hostname: "app.test", caCertificateRefs: [{ group: "", kind: "ConfigMap", name: "ca" }] },
+    }),
+    route("app", [{ ...uses("app"), backendRefs: [backendRef("web"), backendRef("rpc")] }], on("secure", "app")),
+  );
+  async function render(spec, field) {
+    const { files, events } = await live.put(policy("app", choose(spec, field))).render();
+    assert.equal(
+      events.filter((event) => event.includes("return 503")),
+      [],
+    );
+    return JSON.stringify([...files].toSorted(([a], [b]) => a.localeCompare(b)));
+  }
+  const ignored = [];
+  for (const spec of SPECS) {
+    const first = await render(spec);
+    for (const field of varyingFields(spec)) if ((await render(spec, field)) === first) ignored.push(field);
+    assert.ok((await render(spec)) === first, "the output depends on the history");
+  }
+  assert.equal(ignored, []);
+});
+
+test.run();

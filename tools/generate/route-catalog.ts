@@ -1,0 +1,90 @@
+/**
+ * Writes what follows from the catalog of route features: the fields of the HAProxyRoutePolicy CRD and the names of
+ * the native annotations. With --check, fails if a file is outdated.
+ */
+import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { parse, parseDocument } from "yaml";
+import type { Setting } from "../../src/config/index.ts";
+import { loadCatalog } from "./annotation-coverage.ts";
+
+interface Schema {
+  type?: string;
+  description?: string;
+  properties?: Record<string, Schema>;
+  [keyword: string]: unknown;
+}
+
+const LIBRARIES = "charts/haptic/charts/libraries";
+const CRD = "crds/haproxyroutepolicies.yaml";
+const NAMES = `${LIBRARIES}/haptic-annotations/catalog.generated.yaml`;
+const LIST = { type: "array", minItems: 1, maxItems: 32, items: { type: "string", minLength: 1, maxLength: 256 } };
+
+const root = resolve(import.meta.dirname, "../..");
+const read = (file: string): string => readFileSync(join(root, file), "utf8");
+const settings = loadCatalog().features.flatMap((feature) => feature.settings);
+
+/** Loading a library drops top-level keys that start with "_", so these come from its files. */
+const fragments = globSync(`${LIBRARIES}/ingress-annotations-compat/**/*.yaml`, { cwd: root })
+  .toSorted()
+  .map((file) => parse(read(file)) as Record<string, Record<string, Schema> | undefined>);
+const collect = (key: string): Map<string, Schema> =>
+  new Map(fragments.flatMap((fragment) => Object.entries(fragment[key] ?? {})));
+const [typeSchemas, declaredSchemas] = [collect("_typeSchemas"), collect("_policySchema")];
+
+function schemaOfType({ type = "", values, fieldValue, isList }: Setting): Schema {
+  if (fieldValue !== undefined) return { type: "object" };
+  if (values !== undefined) return { type: "string", enum: Array.isArray(values) ? values : Object.keys(values) };
+  return typeSchemas.get(type) ?? (isList ? LIST : { type: "string" });
+}
+
+/** A declared schema adds to that of the setting's type, or replaces it if it has a `type`. */
+function schemaOfSetting(setting: Setting): Schema {
+  const declared = declaredSchemas.get(setting.field!);
+  // The object around a reference's name describes it.
+  const description = setting.type === "reference" ? undefined : setting.doc?.replaceAll("`", "");
+  return { ...(description && { description }), ...(declared?.type ? {} : schemaOfType(setting)), ...declared };
+}
+
+function buildFields(): Record<string, Schema> | undefined {
+  const schemas = new Map(declaredSchemas);
+  for (const setting of settings) if (setting.field) schemas.set(setting.field, schemaOfSetting(setting));
+  const spec: Schema = {};
+  for (const path of [...schemas.keys()].toSorted()) {
+    let node = spec;
+    for (const name of path.split(".")) node = (node.properties ??= {})[name] ??= { type: "object" };
+    const { description, ...rest } = structuredClone(schemas.get(path)!);
+    Object.assign(node, description && { description }, rest);
+  }
+  return spec.properties;
+}
+
+function formatCrd(): string {
+  const crd = parseDocument(read(CRD));
+  const path = ["spec", "versions", 0, "schema", "openAPIV3Schema", "properties", "spec", "properties"];
+  crd.setIn(path, crd.createNode(buildFields(), { aliasDuplicateObjects: false }));
+  crd.commentBefore = " The fields of spec are generated from the catalog of route features by `npm run generate`.";
+  return crd.toString({ lineWidth: 0 });
+}
+
+function formatNames(): string {
+  const names = settings.filter(({ native }) => native !== false).map(({ name }) => `          ${name}: {}\n`);
+  return `# Generated from the catalog of route features by \`npm run generate\`. Do not edit.
+templatingSettings:
+  extraContext:
+    migrationCoverage:
+      haptic-annotations:
+        annotations:
+${names.join("")}`;
+}
+
+for (const [file, text] of [
+  [CRD, formatCrd()],
+  [NAMES, formatNames()],
+] as const) {
+  if (!process.argv.includes("--check")) writeFileSync(join(root, file), text);
+  else if (!existsSync(join(root, file)) || read(file) !== text) {
+    console.error(`${file} is outdated. Run npm run generate.`);
+    process.exitCode = 1;
+  }
+}
