@@ -60,6 +60,8 @@ export interface ObjectReference {
   readonly name: string;
   readonly uid: string;
   readonly resourceVersion: string;
+  /** Absent if the object's kind has no generation, or if the watch ignores it. */
+  readonly generation?: number;
 }
 
 export type StatusVariant = "rendered" | "deployed" | "enforced" | "lagging" | "renderFailed" | "deployFailed";

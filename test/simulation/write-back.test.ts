@@ -109,6 +109,28 @@ test("status writes that never return do not delay deployments", async () => {
   await world.close();
 });
 
+for (const [how, move] of [
+  ["its spec", (thing) => ({ ...thing, spec: { ...thing.spec, class: "other" } })],
+  ["an annotation", (thing) => ({ ...thing, metadata: { ...thing.metadata, annotations: { class: "other" } } })],
+] as const) {
+  test(`an object that ${how} moves to another controller keeps that controller's status`, async () => {
+    const { world, status } = await setUp();
+    const isOurs = 'not dig(thing, "spec", "class") and not dig(thing, "metadata", "annotations", "class")';
+    world.setConfig(TEMPLATE.replace("{{ statusPatch", `{% if ${isOurs} %}$&`).replace(/\n.*$/, "{% end %}$&"));
+    world.addPod("one");
+    await world.advance(2_000);
+    // The first change starts the watch's debounce window, so the second is rendered only after the other write.
+    world.setObject("b", 2);
+    await world.advance(10);
+    const moved = world.api.put("things", move(world.api.at("things", "a")));
+    const metadata = { ...moved.metadata, managedFields: [] };
+    world.api.put("things", { ...moved, metadata, status: { address: "there" } }, "status");
+    await world.advance(5_000);
+    assert.equal(status("a"), { address: "there" });
+    await world.close();
+  });
+}
+
 test("a dispute with another writer backs off", async () => {
   const { world } = await setUp();
   for (let round = 0; round < 100; round++) {

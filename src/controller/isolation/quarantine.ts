@@ -35,6 +35,15 @@ export class Quarantine {
     return this.#entries.get(key)?.rejection;
   }
 
+  /** Whether this generation of the object failed its last attempt. */
+  holds({ metadata: { uid, generation } }: KubeObject): boolean {
+    const isSame = (seen: KubeObject | undefined): boolean =>
+      seen !== undefined && seen.metadata.uid === uid && seen.metadata.generation === generation;
+    return this.#entries
+      .values()
+      .some(({ rejection, seen }) => seen.slice(0, rejection.input.fallback.length).some(isSame));
+  }
+
   /** Records an attempt that failed on `observed`. */
   set(rejection: Rejection, observed: StoreSnapshot): void {
     const { input, message } = rejection;

@@ -101,6 +101,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
       kube,
       progress: rollout.progress(),
       events: faultReporter.eventQueue,
+      isQuarantined: (object) => iterations.serving?.inputs.quarantine.holds(object) === true,
       now,
       wallClock,
       fieldManager: `${FIELD_MANAGER}/${instance}`,

@@ -25,6 +25,9 @@ import type { JsonObject, ObjectAddress, Scope, WriteStrategy } from "./types.ts
 /** The most lagging pods that a message names, so that it stays short in a large fleet. */
 const MAX_NAMED_PODS = 5;
 
+/** How long a write waits for the render of a change that the live object already has. */
+const RENDER_WAIT_MS = 1_000;
+
 interface DesiredStatus {
   /** The patch's key among the status patches of a render. */
   readonly key: string;
@@ -40,6 +43,8 @@ export interface StatusPatcherDeps {
    */
   readonly fieldManager: string;
   readonly events: EventQueue;
+  /** Whether this generation of the object is quarantined, so that an earlier one is rendered on purpose. */
+  readonly isQuarantined: (object: KubeObject) => boolean;
   readonly now: () => number;
   readonly wallClock: () => number;
 }
@@ -64,6 +69,8 @@ function listPods(names: readonly string[]): string {
 }
 
 export class StatusPatcher implements WriteStrategy<DesiredStatus> {
+  /** Another controller may write because the object is now its own. Not every such move changes the generation. */
+  readonly repairDelayMs = RENDER_WAIT_MS;
   readonly #deps: StatusPatcherDeps;
   #latest: EffectTable<StatusPatch> | undefined;
   #deployed: EffectTable<StatusPatch> | undefined;
@@ -114,9 +121,10 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   }
 
   project(object: KubeObject): KubeObject {
-    const { uid = "" } = object.metadata;
+    const { uid = "", generation = 0 } = object.metadata;
     const body = statusBody(object, object["status"]);
-    return { ...body, metadata: { ...body.metadata, uid, managedFields: appliedBy(object, this.#deps.fieldManager) } };
+    const managedFields = appliedBy(object, this.#deps.fieldManager);
+    return { ...body, metadata: { ...body.metadata, uid, generation, managedFields } };
   }
 
   plan(desired: DesiredStatus, live: KubeObject | undefined): KubeObject | undefined {
@@ -129,6 +137,10 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     const phase = this.#phaseOf(desired);
     const final = finalPhase(patch.variants);
     const hasFailed = phase === "renderFailed" || phase === "deployFailed";
+    if (!hasFailed && this.#isOutdated(patch, live)) {
+      this.#objects?.requeue(addressOf(patch), RENDER_WAIT_MS);
+      return undefined;
+    }
     const finalBody = hasFailed ? undefined : planStatus(this.#finalStatus(desired, live));
     // Skip the earlier phases if the final status is already live. A new leader has deployed nothing yet, but must not
     // undo its predecessor's status.
@@ -158,6 +170,11 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
 
   remove(target: ResourceTarget, live: KubeObject, { ownership = {} }: Scope, signal: AbortSignal): Promise<unknown> {
     return this.apply(target, statusBody(live, withForeignEntries({}, live["status"], ownership)), signal);
+  }
+
+  /** The object has changed since it was rendered, and may now belong to another controller. */
+  #isOutdated({ object: { generation = Infinity } }: StatusPatch, live: KubeObject): boolean {
+    return generation < (live.metadata.generation ?? 0) && !this.#deps.isQuarantined(live);
   }
 
   #phaseOf({ key, patch: { variants } }: DesiredStatus): Exclude<StatusVariant, "lagging"> {

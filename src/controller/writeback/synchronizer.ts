@@ -248,7 +248,8 @@ export class Synchronizer<Desired> {
     const entry = this.#entries.get(key);
     if (entry === undefined) return;
     if (this.#deps.now() - (entry.lastWrite?.at ?? 0) > 2 * MAX_REPAIR_DELAY_MS) entry.writes = 0;
-    this.#queueEntry(key, entry.writes < 3 ? 0 : exponentialBackoff(25, MAX_REPAIR_DELAY_MS, entry.writes));
+    const backoffMs = entry.writes < 3 ? 0 : exponentialBackoff(25, MAX_REPAIR_DELAY_MS, entry.writes);
+    this.#queueEntry(key, Math.max(backoffMs, this.#deps.strategy.repairDelayMs ?? 0));
   }
 
   async #syncEntry(key: string, signal: AbortSignal): Promise<void> {

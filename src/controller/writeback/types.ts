@@ -29,6 +29,8 @@ export interface ObjectAddress {
 /** How one kind of write-back compares and writes objects. */
 export interface WriteStrategy<Desired> {
   readonly labelSelector?: string;
+  /** The least time between another writer's change and its repair. Default: 0. */
+  readonly repairDelayMs?: number;
   /** The part of a live object that is cached and compared. */
   project(object: KubeObject): KubeObject;
   /** The body to apply; undefined when the live object needs no change. */

@@ -19,6 +19,7 @@ export function referenceOf(resource: unknown, call: string): ObjectReference {
     name: text(metadata["name"]),
     uid: text(metadata["uid"]),
     resourceVersion: text(metadata["resourceVersion"]),
+    ...(typeof metadata["generation"] === "number" && { generation: metadata["generation"] }),
   };
 }
 
@@ -90,7 +91,7 @@ function parseGracePeriods(periods: Readonly<Record<string, unknown>>): Record<s
 
 /** The Event API requires a CamelCase reason and limits a message to 1,024 bytes. */
 export function parseEvent(resource: unknown, reason: string, message: string): TemplateEvent {
-  const { resourceVersion: _, ...object } = referenceOf(resource, "recordEvent");
+  const { resourceVersion: _version, generation: _generation, ...object } = referenceOf(resource, "recordEvent");
   if (!/^[A-Z][A-Za-z0-9]{0,127}$/.test(reason))
     throw new TemplateFault(
       `recordEvent: invalid reason ${JSON.stringify(reason)}`,
