@@ -20,6 +20,8 @@ export class RevisionHistory {
   readonly #catalog: InputCatalog;
   /** By input key, oldest first, ending with the observed revision. */
   readonly #revisions = new Map<string, readonly Revision[]>();
+  /** The observed objects at the time when each revision appeared. */
+  readonly #arrivals = new WeakMap<Revision, StoreSnapshot>();
   #observed: StoreSnapshot | undefined;
 
   constructor(catalog: InputCatalog) {
@@ -38,6 +40,7 @@ export class RevisionHistory {
       const [was, is] = [objectOf(previous), objectOf(current)];
       if (was === undefined || is === undefined || was.metadata.uid !== is.metadata.uid) this.#revisions.delete(key);
       else if (was !== is) {
+        this.#arrivals.set(current, observed);
         // Revisions that arrived while the object was rejected were never served, so none of them may become a
         // fallback.
         const rejected = quarantine.get(key)?.input;
@@ -74,6 +77,13 @@ export class RevisionHistory {
     if (index < 0) return input;
     if (index > 0) return { ...input, fallback: revisions[index - 1]! };
     return this.#catalog.input(input.fallback[0]!, snapshot)!;
+  }
+
+  /** The objects that were observed when the input's revision in `snapshot` appeared, unless it has been validated. */
+  arrivalOf({ key }: Input, snapshot: StoreSnapshot): StoreSnapshot | undefined {
+    const revisions = this.#revisions.get(key) ?? [];
+    const revision = revisions[this.#indexIn(snapshot, revisions)];
+    return revision && this.#arrivals.get(revision);
   }
 
   #indexIn(snapshot: StoreSnapshot, revisions: readonly Revision[]): number {

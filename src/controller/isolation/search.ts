@@ -6,7 +6,7 @@ import type { ObjectKey, OverlayEntry, StoreSnapshot } from "../../stores/types.
 import { attribute } from "./attribution.ts";
 import type { Rejection } from "./attribution.ts";
 import type { RevisionHistory } from "./history.ts";
-import { exclude, findObject, isClosed } from "./inputs.ts";
+import { entriesOf, exclude, findObject, isClosed, isRetained } from "./inputs.ts";
 import type { Input, InputCatalog } from "./inputs.ts";
 import { bisect } from "./trials.ts";
 import type { Failure, Trials } from "./trials.ts";
@@ -39,7 +39,7 @@ const MAX_REQUIRED = 8;
 export const isSameMessage = (a: string, b: string): boolean => a.replace(/\d+/g, "") === b.replace(/\d+/g, "");
 
 export async function search(options: SearchOptions): Promise<SearchResult> {
-  const { trials, history, snapshot, isExcessive } = options;
+  const { trials, snapshot, isExcessive } = options;
   const first = await trials.validate(snapshot);
   if (first === undefined) return { rejections: [] };
   const found = new Map<string, Rejection>();
@@ -53,8 +53,8 @@ export async function search(options: SearchOptions): Promise<SearchResult> {
     const current = without();
     const suspects = await findSuspects(failure, { ...options, snapshot: current });
     for (const suspect of suspects) {
-      const input = history.stepDown(suspect.input, current);
-      const reads = input.fallback.flatMap((key) => failure?.transaction.readsOf(key) ?? []);
+      const reads = suspect.input.fallback.flatMap((key) => failure?.transaction.readsOf(key) ?? []);
+      const input = await chooseFallback(suspect.input, reads, { ...options, snapshot: current });
       // Keep an object's first message. It is about the revision in the cluster, which is the one that its owner can
       // fix.
       const { reason, message } = found.get(input.key) ?? suspect;
@@ -69,6 +69,26 @@ export async function search(options: SearchOptions): Promise<SearchResult> {
       if (found.size > 1 && (await trials.validate(without(key))) === undefined) found.delete(key);
   }
   return { rejections: [...found.values()] };
+}
+
+/**
+ * Returns the input with its next fallback. A route's revision that was valid until another object changed has been
+ * served, and the revision before it may lack its guards. The route therefore gets its closed form, as it would if the
+ * check of that revision had finished in time. `reads` are the objects that the input's snippets read.
+ */
+async function chooseFallback(
+  input: Input,
+  reads: readonly ObjectKey[],
+  { catalog, trials, history, observed, snapshot, baseline }: SearchOptions,
+): Promise<Input> {
+  const at = input.fallback[0]!;
+  const earlier = history.stepDown(input, snapshot);
+  const arrival = history.arrivalOf(input, snapshot);
+  if (!isRetained(earlier) || !catalog.isClosable(at) || baseline === undefined) return earlier;
+  if (arrival === undefined || arrival.revision === observed.revision) return earlier;
+  const unvalidated = reads.filter((key) => findObject(snapshot, [key]) !== findObject(baseline, [key]));
+  const failure = await trials.validate(baseline.overlay(entriesOf(arrival, [...input.fallback, ...unvalidated])));
+  return failure === undefined ? catalog.input(at, snapshot)! : earlier;
 }
 
 async function findSuspects(
