@@ -14,6 +14,7 @@ export {
 export { definitionsOf } from "./diff/definitions.ts";
 export { canonicalJson, sha256 } from "./tree/digest.ts";
 export { type DiffOptions, diffPlans } from "./diff/diff.ts";
+export { changedEntries } from "./diff/maps.ts";
 export { diffInPlace, type InPlaceDiff, type WorkerView, workerView } from "./in-place/index.ts";
 export { formatChecksum, planChecksum, checksumTerm, type ChecksumFile } from "./tree/set-checksum.ts";
 export { ChunkedTree, compareKeys, isBorder, treeDifferences, type TreeDifference } from "./tree/keyed-tree.ts";

@@ -7,12 +7,11 @@ import { LRUCache } from "lru-cache";
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import type { FastLaneResult } from "../../../machines/controller/leader/fastLane.ts";
 import type { RenderPlan } from "../../plan/types.ts";
-import type { StoreSnapshot } from "../../stores/types.ts";
 import type { Iteration } from "../config/iteration.ts";
 import { UnclosedQuotes } from "../gate/unclosed-quotes.ts";
 import type { ControllerServices } from "../services.ts";
 import { BaseTracker } from "./base-tracker.ts";
-import { Lane } from "./lane.ts";
+import { Lane, type LaneTarget } from "./lane.ts";
 import { hasSameStructure } from "./structure.ts";
 
 type PlannerDeps = Pick<ControllerServices, "iterations" | "plans" | "planChecker">;
@@ -26,8 +25,7 @@ export class FastLanePlanner {
   readonly #expedited = new LRUCache<string, true>({ max: 16 });
   /** Pods whose HAProxy rejected an expedited plan and has accepted none since. */
   readonly #failedPods = new Set<string>();
-  /** The inputs of the newest render, and its plan if it has one. */
-  #target: { readonly snapshot: StoreSnapshot; readonly plan: RenderPlan | undefined } | undefined;
+  #target: LaneTarget | undefined;
   #lane: Lane | undefined;
   /**
    * Set after pods rejected an expedited plan. HAProxy then checks each change, until a regular plan is released for
@@ -78,7 +76,7 @@ export class FastLanePlanner {
       });
     }
     const lane = this.#lane;
-    const hasMore = await lane.advance(target.snapshot, signal);
+    const hasMore = await lane.advance(target, signal);
     if (lane.plan.id !== base.id) this.#expedited.set(lane.plan.id, true);
     return { planId: this.#offer(lane.plan), hasMore };
   }

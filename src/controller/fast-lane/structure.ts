@@ -1,18 +1,43 @@
-import { backendDigest, fileDigest, treeDifferences } from "../../plan/index.ts";
+/** Classifies the difference between two plans, to decide whether it may be deployed ahead of validation. */
+import { backendDigest, changedEntries, fileDigest, treeDifferences } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 
 /**
- * Whether `hasSameStructure` ignores changes of this file: a map, or haproxy.cfg, whose sections and backends are
- * compared separately.
+ * The most that differs between two plans:
+ * - `servers`: only the servers of backends that both have, or nothing.
+ * - `removals`: also map entries, but only removed ones.
+ * - `entries`: also other map entries.
+ * - `certificates`: only the content of certificates, and servers.
+ * - `structure`: anything else.
  */
-const isData = (file: PlanFile | undefined): boolean => file?.kind === "map" || file?.kind === "config";
+export type Difference = "servers" | "removals" | "entries" | "certificates" | "structure";
+
+export function classifyDifference(a: RenderPlan, b: RenderPlan): Difference {
+  if (a.structure.digest !== b.structure.digest || a.profiles.digest !== b.profiles.digest) return "structure";
+  for (const { before, after } of treeDifferences(a.backends, b.backends, backendDigest))
+    if (before?.residueDigest !== after?.residueDigest) return "structure";
+  // haproxy.cfg was compared above, by section.
+  const files = [...treeDifferences(a.files, b.files, fileDigest)].filter(({ after }) => after?.kind !== "config");
+  const areAll = (kind: PlanFile["kind"]): boolean =>
+    files.every(({ before, after }) => before?.kind === kind && after?.kind === kind);
+  if (files.length === 0) return "servers";
+  if (!areAll("map")) return areAll("cert") ? "certificates" : "structure";
+  const entries = files.flatMap(({ before, after }) => [...changedEntries(before!, after!).values()]);
+  return entries.every(({ is }) => is === undefined) ? "removals" : "entries";
+}
 
 /** The plans differ only in map entries and in the servers of backends that both have. */
-export function hasSameStructure(a: RenderPlan, b: RenderPlan): boolean {
-  if (a.structure.digest !== b.structure.digest || a.profiles.digest !== b.profiles.digest) return false;
-  for (const { before, after } of treeDifferences(a.backends, b.backends, backendDigest))
-    if (before?.residueDigest !== after?.residueDigest) return false;
-  for (const { before, after } of treeDifferences(a.files, b.files, fileDigest))
-    if (!isData(before) || !isData(after)) return false;
-  return true;
+export const hasSameStructure = (a: RenderPlan, b: RenderPlan): boolean =>
+  ["servers", "removals", "entries"].includes(classifyDifference(a, b));
+
+/** Whether every map entry that changes from `base` to `next` then has the value that it has in `target`. */
+export function agreesWithTarget(base: RenderPlan, next: RenderPlan, target: RenderPlan): boolean {
+  return [...treeDifferences(base.files, next.files, fileDigest)].every(({ before, after }) => {
+    const wanted = after?.kind === "map" ? target.files.get(after.path) : undefined;
+    if (before === undefined || after === undefined || wanted === undefined) return true;
+    const remaining = changedEntries(after, wanted);
+    return changedEntries(before, after)
+      .keys()
+      .every((key) => !remaining.has(key));
+  });
 }

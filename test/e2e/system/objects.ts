@@ -88,6 +88,55 @@ export const service = (namespace: string, name = "web") => ({
   spec: { ports: [{ name: "http", port: 80 }] },
 });
 
+/** The Gateway `default/edge`, with a listener for each tenant's host `NAMESPACE.gateway.test`. */
+export const gateway = (tenants: readonly string[]) => ({
+  apiVersion: "gateway.networking.k8s.io/v1",
+  kind: "Gateway",
+  metadata: { name: "edge", namespace: "default" },
+  spec: {
+    gatewayClassName: "haptic",
+    listeners: tenants.map((name) => ({
+      name,
+      protocol: "HTTP",
+      port: 80,
+      hostname: `${name}.gateway.test`,
+      allowedRoutes: { namespaces: { from: "All" } },
+    })),
+  },
+});
+
+/** An HTTPRoute on its tenant's listener, with one rule for all `paths`. */
+export function httpRoute(namespace: string, name: string, paths: object[], more: object = {}) {
+  const { service = "web", policy, ...fields } = more;
+  const extensionRef = { group: "haproxy-haptic.org", kind: "HAProxyRoutePolicy", name: policy };
+  const rule = {
+    matches: paths.map((path) => ({ path })),
+    backendRefs: [{ name: service, port: 80 }],
+    filters: policy === undefined ? [] : [{ type: "ExtensionRef", extensionRef }],
+    ...fields,
+  };
+  return {
+    apiVersion: "gateway.networking.k8s.io/v1",
+    kind: "HTTPRoute",
+    metadata: { name, namespace },
+    spec: { parentRefs: [{ name: "edge", namespace: "default", sectionName: namespace }], rules: [rule] },
+  };
+}
+
+export const routePolicy = (namespace: string, name: string, spec: object) => ({
+  apiVersion: "haproxy-haptic.org/v1alpha1",
+  kind: "HAProxyRoutePolicy",
+  metadata: { name, namespace },
+  spec,
+});
+
+/** The policy of a tenant's listener. It belongs to the Gateway's namespace. */
+export const listenerPolicy = (tenant: string, spec: object) =>
+  routePolicy("default", tenant, {
+    targetRefs: [{ group: "gateway.networking.k8s.io", kind: "Gateway", name: "edge", sectionName: tenant }],
+    ...spec,
+  });
+
 /** A namespace whose Service `web` reaches the blue backend. */
 export const workload = (namespace: string) => [
   { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } },

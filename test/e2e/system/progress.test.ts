@@ -3,8 +3,6 @@
  * Endpoint and access rule changes are still deployed while the controller searches for a bad object, while `haproxy
  * -c` is slow, and after restarts with bad objects or a bad configuration.
  */
-import { rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
@@ -15,9 +13,13 @@ import {
   BAD_CIPHERS,
   clusterObjects,
   endpoints,
+  gateway,
+  httpRoute,
   ingress,
   keySecret,
+  listenerPolicy,
   POISON,
+  routePolicy,
   secret,
   service,
   tenant,
@@ -30,8 +32,6 @@ const test = needing(base, missingHaproxy("3.4"));
 const system = new System();
 test.after(() => system.close());
 
-const holdFile = join(system.root, "hold");
-const holdFullFile = join(system.root, "hold-full");
 const numbers = Array.from({ length: isFullTier ? 30 : 6 }, (_, index) => index);
 const renewals = (isWeak: boolean) =>
   Promise.all(numbers.map((n) => tlsSecret("many", isWeak ? "weak" : "first", { name: `tls-${n}`, isWeak })));
@@ -46,22 +46,7 @@ const snippets = {
   },
 };
 
-/**
- * Blocks every controller's `haproxy -c` while `work` runs. With `holdFullFile` as `file`, it blocks only checks of the
- * full configuration, and checks of just the changed parts still run.
- */
-async function withChecksHeld(work: () => Promise<unknown>, file = holdFile): Promise<void> {
-  writeFileSync(file, "");
-  await work().finally(() => rmSync(file));
-}
-
 test("the system starts", async () => {
-  // The script recognizes a check of the full configuration by its niceness of 19.
-  const isHeld = `[ -e ${holdFile} ] || [ -e ${holdFullFile} -a "$(nice)" = 19 ]`;
-  const wait = `for _ in $(seq 1200); do ${isHeld} || break; sleep 0.1; done`;
-  const wrapper = join(system.root, "haproxy");
-  writeFileSync(wrapper, `#!/bin/sh\n${wait}\nexec ${system.checkBinary} "$@"\n`, { mode: 0o755 });
-  system.checkBinary = wrapper;
   const many = [...workload("many"), ...(await renewals(false)), ...manyIngresses];
   await system.start(
     [...(await clusterObjects()), ...(await tenant("other")), office("127.0.0.0/8"), ...many],
@@ -71,7 +56,7 @@ test("the system starts", async () => {
 
 test("endpoints, keys and allow lists change while many bad certificates are still being searched", async () => {
   await whileAnswering(system, { "tls many-0.test": "first", "other.test/admin": 401 }, async () => {
-    await withChecksHeld(async () => {
+    await system.withChecksHeld(async () => {
       system.put(...(await renewals(true)), endpoints("other", "green"));
       await awaitAnswers(system, { "other.test/": "green", "other.test/office": "green" });
       system.put(endpoints("other", "blue"), keySecret("other", "key-1"), office("192.0.2.0/24"));
@@ -89,8 +74,102 @@ test("endpoints, keys and allow lists change while many bad certificates are sti
   await system.settle();
 });
 
+/** Runs `work` while a search for a bad certificate cannot finish. */
+async function duringSearch(work: () => Promise<unknown>): Promise<void> {
+  const [weak, site] = [(await renewals(true))[0]!, manyIngresses[0]!];
+  await system.withChecksHeld(async () => {
+    system.put(weak, site);
+    await eventually("the search has started", () => system.isSearching());
+    await work();
+  });
+  await eventually("it is quarantined", async () => (await system.quarantined()).length === 1);
+  await system.settle();
+  for (const object of [site, weak]) system.remove(object);
+  await eventually("it is released", async () => (await system.quarantined()).length === 0);
+}
+
+/** Waits until the changes so far had their turn in the fast lane, by sending later ones after them. */
+async function awaitFastLane(): Promise<void> {
+  for (const color of ["green", "blue"] as const) {
+    system.put(endpoints("other", color));
+    await awaitAnswers(system, { "other.test/": color });
+  }
+}
+
+test("a guarded path stays guarded while it moves to another Ingress during a search", async () => {
+  const guarded = { "api-key-secret": "keys" };
+  const from = (...paths) => ingress("other", "from", ["/from", ...paths], guarded);
+  const to = (...paths) => ingress("other", "to", ["/to", ...paths], guarded, { service: paths[0] ? "next" : "web" });
+  system.put(from("/moved"), to(), service("other", "next"), endpoints("other", "green", "next"));
+  await awaitAnswers(system, { "other.test/moved": 401, "other.test/to": 401 });
+  await system.settle();
+  await whileAnswering(system, { "other.test/moved": 401, "other.test/moved/below": 401 }, () =>
+    duringSearch(async () => {
+      system.put(to("/moved"));
+      await awaitFastLane();
+      system.put(from());
+      await awaitFastLane();
+    }),
+  );
+  await awaitAnswers(system, { "other.test/moved key-1": "green" });
+  for (const object of [from(), to()]) system.remove(object);
+});
+
+test("a key that is removed during a search stops working although an edit of its namespace waits", async () => {
+  system.put(keySecret("other", "key-1", "leaked"));
+  await awaitAnswers(system, { "other.test/admin leaked": "blue" });
+  await system.settle();
+  const waiting = ingress("other", "waiting", ["/waiting"], {}, { service: "next" });
+  await duringSearch(async () => {
+    system.put(waiting, keySecret("other", "key-1"));
+    await awaitAnswers(system, { "other.test/admin leaked": 401, "other.test/admin key-1": "blue" });
+  });
+  system.remove(waiting);
+});
+
+test("a route stays guarded while its guard moves from its own policy to its Gateway's during a search", async () => {
+  const app = (policy?: string) => httpRoute("other", "app", [{ type: "PathPrefix", value: "/" }], { policy });
+  const closed = { sourceAddress: { allow: ["192.0.2.0/24"] } };
+  const own = routePolicy("other", "own", closed);
+  system.put(gateway(["other"]), own, app("own"), listenerPolicy("other", { request: { allowedMethods: ["GET"] } }));
+  const request = `other.gateway.test:${await system.gatewayPort()}/`;
+  await awaitAnswers(system, { [request]: 403 });
+  await system.settle();
+  await whileAnswering(system, { [request]: 403 }, () =>
+    duringSearch(async () => {
+      system.put(listenerPolicy("other", { ...closed, backend: { loadBalancing: "leastconn" } }));
+      await awaitFastLane();
+      system.put(app());
+      await awaitFastLane();
+    }),
+  );
+  for (const object of [app(), own, listenerPolicy("other", {}), gateway([])]) system.remove(object);
+});
+
+test("an edit that adds a guard, and breaks when its certificate arrives before the check, closes its route", async () => {
+  const settings = { "allowlist-source-range": "192.0.2.0/24", "ssl-ciphers": "NOSUCH" };
+  const late = (...more) => ingress("other", "late", ["/"], more[0], { host: "late.test", ...more[1] });
+  system.put(late());
+  await awaitAnswers(system, { "late.test/": "blue" });
+  await system.settle();
+  const certificate = await tlsSecret("other", "late.test", { name: "late" });
+  await system.withChecksHeld(async () => {
+    system.put(late(settings, { tls: [{ secretName: "late", hosts: ["late.test"] }] }));
+    await awaitAnswers(system, { "late.test/": 403 });
+    system.put(certificate);
+    await awaitFastLane();
+  });
+  await whileAnswering(system, { "late.test/": [403, 503] }, async () => {
+    await eventually("it is quarantined", async () => (await system.quarantined()).includes("Ingress other/late"));
+    await system.settle();
+    await awaitAnswers(system, { "late.test/": 503 });
+  });
+  for (const object of [late(), certificate]) system.remove(object);
+  await eventually("it is released", async () => (await system.quarantined()).length === 0);
+});
+
 test("endpoints change while a root template fails", async () => {
-  await withChecksHeld(async () => {
+  await system.withChecksHeld(async () => {
     system.put(service("many", "breaks-root"), endpoints("other", "green"), ingress("other", "new", ["/new"]));
     await awaitAnswers(system, { "other.test/": "green" });
     assert.equal(await system.quarantined(), []);
@@ -104,7 +183,7 @@ test("endpoints change while a new leader's first check is running", async () =>
   await system.restartAll();
   await system.settle();
   const { name } = await system.leader();
-  await withChecksHeld(async () => {
+  await system.withChecksHeld(async () => {
     system.put(keySecret("other", "key-1", "unchecked"));
     await awaitAnswers(system, { "other.test/admin unchecked": "green" });
     await system.stopReplica(name);
@@ -118,13 +197,13 @@ test("a new leader does not wait for a full check of the backends that were adde
   await system.settle();
   const { name } = await system.leader();
   const added = ingress("other", "added", ["/"], { "load-balance": "leastconn" }, { host: "added.test" });
-  await withChecksHeld(async () => {
+  await system.withChecksHeld(async () => {
     system.put(added);
     await awaitAnswers(system, { "added.test/": "blue" });
     await system.stopReplica(name);
     system.put(endpoints("other", "green"));
     await awaitAnswers(system, { "added.test/": "green" });
-  }, holdFullFile);
+  }, "full");
   await system.startReplica(name);
   system.remove(added);
   system.put(endpoints("other", "blue"));
@@ -136,7 +215,7 @@ test("a guard that was deployed but not yet validated survives a bad edit", asyn
   system.put(office("127.0.0.0/8"));
   await awaitAnswers(system, { "other.test/office": "blue" });
   await system.settle();
-  await withChecksHeld(async () => {
+  await system.withChecksHeld(async () => {
     system.put(guarded());
     await awaitAnswers(system, { "other.test/office": 401 });
     system.put(guarded(BAD_CIPHERS));

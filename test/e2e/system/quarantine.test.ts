@@ -92,10 +92,7 @@ test("a new Ingress that is rejected answers 503 instead of leaving its paths to
 });
 
 test("so does a new HTTPRoute", async () => {
-  const port = await eventually("the Gateway has its Service", () => {
-    const found = system.api.objects.list("v1", "Service").find(({ metadata }) => metadata.name.startsWith("gateway-"));
-    return found?.spec.ports[0].targetPort;
-  });
+  const port = await system.gatewayPort();
   system.put(httpRoute("private", "/private", { broken: "yes" }));
   await settleOn({ [`any.test:${port}/private`]: 503, [`any.test:${port}/`]: "blue" });
 });

@@ -3,7 +3,7 @@
  * agents with a real HAProxy each. The libraries' validation tests are left out, because they would add seconds to every restart
  * and do not depend on watched objects.
  */
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pino } from "pino";
 import { parseAllDocuments } from "yaml";
@@ -15,7 +15,7 @@ import { writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import { WebhookRegistration } from "../../../src/devcluster/workloads/webhook-registration.ts";
 import { createKubeClient, directConnection, type KubeClient } from "../../../src/kube/index.ts";
 import { send } from "../../libraries/harness/index.ts";
-import { testHaproxy } from "../../support/parts.ts";
+import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import {
   type Identities,
   makeIdentities,
@@ -45,6 +45,15 @@ export interface Replica {
   readonly kube: KubeClient;
 }
 
+export interface SystemOptions {
+  readonly version?: HaproxyVersion;
+  /** The number of controllers, and of pods. Default: 2. */
+  readonly size?: 1 | 2;
+  readonly reloadIntervalMs?: number;
+  /** The API server's clock. */
+  readonly now?: () => number;
+}
+
 export class System {
   api!: EmbeddedApi;
   /** Writes through the webhook. `api.objects` bypasses it, as a write does while the webhook is down. */
@@ -52,21 +61,27 @@ export class System {
   /** The pods that have been ready. */
   readonly pods: Pod[] = [];
   readonly replicas = new Map<string, Replica>();
-  /** The HAProxy binary that the controllers run `haproxy -c` with. */
-  checkBinary = testHaproxy("3.4")!;
   readonly root = scratch("system");
+  readonly #options: SystemOptions;
+  readonly #binary: string;
   #addresses!: AddressBlock;
   #identities!: Identities;
   #webhook!: WebhookRegistration;
   readonly #started: Pod[] = [];
 
+  constructor(options: SystemOptions = {}) {
+    this.#options = options;
+    this.#binary = testHaproxy(options.version ?? "3.4")!;
+  }
+
   /** `objects` exist before the controllers start. `snippets` are the user's own. */
   async start(objects: readonly object[], snippets: object = {}): Promise<void> {
+    this.#writeCheckWrapper();
     this.#addresses = await takeAddresses();
     this.#identities = await makeIdentities(this.root);
     const { authority } = this.#identities;
     writeIdentity(join(this.root, "webhook-tls"), await authority.issue([this.#addresses.api], "server"), authority);
-    this.api = await startEmbeddedApi({ host: this.#addresses.api });
+    this.api = await startEmbeddedApi({ host: this.#addresses.api, now: this.#options.now });
     this.client = this.#connect();
     const crds = readdirSync(join(ROOT, "crds")).map((name) => `crds/${name}`);
     for (const file of [...crds, "examples/gateway/crds.yaml"])
@@ -79,7 +94,8 @@ export class System {
       { name: CONFIG.name, namespace: "default" },
       authority.certificate,
     );
-    await Promise.all([this.addPod(), this.addPod(), this.startReplica("a"), this.startReplica("b")]);
+    const names = ["a", "b"].slice(0, this.#options.size);
+    await Promise.all(names.flatMap((name) => [this.addPod(), this.startReplica(name)]));
     await this.settle();
   }
 
@@ -101,7 +117,8 @@ export class System {
   }
 
   /** Resolves with "admitted", or with the reason of the denial. */
-  submit(object, resource = "ingresses"): Promise<string> {
+  submit(object): Promise<string> {
+    const resource = `${object.kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
     const target = { apiVersion: object.apiVersion, resource, namespace: object.metadata.namespace };
     return this.client.apply(target, object, { fieldManager: "tenant", force: true }).then(() => "admitted", String);
   }
@@ -110,7 +127,8 @@ export class System {
     const index = this.#started.length;
     const [name, address] = [`haproxy-${index}`, this.#addresses.pod(index)];
     this.#started.length += 1;
-    const pod = await startPod({ binary: testHaproxy("3.4")!, address, identities: this.#identities, name });
+    const { reloadIntervalMs } = this.#options;
+    const pod = await startPod({ binary: this.#binary, address, identities: this.#identities, name, reloadIntervalMs });
     this.#started[index] = pod;
     this.api.objects.create({
       apiVersion: "v1",
@@ -141,7 +159,7 @@ export class System {
       namespace: "default",
       configName: CONFIG.name,
       agents: { tls: { dir: this.#identities.controllerDir, serverName: SERVER_NAME } },
-      haproxyBinary: this.checkBinary,
+      haproxyBinary: join(this.root, "haproxy"),
       relativeBaseDir: true,
       leaseTimes: LEASE_TIMES,
       webhook: { certDir: join(this.root, "webhook-tls"), host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
@@ -179,6 +197,25 @@ export class System {
     await Promise.all([this.startReplica("a"), this.startReplica("b")]);
   }
 
+  /** Blocks the controllers' `haproxy -c` while `work` runs: all checks, or those of the full configuration. */
+  async withChecksHeld(work: () => Promise<unknown>, which: "all" | "full" = "all"): Promise<void> {
+    const file = join(this.root, `hold-${which}`);
+    writeFileSync(file, "");
+    await work().finally(() => rmSync(file));
+  }
+
+  /** The pod port of the only Gateway's first listener. */
+  gatewayPort(): Promise<number> {
+    return eventually("the Gateway has its Service", () => {
+      const found = this.api.objects.list("v1", "Service").find(({ metadata }) => metadata.name.startsWith("gateway-"));
+      return found?.spec.ports[0].targetPort;
+    });
+  }
+
+  async isSearching(): Promise<boolean> {
+    return (await this.leader()).handle.states()["isolator"].work === "searching";
+  }
+
   leader(): Promise<Replica> {
     return eventually("a controller leads", () =>
       [...this.replicas.values()].find(({ handle }) => handle.states()["coordinator"] !== undefined),
@@ -209,6 +246,14 @@ export class System {
     });
   }
 
+  /** Waits until the pods run the newest render, which the background check may not have seen yet. */
+  async awaitDeployment(): Promise<void> {
+    await eventually("the newest render is deployed", async () => {
+      const { coordinator, renderGate, scheduler } = (await this.leader()).handle.states();
+      return coordinator === "idle" && scheduler === "idle" && renderGate.open !== undefined;
+    });
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.replicas.keys()].map((name) => this.stopReplica(name)));
     await Promise.allSettled(this.#started.map((pod) => pod.close()));
@@ -216,6 +261,13 @@ export class System {
     await this.api?.close();
     this.#addresses?.release();
     removeScratch(this.root);
+  }
+
+  #writeCheckWrapper(): void {
+    // A check of the full configuration has a niceness of 19.
+    const isHeld = `[ -e ${this.root}/hold-all ] || { [ -e ${this.root}/hold-full ] && [ "$(nice)" = 19 ]; }`;
+    const wait = `for _ in $(seq 1200); do ${isHeld} || break; sleep 0.1; done`;
+    writeFileSync(join(this.root, "haproxy"), `#!/bin/sh\n${wait}\nexec ${this.#binary} "$@"\n`, { mode: 0o755 });
   }
 
   #connect(): KubeClient {
