@@ -142,7 +142,17 @@ templateSnippets:
     template: |
       {%%-
         canaryKey := join_key(" ", ingress.metadata.namespace, route.host, path.path)
-        canary, _ := shared.Select("route-inputs", "canaries", canaryKey)
+        var canary any
+        if canaries := shared.SelectValues("route-inputs", "canaries/" + canaryKey); canaries and not route.skip {
+          // Argo Rollouts repeats all paths in each canary, and changes the Service of only some.
+          for each in canaries | sort_by([]string{"age"}) {
+            if toJSON(each.path.backend) == toJSON(path.backend) {
+              shared.Publish("repeated-paths", canaryKey + " " + each.name, true)
+            } else if isNil(canary) {
+              canary = each
+            }
+          }
+        }
         if not route.skip and (options.annotations or options.backendClosed or canary) {
           _ = render "annotation-route" inherit_context
         }

@@ -10,8 +10,8 @@ templateSnippets:
         claim := func(host string, path any) {
           key := join_key(" ", item.metadata.namespace, host, path.path)
           claimed = append(claimed, key)
-          canary := map[string]any{"name": item.metadata.name, "path": path, "settings": s}
-          shared.PublishRanked("canaries", key, rank, canary)
+          canary := map[string]any{"name": item.metadata.name, "age": rank, "path": path, "settings": s}
+          shared.PublishRanked("canaries/" + key, item.metadata.name, rank, canary)
         }
         for _, rule := range item.spec.rules {
           for _, path := range rule.http.paths {
@@ -35,7 +35,7 @@ templateSnippets:
         if not canary {
           return
         }
-        shared.Publish("canaries", canaryKey, canary.name)
+        shared.Publish("used-canaries", canaryKey + " " + canary.name, true)
         own, inherited := canary.settings, merge(options, nil)
         backend := BackendFor(ingress, inherited, canary.path)
         cookie := ""
@@ -66,11 +66,18 @@ templateSnippets:
     template: |
       {%%-
         claimed, _ := shared.Select("route-inputs", "canary-claims", item.metadata.namespace + "/" + item.metadata.name)
-        for _, key := range claimed {
-          if used, _ := shared.Select("routes", "canaries", key); used != item.metadata.name {
-            rule := toJSON(join(split(key, " ")[1:], ""))
-            advice := "It needs a main Ingress with this host and path in its namespace, and no older canary."
-            recordEvent(item, "CanaryUnused", "The canary for " + rule + " gets no traffic. " + advice)
-          }
+        isListed := func(cell string, key string) bool {
+          _, found := shared.Select("routes", cell, key + " " + item.metadata.name)
+          return found
+        }
+        changed := toStringSlice(claimed) | reject(key => isListed("repeated-paths", key))
+        if claimed and not changed {
+          problem := "Each path names the Service of the main Ingress."
+          recordEvent(item, "CanaryUnused", problem + " Name the canary's Service in at least one.")
+        }
+        for key in changed | reject(key => isListed("used-canaries", key)) {
+          rule := toJSON(join(split(key, " ")[1:], ""))
+          advice := "It needs a main Ingress with this host and path in its namespace, and no older canary."
+          recordEvent(item, "CanaryUnused", "The canary for " + rule + " gets no traffic. " + advice)
         }
       -%%}
