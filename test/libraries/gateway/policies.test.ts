@@ -188,7 +188,7 @@ trafficSuite(
   },
 );
 
-plain("admission denies broken policies and the routes that name them", async () => {
+plain("admission denies broken policies, and warns about a route whose policy is missing", async () => {
   const live = withEdge().put(...objects);
   const admit = (alias, name) =>
     live.render({ alias, id: `default/${name}` }).then(
@@ -198,7 +198,14 @@ plain("admission denies broken policies and the routes that name them", async ()
   assert.is(await admit("routePolicies", "key"), "admitted");
   assert.match(await admit("routePolicies", "mutable"), "Set immutable: true");
   assert.match(await admit("routePolicies", "malformed"), "spec.sourceAddress.allow[0] is invalid");
-  assert.match(await admit("httpRoutes", "missing"), 'the HAProxyRoutePolicy "missing" does not exist');
+  const early = site("early");
+  for (const [kind, alias] of Object.entries({ HTTPRoute: "httpRoutes", GRPCRoute: "grpcRoutes" })) {
+    const { events } = await live.put({ ...early, kind }).render({ alias, id: "default/early" });
+    assert.match(events.join("\n"), new RegExp(`PolicyNotFound ${kind} default/early: .* returns 503 until`));
+  }
+  const unsupported = { ...uses("early"), timeouts: { request: "soon" } };
+  live.put(httpRoute("early", "early.test", [rule("/", "web", unsupported)]));
+  assert.match(await admit("httpRoutes", "early"), "timeouts.request must be a duration");
   assert.is(await admit("httpRoutes", "broken"), "admitted");
 });
 

@@ -2,8 +2,24 @@
 templateSnippets:
   util-governance:
     template: |
+      {%- import "util-acme" for IsSolverIngress, IsSolverRoute -%}
       {%- import "util-ingress-class" for IsOurs -%}
       {%%
+        // An ACME solver lacks TLS and guards, and has its own kind of path. Other values stay checked, above all its
+        // hosts: a challenge for another team's host would yield a certificate for it.
+        var exemptsSolver = func(source string, object any, rule any) bool {
+          isSolver := source == "ingresses" and IsSolverIngress(object)
+          isSolver = isSolver or source == "httpRoutes" and IsSolverRoute(object)
+          path := tostring(rule.path)
+          if not isSolver or regex_search(path, `\bspec\b.*\b(host|hostnames)\b`) {
+            return false
+          }
+          if path == "" or regex_search(path, `\bspec\b.*\b(path|pathType|matches)\b`) {
+            return true
+          }
+          return regex_search(toJSON(jsonpathGet(object, path)), `^(null|""|\{\}|\[(null,?)*\])$`)
+        }
+
         // The names of the rules that apply to the object, in order.
         var RulesFor = func(source string, object any) []string {
           settings, namespace := extraContext.governance, tostring(object.metadata.namespace)
@@ -17,7 +33,8 @@ templateSnippets:
             rule := settings.rules[name]
             isSelected := not rule.namespaces or toStringSlice(rule.namespaces) contains namespace
             isExempt := toStringSlice(rule.exemptNamespaces) contains namespace
-            return rule.enabled and rule.resource == source and isSelected and not isExempt
+            applies := rule.enabled and rule.resource == source and isSelected and not isExempt
+            return applies and not exemptsSolver(source, object, rule)
           })
         }
 

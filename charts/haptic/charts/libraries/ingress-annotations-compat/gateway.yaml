@@ -59,6 +59,8 @@ templateSnippets:
   annotation-gateway-route:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-acme" for IsSolverRoute -%}
+      {%- import "util-annotation-challenges" for ChallengeContext -%}
       {%- import "util-annotations" for Invalid, Report -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
       {%- import "util-names" for AgeRank -%}
@@ -95,6 +97,9 @@ templateSnippets:
           dropUnsupported(options[attachment.Gateway.key])
         }
         var a map[string]any = options[attachment.Gateway.key]
+        if route.isChallenge {
+          a = ChallengeContext(a, IsSolverRoute(object))
+        }
         // The settings of policies replace those of annotations.
         if route.settings {
           // A route's author knows which responses must not be shared, so a policy only adds to that.

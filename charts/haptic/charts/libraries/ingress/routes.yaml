@@ -73,12 +73,13 @@ templateSnippets:
       {%- import "ingress-certificates" for HasTLS -%}
       {%- import "ingress-publish-route" for PublishRoute -%}
       {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-acme" for IsChallengePath -%}
       {%- import "util-names" for IsHostname -%}
       {%%
         // Publishes every path and the default backend, and returns their claims.
         var PublishPaths = func(ingress any, options map[string]any, rank string) []any {
           claims := []any{}
-          add := func(host string, path any, match string) {
+          add := func(host string, path any, match string, options map[string]any) {
             suffix := "default"
             if match != "default" {
               suffix = sha256(join_key(" ", host, path.path, match))[:8]
@@ -110,6 +111,13 @@ templateSnippets:
             }
           }
 
+          // An ACME challenge is an exact path, so it wins over the host's expressions. The ingress-challenge-*
+          // snippets remove from a copy of the options what must not apply to it.
+          addChallenge := func(host string, path any, options map[string]any) {
+            _ = render_glob "ingress-challenge-*" inherit_context
+            add(host, path, "exact", options)
+          }
+
           // The default backend covers the hosts of the rules. Without rules it covers every host.
           rules := toSlice(ingress.spec.rules)
           if not rules {
@@ -127,16 +135,18 @@ templateSnippets:
             }
             _ = render_glob "ingress-host-*" inherit_context
             for _, path := range rule.http.paths {
-              if path.pathType == "Exact" {
-                add(host, path, "exact")
+              if IsChallengePath(tostring(path.path)) {
+                addChallenge(host, path, merge(options, nil))
+              } else if path.pathType == "Exact" {
+                add(host, path, "exact", options)
               } else {
-                add(host, path, "prefix")
+                add(host, path, "prefix", options)
               }
             }
             if ingress.spec.defaultBackend {
-              add(host, map[string]any{"backend": ingress.spec.defaultBackend}, "default")
+              add(host, map[string]any{"backend": ingress.spec.defaultBackend}, "default", options)
             } else if options.hasImplicitRoot and host != "" and not rule.http.paths {
-              add(host, map[string]any{}, "default")
+              add(host, map[string]any{}, "default", options)
             }
           }
           return claims

@@ -93,10 +93,3 @@ templateSnippets:
           return Filter("external_auth", fields...)
         }
       %%}
-
-  util-acme:
-    template: |
-      {%%
-        // HTTP-01 challenges must work before the host has a certificate, and without credentials.
-        const AcmeChallengePath = "/.well-known/acme-challenge/"
-      %%}

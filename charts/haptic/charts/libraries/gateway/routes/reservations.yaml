@@ -11,6 +11,7 @@ templateSnippets:
     template: &reserve |
       {%- import "util-gateway-attach" for Parents -%}
       {%- import "util-gateway-hostnames" for IsWildcard -%}
+      {%- import "util-gateway-reservations" for IsListenersSolver -%}
       {%- import "util-host-reservation" for ReserveHost -%}
       {%- import "util-names" for AgeRank -%}
       {%%-
@@ -18,7 +19,7 @@ templateSnippets:
         for _, attachment := range Parents(route) | flat_map(parent => parent.Attachments) {
           for hostname in attachment.Hostnames {
             // A route without hostnames does not reserve everything below its listener's wildcard.
-            if route.spec.hostnames or not IsWildcard(hostname) {
+            if (route.spec.hostnames or not IsWildcard(hostname)) and not IsListenersSolver(attachment) {
               ReserveHost(attachment.Listener.id, hostname, route.metadata.namespace, AgeRank(route))
             }
           }
@@ -48,12 +49,19 @@ templateSnippets:
   util-gateway-reservations:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-hostnames" for CoveringHostnames -%}
       {%- import "util-host-reservation" for IsReservedForOthers -%}
       {%%
+        // cert-manager creates its route in the listener's namespace, whichever namespace uses the host.
+        var IsListenersSolver = func(attachment Attachment) bool {
+          namespace := split(attachment.Listener.parent, "/")[1]
+          return attachment.Route.metadata.namespace == namespace and IsSolverRoute(attachment.Route)
+        }
+
         var WithoutReservedHosts = func(attachment Attachment) Attachment {
-          if not extraContext.reserveHosts {
+          if not extraContext.reserveHosts or IsListenersSolver(attachment) {
             return attachment
           }
           attachment.Hostnames = attachment.Hostnames | reject(func(hostname string) bool {

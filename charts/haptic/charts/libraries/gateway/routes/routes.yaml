@@ -2,6 +2,7 @@ templateSnippets:
   util-gateway-routes:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-acme" for IsChallengeRule -%}
       {%- import "util-gateway" -%}
       {%- import "util-gateway-attach" -%}
       {%- import "util-gateway-backends" for ErrorBackend, IsStreamRoute -%}
@@ -23,13 +24,14 @@ templateSnippets:
         // changes `route`: it may add flags, set policy to steps that run before the filters, or set closed.
         // firstSteps run before CORS, and lastSteps after the filters. documents are further exact paths, which the
         // steps answer themselves. backendSettings go to the gateway-backend-* snippets. The rule stays invalid until
-        // a snippet has found the policy that policyName names.
+        // a snippet has found the policy that policyName names. isChallenge marks a rule for ACME challenges.
         var policyOf = func(attachment Attachment, id string, rule any, options map[string]any) map[string]any {
           name, invalid := PolicyReference(rule)
           object := attachment.Route
           route := map[string]any{"id": id, "flags": []string{}, "policyName": name, "invalid": invalid}
+          route["isChallenge"] = IsChallengeRule(rule)
           if name != "" {
-            route["invalid"] = "the HAProxyRoutePolicy " + toJSON(name) + " does not exist. Create it first"
+            route["invalid"] = "the HAProxyRoutePolicy " + toJSON(name) + " does not exist"
             route["unresolved"] = Problem("PolicyNotFound", route.invalid)
           }
           _ = render_glob "gateway-route-*" inherit_context
@@ -47,25 +49,27 @@ templateSnippets:
           return rule
         }
 
-        // Returns why the rule is invalid, or "". A rule with an invalid match is dropped. Any other invalid rule
-        // answers with an error, so that its requests do not reach a less specific rule.
+        // Returns why the rule is invalid, or "", and whether it only lacks its policy. A rule with an invalid match
+        // is dropped. Any other answers with an error, so that its requests do not reach a less specific rule.
         var publishRule = func(
           route any, attachments []Attachment, position int, rule any, options map[string]any,
-        ) string {
+        ) (string, bool) {
           matches := ReadMatches(route, rule)
           for _, match := range matches {
             if match.Error != "" {
-              return match.Error
+              return match.Error, false
             }
           }
-          invalid := RuleError(rule)
+          invalid, missing := RuleError(rule), ""
           id := toLower(ObjectKey(route)) + "/" + position
           for _, attachment := range attachments {
             policy := map[string]any{"closed": true}
             if not renderSubject.rejected {
               policy = policyOf(attachment, id, rule, options)
             }
-            if policy.invalid {
+            if policy.unresolved.reason == "PolicyNotFound" {
+              missing = policy.invalid
+            } else if policy.invalid {
               invalid = policy.invalid
             }
             configured := rule
@@ -99,7 +103,10 @@ templateSnippets:
               }
             }
           }
-          return invalid
+          if invalid == "" and missing != "" {
+            return missing, true
+          }
+          return invalid, false
         }
 
         var patchStatus = func(route any, parents []Parent, rejected any, unresolved any, errors []string) {
@@ -134,15 +141,21 @@ templateSnippets:
           served := attachments | filter(each => IsValid(each.Listener)) | map(each => WithoutReservedHosts(each))
 
           rules := toSlice(fallback(route.spec.rules, []any{nil}))
-          errors, options := []string{}, map[string]any{}
+          errors, denials, options := []string{}, []string{}, map[string]any{}
           var rejected, unresolved any
           for position, rule := range rules {
             field := "spec.rules[" + position + "]"
             if not isNil(rule.sessionPersistence) {
               rule = withSession(route, position, merge(rule, nil))
             }
-            if message := publishRule(route, served, position, rule, options); message != "" {
+            if message, awaitsPolicy := publishRule(route, served, position, rule, options); message != "" {
               errors = append(errors, field + ": " + message)
+              // Helm and Kustomize may apply a route before its policy.
+              if awaitsPolicy {
+                recordEvent(route, "PolicyNotFound", field + ": " + message + ". The rule returns 503 until it does.")
+              } else {
+                denials = append(denials, field + ": " + message)
+              }
             }
             if ignored := IgnoredFields(rule); ignored {
               problem := field + " is served without these unsupported settings: "
@@ -151,9 +164,9 @@ templateSnippets:
             unresolved = unresolved | fallback(ReferenceProblem(route, rule)) | fallback(options.unresolved)
           }
 
-          if renderSubject.mode == "admission" and errors {
-            fail(join(errors, "; "))
-          } else if renderSubject.mode == "admission" and unresolved {
+          if renderSubject.mode == "admission" and denials {
+            fail(join(denials, "; "))
+          } else if renderSubject.mode == "admission" and unresolved and unresolved.reason != "PolicyNotFound" {
             recordEvent(route, unresolved.reason, unresolved.message)
           }
           if renderSubject.rejected {

@@ -32,14 +32,13 @@ templateSnippets:
         }
       -%%}
 
-  # cert-manager can add its challenge path to a protected Ingress.
   annotation-policy-400-authorize:
     template: |
-      {%- import "util-acme" for AcmeChallengePath -%}
+      {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}
       {%- import "util-route-access" for AuthorizeStep -%}
       {%%-
         checks := ""
-        if not hasPrefix(tostring(path.path), AcmeChallengePath) {
+        if not ServesOnlyChallenges(path, s) {
           checks = render_glob "annotation-auth-*" inherit_context
         }
         if checks != "" or s["allowlist-source-range"] {

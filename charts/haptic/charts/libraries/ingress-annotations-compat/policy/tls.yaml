@@ -79,7 +79,7 @@ templateSnippets:
 
   annotation-policy-210-client-certificates:
     template: |
-      {%- import "util-acme" for AcmeChallengePath -%}
+      {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}
       {%- import "util-annotation-references" for CAOptions -%}
       {%- import "util-annotations" for Flag, Unresolved -%}
       {%- import "util-route-access" for ClientCertificate, ClientCertificateStep -%}
@@ -88,9 +88,9 @@ templateSnippets:
         if not s["auth-tls-secret"] or not mode {
           return
         }
-        // cert-manager's own Ingress must be able to renew the host's certificate.
+        // An ACME client's own Ingress must be able to renew the host's certificate.
         isInherited := a.sources["auth-tls-secret"].layer
-        if isInherited and hasPrefix(tostring(path.path), AcmeChallengePath) {
+        if isInherited and ServesOnlyChallenges(path, s) {
           return
         }
         ca := CAOptions(a, "auth-tls-secret", "")

@@ -15,6 +15,10 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
       {%%-
+        // The Gateway's policies would keep a certificate authority from its challenge.
+        if route.isChallenge {
+          return
+        }
         if route.policyName or shared.SelectValues("route-inputs", "route-policies-of/" + attachment.Gateway.key) {
           _ = render "route-policy-rule" inherit_context
         }

@@ -13,7 +13,7 @@ watchedResources:
     resources: haproxyroutepolicies
     optional: true
     indexBy: [metadata.namespace, metadata.name]
-    ignoreFields: [status, metadata.annotations]
+    ignoreFields: [status]
     enableValidationWebhook: true
 
 templateSnippets:

@@ -1,0 +1,39 @@
+# ACME HTTP-01 challenges must work before the host has a certificate, and for a client without credentials. They are
+# recognized by their path, because any author can set cert-manager's labels.
+templateSnippets:
+  util-acme:
+    template: |
+      {%%
+        const AcmeChallengePath = "/.well-known/acme-challenge/"
+
+        // The path of one challenge: the folder and a base64url token (RFC 8555, section 8.3).
+        var IsChallengePath = func(path string) bool {
+          return hasPrefix(path, AcmeChallengePath) and regex_search(path[len(AcmeChallengePath):], `^[-\w]+$`)
+        }
+
+        // A rule of an HTTPRoute that matches only challenges. A filter could send them to another path.
+        var IsChallengeRule = func(rule any) bool {
+          for _, match := range rule.matches {
+            if match.path["type"] != "Exact" or not IsChallengePath(tostring(match.path.value)) {
+              return false
+            }
+          }
+          return rule.matches and not rule.filters and not (toSlice(rule.backendRefs) | filter(ref => ref.filters))
+        }
+
+        // An Ingress that serves nothing but challenges.
+        var IsSolverIngress = func(ingress any) bool {
+          for _, rule := range ingress.spec.rules {
+            paths := toSlice(rule.http.paths)
+            if not paths or paths | reject(path => IsChallengePath(tostring(path.path))) {
+              return false
+            }
+          }
+          return ingress.spec.rules and not ingress.spec.defaultBackend and not ingress.spec.tls
+        }
+
+        // An HTTPRoute that serves nothing but challenges.
+        var IsSolverRoute = func(route any) bool {
+          return route.spec.rules and not (toSlice(route.spec.rules) | reject(rule => IsChallengeRule(rule)))
+        }
+      %%}
