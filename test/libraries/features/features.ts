@@ -1,0 +1,61 @@
+/**
+ * The table of route features. A new row is compared across its forms and combined with every other row.
+ *
+ * | Field | Meaning |
+ * |---|---|
+ * | `annotations`, `policy`, `filter` | The forms: annotations, an HAProxyRoutePolicy's spec, an HTTPRoute filter |
+ * | `isIngressOnly` | HTTPRoutes and Gateways do not take the annotations |
+ * | `request` | What every request needs to pass. `routes.ts` lists the fields |
+ * | `rejects` | Requests that get `status`. `prepare` first sends others as the same client, and may return a cleanup |
+ * | `answers` | The status that the route returns without asking a pod |
+ * | `effects` | Pairs of an observation and its value or pattern, for requests that reach a pod |
+ * | `replyEffects` | The same, also for routes that answer themselves |
+ * | `service`, `objects` | The rule's Service, and further objects for a host |
+ * | `excludes` | Names or patterns of rows that contradict this one, besides those with an annotation in common |
+ * | `isReported` | Whether HAPTIC reports the combination with another placed row and closes the route |
+ */
+import { guards } from "./guards.ts";
+import { backends, changes, replies } from "./traffic.ts";
+
+export const features = Object.entries({ ...guards, ...replies, ...changes, ...backends }).map(([name, feature]) => ({
+  name,
+  ...feature,
+}));
+
+export const featureNamed = (name) => features.find((feature) => feature.name === name);
+
+/** The ways to give a feature to a route of this kind. */
+export function formsOf(feature, kind) {
+  if (kind === "Ingress") return ["annotation"];
+  return [
+    ...(feature.isIngressOnly ? [] : ["annotation", "Gateway annotation"]),
+    ...(feature.policy ? ["policy", "Gateway policy"] : []),
+    ...(feature.filter ? ["filter"] : []),
+  ];
+}
+
+const excludes = (one, other) =>
+  one.excludes?.some((name) => (typeof name === "string" ? name === other.name : name.test(other.name)));
+
+const canCombine = (one, other) =>
+  !excludes(one, other) &&
+  !excludes(other, one) &&
+  !Object.keys(one.annotations).some((name) => name in other.annotations);
+
+export const pairsOf = (rows) =>
+  rows.flatMap((one, index) =>
+    rows
+      .slice(index + 1)
+      .filter((other) => canCombine(one, other))
+      .map((other) => [one, other]),
+  );
+
+export const isOnGateway = ({ form }) => form.startsWith("Gateway");
+
+/** Every way to place the rows on one route. A Gateway serves many routes, so it takes only one row. */
+export function placementsOf(rows, kind) {
+  let placements = [[]];
+  for (const row of rows)
+    placements = placements.flatMap((placed) => formsOf(row, kind).map((form) => [...placed, { ...row, form }]));
+  return placements.filter((placed) => placed.filter(isOnGateway).length <= 1).map((placed) => ({ kind, placed }));
+}

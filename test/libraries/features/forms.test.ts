@@ -1,0 +1,107 @@
+// runner: tier ci
+/** A feature behaves the same as an annotation and as a field of an HAProxyRoutePolicy, and guards keep their order. */
+import * as assert from "uvu/assert";
+import { featureNamed, features, pairsOf, placementsOf } from "./features.ts";
+import { collectFaults, faultsOf, featureSuite, isRejection, sendTo, sitesOf, violate } from "./routes.ts";
+import { preflight } from "./traffic.ts";
+
+const SHAPE = ["body size", "methods", "required headers", "content types"];
+const LIMITS = ["concurrent requests", "rate limit"];
+const CREDENTIALS = ["basic authentication", "API key", "JWT"];
+const EXTERNAL = "external authentication";
+
+/** The released orders, as `[form, names]`. CORS stands for its preflight response. */
+const annotationOrder = [
+  ["annotation", ["HTTPS redirect", "CORS", "deny list", ...SHAPE, "client certificate", ...LIMITS, "allow list"]],
+  ["annotation", [...CREDENTIALS, EXTERNAL, "rate limit by consumer"]],
+];
+const ORDERS = [
+  ["Ingress", annotationOrder],
+  ["HTTPRoute", annotationOrder],
+  [
+    "HTTPRoute",
+    [
+      ["policy", ["deny list", "allow list"]],
+      ["filter", ["CORS"]],
+      ["policy", [...SHAPE, ...LIMITS, ...CREDENTIALS, "rate limit by consumer"]],
+      ["filter", [EXTERNAL]],
+    ],
+  ],
+  [
+    "HTTPRoute",
+    [
+      ["Gateway policy", ["allow list"]],
+      ["annotation", ["HTTPS redirect", "CORS"]],
+      ["Gateway policy", ["JWT"]],
+      ["policy", ["required headers"]],
+      ["annotation", ["deny list", "body size"]],
+      ["filter", [EXTERNAL]],
+    ],
+  ],
+];
+
+const rejectionOf = (row) => (row.name === "CORS" ? { request: preflight, status: 204 } : row.rejects[0]);
+
+/** Whether one request can violate both guards, and the response tells which one rejected it. */
+function isDecisive([first, second]) {
+  const [one, other] = [rejectionOf(first), rejectionOf(second)];
+  const isAmbiguous = one.status === other.status && !one.challenge;
+  const holdsRejectedRequest = one.needsPod && other.request?.isOutside;
+  return !isAmbiguous && !holdsRejectedRequest && !(one.request?.method && other.request?.method);
+}
+
+const ordered = ORDERS.flatMap(([kind, order]) => {
+  const rows = order.flatMap(([form, names]) => names.map((name) => ({ ...featureNamed(name), form })));
+  return pairsOf(rows.filter((row) => kind === "Ingress" || !row.isIngressOnly))
+    .filter((placed) => isDecisive(placed) && !placed.every(({ form }) => form === "Gateway policy"))
+    .map((placed) => ({ kind, placed }));
+});
+const single = features.flatMap((row) => ["Ingress", "HTTPRoute"].flatMap((kind) => placementsOf([row], kind)));
+const sites = sitesOf([...single, ...ordered]);
+const [alone, inOrder] = [sites.slice(0, single.length), sites.slice(single.length)];
+
+/** A response without the parts that identify the route, the client or the pod. */
+function comparable({ status, headers, body, echo }) {
+  const { date: _date, "content-length": _length, ...kept } = headers;
+  const {
+    "x-probe": _probe,
+    "x-client": _client,
+    "x-forwarded-port": _port,
+    authorization: _token,
+    ...received
+  } = echo?.headers ?? {};
+  const seen = { status, headers: kept, body: echo ? { url: echo.url, headers: received } : body };
+  return JSON.stringify(seen)
+    .replaceAll(/site-\d+\.test|127(\.\d+){3}|\b[\da-f]{32}\b|(?<=pod=)[^;]+/g, "*")
+    .replaceAll(/(?<="(retry-after|x-request-id)":")[^"]+/g, "*");
+}
+
+featureSuite("forms of route features", sites, (test) => {
+  test("each feature works in each of its forms", async (context) => {
+    assert.is(await collectFaults(alone, (site) => faultsOf(context, site)), "");
+  });
+
+  test("a policy gives the same responses as the annotations of an Ingress", async (context) => {
+    const responsesOf = async (site) => {
+      const responses = [await sendTo(context, site), await sendTo(context, site, { tls: true })];
+      for (const rejection of site.placed[0].rejects ?? []) responses.push(await violate(context, site, rejection));
+      return responses.map(comparable);
+    };
+    const byPolicy = alone.filter(({ placed }) => placed[0].form.endsWith("policy"));
+    const differences = await collectFaults(byPolicy, async (site) => {
+      const reference = alone.find(({ kind, placed }) => kind === "Ingress" && placed[0].name === site.placed[0].name);
+      const [expected, actual] = [await responsesOf(reference), await responsesOf(site)];
+      return actual.flatMap((response, i) => (response === expected[i] ? [] : [`${response}, not ${expected[i]}`]));
+    });
+    assert.is(differences, "");
+  });
+
+  test("a request that violates two guards gets the response of the earlier one", async (context) => {
+    const faults = await collectFaults(inOrder, async (site) => {
+      const rejections = site.placed.map(rejectionOf);
+      const response = await violate(context, site, ...rejections);
+      return isRejection(response, rejections[0]) ? [] : [`gives ${response.status}, not ${rejections[0].status}`];
+    });
+    assert.is(faults, "");
+  });
+});

@@ -1,0 +1,209 @@
+/** The features that reject requests, in the order in which their annotations run. `features.ts` describes the fields. */
+import { once } from "node:events";
+import { backendRef, filter } from "../gateway/objects.ts";
+import { bearer } from "../policies/fixtures.ts";
+import { basic } from "../routes/site.ts";
+import { clientCertificate, traffic } from "./pods.ts";
+
+const header = (name, value) => ({ headers: { [name]: value } });
+const forwarded =
+  (name) =>
+  async ({ send }) =>
+    (await send(header(name, "forged"))).echo.headers[name];
+
+const jwt = {
+  annotations: { "jwt-secret": "issuer", "jwt-algorithm": "ES256" },
+  policy: { secretRef: { name: "issuer" }, algorithm: "ES256" },
+};
+const token = (claims) => header("authorization", bearer({ realm: { roles: ["staff"] }, ...claims }));
+const spendBudget = (request) => async (send) => {
+  await send(request);
+  await send(request);
+};
+
+export const guards = {
+  "HTTPS redirect": {
+    annotations: { "https-redirect": true, "https-redirect-code": 307 },
+    request: { tls: true },
+    rejects: [{ request: { tls: false }, status: 307 }],
+  },
+  "deny list": {
+    annotations: { "denylist-source-range": "127.64.0.0/10, 127.192.0.0/10" },
+    policy: { sourceAddress: { deny: ["127.64.0.0/10", "127.192.0.0/10"] } },
+    rejects: [{ request: { isDenied: true }, status: 403 }],
+  },
+  "body size": {
+    annotations: { "max-request-body-size": "1k" },
+    policy: { request: { maxBodySize: "1k" } },
+    rejects: [{ request: { body: " ".repeat(1025) }, status: 413 }],
+  },
+  methods: {
+    annotations: { "allowed-methods": "GET, POST" },
+    policy: { request: { allowedMethods: ["GET", "POST"] } },
+    rejects: [{ request: { method: "DELETE" }, status: 405 }],
+  },
+  "required headers": {
+    annotations: { "require-headers": "X-Tenant" },
+    policy: { request: { requiredHeaders: ["X-Tenant"] } },
+    request: header("x-tenant", "a"),
+    rejects: [{ request: header("x-tenant", undefined), status: 400 }],
+  },
+  "content types": {
+    annotations: { "require-content-type": "application/json" },
+    policy: { request: { contentTypes: ["application/json"] } },
+    request: header("content-type", "application/json"),
+    rejects: [{ request: { hasBody: true, ...header("content-type", "text/plain") }, status: 415 }],
+  },
+  "client certificate": {
+    isIngressOnly: true,
+    annotations: { "auth-tls-secret": "clients", "auth-tls-verify-client": "optional", "auth-tls-match-cn": "CN=ann" },
+    request: { tls: true, identity: clientCertificate },
+    rejects: [{ request: { identity: undefined }, status: 403 }],
+    effects: [[forwarded("ssl-client-verify"), "SUCCESS"]],
+  },
+  "concurrent requests": {
+    annotations: { "rate-limit-connections": 1 },
+    policy: { rateLimit: { concurrentRequests: 1 } },
+    rejects: [
+      {
+        needsPod: true,
+        status: 429,
+        async prepare(send, id) {
+          const held = send({ headers: { "x-action": "hold", "x-probe": id } });
+          await Promise.race([once(traffic, `arrived ${id}`), held]);
+          return () => {
+            traffic.emit(`release ${id}`);
+            return held;
+          };
+        },
+      },
+    ],
+  },
+  "rate limit": {
+    annotations: { "rate-limit-requests": 2, "rate-limit-period": "1d" },
+    policy: { rateLimit: { requests: 2, period: "1d" } },
+    rejects: [{ prepare: spendBudget(), status: 429 }],
+  },
+  "rate limit by header": {
+    annotations: {
+      "rate-limit-requests": 2,
+      "rate-limit-period": "1d",
+      "rate-limit-key": "$http_x_client",
+      "rate-limit-status-code": 408,
+      "rate-limit-allowlist": "192.0.2.1",
+      "rate-limit-size": 200_000,
+    },
+    policy: {
+      rateLimit: {
+        requests: 2,
+        period: "1d",
+        key: "$http_x_client",
+        statusCode: 408,
+        exempt: ["192.0.2.1"],
+        maxClients: 200_000,
+      },
+    },
+    excludes: ["concurrent requests"],
+    rejects: [{ prepare: spendBudget({ isElsewhere: true }), status: 408 }],
+  },
+  "allow list": {
+    annotations: { "allowlist-source-range": "127.0.0.0/9" },
+    policy: { sourceAddress: { allow: ["127.0.0.0/9"] } },
+    rejects: [{ request: { isOutside: true }, status: 403 }],
+  },
+  "basic authentication": {
+    annotations: { "auth-secret": "users", "auth-realm": "Staff" },
+    policy: { authentication: { basic: { secretRef: { name: "users" }, realm: "Staff" } } },
+    request: basic("ann"),
+    rejects: [{ request: basic("ann", "wrong"), status: 401, challenge: /^Basic realm="Staff"/ }],
+    excludes: ["JWT", "JWT with groups", "rate limit by consumer"],
+  },
+  "basic authentication with one key per user": {
+    annotations: { "auth-secret": "user-map", "auth-secret-type": "auth-map" },
+    policy: { authentication: { basic: { secretRef: { name: "user-map" }, format: "auth-map" } } },
+    request: basic("ann"),
+    rejects: [{ request: basic("bob"), status: 401, challenge: /^Basic/ }],
+    excludes: ["JWT", "JWT with groups", "rate limit by consumer"],
+  },
+  "API key": {
+    annotations: { "api-key-secret": "keys", "api-key-header": "X-Key", "api-key-consumer-header": "X-Consumer" },
+    policy: {
+      authentication: { apiKey: { secretRef: { name: "keys" }, header: "X-Key", consumerHeader: "X-Consumer" } },
+    },
+    request: header("x-key", "key"),
+    rejects: [{ request: header("x-key", "wrong"), status: 401 }],
+    effects: [[forwarded("x-consumer"), "acme"]],
+  },
+  "API key in the query, or an allowed address": {
+    annotations: {
+      "api-key-secret": "keys",
+      "api-key-query": "key",
+      "allowlist-source-range": "127.0.0.0/9",
+      satisfy: "any",
+    },
+    policy: {
+      authentication: { apiKey: { secretRef: { name: "keys" }, queryParameter: "key" }, satisfy: "any" },
+      sourceAddress: { allow: ["127.0.0.0/9"] },
+    },
+    // `satisfy` changes the meaning of the other ways to authenticate.
+    excludes: [/^basic|JWT|consumer|external/],
+    rejects: [{ request: { isOutside: true }, status: 401 }],
+    effects: [[async ({ send }) => (await send({ isOutside: true, path: "/?key=key" })).status, 200]],
+  },
+  JWT: {
+    annotations: {
+      ...jwt.annotations,
+      "jwt-issuer": "https://idp.test",
+      "jwt-audience": "shop",
+      "jwt-required-claims": "sub",
+      "jwt-forward-claims": "sub:X-User",
+    },
+    policy: {
+      authentication: {
+        jwt: {
+          ...jwt.policy,
+          issuer: "https://idp.test",
+          audience: "shop",
+          requiredClaims: ["sub"],
+          forwardClaims: [{ claim: "sub", header: "X-User" }],
+        },
+      },
+    },
+    request: token(),
+    rejects: [{ exp: 1 }, { iss: "other" }, { aud: "other" }, { sub: undefined }].map((claims) => ({
+      request: token(claims),
+      status: 401,
+      challenge: /^Bearer/,
+    })),
+    effects: [[forwarded("x-user"), "ann"]],
+  },
+  "JWT with groups": {
+    annotations: { ...jwt.annotations, "jwt-allowed-groups": "staff", "jwt-groups-claim": "realm.roles" },
+    policy: { authentication: { jwt: { ...jwt.policy, allowedGroups: ["staff"], groupsClaim: "realm.roles" } } },
+    request: token(),
+    rejects: [{ request: token({ realm: { roles: ["guests"] } }), status: 403, challenge: /insufficient_scope/ }],
+  },
+  "external authentication": {
+    annotations: { "auth-url": "http://auth.default.svc/check", "auth-headers-succeed": "X-Email" },
+    filter: filter("ExternalAuth", {
+      protocol: "HTTP",
+      backendRef: backendRef("auth"),
+      http: { allowedHeaders: ["X-Session"], allowedResponseHeaders: ["X-Email"] },
+    }),
+    request: header("x-session", "valid"),
+    rejects: [{ request: header("x-session", "expired"), status: 401 }],
+    effects: [[forwarded("x-email"), "ann@shop.test"]],
+  },
+  "rate limit by consumer": {
+    annotations: {
+      ...jwt.annotations,
+      "rate-limit-requests": 2,
+      "rate-limit-period": "1d",
+      "rate-limit-key": "consumer",
+    },
+    policy: { authentication: { jwt: jwt.policy }, rateLimit: { requests: 2, period: "1d", key: "consumer" } },
+    excludes: ["concurrent requests"],
+    request: (client) => token({ sub: `user-${client}` }),
+    rejects: [{ prepare: spendBudget({ isElsewhere: true }), status: 429 }],
+  },
+};

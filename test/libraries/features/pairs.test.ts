@@ -1,0 +1,28 @@
+// runner: tier ci
+/** Two features on one route. CI takes a sample. The full tier takes every pair, in some of its forms. */
+import * as assert from "uvu/assert";
+import { generator, whole } from "../../support/random.ts";
+import { isFullTier, testSeed } from "../../support/tier.ts";
+import { features, pairsOf, placementsOf } from "./features.ts";
+import { collectFaults, faultsOf, featureSuite, sitesOf } from "./routes.ts";
+
+const seed = testSeed(1);
+const random = generator(seed);
+function sample(items, count) {
+  const left = [...items];
+  return Array.from({ length: Math.min(count, left.length) }, () => left.splice(whole(random, left.length), 1)[0]);
+}
+
+/** `HAPTIC_PAIRS=REGEX` takes all forms of the pairs with a matching feature. */
+const wanted = process.env["HAPTIC_PAIRS"];
+const pairs = pairsOf(features).filter((pair) => pair.some(({ name }) => new RegExp(wanted ?? "").test(name)));
+
+for (const kind of ["Ingress", "HTTPRoute"]) {
+  const placements = pairs.flatMap((pair) => sample(placementsOf(pair, kind), wanted ? Infinity : 2));
+  const sites = sitesOf(wanted || isFullTier ? placements : sample(placements, 100));
+  featureSuite(`pairs of features on an ${kind}`, sites, (test) => {
+    test(`${sites.length} pairs work or are reported, and keep their guards (seed ${seed})`, async (context) => {
+      assert.is(await collectFaults(sites, (site) => faultsOf(context, site)), "");
+    });
+  });
+}

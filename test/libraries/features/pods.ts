@@ -1,0 +1,53 @@
+/** The pods and Secrets behind the table of features. Headers select a pod's behavior, because routes rewrite paths. */
+import { EventEmitter, once } from "node:events";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { startBackend } from "../harness/index.ts";
+import { immutable, issuer, serviceOf } from "../policies/fixtures.ts";
+import { BCRYPT } from "../routes/site.ts";
+
+/** Emits `arrived ID` for each request and `mirrored ID` for each copy. A held request waits for `release ID`. */
+export const traffic = new EventEmitter();
+/** How often each request, by its X-Probe header, has reached a pod or the mirror. */
+export const arrivals = new Map();
+export const copies = new Set();
+
+function handle({ headers }, response) {
+  const [id, action] = [headers["x-probe"], headers["x-action"]];
+  arrivals.set(id, (arrivals.get(id) ?? 0) + 1);
+  response.setHeader("x-pod", "1");
+  if (action === "cookie") response.setHeader("set-cookie", "a=1; Domain=shop.internal; Path=/app/cart");
+  if (action === "location") response.setHeader("location", "http://shop.internal/next");
+  if (action === "miss") response.statusCode = 404;
+  if (action === "fail-once" && arrivals.get(id) === 1) response.statusCode = 502;
+  const released = action === "hold" ? once(traffic, `release ${id}`) : undefined;
+  traffic.emit(`arrived ${id}`);
+  return released;
+}
+
+const pod = async (name, options = { handle }) => [await startBackend(name, options)];
+
+const mirror = await pod("mirror", { handle: ({ headers }) => copies.add(headers["x-probe"]) });
+const auth = await pod("auth", {
+  handle({ headers }, response) {
+    if (headers["x-session"] === "valid") response.setHeader("x-email", "ann@shop.test");
+    else response.writeHead(401, { "www-authenticate": "Session" }).end();
+  },
+});
+
+const authority = await createAuthority("clients", new Date());
+const { certificate, key } = await authority.issue(["ann"], "client");
+export const clientCertificate = { cert: certificate, key };
+
+export const dependencies = [
+  serviceOf("web", await pod("web-1"), await pod("web-2", { handle, address: "127.0.0.2" })),
+  serviceOf("canary", await pod("canary")),
+  serviceOf("errors", await pod("errors", {})),
+  serviceOf("mirror", mirror),
+  serviceOf("auth", auth),
+  serviceOf("empty"),
+  issuer,
+  immutable("users", { auth: `ann:${BCRYPT}` }),
+  immutable("user-map", { ann: BCRYPT }),
+  immutable("keys", { keys: "key:acme" }),
+  immutable("clients", { "ca.crt": authority.certificate }),
+];
