@@ -20,6 +20,10 @@ templateSnippets:
             "retries 0",
             "http-reuse never",
             "http-request set-var(txn.client_sni,ifnotset) ssl_fc_sni",
+            "# HAProxy removes these values when it receives a request, so only the route can have set them.",
+            "http-request del-header x-haptic-connection",
+            "acl sets_connection req.fhdr(connection) -i close keep-alive",
+            "http-request set-header x-haptic-connection %[req.fhdr(connection)] if sets_connection",
           }
           for name in HopVariables() {
             lines = append(lines, sprintf("http-request set-header x-haptic-%s %%[var(txn.%s),base64]", name, name))
@@ -28,7 +32,12 @@ templateSnippets:
         }
 
         var HopFrontendLines = func() string {
-          lines := []string{sprintf("maxconn %d", toint(extraContext.maxconn))}
+          lines := []string{
+            sprintf("maxconn %d", toint(extraContext.maxconn)),
+            "acl sets_connection req.fhdr(x-haptic-connection) -m found",
+            "http-request set-header connection %[req.fhdr(x-haptic-connection)] if sets_connection",
+            "http-request del-header x-haptic-connection",
+          }
           for name in HopVariables() {
             restore := sprintf("http-request set-var(txn.%s,ifnotempty) req.fhdr(x-haptic-%s),b64dec", name, name)
             lines = append(lines, restore, "http-request del-header x-haptic-" + name)
