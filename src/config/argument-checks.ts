@@ -37,7 +37,7 @@ const STRING_OR_COMMENT = /"(?:[^"\\\n]|\\.)*"|`[^`]*`|(?<=^|\s)\/\/.*|\{#[^]*?#
 const MAP_LITERAL = String.raw`map\[string\]\w+\{`;
 
 /** Replaces comments with spaces, so that all offsets stay the same. */
-const blankComments = (text: string): string =>
+export const blankComments = (text: string): string =>
   text.replaceAll(STRING_OR_COMMENT, (found) => (/^["`]/.test(found) ? found : found.replaceAll(/./g, " ")));
 
 /** The comma-separated items from `start` to the closing bracket. */

@@ -1,4 +1,5 @@
 /** All checks of a configuration that need neither compiled templates nor a cluster. */
+import { checkAnnotationReads } from "./annotation-reads.ts";
 import { checkArguments } from "./argument-checks.ts";
 import { type Assembled, assemble, hasIsolatedTests, type Held } from "./assemble.ts";
 import { checkOverrides } from "./overrides.ts";
@@ -28,6 +29,7 @@ export function assembleAndCheck(
     ...checkStructure(config, assembled),
     ...checkOverrides(config, libraries),
     ...checkSettingReads(assembled, bundled),
+    ...checkAnnotationReads(assembled, bundled),
     ...checkTemplateWarnings(assembled, bundled),
     ...checkArguments(assembled, bundled),
     ...checkUnreadGroups(assembled, bundled),

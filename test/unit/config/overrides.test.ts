@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { checkAnnotationReads } from "../../../src/config/annotation-reads.ts";
 import { checkArguments } from "../../../src/config/argument-checks.ts";
 import { assembleAndCheck, EMPTY_CONFIG, readCatalog, withBundledLibraries } from "../../../src/config/index.ts";
 import { checkUnreadGroups } from "../../../src/config/unread-groups.ts";
@@ -47,6 +48,37 @@ test("own settings, own helpers and every documented extension point get none", 
   );
   snippets.mine = { template: "{{ extraContext.port }}" };
   assert.equal(warnings({ region: "eu", port: 1, timeouts: { clientFin: "1s" } }, snippets), []);
+});
+
+test("a hook that reads a setting which no annotation has gets a warning", () => {
+  const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations: { team: { type: "token" } } };
+  const read = (code) =>
+    warnings({ migrationCoverage: { company } }, { "annotation-backend-700-a": { template: `{%% ${code} %%}` } }).map(
+      (warning) => warning.replace(/.*has the setting /, ""),
+    );
+  for (const access of ["s.taem", 's["taem"]', "settings.taem", "a.settings.taem"])
+    assert.equal(read(`if ${access} { add("body", s.team) }`), ['"taem"; did you mean "team"?']);
+  assert.equal(read("_ = s.allowed_methods"), ['"allowed_methods"; did you mean "allowed-methods"?']);
+  assert.equal(read("_ = s.owner"), ['"owner"; use a setting that extraContext.migrationCoverage declares']);
+  for (const code of [
+    's["owner"] = 1; _ = s.owner',
+    'add("body", "# s.taem") // s.taem\n',
+    "for _, s := range service.spec.ports { _ = s.name }",
+    "_ = service.spec.ports | map(s => s.name)",
+  ])
+    assert.equal(read(code), [], code);
+});
+
+test("the bundled hooks read only settings that exist", () => {
+  const all = withBundledLibraries(
+    ["default", "nginx-ingress", "haproxytech", "haproxy-ingress", "spoa-hub"],
+    EMPTY_CONFIG,
+  );
+  const { assembled } = assembleAndCheck(
+    all.config,
+    all.libraries.map(({ object }) => object),
+  );
+  assert.equal(checkAnnotationReads(assembled, new Set()), []);
 });
 
 test("a template that reads a misspelled setting gets a warning", () => {
