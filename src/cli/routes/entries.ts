@@ -1,9 +1,7 @@
-/**
- * Finds the routes in the rendered HAProxy map files. The bundled templates that write these maps define their keys and
- * values: base/routing.yaml and gateway/haproxy/maps.yaml in charts/haptic/charts/libraries.
- */
+/** Lists the routes in the rendered map files, without blocking the controller. */
 import { baseName, type PlanFile, type RenderPlan } from "../../plan/index.ts";
 import { patternOf, type RouteData, type Step } from "../explain/route-data.ts";
+import { hostOfScope, readMapRoutes } from "../route-maps/map-routes.ts";
 import { forEachSliced, mapEntries } from "./plan-text.ts";
 
 export interface RouteEntry {
@@ -19,29 +17,6 @@ export interface RouteEntry {
   readonly value: string;
 }
 
-type Location = Omit<RouteEntry, "conditions" | "value">;
-type Listeners = ReadonlyMap<string, RouteEntry["listener"]>;
-
-const toHost = (key: string): string => key.replace(/^\./, "*.");
-
-/**
- * Parses a map key: HOST/PATH, HOST~, or [=~]HOST|LISTENER/PATH, where `=` marks an exact path and `~` a regular
- * expression. Returns undefined for a key with the prefix `grpc|`, because the same route also has a key without it.
- */
-function locate(key: string, match: Location["match"], listeners: Listeners): Location | undefined {
-  const [, copy, mark, scope, id, rest = ""] = /^(grpc\|)?([=~]?)([^|/]*)\|([\da-f]{24})(\/.*)?$/.exec(key) ?? [];
-  if (copy !== undefined) return undefined;
-  const [, host = "", marker, ownPath = ""] = /^([^/~]*)(~?)(.*)/.exec(key)!;
-  const kind = mark === "=" ? "exact" : mark === "~" || (id === undefined && marker === "~") ? "regex" : match;
-  const path = id === undefined ? ownPath : rest;
-  return {
-    host: toHost(scope ?? host),
-    path: kind === "prefix" ? path.replace(/(?<=.)\/$/, "") : path,
-    match: kind,
-    listener: listeners.get(id ?? ""),
-  };
-}
-
 async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Promise<RouteEntry[]> {
   const read = (name: string) => mapEntries(maps.find(({ path }) => baseName(path) === `${name}.map`));
   const entries: RouteEntry[] = [];
@@ -52,32 +27,27 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
       const [host = "", parent = ""] = key.split("|");
       const [, id, port] = /^([\da-f]{24}):(\d+):/.exec(value) ?? [];
       if (id !== undefined) listeners.set(id, { port: Number(port), podPort: Number(parent) });
-      else if (value.startsWith("BACKEND:")) streams.push([toHost(host), parent, value]);
+      else if (value.startsWith("BACKEND:")) streams.push([hostOfScope(host), parent, value]);
     });
   for (const [host, id, value] of streams)
     entries.push({ host, path: "", match: "stream", conditions: [], listener: listeners.get(id), value });
 
-  for (const name of ["path-exact", "path-prefix", "gateway-paths"])
-    await forEachSliced(read(name), ({ key, value }) => {
-      const location = locate(key, name === "path-exact" ? "exact" : "prefix", listeners);
-      if (location !== undefined) entries.push({ ...location, conditions: [], value });
-    });
-  await forEachSliced(read("path-regex"), ({ key: path, value }) => {
-    entries.push({ host: "", path, match: "regex", conditions: [], value });
-  });
-
   const candidates = new Map<string, string>();
   await forEachSliced(read("candidate-entries"), ({ key, value }) => void candidates.set(key, value));
-  await forEachSliced(read("candidate-lists"), ({ key, value: stored }) => {
-    const location = locate(key, "prefix", listeners);
-    for (const id of data.candidateIds(stored)) {
-      const [, chain = "", value] = /^([^:]*):(.*)/.exec(candidates.get(id) ?? "") ?? [];
-      if (location === undefined || value === undefined) continue;
-      const steps = data.steps(chain);
-      const condition = steps.find(({ name }) => name === "if_path");
-      const path = (condition && patternOf(condition)) ?? location.path;
-      entries.push({ ...location, path, conditions: steps.filter(({ name }) => name !== "if_path"), value });
-    }
+  await forEachSliced(readMapRoutes({ entries: read, candidate: (id) => candidates.get(id) }, data), (route) => {
+    if (route.isGrpcCopy) return;
+    const pathCondition = route.conditions.find(({ name }) => name === "if_path");
+    entries.push({
+      host: hostOfScope(route.scope),
+      path: (pathCondition && patternOf(pathCondition)) ?? route.path,
+      match: route.match,
+      listener: listeners.get(route.listener ?? ""),
+      conditions: route.conditions.filter(({ name }) => name !== "if_path"),
+      value: route.value,
+    });
+  });
+  await forEachSliced(read("path-regex"), ({ key: path, value }) => {
+    entries.push({ host: "", path, match: "regex", conditions: [], value });
   });
   return entries;
 }
@@ -92,7 +62,7 @@ async function listCustomEntries(maps: readonly PlanFile[], plan: RenderPlan): P
     await forEachSliced(mapEntries(map), ({ key, value }) => {
       const [found, host = "", path = ""] = HOST_AND_PATH.exec(key) ?? [];
       if (found !== undefined && plan.backends.get(value) !== undefined)
-        entries.push({ host: toHost(host), path, match: "key", conditions: [], value });
+        entries.push({ host: hostOfScope(host), path, match: "key", conditions: [], value });
     });
   return entries;
 }
