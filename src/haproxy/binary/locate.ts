@@ -5,10 +5,11 @@
 import { execFile, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
-import { delimiter, dirname, join, resolve } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { HaproxyNotFoundError } from "../../common/errors.ts";
-import { type HaproxyBuild, parseHaproxyBuild } from "./version.ts";
+import { packagePath } from "../../common/package-path.ts";
+import { compareVersions, type HaproxyBuild, parseHaproxyBuild, parseHaproxyVersion } from "./version.ts";
 
 export type HaproxySource = "flag" | "environment" | "path" | "cache" | "installed";
 
@@ -32,7 +33,8 @@ export interface LocateOptions {
 
 /** Versions that the installer knows; the first is what HAPTIC prefers. */
 export const installableVersions = ["3.4", "3.2", "3.0"] as const;
-const OLDEST = [3, 0] as const;
+
+const isSupported = (version: string): boolean => compareVersions(version, "3.0") >= 0;
 
 /** `$XDG_CACHE_HOME/haptic` or `~/.cache/haptic`. */
 export function cacheFolder(environment: LocateOptions["environment"]): string {
@@ -43,23 +45,11 @@ export function cacheFolder(environment: LocateOptions["environment"]): string {
 async function inspect(path: string): Promise<Omit<LocatedHaproxy, "source"> | undefined> {
   try {
     const { stdout } = await promisify(execFile)(path, ["-vv"], { timeout: 10_000 });
-    const version = /^HAProxy version (\S+)/m.exec(stdout)?.[1];
+    const version = parseHaproxyVersion(stdout)?.fullVersion;
     return version === undefined ? undefined : { path, version, ...parseHaproxyBuild(stdout) };
   } catch {
     return undefined;
   }
-}
-
-function isSupported(version: string): boolean {
-  const [major = 0, minor = 0] = version.split(".").map(Number);
-  return major > OLDEST[0] || (major === OLDEST[0] && minor >= OLDEST[1]);
-}
-
-/** The folder that holds bin/ and package.json: above src in the repository, above dist in the package. */
-function productFolder(): string {
-  let folder = import.meta.dirname;
-  while (!existsSync(join(folder, "package.json")) && dirname(folder) !== folder) folder = dirname(folder);
-  return folder;
 }
 
 const notePrefix = "install-haproxy: note: ";
@@ -67,7 +57,7 @@ const notePrefix = "install-haproxy: note: ";
 /** Runs the installer and forwards its notes to `say`. Resolves to an error message, or undefined on success. */
 function install(version: string, prefix: string, options: LocateOptions): Promise<string | undefined> {
   return new Promise((done) => {
-    const script = join(productFolder(), "bin", "install-haproxy.sh");
+    const script = packagePath("bin/install-haproxy.sh");
     const child = spawn("bash", [script, version, prefix], {
       stdio: ["ignore", "ignore", "pipe"],
       env: { ...options.environment },
