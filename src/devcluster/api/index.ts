@@ -32,8 +32,6 @@ export interface EmbeddedApiOptions {
   /** The source of generateName suffixes; default Math.random. */
   readonly random?: () => number;
   readonly log?: (text: string) => void;
-  /** Serves the fault injection API at `/faults`; default false. */
-  readonly faultApi?: boolean;
   /** The number of changes kept per resource for resuming watches; default 10,000. */
   readonly history?: number;
 }
@@ -84,7 +82,6 @@ export async function startEmbeddedApi(options: EmbeddedApiOptions = {}): Promis
     faults,
     counters,
     log,
-    faultApi: options.faultApi === true,
   });
   const sockets = new Set<Socket>();
   server.on("connection", (socket: Socket) => {

@@ -1,6 +1,6 @@
 /**
  * Fault injection for the embedded API. Rules (rules.ts) affect new requests; the other methods act at once on open
- * watches or stored history. Tests in the same process use this class, others the HTTP API in http/fault-api.ts.
+ * watches or stored history.
  */
 import type { Database } from "../storage/database.ts";
 import type { StatusError } from "../../../schema/index.ts";
@@ -45,7 +45,7 @@ export interface RequestFaults {
 }
 
 /** No faults. */
-export const noFaults: RequestFaults = {
+const noFaults: RequestFaults = {
   delayMs: 0,
   failure: undefined,
   lost: false,
@@ -80,12 +80,10 @@ export class Faults {
     return id;
   }
 
-  /** Deactivates a rule. Returns false if it is not active. */
-  remove(id: number): boolean {
-    const before = this.#rules.length;
+  /** Deactivates a rule. */
+  remove(id: number): void {
     this.#rules = this.#rules.filter((active) => active.id !== id);
     this.#watches.release(id);
-    return this.#rules.length < before;
   }
 
   /** The active rules, oldest first, with their hit counts. */

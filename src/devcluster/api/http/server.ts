@@ -3,7 +3,6 @@ import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Counters } from "../counters.ts";
-import { noFaults } from "../faults/index.ts";
 import type { Faults } from "../faults/index.ts";
 import type { Subject } from "../faults/rules.ts";
 import type { ApiState } from "../operations/context.ts";
@@ -14,7 +13,6 @@ import type { ApiRequest } from "./request.ts";
 import { serveResource } from "./resource-handler.ts";
 import { pageNotFound, sendError, sendJson, sendText } from "./respond.ts";
 import { serveReview } from "./reviews.ts";
-import { serveFaultApi } from "./fault-api.ts";
 import { parseTarget } from "./target.ts";
 import type { Target } from "./target.ts";
 import { Tokens } from "./tokens.ts";
@@ -38,8 +36,6 @@ export interface ServerParts {
   readonly faults: Faults;
   readonly counters: Counters;
   readonly log: (text: string) => void;
-  /** Whether to serve the fault injection API at /faults. */
-  readonly faultApi: boolean;
 }
 
 const verbs: Readonly<Record<string, readonly [string, string]>> = {
@@ -119,8 +115,7 @@ export function createApiServer(parts: ServerParts): Server {
       query: new URLSearchParams(mark === -1 ? "" : url.slice(mark + 1)),
     };
     const line = `${parsed.method} ${url}`;
-    const isFaultApi = parts.faultApi && /^\/faults(\/|$)/.test(parsed.path);
-    const injectedFaults = isFaultApi ? noFaults : parts.faults.due(() => subjectOf(parsed, line));
+    const injectedFaults = parts.faults.due(() => subjectOf(parsed, line));
     const request: ApiRequest = { ...parsed, raw, response, warnings: [], injectedFaults };
     if (injectedFaults.delayMs > 0) await sleep(injectedFaults.delayMs);
     const { failure } = injectedFaults;
@@ -130,7 +125,6 @@ export function createApiServer(parts: ServerParts): Server {
     }
     try {
       if (failure !== undefined) throw failure;
-      if (isFaultApi && (await serveFaultApi(parts.faults, request))) return;
       await handle(request);
     } catch (error) {
       if (!(error instanceof Error && "code" in error && "reason" in error)) {

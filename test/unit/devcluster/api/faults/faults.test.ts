@@ -11,7 +11,7 @@ const names = (body: { items: { metadata: { name: string } }[] }): string[] => b
 
 const test = suite<{ api: EmbeddedApi }>("faults");
 test.before.each(async (context) => {
-  context.api = await startEmbeddedApi({ host: "127.61.5.1", faultApi: true });
+  context.api = await startEmbeddedApi({ host: "127.61.5.1" });
 });
 test.after.each(({ api }) => api.close());
 
@@ -125,50 +125,6 @@ test("delays add up; what comes by chance is the same for the same seed", async 
   const first = await draw();
   assert.ok(first.includes(200) && first.includes(503), String(first));
   assert.equal(await draw(), first);
-});
-
-test("the fault API takes rules over HTTP, tells what is on and refuses what it does not know", async ({ api }) => {
-  api.faults.add({ fault: { type: "status", code: 500 } });
-  const added = await call(api, "POST", "/faults", [
-    { fault: { type: "slow", ms: 1 } },
-    { fault: { type: "status", code: 410 }, verbs: ["list"], probability: 1 },
-  ]);
-  assert.equal([added.status, added.body["ids"]], [201, [2, 3]]);
-  assert.is((await call(api, "DELETE", "/faults/1")).status, 200);
-  const gone = await call(api, "GET", maps);
-  assert.equal([gone.status, gone.body.reason], [410, "Expired"]);
-  const listed = await call(api, "GET", "/faults");
-  assert.equal(
-    (listed.body["rules"] as { id: number; hits: number }[]).map(({ id, hits }) => [id, hits]),
-    [
-      [2, 1],
-      [3, 1],
-    ],
-  );
-  for (const [rule, why] of [
-    [{ fault: { type: "slwo", ms: 1 } }, "fault.type"],
-    [{ fault: { type: "slow" } }, "fault.ms"],
-    [{ fault: { type: "cut", ms: 1 } }, "fault.ms"],
-    [{ fault: { type: "cut" }, verb: ["get"] }, "verb: a rule has no such field"],
-    [{ fault: { type: "cut" }, verbs: ["read"] }, "verbs: read is none of"],
-    [{ fault: { type: "cut" }, resources: "pods" }, "resources: a list of texts"],
-  ] as const) {
-    const refused = await call(api, "POST", "/faults", rule);
-    assert.is(refused.status, 400, JSON.stringify(rule));
-    assert.match(refused.body.message, why);
-  }
-  assert.is((await call(api, "DELETE", "/faults/99")).status, 404);
-  const open = await watch(api, `${maps}?watch=true`);
-  assert.is((await call(api, "POST", "/faults/drop-watches", {})).status, 200);
-  await open.ended;
-  assert.is((await call(api, "DELETE", "/faults")).status, 200);
-  assert.is((await call(api, "GET", maps)).status, 200);
-});
-
-test("without being asked for at start there is no fault API", async () => {
-  const plain = await startEmbeddedApi({ host: "127.61.5.2" });
-  assert.is((await call(plain, "GET", "/faults")).status, 404);
-  await plain.close();
 });
 
 test.run();
