@@ -2,6 +2,8 @@
 #
 # It serves networking.k8s.io/v1 Ingresses: hosts, wildcard hosts, exact and prefix paths, TLS from Secrets, endpoints
 # from EndpointSlices. See docs/guides/writing-templates.md.
+#
+# Generated from charts/haptic/files/legacy-ingress.yaml by `npm run generate examples`. Edit a copy.
 apiVersion: haproxy-haptic.org/v1alpha1
 kind: HAProxyTemplateConfig
 metadata:
@@ -53,6 +55,8 @@ spec:
 
   templatingSettings:
     extraContext:
+      # Serve every Ingress without a class. With `auto`, leave them to another controller's default class.
+      classlessIngresses: serve
       # Serve the IngressClasses that name this controller.
       ingressController: haproxy-haptic.org/ingress
       # Served for hosts without a usable certificate.
@@ -68,6 +72,7 @@ spec:
           default-path config
           stats socket "${HAPTIC_WORKER_SOCKET-{{ pathResolver.GetBaseDir() }}/haproxy-worker.sock}" mode 600 level admin
           hard-stop-after {{ extraContext | dig_string("10m", "hardStopAfter") }}
+          maxconn {{ extraContext | dig("maxconn") | fallback(8192) }}
           mworker-max-reloads 50
           ssl-default-bind-options ssl-min-ver TLSv1.2
 
@@ -88,7 +93,7 @@ spec:
       {{ planRegistry.ProfileGroup() }}
 
       frontend status from base
-          bind "${HAPTIC_BIND_ADDRESS-*}:8404"
+          bind "${HAPTIC_BIND_ADDRESS-*}:{{ extraContext | dig("ports", "status") | fallback(8404) }}"
           # A pod that is about to go still serves, but wants no new clients (`haptic agent drain` says so).
           http-request return status 503 content-type text/plain string "draining\n" if { path /ready } { var(proc.haptic.draining) -m bool }
           http-request return status 200 content-type text/plain string "OK\n" if { path /healthz /ready }
@@ -97,12 +102,12 @@ spec:
           stats uri /stats
 
       frontend http from base
-          bind "${HAPTIC_BIND_ADDRESS-*}:8080"
+          bind "${HAPTIC_BIND_ADDRESS-*}:{{ extraContext | dig("ports", "http") | fallback(8080) }}"
           http-request set-header X-Forwarded-Proto http
       {{ render "routing" }}
 
       frontend https from base
-          bind "${HAPTIC_BIND_ADDRESS-*}:8443" ssl {{ render "certificates" }} alpn h2,http/1.1
+          bind "${HAPTIC_BIND_ADDRESS-*}:{{ extraContext | dig("ports", "https") | fallback(8443) }}" ssl {{ render "certificates" }} alpn h2,http/1.1
           http-request set-header X-Forwarded-Proto https
       {{ render "routing" }}
 
@@ -181,7 +186,7 @@ spec:
             use_backend %[var(txn.backend)] if { var(txn.backend) -m found }
             default_backend not-found
 
-    # An Ingress is served if its class names this controller, or if it has no class.
+    # An Ingress is served if its class names this controller. For one without a class, see classlessIngresses.
     ingress-class:
       requires: [ingressClasses]
       template: |
@@ -192,7 +197,18 @@ spec:
         {%- class = Text(ingress | dig("metadata", "annotations", "kubernetes.io/ingress.class")) -%}
         {%- end -%}
         {%- var ours = extraContext | dig_string("haproxy-haptic.org/ingress", "ingressController") -%}
-        {%- if class == "" or Text(resources.ingressClasses.GetSingle(class) | dig("spec", "controller")) == ours -%}
+        {%- if class == "" -%}
+        {%- var policy = extraContext | dig_string("auto", "classlessIngresses") -%}
+        {%- var defaults = map[string]bool{} -%}
+        {%- for _, each := range resources.ingressClasses.List() -%}
+        {%- if Text(each | dig("metadata", "annotations", "ingressclass.kubernetes.io/is-default-class")) == "true" -%}
+        {%- defaults[Text(each | dig("spec", "controller"))] = true -%}
+        {%- end -%}
+        {%- end -%}
+        {%- if policy == "serve" or (policy == "auto" and (len(defaults) == 0 or defaults[ours])) -%}
+        yes
+        {%- end -%}
+        {%- else if Text(resources.ingressClasses.GetSingle(class) | dig("spec", "controller")) == ours -%}
         yes
         {%- end -%}
         {%- end macro -%}

@@ -25,6 +25,7 @@ export const GENERATORS: readonly Task[] = [
       "node tools/generate/annotations-page.ts",
     ],
   },
+  { name: "examples", summary: "examples/ingress/config.yaml", commands: ["node tools/generate/ingress-example.ts"] },
   { name: "diagrams", summary: "diagrams of the state machines", commands: ["node tools/machines/diagrams.ts"] },
 ];
 

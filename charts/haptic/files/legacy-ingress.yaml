@@ -1,5 +1,5 @@
-# The spec that releases with the deprecated value config.spec run. Their overlays refer to its snippet, map and file names,
-# so those must not change.
+# The configuration of a release that sets the deprecated value config.spec. Users' overlays refer to its snippet, map and
+# file names, so those must not change. `npm run generate examples` makes examples/ingress/config.yaml from it.
 watchedResourcesIgnoreFields:
   - metadata.managedFields
   - metadata.annotations['kubectl.kubernetes.io/last-applied-configuration']
@@ -30,7 +30,7 @@ watchedResources:
     resources: endpointslices
     indexBy: [metadata.namespace, metadata.labels.kubernetes\.io/service-name]
     ignoreFields: ["endpoints[*].nodeName", "endpoints[*].zone", "endpoints[*].hints"]
-    # Every millisecond counts when pods come and go.
+    # Deploy endpoint changes without delay.
     debounceInterval: "0"
   secrets:
     apiVersion: v1
@@ -41,9 +41,9 @@ watchedResources:
 
 templatingSettings:
   extraContext:
-    # Ingresses are ours whose IngressClass has this controller. Two configurations with different ones divide them.
+    # Serve the IngressClasses that name this controller.
     ingressController: haproxy-haptic.org/ingress
-    # Served to clients that ask for a name without a good certificate of its own.
+    # Served for hosts without a usable certificate.
     defaultCertificate: {namespace: default, name: default-certificate}
     # Connections that outlive a reload (WebSockets, long downloads) are cut after this time.
     hardStopAfter: 10m
@@ -115,8 +115,8 @@ maps:
       # host and path of Prefix paths -> backend
       {{ render_glob "map-path-prefix-*" }}
 
-# Without Content-Length (bytes of the page, its line end included) each of these answers would end the client's connection.
-# Change it with the page: HAProxy refuses a wrong one, and names the right one.
+# Without Content-Length, these responses would close the client's connection. It includes the final newline.
+# Update it with the page: HAProxy rejects a wrong value and reports the right one.
 files:
   404.http:
     template: |
@@ -136,9 +136,8 @@ files:
       <!doctype html><title>503</title><h1>503 Service Unavailable</h1><p>No endpoint of the service is ready.</p>
 
 templateSnippets:
-  # What every backend has in common. A backend that needs nothing else can be added to a running HAProxy (3.4). What differs
-  # between backends is a setting: it stands in a map, so that it changes without a reload.
-  # The path of the error page is written out: components do not see pathResolver.
+  # Directives shared by all backends, so that HAProxy 3.4 can add a backend at runtime. Per-backend values are
+  # settings, which live in maps and change without a reload.
   backend-profile:
     template: |
       option forwardfor
@@ -151,7 +150,7 @@ templateSnippets:
       timeout queue 5s
       timeout server 60s
       timeout tunnel 1h
-      errorfile 503 general/503.http
+      errorfile 503 {{ pathResolver.GetPath("503.http", "file") }}
 
   # Most specific host first (its own, its wildcard, none); for a host, exact path before longest prefix.
   routing:
@@ -171,7 +170,7 @@ templateSnippets:
           use_backend %[var(txn.backend)] if { var(txn.backend) -m found }
           default_backend not-found
 
-  # Whether an Ingress is ours: it names a class whose controller we are, or no class at all.
+  # An Ingress is served if its class names this controller. For one without a class, see classlessIngresses.
   ingress-class:
     requires: [ingressClasses]
     template: |
@@ -198,7 +197,7 @@ templateSnippets:
       {%- end -%}
       {%- end macro -%}
 
-  # What users write must not leave its token: these give "" for text that does not have the form it should.
+  # Input validation: these macros return "" for malformed text, so tenants cannot inject directives.
   names:
     template: |
       {%- macro Text(value any) string -%}
@@ -296,7 +295,7 @@ templateSnippets:
       {{- Routes(item, false) -}}
 
   # One backend for each namespace, Service and port that an Ingress names. Two Ingresses that name the same one declare
-  # the same; the first counts. What is wrong with an Ingress is said here, in an Event on it.
+  # identical backends, and the first wins. Problems are reported as Events on the Ingress.
   backends-ingress:
     requires: [ingresses, ingressClasses, services, endpointSlices]
     incremental: {source: ingresses, effects: [backendPlan, recordEvent]}
@@ -422,7 +421,7 @@ templateSnippets:
       {%- end -%}
       {%- end -%}
 
-  # What the HTTPS bind needs: the list of certificates, by Secret, each with the hosts it is served for. A Secret that is
+  # The crt-list of the HTTPS bind: one entry per Secret, with its hosts. A Secret that is
   # missing or broken is named in an Event, and its hosts get the default certificate. Without a good default one,
   # clients that ask for another name are refused (strict-sni).
   certificates:

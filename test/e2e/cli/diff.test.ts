@@ -18,6 +18,7 @@ import { Folder, type Ran, root } from "./harness.ts";
 
 const test = suite("haptic diff");
 const config = readFileSync(join(root, "examples/ingress/config.yaml"), "utf8");
+const LINES_BEFORE_TEMPLATE = config.split("\n").indexOf("  haproxyConfig:") + 2;
 const json = (...objects: object[]): string => JSON.stringify({ apiVersion: "v1", kind: "List", items: objects });
 const web = [
   service("web"),
@@ -121,7 +122,7 @@ test("two configurations over the same resources, for one version: the reason wi
   assert.equal(
     answer.versions[0]!.reasons.map(({ told: words }) => words),
     [
-      `defaults base changed: timeout client 60s → 61s (from HAProxyTemplateConfig default/ingress, haproxyConfig.template line ${lineOf("timeout client 60s")} at other.yaml:${lineOf("timeout client 60s") + 64}); ` +
+      `defaults base changed: timeout client 60s → 61s (from HAProxyTemplateConfig default/ingress, haproxyConfig.template line ${lineOf("timeout client 60s")} at other.yaml:${lineOf("timeout client 60s") + LINES_BEFORE_TEMPLATE}); ` +
         "unavoidable for such sections; values that backends inherit can be settings of planRegistry.Profile",
     ],
   );
@@ -131,11 +132,11 @@ test("where resources alone differ, a reason names the object that made the temp
   const args = ["diff", "-f", "limited.yaml", "old", "limited", "--haproxy-version", "3.4", "--haproxy-version", "3.0"];
   const { code, out, err } = await folder.haptic(args);
   assert.is(code, 1, err);
-  const line = lineOf('bind "${HAPTIC_BIND_ADDRESS-*}:8080"') + 1;
+  const line = lineOf("set-header X-Forwarded-Proto http");
   assert.is(
     out,
     `HAProxy 3.4, 3.0: reloads
-  because frontend http from base changed: maxconn 100 → 200 (from Service default/web, haproxyConfig.template line ${line} at limited.yaml:${line + 64});
+  because frontend http from base changed: maxconn 100 → 200 (from Service default/web, haproxyConfig.template line ${line} at limited.yaml:${line + LINES_BEFORE_TEMPLATE});
           to avoid it: move frequently changing values into a map; declare backends with planRegistry
   files
     ~ haproxy.cfg
