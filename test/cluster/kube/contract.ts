@@ -24,6 +24,7 @@ import {
 } from "../../../src/kube/index.ts";
 import { createStoreSet, ObjectStore, type KubeObject } from "../../../src/stores/index.ts";
 import { readSchemas } from "../../../src/templating/index.ts";
+import { until } from "../../support/poll.ts";
 import { definition, fieldsOf, GROUP_VERSION, PLURAL } from "./definition.ts";
 import type { Plane } from "./plane.ts";
 import { tcpRelay, type TcpRelay } from "./tcp-relay.ts";
@@ -85,19 +86,16 @@ class Follower {
     return this.signals.filter((signal) => signal.type === type).length;
   }
 
-  async until(what: string, condition: () => boolean, limitMs = 10_000): Promise<void> {
-    const end = Date.now() + limitMs;
-    while (!condition()) {
-      if (Date.now() > end) {
-        const story = this.signals.map((s) =>
-          s.type === "FAULT" ? `FAULT ${s.error.message}` : s.type === "RELIST" ? `RELIST ${s.reason}` : s.type,
-        );
-        assert.unreachable(
-          `${what}: not within ${limitMs} ms; holds ${this.content.join(" ")}; saw ${story.slice(-15).join(", ")}`,
-        );
-      }
-      await delay(10);
-    }
+  async until(what: string, condition: () => boolean, limitMs?: number): Promise<void> {
+    const story = () =>
+      this.signals.map((s) =>
+        s.type === "FAULT" ? `FAULT ${s.error.message}` : s.type === "RELIST" ? `RELIST ${s.reason}` : s.type,
+      );
+    await until(
+      () => `${what}; holds ${this.content.join(" ")}; saw ${story().slice(-15).join(", ")}`,
+      condition,
+      limitMs,
+    );
   }
 
   stop(): void {
@@ -425,11 +423,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     const seen: string[] = [];
     const watch = watchLease(client, ref).subscribe((lease) => seen.push(lease?.holder ?? "none"));
     try {
-      const until = async (holder: string): Promise<void> => {
-        for (let turn = 0; seen.at(-1) !== holder && turn < 1_000; turn += 1)
-          await new Promise((done) => setTimeout(done, 10));
-        assert.is(seen.at(-1), holder);
-      };
+      const untilHeldBy = (holder: string) => until(`${holder} holds the Lease`, () => seen.at(-1) === holder);
       assert.equal(await claimLease(client, as("a"), only(false)), { kind: "missing" });
       const taken = await claimLease(client, as("a"), only(true));
       if (taken.kind !== "taken") throw new Error(taken.kind);
@@ -444,11 +438,11 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
       assert.equal(renewed.lease.object.metadata.labels, { team: "edge" });
 
       await client.delete(target, ref.name);
-      await until("none");
+      await untilHeldBy("none");
       const again = await renewLease(client, as("a"), renewed.lease);
       assert.is(again.kind, "renewed");
       assert.is(again.lease.epoch, 1, "the term goes on");
-      await until("a");
+      await untilHeldBy("a");
 
       // A restarted process with the same name is a different holder.
       assert.is((await claimLease(client, as("a", "a-2"), only(true))).kind, "taken");
@@ -459,7 +453,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
       assert.is((await readLease(client, ref))?.holder, "a", "it is not the former life's to give back");
       await releaseLease(client, as("a", "a-2"));
       assert.is((await readLease(client, ref))?.holder, "");
-      await until("");
+      await untilHeldBy("");
     } finally {
       watch.unsubscribe();
     }

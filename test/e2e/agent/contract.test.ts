@@ -14,6 +14,7 @@ import { differsFrom } from "../../../src/agent/worker/verify.ts";
 import { podStateOf, promotion } from "../../../src/controller/deploy/apply-request.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import { missingHaproxy, testHaproxy, type HaproxyVersion } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { conflictOf, TestController } from "./controller.ts";
 import {
@@ -25,7 +26,6 @@ import {
   scratch,
   setOf,
   startPod,
-  until,
   type Pod,
 } from "./harness.ts";
 

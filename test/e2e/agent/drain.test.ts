@@ -9,8 +9,9 @@ import { drain } from "../../../src/agent/index.ts";
 import { startDrain } from "../../../src/agent/lifecycle/drain.ts";
 import { RuntimeSession } from "../../../src/haproxy/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { get, removeScratch, scratch, until } from "./harness.ts";
+import { get, removeScratch, scratch } from "./harness.ts";
 
 const binary = testHaproxy("3.4");
 const test = needing(base, binary === undefined ? "HAProxy 3.4 is not here" : undefined);

@@ -4,7 +4,6 @@ import { mkdirSync, mkdtempSync, rmSync, createWriteStream } from "node:fs";
 import { createServer, request, type Server } from "node:http";
 import { once } from "node:events";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { pino } from "pino";
 import type { Manifest, ManifestFile, Token } from "../../../src/agent/api.ts";
 import { createAgentClient, type AgentClient, type BasicCredentials } from "../../../src/agent/client.ts";
@@ -14,6 +13,7 @@ import { RuntimeSession } from "../../../src/haproxy/runtime/runtime.ts";
 import { blockOf, cutBytes, rootDigest, splices, totalSize } from "../../../src/plan/tree/chunks.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import type { Block, FileKind } from "../../../src/plan/types.ts";
+import { until } from "../../support/poll.ts";
 
 export const CLIENT_NAME = "haptic-controller-tls.haptic.svc";
 export const SERVER_NAME = "haptic-agent.haptic.svc";
@@ -155,20 +155,7 @@ export async function startPod(options: PodOptions): Promise<Pod> {
   return pod;
 }
 
-export async function until(
-  what: string,
-  condition: () => boolean | Promise<boolean>,
-  timeoutMs = 10_000,
-): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  // Also require a minimum number of attempts, because the deadline may pass while this process is not scheduled.
-  const looks = timeoutMs / 50;
-  for (let look = 0; ; look++) {
-    if (await condition()) return;
-    if (look > looks && performance.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}`);
-    await sleep(10);
-  }
-}
+export { until };
 
 /** A file as the controller represents it, split into blocks. */
 export interface TestFile {

@@ -12,6 +12,7 @@ import { agentPaths, requestAgent } from "../../../src/agent/index.ts";
 import type { ApplyOutcome } from "../../../src/agent/client.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { generator } from "../../support/random.ts";
 import { needing } from "../../support/skip.ts";
 import {
@@ -23,7 +24,6 @@ import {
   scratch,
   setOf,
   startPod,
-  until,
   type Pod,
 } from "./harness.ts";
 import { Judge } from "../../unit/agent/cuts/judge.ts";

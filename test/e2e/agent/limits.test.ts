@@ -18,6 +18,7 @@ import { connectAgents } from "../../../src/controller/agents/connection.ts";
 import { hapticCommand } from "../../../src/devcluster/host/self-command.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { TestController } from "./controller.ts";
 import {
@@ -28,7 +29,6 @@ import {
   scratch,
   SERVER_NAME,
   startPod,
-  until,
   type Pod,
   type PodOptions,
 } from "./harness.ts";

@@ -5,6 +5,7 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { agentPaths, drain } from "../../../src/agent/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 import {
@@ -16,7 +17,6 @@ import {
   scratch,
   setOf,
   startPod,
-  until,
 } from "./harness.ts";
 
 const SOCKET = 'stats socket "${HAPTIC_BASE}/haproxy-worker.sock"';

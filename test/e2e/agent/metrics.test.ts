@@ -3,6 +3,7 @@ import { connect } from "node:net";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { TestController } from "./controller.ts";
 import {
@@ -14,7 +15,6 @@ import {
   setOf,
   startPod,
   startServers,
-  until,
   type Pod,
   type PodOptions,
 } from "./harness.ts";

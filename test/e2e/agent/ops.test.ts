@@ -4,6 +4,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import type { Op } from "../../../src/plan/ops.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { TestController } from "./controller.ts";
@@ -15,7 +16,6 @@ import {
   scratch,
   startPod,
   startServers,
-  until,
   type Pod,
   type PodOptions,
 } from "./harness.ts";

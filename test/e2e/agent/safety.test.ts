@@ -8,6 +8,7 @@ import { agentPaths, requestAgent, prepareStart } from "../../../src/agent/index
 import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import { AgentClientError } from "../../../src/common/errors.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { conflictOf, resultOf, TestController } from "./controller.ts";
 import {
@@ -23,7 +24,6 @@ import {
   setOf,
   startPod,
   startServers,
-  until,
   type Pod,
   type PodOptions,
 } from "./harness.ts";

@@ -9,8 +9,8 @@ import { Release } from "../../../src/cli/doctor/release.ts";
 import { diagnose } from "../../../src/cli/doctor/report.ts";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { missingPrograms } from "../../parts/index.ts";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { until } from "../harness/cluster.ts";
 import { InstalledRelease } from "../harness/release.ts";
 import { Folder } from "./harness.ts";
 
@@ -40,7 +40,7 @@ async function expectCodes(codes, limitMs = 60_000) {
     assert.ok(findings.every(({ fix }) => fix.length > 10));
     return findings.map(({ severity, object, message }) => `${severity} ${object}: ${message}`).join("\n");
   };
-  return until(`the findings are [${codes.join(", ")}]`, matches, limitMs, 1_500).catch((error) => {
+  return eventually(`the findings are [${codes.join(", ")}]`, matches, limitMs, 1_500).catch((error) => {
     throw new Error(`${error.message}\n${installed.log.slice(-10).join("\n")}`);
   });
 }

@@ -2,9 +2,10 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "../../support/poll.ts";
 import { get } from "../agent/harness.ts";
 import type { Pod } from "../agent/harness.ts";
-import { type Counters, addHost, setEndpoints, startStage, startUpstreams, until } from "./harness.ts";
+import { type Counters, addHost, setEndpoints, startStage, startUpstreams } from "./harness.ts";
 
 const PREFIX = "127.92.2";
 const upstreams = [`${PREFIX}.51`, `${PREFIX}.52`];

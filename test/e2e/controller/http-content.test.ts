@@ -6,9 +6,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
+import { until } from "../../support/poll.ts";
 import { startSource } from "../../unit/httpcontent/server.ts";
 import { get } from "../agent/harness.ts";
-import { CONFIG_NAME, startStage, until } from "./harness.ts";
+import { CONFIG_NAME, startStage } from "./harness.ts";
 
 const source = await startSource();
 const stage = await startStage("127.92.41", { example: true });

@@ -6,9 +6,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { until } from "../../support/poll.ts";
 import { route, spec } from "../../unit/controller/isolation/config.ts";
 import { get } from "../agent/harness.ts";
-import { addHost, CONFIG_NAME, setEndpoints, startStage, startUpstreams, until } from "./harness.ts";
+import { addHost, CONFIG_NAME, setEndpoints, startStage, startUpstreams } from "./harness.ts";
 
 const PREFIX = "127.92.21";
 const [first, second] = [`${PREFIX}.51`, `${PREFIX}.52`];

@@ -3,9 +3,10 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { get } from "../agent/harness.ts";
-import { addHost, startStage, startUpstreams, until } from "./harness.ts";
+import { addHost, startStage, startUpstreams } from "./harness.ts";
 
 const PREFIX = "127.92.11";
 const check = needing(test, missingHaproxy("3.4"));

@@ -8,9 +8,10 @@
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { missingHaproxy } from "../../support/parts.ts";
-import { Cluster, CONFIG, type FaultView, until } from "../harness/cluster.ts";
+import { Cluster, CONFIG, type FaultView } from "../harness/cluster.ts";
 import { hostObjects, served } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
 import { apiServers } from "../harness/planes.ts";
@@ -70,7 +71,7 @@ const validated = async () => (await config()).status?.conditions?.find(({ type 
 /** Waits until the controller has accepted the newest configuration. */
 async function accepted(): Promise<void> {
   let seen: Condition | undefined;
-  await until(
+  await eventually(
     "the newest configuration is in force",
     async () => {
       const { generation } = (await config()).metadata;
@@ -144,7 +145,7 @@ for (const [what, marked, message] of RUNAWAYS) {
     const pids = await cluster.workerPids();
     await whileProbed(what, async () => {
       await applyConfig({ haproxyConfig: { template: `${text}${parts.join("")}\n` } });
-      const refused = until(
+      const refused = eventually(
         "the condition names it",
         async () => {
           const { generation } = (await config()).metadata;
@@ -184,7 +185,7 @@ test("an object that makes its snippet run away harms itself only, and is named"
   await accepted();
   await whileProbed("an object's annotation", async () => {
     await cluster.kubectl(["annotate", "ingress", "app", "work=1000000000000"]);
-    await until(
+    await eventually(
       "the object is named",
       async () => {
         const faults = await cluster.variable<readonly FaultView[]>("faults");
@@ -198,7 +199,7 @@ test("an object that makes its snippet run away harms itself only, and is named"
     await othersFlow();
   });
   await cluster.kubectl(["annotate", "ingress", "app", "work-"]);
-  await until("nothing is wrong any more", async () => (await cluster.faults()).length === 0, 60_000);
+  await eventually("nothing is wrong any more", async () => (await cluster.faults()).length === 0, 60_000);
   await served(cluster, HOST);
 });
 
@@ -212,7 +213,7 @@ test("an object that makes the main template run away is quarantined with the te
   const pids = await cluster.workerPids();
   await whileProbed("an object's annotation in the main template", async () => {
     await cluster.kubectl(["annotate", "ingress", "app", "work=1000000000000"]);
-    const { message } = await until(
+    const { message } = await eventually(
       "the object is quarantined",
       async () => (await cluster.variable("inputRejections")).find(({ object }) => object.name === "app") ?? false,
       60_000,
@@ -228,7 +229,7 @@ test("an object that makes the main template run away is quarantined with the te
 });
 
 test("the Lease was renewed in time all the while, by the same term", async () => {
-  await until("the Lease is renewed", async () => (await lookAtLease(), renewals.length > 3), 60_000);
+  await eventually("the Lease is renewed", async () => (await lookAtLease(), renewals.length > 3), 60_000);
   const gaps = renewals.slice(1).map((at, i) => at - renewals[i]!);
   process.stdout.write(`${renewals.length} renewals, longest gap ${Math.max(...gaps)} ms\n`);
   assert.ok(Math.max(...gaps) < RENEW_DEADLINE_MS, `gaps of ${gaps.join(", ")} ms`);

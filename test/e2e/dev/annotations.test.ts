@@ -6,8 +6,8 @@ import { startDevCluster } from "../../../src/devcluster/cluster.ts";
 import { haproxyIngress, native, nginx, opaque, site, withTls } from "../../libraries/annotations/fixtures.ts";
 import { ingress, issue, send, startBackend, workload } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { until } from "../agent/harness.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const CRYPT_HASH = "$5$9rEcEU4cuyrxNe/c$OJ61Gh0.Tuvc3Oh.DmyO5UMWE6Ue6k2xy0DpbMIH.TC";

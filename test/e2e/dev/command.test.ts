@@ -9,6 +9,7 @@ import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import type { SmokeTestResult } from "../../../src/devcluster/smoke/smoke-test.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";
 
@@ -70,14 +71,6 @@ function processesOf(folder: string): string[] {
       }
     })
     .filter((line) => line.includes(folder));
-}
-
-async function until(what: string, condition: () => boolean | Promise<boolean>, limitMs: number): Promise<void> {
-  const end = performance.now() + limitMs;
-  while (!(await condition())) {
-    if (performance.now() > end) throw new Error(`not within ${limitMs} ms: ${what}`);
-    await new Promise((wake) => setTimeout(wake, 10));
-  }
 }
 
 test("--once proves itself and ends with one line of JSON", async () => {

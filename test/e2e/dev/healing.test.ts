@@ -5,6 +5,7 @@ import * as assert from "uvu/assert";
 import { type DevCluster, startDevCluster } from "../../../src/devcluster/cluster.ts";
 import { type LoadGenerator, startLane } from "../../../src/devcluster/smoke/load/index.ts";
 import type { ContainerName } from "../../../src/devcluster/workloads/haproxy-pods.ts";
+import { until as poll } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";
 
@@ -34,13 +35,8 @@ test.before(async () => {
 });
 test.after(() => cluster.stop());
 
-async function until(what: string, condition: () => boolean | Promise<boolean>, limitMs: number): Promise<void> {
-  const end = performance.now() + limitMs;
-  while (!(await condition())) {
-    if (performance.now() > end) throw new Error(`not within ${limitMs} ms: ${what}\n${lines.slice(-30).join("\n")}`);
-    await new Promise((wake) => setTimeout(wake, 20));
-  }
-}
+const until = (what: string, condition: () => unknown, limitMs: number) =>
+  poll(() => `${what}\n${lines.slice(-30).join("\n")}`, condition, limitMs, 20);
 
 function lane(pod: number, host: string, limit?: number): LoadGenerator {
   const { spec } = cluster.session.pods[pod]!;

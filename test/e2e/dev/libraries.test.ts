@@ -9,8 +9,8 @@ import * as assert from "uvu/assert";
 import { startDevCluster } from "../../../src/devcluster/cluster.ts";
 import { endpointSlice, ingress, issue, secret, send, startBackend, workload } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { until } from "../agent/harness.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const site = (name, service, secretName) => ingress(name, { [`${name}.test/`]: service }, { tls: [{ secretName }] });

@@ -8,8 +8,9 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { startDevCluster } from "../../../src/devcluster/cluster.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { missingRoot, needing } from "../../support/skip.ts";
-import { get, until } from "../agent/harness.ts";
+import { get } from "../agent/harness.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 

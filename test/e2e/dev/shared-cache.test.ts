@@ -12,8 +12,8 @@ import { startSharedCache } from "../../../src/devcluster/workloads/shared-cache
 import { send } from "../../libraries/harness/index.ts";
 import { missingVarnish, varnishEnvironment } from "../../parts/varnish.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { until } from "../agent/harness.ts";
 
 const test = needing(suite("with Varnish"), missingHaproxy("3.4") ?? missingVarnish());
 const root = resolve(import.meta.dirname, "../../..");

@@ -10,8 +10,8 @@ import { startDevCluster } from "../../../src/devcluster/cluster.ts";
 import { send } from "../../libraries/harness/index.ts";
 import { kubernetesFolder, missingPrograms } from "../../parts/programs.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { until } from "../agent/harness.ts";
 
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("valkey-server"));
 const MANIFESTS = `

@@ -16,9 +16,9 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { isFullTier } from "../../support/tier.ts";
-import { until } from "../agent/harness.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("kubectl"));

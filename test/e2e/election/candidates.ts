@@ -2,7 +2,8 @@
  * The controllers of an election: the cluster's own and a second one. Each can be queried, frozen, killed and stopped.
  */
 import type { RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
-import { type Cluster, until } from "../harness/cluster.ts";
+import { eventually } from "../../support/poll.ts";
+import { type Cluster } from "../harness/cluster.ts";
 
 /**
  * leaseDuration, renewDeadline and retryPeriod: long enough to tell a handover from an expired Lease, and short enough
@@ -51,7 +52,7 @@ export abstract class Candidate {
   }
 
   async ready(limitMs = 120_000): Promise<void> {
-    await until(
+    await eventually(
       `${this.name} is ready`,
       async () => (await fetch(`http://127.0.0.1:${this.port}/readyz`, { signal: AbortSignal.timeout(3_000) })).ok,
       limitMs,

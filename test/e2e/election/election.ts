@@ -7,9 +7,10 @@ import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import { createAgentClient } from "../../../src/agent/client.ts";
 import { podStateOf, promotion } from "../../../src/controller/deploy/apply-request.ts";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { missingHaproxy } from "../../support/parts.ts";
-import { Cluster, until } from "../harness/cluster.ts";
+import { Cluster } from "../harness/cluster.ts";
 import { hostObjects, served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
@@ -47,7 +48,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
 
   /** Waits until the follower leads, then swaps `leader` and `follower`. */
   const followed = async (limitMs: number): Promise<void> => {
-    await until(`${follower.name} leads`, () => follower.leads(), limitMs).catch((error: unknown) => {
+    await eventually(`${follower.name} leads`, () => follower.leads(), limitMs).catch((error: unknown) => {
       throw new Error(`${String(error)}\n${cluster.tail()}`, { cause: error });
     });
     [leader, follower] = [follower, leader];
@@ -66,7 +67,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     const before = await reloads();
     const report = await underLoad(cluster, { host: HOST }, async (load) => {
       await change();
-      await until("the load was one", () => load.answers() > 200);
+      await eventually("the load was one", () => load.answers() > 200);
     });
     assert.is(report.failed, 0, report.failures.join("\n"));
     assert.equal(await reloads(), before, "no reload");
@@ -78,7 +79,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     await unnoticed(async () => {
       await served(cluster, HOST, { by: await move() });
     });
-    await until("it rendered what the leader rendered", async () => {
+    await eventually("it rendered what the leader rendered", async () => {
       const { events } = (await (await fetch(`http://127.0.0.1:${follower.port}/debug/events?limit=200`)).json()) as {
         events: { event: { type: string } }[];
       };
@@ -110,7 +111,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     await unnoticed(async () => {
       const before = await leaseOf(cluster);
       await deleteLease(cluster);
-      await until("the Lease is there again", async () => (await leaseOf(cluster)).holder !== "");
+      await eventually("the Lease is there again", async () => (await leaseOf(cluster)).holder !== "");
       assert.equal(await leaseOf(cluster), before);
       assert.ok(await leader.leads());
       assert.not(await follower.leads());
@@ -154,7 +155,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
       } finally {
         frozen.wake();
       }
-      await until("the frozen one follows", async () => !(await frozen.leads()));
+      await eventually("the frozen one follows", async () => !(await frozen.leads()));
       await served(cluster, HOST, { by: await move() });
     });
     assert.ok(await leader.leads());

@@ -15,13 +15,14 @@ import * as assert from "uvu/assert";
 import { requestAgent } from "../../../src/agent/index.ts";
 import type { KubeObject } from "../../../src/stores/types.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { generator } from "../../support/random.ts";
 import { needing } from "../../support/skip.ts";
 import { clusterVersion, testSeed } from "../../support/tier.ts";
 import { ingress, tlsSecret } from "../../unit/examples/objects.ts";
 import { Judge } from "../../unit/agent/cuts/judge.ts";
 import { workerDiffersFromFiles } from "../agent/judge.ts";
-import { Cluster, until } from "../harness/cluster.ts";
+import { Cluster } from "../harness/cluster.ts";
 import { hostObjects, served } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
@@ -169,7 +170,7 @@ async function kill(pod: number, name: string): Promise<string | undefined> {
   if (pid === undefined) return undefined;
   const restarts = keeper.restarts("agent");
   process.kill(pid, "SIGKILL");
-  await until("it has ended", () => keeper.restarts("agent") > restarts || keeper.pod.pid("agent") === undefined);
+  await eventually("it has ended", () => keeper.restarts("agent") > restarts || keeper.pod.pid("agent") === undefined);
   return copyTree(pod, name);
 }
 
@@ -198,7 +199,7 @@ interface Settled {
 /** Waits until both pods have the same new file set, both on disk and in their HAProxy workers. */
 async function settled(before: Settled, holds: (files: Files) => boolean): Promise<Settled> {
   let seen = "";
-  return until(
+  return eventually(
     "both pods have the newest set",
     async () => {
       const states = [await stateOf(0), await stateOf(1)];
@@ -278,8 +279,8 @@ test(`agents killed ${KILLS} times in a whole cluster at work harm nothing; both
     await served(cluster, last, { tls: true, limitMs: HEALED_MS });
     await served(cluster, OTHER_HOST, { by: cluster.endpointsOf(OTHER)[0]!.pod, limitMs: HEALED_MS });
     await cluster.settled(HEALED_MS);
-    await until("no fault is left", async () => (await cluster.faults()).length === 0, HEALED_MS);
-    await until("every container is ready", () => cluster.pods.every((pod) => pod.ready()), HEALED_MS);
+    await eventually("no fault is left", async () => (await cluster.faults()).length === 0, HEALED_MS);
+    await eventually("every container is ready", () => cluster.pods.every((pod) => pod.ready()), HEALED_MS);
   });
   const { requests, failed, repeated } = load;
   // The test runner prints lines that start with "note:".

@@ -7,10 +7,11 @@ import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import type { TcpRelay } from "../../cluster/kube/tcp-relay.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { clusterVersion } from "../../support/tier.ts";
 import { ingress } from "../../unit/examples/objects.ts";
-import { Cluster, CONFIG, until } from "../harness/cluster.ts";
+import { Cluster, CONFIG } from "../harness/cluster.ts";
 import { ask, served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
@@ -85,7 +86,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     return config.status?.conditions?.find(({ type }) => type === "Validated");
   };
   const eventOf = async (reason: string, type: string, text: RegExp): Promise<void> => {
-    await until(
+    await eventually(
       `an Event ${type} ${reason} names it`,
       async () => {
         const { items } = await cluster.client.list({ apiVersion: "v1", resource: "events", namespace: "default" });
@@ -103,7 +104,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
   /** Waits until the fault is reported at the debug endpoint and in the log. */
   const named = async (object: RegExp, reason: string, limitMs = 20_000): Promise<void> => {
     let seen: unknown;
-    await until(
+    await eventually(
       `the debug endpoint names ${object} ${reason}`,
       async () => {
         const faults = await cluster.faults();
@@ -114,7 +115,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     ).catch((error: unknown) => {
       throw new Error(`${String(error)}\n${JSON.stringify(seen)}\n${cluster.tail()}`, { cause: error });
     });
-    await until(`the log names ${reason}`, () =>
+    await eventually(`the log names ${reason}`, () =>
       cluster.lines.some((line) => line.includes('"msg":"Fault"') && line.includes(`"${reason}"`) && object.test(line)),
     );
   };
@@ -124,7 +125,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
   const healed = async (by: string): Promise<void> => {
     await served(cluster, OTHER_HOST, { by, limitMs: HEALED_MS });
     await served(cluster, await newName(), { limitMs: HEALED_MS });
-    await until("no fault is left", async () => (await cluster.faults()).length === 0, HEALED_MS);
+    await eventually("no fault is left", async () => (await cluster.faults()).length === 0, HEALED_MS);
     await cluster.settled();
     assert.is((await condition())?.status, "True");
   };
@@ -211,13 +212,13 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
           } finally {
             await cluster.api.failWrites(false);
           }
-          await until(
+          await eventually(
             "the condition is told at last",
             async () => (await condition())?.reason === "ConfigInvalid",
             HEALED_MS,
           );
           await cluster.setSnippet("global-top-900-edit", undefined);
-          await until("and mended", async () => (await condition())?.status === "True", HEALED_MS);
+          await eventually("and mended", async () => (await condition())?.status === "True", HEALED_MS);
           await healed(await site.moveOther());
         }),
       );
@@ -254,7 +255,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
           await named(/HAProxyTemplateConfig/, "ConfigHeld").catch(() =>
             named(/HAProxyTemplateConfig/, "ConfigInvalid"),
           );
-          const refused = await until("the condition names it", async () => {
+          const refused = await eventually("the condition names it", async () => {
             const found = await condition();
             return found?.status === "False" && found;
           });
@@ -262,7 +263,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
           assert.is((await cluster.counters()).renders, 0);
           assert.is((await ask(cluster, 0, OTHER_HOST)).status, 200);
           await cluster.api.forbid(false);
-          await until("the condition is well", async () => (await condition())?.status === "True", 90_000);
+          await eventually("the condition is well", async () => (await condition())?.status === "True", 90_000);
           await healed(await site.moveOther());
         }),
       );

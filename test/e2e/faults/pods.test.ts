@@ -8,9 +8,10 @@ import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { clusterVersion } from "../../support/tier.ts";
-import { Cluster, until } from "../harness/cluster.ts";
+import { Cluster } from "../harness/cluster.ts";
 import { served } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
@@ -75,22 +76,24 @@ const heard = (source: string, text: RegExp, from = 0): boolean =>
 /** Waits until the controller reports the first pod's fault at the debug endpoint and in the log. */
 const podNamed = async (text: RegExp): Promise<void> => {
   let seen: unknown;
-  await until("the debug endpoint names the pod", async () => {
+  await eventually("the debug endpoint names the pod", async () => {
     const faults = await cluster.faults();
     seen = faults;
     return faults.some(({ object, message }) => object === "Pod default/haproxy-1" && text.test(message));
   }).catch((error: unknown) => {
     throw new Error(`${String(error)}\n${JSON.stringify(seen)}\n${cluster.tail()}`, { cause: error });
   });
-  await until("the log names the pod", () => heard("controller", /"object":"Pod default\/haproxy-1".*"msg":"Fault"/));
+  await eventually("the log names the pod", () =>
+    heard("controller", /"object":"Pod default\/haproxy-1".*"msg":"Fault"/),
+  );
 };
 /** Waits until both pods serve every host and have the same validated file set, and no fault remains. */
 const healed = async (by: string, ...more: readonly string[]): Promise<void> => {
   for (const host of [HOST, ...more]) await served(cluster, host, { tls: true, limitMs: HEALED_MS });
   await served(cluster, OTHER_HOST, { by, limitMs: HEALED_MS });
-  await until("every container is ready", () => cluster.pods.every((pod) => pod.ready()), HEALED_MS);
+  await eventually("every container is ready", () => cluster.pods.every((pod) => pod.ready()), HEALED_MS);
   await cluster.settled(HEALED_MS);
-  await until("no fault is left", async () => (await cluster.faults()).length === 0, HEALED_MS);
+  await eventually("no fault is left", async () => (await cluster.faults()).length === 0, HEALED_MS);
 };
 
 for (const victim of ["worker", "master"] as const) {
@@ -156,7 +159,7 @@ part(false)(
       await underLoad(cluster, { host: HOST }, async () => {
         // The agent's open journal would prevent a read-only remount. Kill it, so that it restarts on a read-only disk.
         process.kill(wounded!.pod.pid("agent")!, "SIGKILL");
-        await until("it is read-only", () => {
+        await eventually("it is read-only", () => {
           run("mount", "-o", "remount,ro", tree());
           return true;
         });
@@ -164,7 +167,7 @@ part(false)(
         await served(cluster, OTHER_HOST, { by, limitMs: OTHERS_MS, pods: [1] });
         const host = await site.newHost();
         await served(cluster, host, { tls: true, limitMs: OTHERS_MS, pods: [1] });
-        await until("its agent says so", () => heard("haproxy-1/agent", /EROFS|read-only/i, from));
+        await eventually("its agent says so", () => heard("haproxy-1/agent", /EROFS|read-only/i, from));
         run("mount", "-o", "remount,rw", tree());
         await healed(by, host);
       }),
@@ -187,14 +190,14 @@ for (const [what, harm] of [
         }).stdout.trim();
         assert.ok(maps !== "", "there is a map");
         harm(maps);
-        await until(
+        await eventually(
           "the agent names it",
           () => heard("haproxy-1/agent", /Files were changed or deleted outside the agent/, from),
           HEALED_MS,
         );
         const host = await site.newHost();
         await healed(await site.moveOther(), host);
-        await until("it was loaded anew", async () => (await cluster.reloadsOf(0)) > reloads, HEALED_MS);
+        await eventually("it was loaded anew", async () => (await cluster.reloadsOf(0)) > reloads, HEALED_MS);
         await healed(await site.moveOther());
       }),
     );
@@ -269,7 +272,7 @@ for (const seconds of [HOUR, -HOUR]) {
             await served(cluster, host, { tls: true, limitMs: OTHERS_MS });
             await served(cluster, OTHER_HOST, { by: await site.moveOther(), limitMs: OTHERS_MS });
             if (name === "controller")
-              await until("the controller's clock is stepped", () => Math.abs(controllerClock() - seconds) < 60);
+              await eventually("the controller's clock is stepped", () => Math.abs(controllerClock() - seconds) < 60);
           }
           await healed(await site.moveOther());
           for (const [, pid] of processes) clocks!.step(pid, 0);

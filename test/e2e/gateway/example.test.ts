@@ -5,8 +5,8 @@ import * as assert from "uvu/assert";
 import { request } from "undici";
 import { filter, problems, rule } from "../../libraries/gateway/objects.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { until } from "../agent/harness.ts";
 import { GATEWAY_PORT, httpRoute, withExample } from "./example.ts";
 
 const test = needing(base, missingHaproxy("3.4"));

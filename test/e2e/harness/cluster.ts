@@ -15,6 +15,7 @@ import { createKubeClient, findConnection, type KubeClient } from "../../../src/
 import type { KubeObject } from "../../../src/stores/types.ts";
 import { kubernetesFolder } from "../../parts/index.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { slice } from "../../unit/examples/objects.ts";
 import { Backends } from "./backends.ts";
 import { BACKEND_PORT } from "./backends-process.ts";
@@ -86,29 +87,6 @@ export interface FaultView {
   readonly object: string;
   readonly reason: string;
   readonly message: string;
-}
-
-/** Waits until a condition holds. If the condition throws, that counts as "not yet". */
-export async function until<T>(
-  what: string,
-  condition: () => T | Promise<T>,
-  limitMs = 20_000,
-  pauseMs = 15,
-): Promise<Exclude<T, false | undefined | null>> {
-  const began = performance.now();
-  let last = "";
-  for (;;) {
-    try {
-      last = "";
-      const value = await condition();
-      if (value !== false && value !== undefined && value !== null)
-        return value as Exclude<T, false | undefined | null>;
-    } catch (error) {
-      last = ` (${error instanceof Error ? error.message : String(error)})`;
-    }
-    if (performance.now() - began > limitMs) throw new Error(`not within ${limitMs} ms: ${what}${last}`);
-    await new Promise((wake) => setTimeout(wake, pauseMs));
-  }
 }
 
 export class Cluster {
@@ -212,11 +190,14 @@ export class Cluster {
       return https && { http: http.targetPort, https: https.targetPort };
     };
     const isRejected = (): boolean => this.lines.some((line) => line.includes('"event":"config.rejected"'));
-    const ports = await until("the Gateway has its Service", () => isRejected() || readPorts(), READY_MS, 200).catch(
-      (error: unknown) => {
-        throw new Error(`${String(error)}\n${this.tail()}`, { cause: error });
-      },
-    );
+    const ports = await eventually(
+      "the Gateway has its Service",
+      () => isRejected() || readPorts(),
+      READY_MS,
+      200,
+    ).catch((error: unknown) => {
+      throw new Error(`${String(error)}\n${this.tail()}`, { cause: error });
+    });
     if (ports === true) throw new Error(`the configuration was rejected: ${JSON.stringify(await this.faults())}`);
     return ports;
   }
@@ -224,7 +205,12 @@ export class Cluster {
   async #startStandby(): Promise<void> {
     const port = DEBUG_PORT + 20;
     this.#standby = this.runController("haptic-standby", "standby", [`--debug-port=${port}`, "--metrics-port=9092"]);
-    await until("the standby is ready", async () => (await fetch(`http://127.0.0.1:${port}/readyz`)).ok, READY_MS, 200);
+    await eventually(
+      "the standby is ready",
+      async () => (await fetch(`http://127.0.0.1:${port}/readyz`)).ok,
+      READY_MS,
+      200,
+    );
   }
 
   async #createConfiguration(): Promise<TestConfig> {
@@ -247,7 +233,7 @@ export class Cluster {
     // A library is too large for the annotation of a client-side apply.
     const manifest = objects.map((object) => JSON.stringify(object)).join("\n---\n");
     const apply = ["apply", ...(example ? [] : ["--server-side"]), "-f", "-"];
-    await until("the configuration's kinds are served", async () => (await this.kubectl(apply, manifest)) !== "");
+    await eventually("the configuration's kinds are served", async () => (await this.kubectl(apply, manifest)) !== "");
     await this.apply({
       apiVersion: "networking.k8s.io/v1",
       kind: "IngressClass",
@@ -368,7 +354,7 @@ export class Cluster {
   async settled(limitMs = 40_000): Promise<void> {
     let seen: unknown;
     type PodView = { applied: string; lastGood: string; blobStored: boolean };
-    await until(
+    await eventually(
       "every pod has what it shall have",
       async () => {
         const views = await this.variable<readonly PodView[]>("pods");
@@ -470,3 +456,5 @@ export class Cluster {
     await this.supervisor.clear(GRACE_MS);
   }
 }
+
+export { eventually as until };

@@ -1,8 +1,9 @@
 /** Builds the objects that a user would create to serve a host, and checks whether the host is served. */
 import { request } from "node:http";
 import { request as requestTls } from "node:https";
+import { eventually } from "../../support/poll.ts";
 import { BACKEND_PORT } from "./backends-process.ts";
-import { type Cluster, until } from "./cluster.ts";
+import { type Cluster } from "./cluster.ts";
 import { INGRESS_PORTS, type Ports, type RouteKind, routeObject, routeOf } from "./routes.ts";
 import { service, tlsSecret } from "../../unit/examples/objects.ts";
 
@@ -106,7 +107,7 @@ export async function served(
   await Promise.all(
     pods.flatMap((pod) =>
       cluster.routesOf(host).map((route) =>
-        until(
+        eventually(
           `${tls ? "https" : "http"}://${route.host} is served by ${by ?? "anybody"} through pod ${pod}`,
           async () => {
             const answer = await ask(cluster, pod, route.host, tls, route.ports);

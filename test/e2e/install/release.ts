@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { buildImage, rebuildImage } from "../../parts/images.ts";
 import { realNode } from "../../parts/real-node.ts";
+import { until as poll } from "../../support/poll.ts";
 import { underLoad } from "./load.ts";
 
 export const chart = resolve(import.meta.dirname, "../../../charts/haptic");
@@ -16,13 +16,8 @@ export const isThorough = process.env.HAPTIC_INSTALL_REQUESTS !== undefined;
 const MIN_REQUESTS = Number(process.env.HAPTIC_INSTALL_REQUESTS ?? 1_000);
 const BASE_VALUES = "--set=image.repository=localhost/haptic,image.tag=test,haproxy.drain.quietPeriod=2s";
 
-export async function until(what, condition, seconds = 90) {
-  const deadline = Date.now() + seconds * 1_000;
-  while (!(await condition())) {
-    if (Date.now() > deadline) throw new Error(`not within ${seconds} s: ${what}`);
-    await sleep(500);
-  }
-}
+/** Polls slowly, because most conditions run kubectl. */
+export const until = (what, condition, seconds = 90) => poll(what, condition, seconds * 1_000, 500);
 
 export class Release {
   #folder = mkdtempSync(join(tmpdir(), "haptic-install-"));

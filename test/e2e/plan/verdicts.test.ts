@@ -3,8 +3,9 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { makeIdentities, removeScratch, scratch, until } from "../agent/harness.ts";
+import { makeIdentities, removeScratch, scratch } from "../agent/harness.ts";
 import { Rig, startTargets } from "./rig.ts";
 import { missing, modeOf, readable, reasonsOf, ROW_PROFILES, ROWS, VERSIONS, type Parts } from "./rows.ts";
 import { makeMaterial, startModel } from "./start.ts";

@@ -12,8 +12,9 @@ import * as assert from "uvu/assert";
 import type { DeployedToPod, HAProxyCfg, HAProxyMapFile } from "../../../src/config/index.ts";
 import type { KubeObject } from "../../../src/stores/types.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { Cluster, type Counters, until } from "../harness/cluster.ts";
+import { Cluster, type Counters } from "../harness/cluster.ts";
 import { hostObjects, served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import type { ApiChoice } from "../harness/planes.ts";
@@ -58,7 +59,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
   };
   /** Waits until the published configuration is the one that the pods run, and its conditions are healthy. */
   const inForce = (limitMs = 40_000): Promise<HAProxyCfg> =>
-    until(
+    eventually(
       "what is published is what the pods run",
       async () => {
         const found = await cfg();
@@ -76,7 +77,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     (await cfg()).status?.deployedToPods?.find(({ podName }) => podName === cluster.pods[pod]!.pod.spec.name);
 
   test(`${api.name}: the configuration that the pods have, with every file, can be read and waited for with kubectl`, async () => {
-    await until("there is something to wait for", () => cfg());
+    await eventually("there is something to wait for", () => cfg());
     await cluster.kubectl(["wait", "--for=condition=Ready", `hpcfg/${CFG}`, "--timeout=40s"]);
     await cluster.kubectl(["wait", "--for=condition=Validated", "htplcfg/ingress", "--timeout=10s"]);
     const found = await inForce();
@@ -138,7 +139,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
   test(`${api.name}: an endpoint's change is told as one without a reload, for each pod`, async () => {
     await cluster.setEndpoints("app", await cluster.newEndpoints("app", 1));
     await served(cluster, "app.example", { by: cluster.endpointsOf("app")[0]!.pod });
-    await until(
+    await eventually(
       "it is told",
       async () => (await podEntry(0))?.mode === "runtime" && (await podEntry(1))?.mode === "runtime",
     );
@@ -159,8 +160,12 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
       ((await inForce()).status?.deployedToPods ?? []).map(({ podName, lastReloadAt }) => [podName, lastReloadAt]);
     const before = await reloads();
     await cluster.kubectl(["annotate", "service", "app", "haproxy-haptic.org/timeout-server=7s"]);
-    await until("the map is published", async () => JSON.stringify(await items("hpmap")).includes(" 7000"), 40_000);
-    await until(
+    await eventually(
+      "the map is published",
+      async () => JSON.stringify(await items("hpmap")).includes(" 7000"),
+      40_000,
+    );
+    await eventually(
       "it is told",
       async () => (await podEntry(0))?.mode === "runtime" && (await podEntry(1))?.mode === "runtime",
     );
@@ -181,7 +186,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
       "-p",
       JSON.stringify({ spec: { haproxyConfig: { template } } }),
     ]);
-    await until("it is published", async () => plain(await cfg()).includes("timeout tarpit 7s"), 40_000);
+    await eventually("it is published", async () => plain(await cfg()).includes("timeout tarpit 7s"), 40_000);
     const found = await inForce();
     assert.match(plain(found), "timeout tarpit 7s");
     for (const entry of found.status?.deployedToPods ?? []) {
@@ -211,7 +216,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     const before = await uids();
     await cluster.kubectl(["delete", "ingress,service,secret,endpointslice", "-l", "nobody=here"]);
     await cluster.kubectl(["delete", "ingress/shop", "secret/shop-tls", "service/shop"]);
-    await until(
+    await eventually(
       "the certificate of the host that is gone is not published any more",
       async () => {
         const names = [...(await uids()).keys()];
@@ -232,7 +237,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
   test(`${api.name}: above the threshold content is compressed, and says the same`, async () => {
     const patch = { spec: { controller: { configPublishing: { compressionThreshold: 1_000 } } } };
     await cluster.kubectl(["patch", "htplcfg", "ingress", "--type=merge", "-p", JSON.stringify(patch)]);
-    await until(
+    await eventually(
       "the new threshold is in force",
       async () =>
         (await cluster.kubectl(["get", "htplcfg", "ingress", "-o", "jsonpath={.status.observedGeneration}"])) ===
@@ -240,7 +245,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     );
     await cluster.apply(...(await hostObjects(cluster, "late", "late.example")));
     await served(cluster, "late.example");
-    await until("it is published", async () => (await cfg()).spec.compressed === true, 30_000);
+    await eventually("it is published", async () => (await cfg()).spec.compressed === true, 30_000);
     const found = await inForce();
     assert.is(found.spec.checksum, `sha256:${createHash("sha256").update(onPod("haproxy.cfg")).digest("hex")}`);
   });
@@ -257,13 +262,13 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     assert.equal(writes(await cluster.counters()), before, cluster.tail());
     await cluster.stopController();
     cluster.startController();
-    await until(
+    await eventually(
       "the new controller leads and has rendered",
       async () => (await cluster.counters()).renders > 0,
       60_000,
     );
     await cluster.settled();
-    await until(
+    await eventually(
       "it has looked at what is published",
       async () => (await cluster.variable<{ planId: string }>("published")).planId !== "",
     );
@@ -276,7 +281,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     await cluster.kubectl(["delete", "crd", "haproxymapfiles.haproxy-haptic.org"]);
     await cluster.apply(...(await hostObjects(cluster, "blind", "blind.example")));
     await served(cluster, "blind.example");
-    const fault = await until(
+    const fault = await eventually(
       "it is named",
       async () => (await cluster.faults()).find(({ reason }) => reason === "PublishFailed"),
       30_000,
@@ -285,7 +290,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     for (const file of readdirSync(crds).filter((name) => name.includes("mapfiles")))
       await cluster.kubectl(["apply", "--server-side", "-f", join(crds, file)]);
     await inForce(90_000);
-    await until("no fault is left", async () => (await cluster.faults()).length === 0);
+    await eventually("no fault is left", async () => (await cluster.faults()).length === 0);
     for (const object of await items("hpmap"))
       assert.is(plain(object), onPod((object["spec"] as { path: string }).path));
   });
@@ -293,7 +298,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
   test(`${api.name}: a pod that is gone has no entry any more`, async () => {
     const [, gone] = cluster.pods;
     await cluster.kubectl(["delete", "pod", gone!.pod.spec.name, "--wait=false", "--grace-period=0", "--force"]);
-    await until("its entry is gone", async () => (await podEntry(1)) === undefined, 30_000);
+    await eventually("its entry is gone", async () => (await podEntry(1)) === undefined, 30_000);
     assert.ok((await podEntry(0)) !== undefined);
   });
 }

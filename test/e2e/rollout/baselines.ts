@@ -3,7 +3,7 @@ import { join } from "node:path";
 import * as assert from "uvu/assert";
 import type { AgentState } from "../../../src/agent/api.ts";
 import { requestAgent } from "../../../src/agent/index.ts";
-import { until } from "../harness/cluster.ts";
+import { eventually } from "../../support/poll.ts";
 import { served } from "../harness/hosts.ts";
 import { HOST, NAME, OTHER_HOST } from "../harness/site.ts";
 import type { Stage } from "./stage.ts";
@@ -35,7 +35,7 @@ export async function differentBaselines(stage: Stage): Promise<string[]> {
    * Waits until the agent has no pending reload, and the controller has promoted its running plan to last known good.
    */
   const podSettled = (pod: number): Promise<unknown> =>
-    until(`pod ${pod} has it all`, async () => {
+    eventually(`pod ${pod} has it all`, async () => {
       const socket = join(cluster.pods[pod]!.pod.baseDir, ".haptic/agent.sock");
       const state = (await requestAgent(socket, "GET", "/state")) as AgentState;
       const { applied_plan_id: applied, running_plan_id: running, lkg_plan_id: lastGood } = state;

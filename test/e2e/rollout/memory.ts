@@ -3,8 +3,8 @@
  */
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
+import { eventually } from "../../support/poll.ts";
 import { BACKEND_PORT } from "../harness/backends-process.ts";
-import { until } from "../harness/cluster.ts";
 import { hostObjects, served } from "../harness/hosts.ts";
 import { underLoad } from "../harness/load.ts";
 import { type PodMemory, podMemory } from "../harness/memory.ts";
@@ -101,13 +101,13 @@ export async function memoryOfOldWorkers(stage: Stage, plan: MemoryPlan): Promis
     const { echoes } = sockets.report();
     sockets.close(sockets.count);
     const freed = performance.now();
-    await until("the old workers end", () => podMemory(pod!).haproxyRss.length <= 2, FREED_MS);
+    await eventually("the old workers end", () => podMemory(pod!).haproxyRss.length <= 2, FREED_MS);
     await stage.loaded(mark);
     const afterMs = performance.now() - freed;
     assert.ok(afterMs < FREED_MS, `the last edit is in force only ${Math.round(afterMs)} ms after the last connection`);
     await cluster.settled();
     // The pod was reported as lagging while its reload waited.
-    await until("no fault is left", async () => (await cluster.faults()).length === 0, FREED_MS);
+    await eventually("no fault is left", async () => (await cluster.faults()).length === 0, FREED_MS);
     return [
       `${plan.backends} backends, ${plan.sockets} WebSockets, ${edits} edits that reload in ${plan.seconds} s: ${reloads} reloads, at most ${workers} workers at once, ${echoes} echoes, no WebSocket cut, ${report.requests} requests, ${report.failed} failed`,
       `  the pod at most: ${told}; before: ${mib(quiet.pss)} MiB (PSS); limit ${mib(plan.limit)} MiB`,

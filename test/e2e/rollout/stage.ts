@@ -4,8 +4,9 @@
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "../../support/poll.ts";
 import { clusterVersion } from "../../support/tier.ts";
-import { Cluster, CONFIG, until } from "../harness/cluster.ts";
+import { Cluster, CONFIG } from "../harness/cluster.ts";
 import type { TestConfig } from "../harness/configuration.ts";
 import type { Network } from "../harness/isolation.ts";
 import type { ApiChoice } from "../harness/planes.ts";
@@ -90,14 +91,14 @@ export class Stage {
       const { metadata, status } = await this.cluster.client.get(CONFIG.target, CONFIG.name);
       return status.observedGeneration === metadata.generation;
     };
-    await until("the edit is accepted", isObserved, LOADED_MS, 100);
+    await eventually("the edit is accepted", isObserved, LOADED_MS, 100);
   }
 
   /** Waits until each pod's current worker serves this mark. */
   async loaded(mark: string, pods: readonly number[] = [...this.cluster.pods.keys()]): Promise<void> {
     await Promise.all(
       pods.map((pod) =>
-        until(
+        eventually(
           `pod ${pod} has loaded ${mark}`,
           async () => {
             const answer = await fetch(`http://${this.cluster.address(pod)}:${STATUS_PORT}/mark`, {
@@ -126,7 +127,7 @@ export class Stage {
     await cluster.settled();
     const before = await applied();
     await cluster.setEndpoints(NAME, endpoints.slice(-FEW_ENDPOINTS));
-    await until("the others are gone", async () => (await applied()).every((plan, pod) => plan !== before[pod]));
+    await eventually("the others are gone", async () => (await applied()).every((plan, pod) => plan !== before[pod]));
     await cluster.settled();
   }
 
@@ -140,7 +141,7 @@ export class Stage {
     rmSync(held, { force: true });
     writeFileSync(hold, "");
     return {
-      started: () => until("the new worker reads its configuration", () => existsSync(held)),
+      started: () => eventually("the new worker reads its configuration", () => existsSync(held)),
       release: () => rmSync(hold, { force: true }),
     };
   }

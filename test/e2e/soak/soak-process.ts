@@ -10,8 +10,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { testHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { generator } from "../../support/random.ts";
-import { Cluster, until } from "../harness/cluster.ts";
+import { Cluster } from "../harness/cluster.ts";
 import { served } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
@@ -188,7 +189,7 @@ async function soak(): Promise<boolean> {
   machine.stop();
   await cluster.settled();
   for (const host of churn.hosts()) await served(cluster, host, { limitMs: 20_000 });
-  await until("no fault is left", async () => (await cluster.faults()).length === 0);
+  await eventually("no fault is left", async () => (await cluster.faults()).length === 0);
   const reloads = (await Promise.all(cluster.pods.map((_, pod) => cluster.reloadsOf(pod)))).map(
     (count, pod) => count - reloadsBefore[pod]!,
   );

@@ -5,8 +5,9 @@
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { Cluster, until } from "../harness/cluster.ts";
+import { Cluster } from "../harness/cluster.ts";
 import { ask } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
 import { apiServers } from "../harness/planes.ts";
@@ -33,8 +34,8 @@ async function assertServedWhenReported(name) {
     const { items } = await cluster.client.list({ apiVersion: "v1", resource: "services", namespace: "default" });
     return items.find(({ metadata }) => metadata.name.startsWith(`gateway-${name}-`))?.spec.ports[0].targetPort;
   };
-  const http = await until("the Gateway has a Service", readPort, 60_000);
-  await until("the listener is reported", async () => (await statusOf(name))?.listeners, 60_000);
+  const http = await eventually("the Gateway has a Service", readPort, 60_000);
+  await eventually("the listener is reported", async () => (await statusOf(name))?.listeners, 60_000);
   for (const pod of [0, 1]) assert.is((await ask(cluster, pod, "any.test", false, { http, https: 0 })).status, 404);
 }
 
@@ -57,7 +58,7 @@ test("a ready pod whose agent is frozen is named", async () => {
   pod.probe = () => Promise.resolve(true);
   try {
     await createGateway("four");
-    const status = await until("the Gateway has a status", () => statusOf("four"), 60_000);
+    const status = await eventually("the Gateway has a status", () => statusOf("four"), 60_000);
     assert.match(status.conditions.find(({ type }) => type === "Programmed").message, /: default\/haproxy-2$/);
     assert.not(status.listeners);
   } finally {

@@ -4,7 +4,8 @@
 import { connect as connectTls } from "node:tls";
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
-import { Cluster, CONFIG, type FaultView, until } from "../harness/cluster.ts";
+import { eventually } from "../../support/poll.ts";
+import { Cluster, CONFIG, type FaultView } from "../harness/cluster.ts";
 import { served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
@@ -104,20 +105,20 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
   /** Waits until the fault is reported at the debug endpoint and in the log. */
   const named = async (object: string, reason: string, text: RegExp): Promise<void> => {
     let faults: readonly FaultView[] = [];
-    await until(`the debug endpoint names ${object} ${reason}`, async () => {
+    await eventually(`the debug endpoint names ${object} ${reason}`, async () => {
       faults = await cluster.faults();
       return faults.some((one) => one.object === object && one.reason === reason && text.test(one.message));
     }).catch((error: unknown) => {
       throw new Error(`${String(error)}\n${JSON.stringify(faults)}\n${cluster.tail()}`, { cause: error });
     });
-    await until(`the log names ${object}`, () =>
+    await eventually(`the log names ${object}`, () =>
       cluster.lines.some((line) => line.includes('"msg":"Fault"') && line.includes(object) && text.test(line)),
     );
   };
 
   const cleared = async (): Promise<void> => {
-    await until("no fault is left", async () => (await cluster.faults()).length === 0);
-    await until("the configuration's condition is well", async () => (await validated())?.status === "True");
+    await eventually("no fault is left", async () => (await cluster.faults()).length === 0);
+    await eventually("the configuration's condition is well", async () => (await validated())?.status === "True");
   };
 
   // The libraries' own tests render each edit and run HAProxy on it before it can reach a pod.
@@ -155,11 +156,11 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
       await cluster.setSnippet(SNIPPET, edit);
       try {
         await named(CONFIG_OBJECT, reason, text);
-        await until("the condition names it", async () => {
+        await eventually("the condition names it", async () => {
           const condition = await validated();
           return condition?.status === "False" && condition.reason === "ConfigInvalid" && text.test(condition.message);
         });
-        await until("an Event names it", async () =>
+        await eventually("an Event names it", async () =>
           (await events("HAProxyTemplateConfig", CONFIG.name)).some(
             (event) => event.type === "Warning" && text.test(event.message),
           ),
@@ -183,7 +184,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     // The key does not match the certificate. HAProxy would reject this file, and with it the whole configuration.
     await cluster.apply(secretOf(secret, good.certificate, other.key));
     await named(`Secret default/${secret}`, "InvalidCertificate", /key/i);
-    await until("an Event on the Secret names it", async () =>
+    await eventually("an Event on the Secret names it", async () =>
       (await events("Secret", secret)).some(
         ({ type, reason }) => type === "Warning" && reason === "InvalidCertificate",
       ),
@@ -201,7 +202,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     await cluster.apply(secretOf(secret, good.certificate, good.key));
     await served(cluster, HOST, { tls: true, limitMs: OTHERS_MS });
     await cleared();
-    await until("an Event on the Secret answers it", async () =>
+    await eventually("an Event on the Secret answers it", async () =>
       (await events("Secret", secret)).some(({ type, reason }) => type === "Normal" && reason === "Resolved"),
     );
     await notReloaded(pids);

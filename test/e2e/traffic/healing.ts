@@ -4,7 +4,8 @@ import { join } from "node:path";
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Cluster, until } from "../harness/cluster.ts";
+import { eventually } from "../../support/poll.ts";
+import { Cluster } from "../harness/cluster.ts";
 import { served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
@@ -34,9 +35,9 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
   const healed = async (...moreHosts: readonly string[]): Promise<void> => {
     for (const host of [HOST, ...moreHosts]) await served(cluster, host, { tls: true, limitMs: HEALED_MS });
     await served(cluster, OTHER_HOST, { by: cluster.endpointsOf(OTHER)[0]!.pod, limitMs: HEALED_MS });
-    await until("every container is ready", () => cluster.pods.every((pod) => pod.ready()), HEALED_MS);
+    await eventually("every container is ready", () => cluster.pods.every((pod) => pod.ready()), HEALED_MS);
     await cluster.settled();
-    await until("no fault is left", async () => (await cluster.faults()).length === 0, HEALED_MS);
+    await eventually("no fault is left", async () => (await cluster.faults()).length === 0, HEALED_MS);
   };
 
   test(`${api.name}: an agent killed in the middle of applies disturbs no traffic, and its pod gets what the others have`, async () => {

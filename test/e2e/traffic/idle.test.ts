@@ -4,9 +4,10 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
 import { missingHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { ingress, service } from "../../unit/examples/objects.ts";
-import { Cluster, CONFIG, type Counters, until } from "../harness/cluster.ts";
+import { Cluster, CONFIG, type Counters } from "../harness/cluster.ts";
 import { hostObjects, served } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
 import { apiServers } from "../harness/planes.ts";
@@ -55,7 +56,7 @@ interface Published {
 }
 /** Waits until the deployed configuration is published with Ready=True, so that no status write is pending. */
 const published = (): Promise<unknown> =>
-  until(
+  eventually(
     "what is in force is published",
     async () => {
       const { lagMs, conditions } = await cluster.variable<Published>("published");
@@ -117,7 +118,7 @@ test("an idle cluster causes no apply, no check and no reload, and writes nothin
   }
   const lists = "list endpointslices.discovery.k8s.io";
   assert.ok(heard[lists]! >= asked[lists]! + rounds, "the relists that were forced have come");
-  await until("the watches that were ended go on", async () => (await cluster.faults()).length === 0, 5_000);
+  await eventually("the watches that were ended go on", async () => (await cluster.faults()).length === 0, 5_000);
 });
 
 test("a restart of the controller applies nothing, reloads nothing, and checks only what it begins with", async () => {
@@ -125,7 +126,7 @@ test("a restart of the controller applies nothing, reloads nothing, and checks o
   await cluster.stopController();
   cluster.startController();
   // The start includes the libraries' validation tests.
-  await until("the new controller has rendered", async () => (await cluster.counters()).renders > 0, 120_000);
+  await eventually("the new controller has rendered", async () => (await cluster.counters()).renders > 0, 120_000);
   await cluster.settled();
   await sleep(2_000);
   const { applies, reloads, checks } = await cluster.counters();

@@ -4,7 +4,8 @@
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Cluster, until } from "../harness/cluster.ts";
+import { eventually } from "../../support/poll.ts";
+import { Cluster } from "../harness/cluster.ts";
 import { hostObjects, served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
@@ -60,7 +61,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
         );
         pids.push(await cluster.workerPids());
       }
-      await until("enough requests", () => load.answers() >= REQUESTS, 60_000);
+      await eventually("enough requests", () => load.answers() >= REQUESTS, 60_000);
     });
     const story = [...report.failures, ...report.parts, cluster.tail()].join("\n");
     assert.is(report.failed, 0, story);
@@ -101,7 +102,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
       await served(cluster, "loads.example", { limitMs: 15_000 });
       const before = await scheduled();
       await cluster.apply(...(await hostObjects(cluster, "waits", "waits.example")));
-      await until("its reload waits", async () => (await scheduled()) >= before + cluster.pods.length);
+      await eventually("its reload waits", async () => (await scheduled()) >= before + cluster.pods.length);
       const reloads = await seen();
       const [moved] = await cluster.newEndpoints(NAME, 1);
       await cluster.setEndpoints(NAME, [moved!]);

@@ -4,7 +4,8 @@
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Cluster, until } from "../harness/cluster.ts";
+import { eventually } from "../../support/poll.ts";
+import { Cluster } from "../harness/cluster.ts";
 import { hostObjects, served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
@@ -43,7 +44,7 @@ export function scalingProof(base: Test, network: Network, api: ApiChoice): void
     await served(cluster, HOST, { tls: true });
     await cluster.settled();
     // An API server may briefly refuse to list the objects of newly installed CRDs.
-    await until("no fault is left", async () => (await cluster.faults()).length === 0);
+    await eventually("no fault is left", async () => (await cluster.faults()).length === 0);
   });
 
   test(`${api.name}: a backend scales from 1 to 5 to 2 and moves every address under load; hosts come: nothing fails, nobody reloads`, async () => {

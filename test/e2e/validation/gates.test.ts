@@ -8,10 +8,11 @@
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { library } from "../../unit/validation/suite.ts";
 import { Folder } from "../cli/harness.ts";
-import { Cluster, CONFIG, until } from "../harness/cluster.ts";
+import { Cluster, CONFIG } from "../harness/cluster.ts";
 import { served } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
 import { apiServers } from "../harness/planes.ts";
@@ -26,7 +27,7 @@ const patch = (spec) => cluster.client.mergePatch(CONFIG.target, CONFIG.name, { 
 const setMarker = (marker) => patch({ haproxyConfig: { template: `# ${marker}\n${template}` } });
 const readiness = async () => (await fetch("http://127.0.0.1:6060/readyz")).status;
 const condition = (reason) =>
-  until(
+  eventually(
     `the reason is ${reason}`,
     async () => {
       const { metadata, status } = await cluster.client.get(CONFIG.target, CONFIG.name);

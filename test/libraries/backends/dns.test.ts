@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 import { native, site } from "../annotations/fixtures.ts";
@@ -36,11 +37,6 @@ const objects = [
 /** On a machine without an IPv6 route, HAProxy 3.2 and later ask for AAAA records only with this setting. */
 const snippets = { "global-settings-900-ipv6": ".if version_atleast(3.2)\ndns-accept-family ipv4,ipv6\n.endif\n" };
 const REACHED = { app: "local", checked: "local", listed: "local", unready: 503, auth: "web", gateway: "local" };
-
-async function eventually(what, condition) {
-  for (let i = 0; i < 800 && !(await condition()); i++) await sleep(25);
-  assert.ok(await condition(), what);
-}
 
 /**
  * Shortens the resolver's timeouts. With these hold times, HAProxy would by default drop an address as soon as the DNS
@@ -104,21 +100,21 @@ for (const version of haproxyVersions) {
     });
     await start(false, ...more);
     for (const address of ["127.0.0.1", ...Object.keys(others)])
-      await eventually(address, () => proxy.stderr().includes(`loopback or link-local address ${address}`));
+      await until(address, () => proxy.stderr().includes(`loopback or link-local address ${address}`));
     await assertUnreachable();
     for (const [record, address] of [
       ["0.0.0.0", "0.0.0.0"],
       ["ffff7f000001".padStart(32, "0"), "::ffff:127.0.0.1"],
     ]) {
       dns.records["app.example.test"] = record;
-      await eventually(address, () => proxy.stderr().includes(`link-local address ${address}`));
+      await until(address, () => proxy.stderr().includes(`link-local address ${address}`));
       await assertUnreachable();
     }
   });
 
   test("an address outlives a silent DNS server and a reload, but not a negative answer", async () => {
     await start(true);
-    await eventually("the address is saved", () => saved().includes("app.example.test 127.0.0.1"));
+    await until("the address is saved", () => saved().includes("app.example.test 127.0.0.1"));
     assert.equal(await outcomes(), REACHED);
     dns.silent = true;
     await sleep(1_000);
@@ -132,17 +128,17 @@ for (const version of haproxyVersions) {
 
     dns.silent = false;
     dns.records["app.example.test"] = "127.0.0.2";
-    await eventually("the new address is used", () => /^(app.example.test 127.0.0.2\n)+$/.test(saved()));
+    await until("the new address is used", () => /^(app.example.test 127.0.0.2\n)+$/.test(saved()));
     delete dns.records["app.example.test"];
-    await eventually("the address is forgotten", () => saved() === "");
+    await until("the address is forgotten", () => saved() === "");
     await assertUnreachable();
     dns.records["app.example.test"] = "127.0.0.1";
-    await eventually("the name is back", async () => JSON.stringify(await outcomes()) === JSON.stringify(REACHED));
+    await until("the name is back", async () => JSON.stringify(await outcomes()) === JSON.stringify(REACHED));
   });
 
   test("a saved address is checked like a resolved one", async () => {
     await start(true);
-    await eventually("the address is saved", () => saved() !== "");
+    await until("the address is saved", () => saved() !== "");
     dns.silent = true;
     await start(false);
     await assertUnreachable();

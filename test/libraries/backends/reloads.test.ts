@@ -7,11 +7,12 @@ import { createServer } from "node:http";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { BACKEND_PORT } from "../../e2e/harness/backends-process.ts";
-import { Cluster, until } from "../../e2e/harness/cluster.ts";
+import { Cluster } from "../../e2e/harness/cluster.ts";
 import { ask, hostObjects, served } from "../../e2e/harness/hosts.ts";
 import { isolated } from "../../e2e/harness/isolation.ts";
 import { apiServers } from "../../e2e/harness/planes.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 import { ingress, service } from "../../unit/examples/objects.ts";
@@ -34,7 +35,7 @@ for (const version of haproxyVersions) {
   const reload = async () => {
     const before = await cluster.reloadsOf(0);
     await cluster.setSnippet("defaults-settings-900-tarpit", `timeout tarpit ${++edits}s\n`);
-    await until("HAProxy has reloaded", async () => (await cluster.reloadsOf(0)) > before, 60_000);
+    await eventually("HAProxy has reloaded", async () => (await cluster.reloadsOf(0)) > before, 60_000);
     await cluster.settled();
   };
 
@@ -70,9 +71,9 @@ for (const version of haproxyVersions) {
       for (const name of names) {
         const others = cluster.endpointsOf("hashed").filter(({ pod }) => pod !== name);
         await cluster.setEndpoints("hashed", [...others, ...(await cluster.newEndpoints("hashed", 1, [name]))]);
-        await until(`${name} is used`, async () => (await assignment()).includes(name));
+        await eventually(`${name} is used`, async () => (await assignment()).includes(name));
       }
-      await until("the old address is gone", async () => !(await assignment()).includes(undefined));
+      await eventually("the old address is gone", async () => !(await assignment()).includes(undefined));
       await cluster.settled();
       assert.is(await cluster.reloadsOf(0), reloads);
       const before = await assignment();
@@ -94,7 +95,7 @@ for (const version of haproxyVersions) {
     assert.is((await ask(cluster, 0, "external.example")).pod, outside.pod);
 
     await cluster.kubectl(["delete", "ingress", "second"]);
-    await until("its route is gone", async () => (await ask(cluster, 0, "second.example")).status === 404);
+    await eventually("its route is gone", async () => (await ask(cluster, 0, "second.example")).status === 404);
     await cluster.settled();
 
     let connections = 0;
@@ -102,7 +103,10 @@ for (const version of haproxyVersions) {
     await once(local.listen(BACKEND_PORT, "127.0.0.1"), "listening");
     try {
       Object.assign(dns, { silent: false, records: { "outside.example.test": "127.0.0.1" } });
-      await until("the answer is rejected", async () => (await ask(cluster, 0, "external.example")).status === 503);
+      await eventually(
+        "the answer is rejected",
+        async () => (await ask(cluster, 0, "external.example")).status === 503,
+      );
       assert.is(connections, 0);
     } finally {
       local.close();

@@ -6,12 +6,12 @@ import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
-import { setTimeout as sleep } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
 import { missingVarnish, varnishEnvironment } from "../../parts/varnish.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 import { endpointSlice, send, service, startBackend, workload } from "../harness/index.ts";
@@ -25,13 +25,7 @@ const START = resolve(import.meta.dirname, "../../../charts/haptic/files/varnish
 export const cached = (id, annotations = {}, ...rest) =>
   site(id, { "cache-enable": "true", "cache-ttl": "600", ...annotations }, ...rest);
 
-export async function eventually(what, check) {
-  for (let attempt = 0; attempt < 600; attempt++) {
-    if (await check().catch(() => false)) return;
-    await sleep(50);
-  }
-  throw new Error(`timed out waiting until ${what}`);
-}
+export { eventually };
 
 /**
  * Response handlers of the origin, by path. They run after it has numbered the response in X-Serial and set the status

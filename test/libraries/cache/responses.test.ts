@@ -5,9 +5,10 @@ import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
+import { eventually } from "../../support/poll.ts";
 import { startBackend, workload } from "../harness/index.ts";
 import { APIS, site } from "../routes/site.ts";
-import { cached, cacheSuite, eventually, hooks, web } from "./fleet.ts";
+import { cached, cacheSuite, hooks, web } from "./fleet.ts";
 
 const changes = {
   "path-rewrite": String.raw`^/(.*) /v1/\1`,

@@ -7,10 +7,10 @@ import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { buffer, text } from "node:stream/consumers";
-import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, type ConnectionOptions, TLSSocket } from "node:tls";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import type { Echo } from "./backend.ts";
 import { closerFor } from "./child.ts";
 import type { Rendered } from "./render.ts";
@@ -85,15 +85,6 @@ export async function send(address: string, options: Request): Promise<Response>
   }
 }
 
-async function poll<T>(read: () => T | Promise<T>, describe: () => string): Promise<NonNullable<T>> {
-  for (let attempt = 0; attempt < 2_000; attempt++) {
-    const value = await read();
-    if (value) return value;
-    await sleep(10);
-  }
-  throw new Error(describe());
-}
-
 /** Starts HAProxy. It fails with HAProxy's message if the configuration is rejected. */
 export async function serve({ files, version }: Rendered, environment: Record<string, string> = {}): Promise<Proxy> {
   const folder = mkdtempSync(join(tmpdir(), "haptic-libraries-"));
@@ -113,9 +104,9 @@ export async function serve({ files, version }: Rendered, environment: Record<st
   child.stdout.on("data", (chunk) => (stdout += chunk));
   child.stderr.on("data", (chunk) => (stderr += chunk));
   const hasExited = () => (child.exitCode ?? child.signalCode) !== null;
-  await poll(
+  await until(
+    () => `HAProxy starts:\n${stderr}`,
     async () => hasExited() || text(connect(socket).end("show version\n")).catch(() => ""),
-    () => stderr,
   );
   if (hasExited()) {
     await close();
@@ -125,13 +116,13 @@ export async function serve({ files, version }: Rendered, environment: Record<st
     address,
     request: (options) => send(address, options),
     logLine: (part) =>
-      poll(
+      until(
+        () => `${part} is logged:\n${stdout}`,
         () =>
           stdout
             .split("\n")
             .slice(0, -1)
             .find((line) => line.includes(part)),
-        () => `no ${part} in:\n${stdout}`,
       ),
     stderr: () => stderr,
     close,

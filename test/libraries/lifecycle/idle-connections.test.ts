@@ -9,8 +9,9 @@ import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
 import { drain } from "../../../src/agent/lifecycle/drain.ts";
 import { masterProcesses } from "../../../src/haproxy/index.ts";
+import { until } from "../../support/poll.ts";
 import { ingress } from "../harness/index.ts";
-import { httpRoute, type LivePod, podSuite, until } from "./pod.ts";
+import { httpRoute, type LivePod, podSuite } from "./pod.ts";
 import { serving, startApps } from "./services.ts";
 
 const [app, auth] = await startApps("app", 2);

@@ -1,8 +1,9 @@
 /** While a reload waits for its rate limit, everything else changes at once, and what depends on it fails closed. */
 import * as assert from "uvu/assert";
+import { until } from "../../support/poll.ts";
 import { caBundle, resource } from "../gateway/objects.ts";
 import { ingress, issue, secret, service, startBackend, workload } from "../harness/index.ts";
-import { httpRoute, type LivePod, podSuite, until } from "./pod.ts";
+import { httpRoute, type LivePod, podSuite } from "./pod.ts";
 import { serving, startApps } from "./services.ts";
 
 const [one, two, three] = await startApps("app", 3);

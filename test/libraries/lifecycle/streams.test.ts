@@ -1,7 +1,8 @@
 /** A configuration change ends no stream. */
 import * as assert from "uvu/assert";
+import { until } from "../../support/poll.ts";
 import { ingress } from "../harness/index.ts";
-import { httpRoute, type LivePod, podSuite, until } from "./pod.ts";
+import { httpRoute, type LivePod, podSuite } from "./pod.ts";
 import { serving, startApps } from "./services.ts";
 
 const [blue, green] = await startApps("app", 2);

@@ -6,11 +6,12 @@ import { connect, createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
 import * as assert from "uvu/assert";
+import { untilEqual } from "../../support/poll.ts";
 import { repeat } from "../annotations/fixtures.ts";
 import { podPort } from "../gateway/objects.ts";
 import { trafficSuite, workload } from "../harness/index.ts";
 import { withEdge } from "../routes/site.ts";
-import { eventually, guarded, manifests, onKinds, serviceOf, site, startPod, uses } from "./fixtures.ts";
+import { guarded, manifests, onKinds, serviceOf, site, startPod, uses } from "./fixtures.ts";
 
 async function listen(name, server) {
   await once(server.listen(0, "127.0.0.1").unref(), "listening");
@@ -212,7 +213,7 @@ trafficSuite(
       const [suffix, path] = [context.kind === "GRPCRoute" ? ".rpc" : "", `/partial-${context.kind}`];
       const start = (name) => open(context, name + suffix, `POST ${path}/${name}`, "content-length: 2\r\n");
       const sockets = [start("buffered"), start("total")];
-      await eventually(() => heads.includes(`${path}/total`), true);
+      await untilEqual(() => heads.includes(`${path}/total`), true);
       assert.not.ok(heads.includes(`${path}/buffered`));
       for (const socket of sockets) {
         socket.write("ab");
@@ -249,22 +250,22 @@ trafficSuite(
 
     both("a pod that fails its health or agent check gets no requests", async ({ outcome }) => {
       for (const name of ["path", "port", "timeout", "agent"])
-        await eventually(async () => `${name} ${await outcome(name)}`, `${name} 503`);
+        await untilEqual(async () => `${name} ${await outcome(name)}`, `${name} 503`);
       assert.is(await outcome("disabled"), "web");
     });
 
     http("rise and fall count checks", async ({ outcome }) => {
       const checks = async () => {
         const wanted = health.checks + 5;
-        await eventually(() => health.checks >= wanted, true);
+        await untilEqual(() => health.checks >= wanted, true);
       };
       await checks();
       health.status = 500;
-      for (const name of ["eager", "wary", "eager.rpc", "wary.rpc"]) await eventually(() => outcome(name), 503);
+      for (const name of ["eager", "wary", "eager.rpc", "wary.rpc"]) await untilEqual(() => outcome(name), 503);
       await checks();
       assert.is(await outcome("tolerant"), "web");
       health.status = 200;
-      for (const name of ["eager", "eager.rpc"]) await eventually(() => outcome(name), "web");
+      for (const name of ["eager", "eager.rpc"]) await untilEqual(() => outcome(name), "web");
       await checks();
       assert.equal([await outcome("wary"), await outcome("wary.rpc")], [503, 503]);
     });

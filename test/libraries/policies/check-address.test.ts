@@ -10,10 +10,11 @@ import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { untilEqual } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { trafficSuite } from "../harness/index.ts";
 import { withEdge } from "../routes/site.ts";
-import { eventually, guarded, onKinds, serviceOf, startPod } from "./fixtures.ts";
+import { guarded, onKinds, serviceOf, startPod } from "./fixtures.ts";
 
 const address = Object.values(networkInterfaces())
   .flat()
@@ -52,13 +53,13 @@ if (address === undefined) {
       both("the health check's address decides whether the pod serves", async ({ kind, outcome }) => {
         const name = kind === "GRPCRoute" ? "http2" : "http1";
         status = 500;
-        await eventually(() => outcome(name), 503);
+        await untilEqual(() => outcome(name), 503);
         status = 200;
-        await eventually(() => outcome(name), "web");
+        await untilEqual(() => outcome(name), "web");
       });
 
       both("the agent at its own address takes the pod down", async ({ outcome }) => {
-        await eventually(() => outcome("agent"), 503);
+        await untilEqual(() => outcome("agent"), 503);
         assert.ok(agentChecks > 0);
       });
     },

@@ -1,8 +1,6 @@
 /** HAProxyRoutePolicy objects, the manifests of its guide, and sites that are both an HTTPRoute and a GRPCRoute. */
 import { generateKeyPairSync, sign } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
-import * as assert from "uvu/assert";
 import { parse, parseAllDocuments } from "yaml";
 import { configMap, opaque } from "../annotations/fixtures.ts";
 import { backendRef, filter, podPort, route } from "../gateway/objects.ts";
@@ -119,7 +117,4 @@ export const onKinds =
       });
   };
 
-export async function eventually(read, expected) {
-  for (let tries = 0; tries < 400 && (await read()) !== expected; tries++) await setTimeout(50);
-  assert.is(await read(), expected);
-}
+export { untilEqual as eventually } from "../../support/poll.ts";

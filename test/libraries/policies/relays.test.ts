@@ -7,11 +7,12 @@ import { pipeline } from "node:stream";
 import { setTimeout } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { untilEqual } from "../../support/poll.ts";
 import { repeat } from "../annotations/fixtures.ts";
 import { backendRef, caBundle, filter, grant, resource } from "../gateway/objects.ts";
 import { reasons, trafficSuite } from "../harness/index.ts";
 import { withEdge } from "../routes/site.ts";
-import { eventually, guarded, onKinds, policy, serviceOf, site, startPod, uses } from "./fixtures.ts";
+import { guarded, onKinds, policy, serviceOf, site, startPod, uses } from "./fixtures.ts";
 
 const authority = await createAuthority("ca", new Date());
 const { certificate: cert, key } = await authority.issue(["backend.test", "alias.test"], "server");
@@ -144,7 +145,7 @@ trafficSuite(
       });
 
       both(`${tls}: health checks use TLS`, async ({ get }) => {
-        await eventually(async () => String(await distinct(4, () => get(`${tls}-checked`))), "one");
+        await untilEqual(async () => String(await distinct(4, () => get(`${tls}-checked`))), "one");
       });
 
       both(`${tls}: versions and ciphers`, async ({ get }) => {

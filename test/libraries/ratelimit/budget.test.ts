@@ -6,10 +6,11 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { missingPrograms } from "../../parts/programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 import { APIS } from "../routes/site.ts";
-import { eventually, PASSWORD, startFleet } from "./fleet.ts";
+import { PASSWORD, startFleet } from "./fleet.ts";
 
 for (const version of haproxyVersions) {
   const missing = missingPrograms("valkey-server", "valkey-cli") ?? missingHaproxy(version);
@@ -46,11 +47,8 @@ for (const version of haproxyVersions) {
 
   test("a budget refills", async () => {
     const send = () => fleet.count("refills", 1, { client: "patient" });
-    await eventually(
-      "the budget is used up",
-      async () => (await fleet.count("refills", 4, { client: "patient" }))[429],
-    );
-    await eventually("a request passes", async () => (await send()).web);
+    await until("the budget is used up", async () => (await fleet.count("refills", 4, { client: "patient" }))[429]);
+    await until("a request passes", async () => (await send()).web);
   });
 
   test("a limit without an algorithm stays in each pod", async () => {

@@ -3,10 +3,10 @@ import { execFile, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
 import { kubernetesFolder, programPath } from "../../parts/programs.ts";
+import { until } from "../../support/poll.ts";
 import { startBackend, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { clientOf, site, withEdge } from "../routes/site.ts";
@@ -14,14 +14,6 @@ import { clientOf, site, withEdge } from "../routes/site.ts";
 export const PASSWORD = 'a "pass\\word" $HOME';
 const root = resolve(import.meta.dirname, "../../..");
 const web = await startBackend("web");
-
-export async function eventually(what, check) {
-  for (let attempt = 0; attempt < 600; attempt++) {
-    if (await check()) return;
-    await sleep(100);
-  }
-  throw new Error(`timed out waiting until ${what}`);
-}
 
 const limit = (requests, algorithm, more = {}) => ({
   "rate-limit-requests": String(requests),
@@ -119,7 +111,7 @@ export async function startFleet({ version, failClosed = false, stores = 1, obje
     output: () => output,
     // Exactly three of eight requests are admitted only if both pods count them in Valkey.
     untilShared: () =>
-      eventually("both pods share the limit", async () => {
+      until("both pods share the limit", async () => {
         const counts = await count("small", 8);
         return counts.web === 3 && counts[429] === 5;
       }).catch((error) => Promise.reject(new Error(`${error.message}\n${output}\n${proxies[0].stderr()}`))),
@@ -131,3 +123,5 @@ export async function startFleet({ version, failClosed = false, stores = 1, obje
     },
   };
 }
+
+export { until as eventually };

@@ -6,8 +6,9 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { missingPrograms } from "../../parts/programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { eventually, startFleet } from "./fleet.ts";
+import { startFleet } from "./fleet.ts";
 
 const version = "3.4";
 const missing = missingPrograms("valkey-server", "valkey-cli") ?? missingHaproxy(version);
@@ -45,7 +46,7 @@ test.after(() => fleet?.close());
 const primaryOf = async (host) =>
   (await fleet.cli(host, 26379, "sentinel get-master-addr-by-name haptic")).split("\n")[0];
 const untilSentinelsAgree = (hosts, former) =>
-  eventually("the Sentinels name a new primary", async () => {
+  until("the Sentinels name a new primary", async () => {
     const [first, ...others] = await Promise.all(hosts.map(primaryOf));
     return first && first !== former && others.every((other) => other === first);
   });
@@ -55,7 +56,7 @@ test("three pods form one primary, two replicas and a quorum", async () => {
   pods = fleet.hosts.map((host) => ["server", "sentinel"].map((role) => fleet.startValkey(role, host)));
   for (const pod of [0, 1]) fleet.startLimiter(pod);
   for (const host of fleet.hosts)
-    await eventually("the Sentinels know all pods", async () =>
+    await until("the Sentinels know all pods", async () =>
       (await fleet.cli(host, 26379, "info sentinel")).includes("slaves=2,sentinels=3"),
     );
   await fleet.untilShared();
@@ -76,7 +77,7 @@ test("a used budget survives the loss of the primary's pod", async () => {
   const offset = async (host) =>
     Number(/master_repl_offset:(\d+)/.exec(await fleet.cli(host, 16379, "info replication"))?.[1]);
   const written = await offset(fleet.hosts[0]);
-  for (const host of fleet.hosts) await eventually("it is replicated", async () => (await offset(host)) >= written);
+  for (const host of fleet.hosts) await until("it is replicated", async () => (await offset(host)) >= written);
 
   await Promise.all(pods[0].map((child) => child.kill("SIGKILL") && once(child, "exit")));
   assert.equal(await fleet.count("small", 2), { 503: 2 });
@@ -88,7 +89,7 @@ test("a used budget survives the loss of the primary's pod", async () => {
 test("the former primary returns as a replica", async () => {
   const [host] = fleet.hosts;
   pods[0] = ["server", "sentinel"].map((role) => fleet.startValkey(role, host));
-  await eventually("it replicates", async () => /^slave[^]*connected/.test(await fleet.cli(host, 16379, "role")));
+  await until("it replicates", async () => /^slave[^]*connected/.test(await fleet.cli(host, 16379, "role")));
   await fleet.untilShared();
 });
 
@@ -98,13 +99,13 @@ test("sidecars follow a planned failover, and a Sentinel that announces it late 
   await untilSentinelsAgree(fleet.hosts);
   const [, sentinel] = pods[0];
   sentinel.kill("SIGSTOP");
-  await eventually("a failover starts", async () =>
+  await until("a failover starts", async () =>
     /OK/.test(await fleet.cli(others[0], 26379, "sentinel failover haptic")),
   );
   await untilSentinelsAgree(others, former);
   const primary = await primaryOf(others[0]);
   const scriptClients = async () => (await fleet.cli(primary, 16379, "client list")).match(/^id=\d+(?=.* cmd=eval)/gm);
-  await eventually("both sidecars use the new primary", async () => (await scriptClients())?.length === 2);
+  await until("both sidecars use the new primary", async () => (await scriptClients())?.length === 2);
   await fleet.untilShared();
 
   const before = await scriptClients();

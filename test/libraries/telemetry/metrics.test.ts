@@ -1,10 +1,11 @@
 /** Per-route metrics and the access log, from a real agent and HAProxy. */
 import { join } from "node:path";
 import * as assert from "uvu/assert";
+import { until } from "../../support/poll.ts";
 import { native } from "../annotations/fixtures.ts";
 import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { withEdge } from "../routes/site.ts";
-import { httpRoute, podSuite, until } from "../lifecycle/pod.ts";
+import { httpRoute, podSuite } from "../lifecycle/pod.ts";
 import { startSidecar } from "./sidecar.ts";
 
 const PORT = 15_558;

@@ -10,11 +10,12 @@ import * as assert from "uvu/assert";
 import { Pool } from "undici";
 import { parse } from "yaml";
 import { providePrometheus } from "../../parts/promtool.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { native } from "../annotations/fixtures.ts";
 import { backendRef } from "../gateway/objects.ts";
 import { ingress, startBackend, workload } from "../harness/index.ts";
-import { httpRoute, podSuite, until } from "../lifecycle/pod.ts";
+import { httpRoute, podSuite } from "../lifecycle/pod.ts";
 import { spawnSidecar } from "./sidecar.ts";
 
 const [PORT, PROMETHEUS] = [15_561, "127.0.0.1:15562"];

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pino } from "pino";
 import { SimulatedClock } from "xstate";
 import { runTelemetry } from "../../../src/telemetry/index.ts";
-import { until } from "../lifecycle/pod.ts";
+import { until } from "../../support/poll.ts";
 
 export async function startSidecar(port: number, options = {}) {
   const clock = new SimulatedClock();

@@ -9,8 +9,8 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createChecker, createSpawner } from "../../../src/haproxy/index.ts";
 import { cutBlocks, planFile } from "../../../src/plan/index.ts";
-import { until } from "../../e2e/agent/harness.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { until } from "../../support/poll.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 
 const parent = mkdtempSync(join(tmpdir(), "check-loop-"));

@@ -11,6 +11,7 @@ import {
   type WatchOptions,
   type WatchSignal,
 } from "../../../src/kube/index.ts";
+import { until } from "../../support/poll.ts";
 import { scriptedServer, type Exchange, type ScriptedServer } from "./scripted-server.ts";
 import { isFullTier } from "../../support/tier.ts";
 
@@ -66,8 +67,10 @@ class Bench {
   }
 
   async until(count: number): Promise<string[]> {
-    for (let i = 0; this.signals.length < count && i < 500; i++) await delay(10);
-    assert.ok(this.signals.length >= count, `expected ${count} signals, saw ${this.story.join("; ")}`);
+    await until(
+      () => `${count} signals, saw ${this.story.join("; ")}`,
+      () => this.signals.length >= count,
+    );
     return this.story;
   }
 

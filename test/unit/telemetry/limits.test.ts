@@ -4,8 +4,8 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parseRecord } from "../../../src/telemetry/record.ts";
 import { RouteMetrics } from "../../../src/telemetry/route-metrics.ts";
-import { until } from "../../libraries/lifecycle/pod.ts";
 import { startSidecar } from "../../libraries/telemetry/sidecar.ts";
+import { until } from "../../support/poll.ts";
 
 const PORT = 15_560;
 const datagram = (name, { reason = "-", status = 200 } = {}) =>

@@ -9,6 +9,7 @@ import { lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkS
 import { join, relative } from "node:path";
 import type { AgentState } from "../../../../src/agent/api.ts";
 import { agentPaths, requestAgent } from "../../../../src/agent/index.ts";
+import { until } from "../../../support/poll.ts";
 import { generator } from "../../../support/random.ts";
 import { TestController } from "../controller.ts";
 import {
@@ -21,7 +22,6 @@ import {
   setOf,
   startPod,
   startServers,
-  until,
 } from "../harness.ts";
 import { makeCase, type Case, type World } from "./cases.ts";
 import { rawClient, type Reply } from "./raw-client.ts";

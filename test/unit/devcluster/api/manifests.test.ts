@@ -1,17 +1,14 @@
 import { mkdtemp, rm, unlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startEmbeddedApi } from "../../../../src/devcluster/api/index.ts";
+import { until as poll } from "../../../support/poll.ts";
 
 const test = suite("manifests folder");
 
-const until = async (holds: () => boolean): Promise<void> => {
-  for (let i = 0; i < 150 && !holds(); i++) await sleep(20);
-  assert.ok(holds(), holds.toString());
-};
+const until = (holds: () => boolean) => poll(holds.toString(), holds);
 
 test("a folder is applied, followed as it changes, and a broken file keeps what it said", async () => {
   const folder = await mkdtemp(join(tmpdir(), "haptic-manifests-"));

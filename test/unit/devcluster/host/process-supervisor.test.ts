@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { ProcessSupervisor } from "../../../../src/devcluster/host/process-supervisor.ts";
+import { until } from "../../../support/poll.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "haptic-processes-"));
 test.after(() => rmSync(folder, { recursive: true, force: true }));
@@ -16,14 +17,6 @@ function isAlive(pid: number): boolean {
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
   } catch {
     return false;
-  }
-}
-
-async function until(what: string, condition: () => boolean, limitMs = 5_000): Promise<void> {
-  const end = performance.now() + limitMs;
-  while (!condition()) {
-    if (performance.now() > end) throw new Error(`not within ${limitMs} ms: ${what}`);
-    await new Promise((wake) => setTimeout(wake, 10));
   }
 }
 

@@ -6,6 +6,7 @@ import { devWorkloadsMachine, type DevWorkloadsEvent } from "../../../../machine
 import { type ApiObject, startEmbeddedApi } from "../../../../src/devcluster/api/index.ts";
 import { Workloads } from "../../../../src/devcluster/workloads/deployments.ts";
 import { createKubeClient, directConnection } from "../../../../src/kube/index.ts";
+import { until } from "../../../support/poll.ts";
 
 interface Slice extends ApiObject {
   readonly endpoints: readonly {
@@ -78,16 +79,6 @@ async function cluster(): Promise<{
       await api.close();
     },
   };
-}
-
-async function until<T>(what: string, look: () => T | undefined | false): Promise<T> {
-  const end = performance.now() + 5_000;
-  for (;;) {
-    const seen = look();
-    if (seen !== undefined && seen !== false) return seen;
-    if (performance.now() > end) throw new Error(`not within 5 s: ${what}`);
-    await new Promise((wake) => setTimeout(wake, 5));
-  }
 }
 
 const readyOf = (slice: Slice): string[] =>

@@ -6,8 +6,8 @@ import * as assert from "uvu/assert";
 import { createActor, createMachine } from "xstate";
 import { inspectFlag } from "../../../../src/cli/program/flags.ts";
 import { ActorStates, connectInspector, EventHistory, LiveFeed, RenderTraces } from "../../../../src/observe/index.ts";
-import { until } from "../../../e2e/agent/harness.ts";
 import { reserveRelay } from "../../../support/inspector-relay.ts";
+import { until } from "../../../support/poll.ts";
 
 const SECRET = "planted-5ecret-value";
 const lamp = createMachine({

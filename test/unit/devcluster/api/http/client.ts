@@ -1,6 +1,7 @@
 /** A small client for the tests of the embedded API's HTTP side. */
 import { request } from "node:http";
 import type { EmbeddedApi } from "../../../../../src/devcluster/api/index.ts";
+import { until as poll } from "../../../../support/poll.ts";
 
 export interface Answer {
   readonly status: number;
@@ -59,34 +60,24 @@ export function watch(api: EmbeddedApi, path: string): Promise<OpenWatch> {
   return new Promise((resolve, reject) => {
     const outgoing = request(api.url + path, (response) => {
       const lines: WatchLine[] = [];
-      const waiting = new Set<() => void>();
       let rest = "";
       response.setEncoding("utf8").on("data", (part: string) => {
         rest += part;
         const parts = rest.split("\n");
         rest = parts.pop() ?? "";
         for (const line of parts) lines.push(JSON.parse(line) as WatchLine);
-        for (const look of waiting) look();
       });
       const ended = new Promise<void>((done) => {
         response.once("close", done);
         response.once("error", () => done());
       });
-      const until = (count: number): Promise<readonly WatchLine[]> =>
-        new Promise((done, fail) => {
-          const timer = setTimeout(
-            () => fail(new Error(`only ${lines.length} of ${count} lines: ${JSON.stringify(lines)}`)),
-            3000,
-          );
-          const look = (): void => {
-            if (lines.length < count) return;
-            clearTimeout(timer);
-            waiting.delete(look);
-            done(lines.slice(0, count));
-          };
-          waiting.add(look);
-          look();
-        });
+      const until = async (count: number): Promise<readonly WatchLine[]> => {
+        await poll(
+          () => `${count} lines, got ${JSON.stringify(lines)}`,
+          () => lines.length >= count,
+        );
+        return lines.slice(0, count);
+      };
       resolve({ lines, until, ended, close: () => outgoing.destroy() });
     });
     outgoing.on("error", reject);
