@@ -1,20 +1,9 @@
 /** Controllers with their webhooks registered on an API server. HAProxy checks their output; there are no pods. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { pino } from "pino";
 import { Agent, request } from "undici";
-import { parse } from "yaml";
 import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
-import { startController } from "../../../src/controller/index.ts";
-import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
-import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
-import { createKubeClient, directConnection, findConnection } from "../../../src/kube/index.ts";
-import { until as poll } from "../../e2e/agent/harness.ts";
-import { testHaproxy } from "../../support/parts.ts";
+import { InProcessCluster } from "../../e2e/harness/in-process.ts";
+import { until } from "../../support/poll.ts";
 import { startRealPlane } from "../kube/real-plane.ts";
-
-export const until = (what, condition) => poll(what, condition, 90_000);
 
 export const ingress = (
   name,
@@ -48,18 +37,10 @@ function pathOf({ apiVersion, kind, metadata: { namespace } }) {
 
 /** `address` is a loopback address that no other test uses. */
 export async function startCluster(address, isReal = false) {
-  const folder = mkdtempSync(join(tmpdir(), "haptic-admission-"));
-  const api = isReal ? await startRealPlane(address) : await startEmbeddedApi({ host: address });
-  const url = api.url ?? `https://${address}:${api.port}`;
-  const connection = isReal ? await findConnection({ kubeconfig: api.kubeconfig }) : directConnection({ server: url });
-  const dispatcher = new Agent({ connect: { ca: api.ca } });
-  const closers: (() => unknown)[] = [
-    () => rmSync(folder, { recursive: true }),
-    () => api.close(),
-    () => dispatcher.close(),
-  ];
-  const authority = await createAuthority("test", new Date());
-  writeIdentity(folder, await authority.issue([address], "server"), authority);
+  const cluster = await new InProcessCluster().open(isReal ? await startRealPlane(address) : address);
+  const { url, plane, identities, webhookCertDir } = cluster;
+  const dispatcher = new Agent({ connect: { ca: plane?.ca } });
+  const put = (object) => cluster.apply(object);
 
   /** `verb`: create, update, apply, get or delete. */
   async function send(verb, object, query = "") {
@@ -70,7 +51,7 @@ export async function startCluster(address, isReal = false) {
       dispatcher,
       headers: {
         "content-type": verb === "apply" ? "application/apply-patch+yaml" : "application/json",
-        ...(isReal && { authorization: `Bearer ${api.adminToken}` }),
+        ...(isReal && { authorization: `Bearer ${plane.adminToken}` }),
       },
       body: method.startsWith("P") ? JSON.stringify(object) : undefined,
     });
@@ -81,16 +62,6 @@ export async function startCluster(address, isReal = false) {
       message: body.message,
       warnings: [response.headers.warning ?? []].flat().join("\n"),
     };
-  }
-
-  /** Applies an object, retrying until the API server serves its kind. */
-  async function put(object) {
-    let reply;
-    await until(
-      `${object.kind} is served`,
-      async () => (reply = await send("apply", object).catch(() => ({ code: 404 }))).code !== 404,
-    );
-    if (reply.code >= 300) throw new Error(reply.message);
   }
 
   /** The bundled libraries for the IngressClass `name`, in the namespace `name`. Objects labelled `unchecked` skip the webhook. */
@@ -111,22 +82,14 @@ export async function startCluster(address, isReal = false) {
     });
     for (const { object } of libraries) await put({ ...object, spec: { ...object.spec, validationTests: undefined } });
     await put(config);
-    const kube = createKubeClient(connection);
-    const controller = await startController({
-      kube,
+    const controller = await cluster.startReplica({
       namespace: name,
       configName: name,
-      agents: { tls: { dir: folder, serverName: "unused" } },
-      haproxyBinary: testHaproxy("3.4"),
-      webhook: { certDir: folder, host: address, port: 0, timeoutMs: 29_000, failurePolicy },
+      webhook: { certDir: webhookCertDir, host: address, port: 0, timeoutMs: 29_000, failurePolicy },
       debugPort: 0,
       metricsPort: 0,
       metricsHost: "127.0.0.1",
-      log: pino({ level: process.env.TEST_LOG ?? "silent" }),
     });
-    let closed;
-    const close = () => (closed ??= controller.close().then(() => kube.close()));
-    closers.push(close);
     await beforeReady(controller);
     await until("the controller is ready", () => controller.ready());
     const webhookUrl = `https://${address}:${controller.webhookPort}/validate`;
@@ -136,7 +99,7 @@ export async function startCluster(address, isReal = false) {
       sideEffects: "None",
       timeoutSeconds: 30,
       failurePolicy,
-      clientConfig: { url: webhookUrl, caBundle: btoa(authority.certificate) },
+      clientConfig: { url: webhookUrl, caBundle: btoa(identities.authority.certificate) },
       objectSelector: { matchExpressions: [{ key: "unchecked", operator: "DoesNotExist" }] },
       rules: [
         {
@@ -162,14 +125,13 @@ export async function startCluster(address, isReal = false) {
       await send("create", ingress("probe", { className: name }), "dryRun=All");
       return (await metric("haptic_webhook_requests_total")) > 0;
     });
-    return { ...controller, close, metric };
+    return { ...controller, metric };
   }
 
-  const crds = new URL("../../../crds/", import.meta.url);
-  for (const file of readdirSync(crds)) await put(parse(readFileSync(new URL(file, crds), "utf8")));
   await put(service("web"));
   const close = async () => {
-    for (const closer of closers.toReversed()) await closer();
+    await dispatcher.close();
+    await cluster.close();
   };
-  return { api, folder, ca: authority.certificate, send, put, install, close };
+  return { folder: cluster.root, send, put, install, close };
 }

@@ -9,8 +9,9 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { passwords, weakAuthority } from "../../libraries/checks/changes.ts";
 import { issue, secret } from "../../libraries/harness/index.ts";
+import { until } from "../../support/poll.ts";
 import { isFullTier } from "../../support/tier.ts";
-import { ingress, service, startCluster, until } from "./harness.ts";
+import { ingress, service, startCluster } from "./harness.ts";
 
 const templateSnippets = {
   "backend-directives-900-raw": { template: '{{ fallback(dig(ingress, "metadata", "annotations", "raw"), "") }}\n' },

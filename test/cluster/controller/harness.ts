@@ -1,12 +1,7 @@
 /** Controllers, an agent and a real HAProxy against an API server. On kube-apiserver the controllers are subject to RBAC. */
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
-import { pino } from "pino";
-import { parse } from "yaml";
-import { type ControllerHandle, startController } from "../../../src/controller/index.ts";
-import { createKubeClient, directConnection, ignoreNotFound } from "../../../src/kube/index.ts";
-import { makeIdentities, removeScratch, scratch, startPod, until } from "../../e2e/agent/harness.ts";
-import { testHaproxy } from "../../support/parts.ts";
+import { ignoreNotFound } from "../../../src/kube/index.ts";
+import { InProcessCluster, POD_LABELS } from "../../e2e/harness/in-process.ts";
+import { until } from "../../support/poll.ts";
 import type { Plane } from "../kube/plane.ts";
 import { tcpRelay } from "../kube/tcp-relay.ts";
 
@@ -28,9 +23,6 @@ const KINDS = {
   ServiceAccount: { apiVersion: "v1", resource: "serviceaccounts" },
 };
 type Kind = keyof typeof KINDS;
-
-// HAProxy runs in its pod's directory, where the bundled libraries also bind their internal sockets.
-process.env["HAPTIC_WORKER_SOCKET"] = "/proc/self/cwd/haproxy-worker.sock";
 
 export const targetOf = (kind: Kind, namespace = "default") => ({
   ...KINDS[kind],
@@ -57,26 +49,20 @@ ${more}
 
 export type Cluster = Awaited<ReturnType<typeof startCluster>>;
 
-export const startCluster: typeof setUp = (plane, podAddress) =>
-  setUp(plane, podAddress).catch(async (error: unknown) => {
-    await plane.close();
+/** `server`: a running API server, or a loopback address for an embedded one. */
+export async function startCluster(server: string | Plane, podAddress: string) {
+  const base = await new InProcessCluster().open(server);
+  return setUp(base, podAddress).catch(async (error: unknown) => {
+    await base.close();
     throw error;
   });
+}
 
-async function setUp(plane: Pick<Plane, "host" | "port" | "scheme" | "close"> & Partial<Plane>, podAddress: string) {
-  const connect = (host: string, token?: string) =>
-    createKubeClient(directConnection({ server: `${plane.scheme}://${host}`, ca: plane.ca, token }), {
-      backoff: { baseMs: 100, capMs: 1_000, livedMs: 10_000 },
-    });
-  const admin = connect(`${plane.host}:${plane.port}`, plane.adminToken);
-  const relay = await tcpRelay(plane.host, plane.port);
-  const root = scratch("cluster");
-  const identities = await makeIdentities(root);
-  const binary = testHaproxy("3.4")!;
-  const pod = await startPod({ binary, address: podAddress, identities, name: "haproxy", withoutAgent: true });
-  await until("HAProxy has started", () => pod.runtime("show version").then(Boolean, () => false));
-  await pod.startAgent();
-  const replicas = new Set<ControllerHandle>();
+async function setUp(base: InProcessCluster, podAddress: string) {
+  const { admin } = base;
+  const { protocol, hostname, port } = new URL(base.url);
+  const relay = await tcpRelay(hostname, Number(port));
+  const pod = await base.startPod("haproxy", podAddress);
 
   const cluster = {
     admin,
@@ -115,7 +101,10 @@ async function setUp(plane: Pick<Plane, "host" | "port" | "scheme" | "close"> & 
     async define(kind: Kind, versions: string[], properties: object) {
       const plural = KINDS[kind].resource;
       const schema = { openAPIV3Schema: { type: "object", properties } };
-      await cluster.put("CustomResourceDefinition", `${plural}.example.com`, {
+      await base.define({
+        apiVersion: KINDS.CustomResourceDefinition.apiVersion,
+        kind: "CustomResourceDefinition",
+        metadata: { name: `${plural}.example.com` },
         spec: {
           group: "example.com",
           scope: "Namespaced",
@@ -129,41 +118,23 @@ async function setUp(plane: Pick<Plane, "host" | "port" | "scheme" | "close"> & 
           })),
         },
       });
-      await cluster.until(`${plural} are served`, async () =>
-        (await admin.resources(`example.com/${versions[0]}`)).some((each) => each.kind === kind),
-      );
     },
     configure: (spec: object) =>
       cluster.put("HAProxyTemplateConfig", "main", {
-        spec: { podSelector: { matchLabels: { app: "haproxy" } }, ...spec },
+        spec: { podSelector: { matchLabels: POD_LABELS }, ...spec },
       }),
     async startReplica(identity: string) {
-      const kube = connect(`127.0.0.1:${relay.port}`, plane.powerlessToken);
       let level = "info";
-      const handle = await startController({
-        kube,
+      const replica = await base.startReplica({
+        kube: base.connect(`${protocol}//127.0.0.1:${relay.port}`, base.plane?.powerlessToken, {
+          backoff: { baseMs: 100, capMs: 1_000, livedMs: 10_000 },
+        }),
         identity,
-        namespace: "default",
         configName: "main",
-        agents: { tls: { dir: identities.controllerDir, serverName: "haptic-agent.haptic.svc" } },
-        haproxyBinary: binary,
         leaseTimes: { leaseDuration: "5s", renewDeadline: "4s", retryPeriod: "500ms" },
         logLevel: { get: () => level, set: (next) => void (level = next) },
-        log: pino({ level: process.env["TEST_LOG"] ?? "silent" }),
       });
-      const replica = {
-        ...handle,
-        kube,
-        level: () => level,
-        leads: () => "coordinator" in handle.states(),
-        async close() {
-          replicas.delete(replica);
-          await handle.close();
-          await kube.close();
-        },
-      };
-      replicas.add(replica);
-      return replica;
+      return Object.assign(replica, { level: () => level });
     },
     response: () =>
       fetch(`http://${podAddress}:8080/`, { headers: { connection: "close" } }).then(
@@ -173,31 +144,17 @@ async function setUp(plane: Pick<Plane, "host" | "port" | "scheme" | "close"> & 
     serves: (body: string) =>
       cluster.until(`HAProxy responds with ${body}`, async () => (await cluster.response()) === body),
     until: (what: string, condition: () => boolean | Promise<boolean>) =>
-      until(what, condition, 20_000).catch((error: Error) => {
-        throw new Error(`${error.message}; faults: ${JSON.stringify([...replicas].flatMap((each) => each.faults()))}`);
-      }),
+      until(() => `${what}; faults: ${JSON.stringify([...base.running].flatMap((each) => each.faults()))}`, condition),
     async close() {
-      for (const replica of replicas) await replica.close();
-      await Promise.all([pod.close(), admin.close(), relay.close()]);
-      await plane.close();
-      removeScratch(root);
+      await base.close();
+      await relay.close();
     },
   };
 
-  const crds = join(import.meta.dirname, "../../../crds");
-  for (const file of readdirSync(crds))
-    await admin.create(KINDS.CustomResourceDefinition, parse(readFileSync(join(crds, file), "utf8")));
-  await until("the CRDs are served", async () => (await admin.resources(HAPTIC)).length === readdirSync(crds).length);
   await cluster.grant("coordination.k8s.io");
   await cluster.put("ClusterRoleBinding", "haptic", {
     roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "haptic" },
     subjects: [{ kind: "User", name: "dev" }],
   });
-  await cluster.put("ServiceAccount", "default");
-  await cluster.put("Pod", "haproxy", {
-    metadata: { labels: { app: "haproxy" } },
-    spec: { containers: [{ name: "agent", image: "haptic" }] },
-  });
-  await cluster.patch("Pod", "haproxy", { status: { phase: "Running", podIP: podAddress } }, "status");
   return cluster;
 }

@@ -2,17 +2,16 @@
  * Runs the bundled libraries and two simulated pods against the embedded API. The controller's clock moves only when a
  * test advances it.
  */
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseAllDocuments } from "yaml";
 import { createController } from "../../../src/controller/compose.ts";
 import { createCompiler } from "../../../src/controller/config/compiler.ts";
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { createKubeClient, directConnection } from "../../../src/kube/index.ts";
-import { CONFIG, emptyConfig, ROOT, withLibraries } from "../../e2e/harness/configuration.ts";
+import { CONFIG, emptyConfig, withLibraries } from "../../e2e/harness/configuration.ts";
+import { readObjects } from "../../e2e/harness/in-process.ts";
 import { gateway, listener } from "../../libraries/gateway/objects.ts";
 import { FakeAgent, makeWorld } from "../../simulation/world.ts";
+import { until } from "../../support/poll.ts";
 
 const GROUPS = {
   Gateway: "gateway.networking.k8s.io/v1",
@@ -135,12 +134,8 @@ export async function startStage(host: string, spec = {}) {
     },
   };
 
-  const files = [...readdirSync(join(ROOT, "crds")).map((file) => `crds/${file}`), "examples/gateway/crds.yaml"];
-  for (const file of files)
-    for (const document of parseAllDocuments(readFileSync(join(ROOT, file), "utf8"))) stage.put(document.toJS());
-  const isEstablished = ({ status }) =>
-    status?.conditions?.some(({ type, status }) => type === "Established" && status === "True");
-  while (!api.objects.list("apiextensions.k8s.io/v1", "CustomResourceDefinition").every(isEstablished)) await sleep(5);
+  stage.put(...readObjects("crds/*.yaml"), ...readObjects("examples/gateway/crds.yaml"));
+  await until("the CRDs are served", () => api.objects.serves(GROUPS.HTTPRoute, "HTTPRoute"));
   const own = emptyConfig();
   // Disable leader election, because jumps of the simulated clock would expire the Lease.
   Object.assign(own.spec, { controller: { leaderElection: { enabled: false } }, ...spec });

@@ -1,37 +1,16 @@
-/** Runs a controller with the bundled libraries against the embedded API server, real agents and real HAProxies. */
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
-import { createServer } from "node:http";
-import type { Server } from "node:http";
-import { parse } from "yaml";
-import { pino } from "pino";
+/** One in-process controller with the bundled libraries and real HAProxy pods, and Ingresses for it to serve. */
+import { createServer, type Server } from "node:http";
 import type { BasicCredentials } from "../../../src/agent/client.ts";
-import { agentPaths } from "../../../src/agent/index.ts";
-import { startController } from "../../../src/controller/index.ts";
-import type { ControllerHandle } from "../../../src/controller/index.ts";
-import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { AllowList } from "../../../src/httpcontent/index.ts";
-import { createKubeClient, directConnection } from "../../../src/kube/index.ts";
-import { testHaproxy } from "../../support/parts.ts";
-import { makeIdentities, removeScratch, scratch, startPod, until } from "../agent/harness.ts";
-import type { Identities, Pod } from "../agent/harness.ts";
+import { ingress, service, slice } from "../../unit/examples/objects.ts";
+import type { Pod } from "../agent/harness.ts";
 import { emptyConfig, exampleConfig, withLibraries } from "../harness/configuration.ts";
+import { InProcessCluster } from "../harness/in-process.ts";
 
-export { until } from "../agent/harness.ts";
+export { until } from "../../support/poll.ts";
 
-export interface Stage {
-  readonly api: EmbeddedApi;
-  readonly pods: readonly Pod[];
-  readonly identities: Identities;
-  readonly controller: () => ControllerHandle;
-  counters(): Counters;
-  /** Starts another HAProxy pod, with an empty directory. */
-  addPod(): Promise<Pod>;
-  /** Ends the controller and starts another one, as a restart does. */
-  restartController(): Promise<void>;
-  close(): Promise<void>;
-}
+export type Stage = Awaited<ReturnType<typeof startStage>>;
 
 export interface Counters {
   readonly applies: number;
@@ -59,85 +38,35 @@ interface StageOptions {
 }
 
 /** `prefix` is a loopback network that only this test uses, such as `127.92.1`. */
-export async function startStage(prefix: string, options: StageOptions = {}): Promise<Stage> {
-  const { pods: podCount = 1, legacy, example = false } = options;
-  const root = scratch("controller");
-  const identities = await makeIdentities(root);
-  const api = await startEmbeddedApi({ host: `${prefix}.1` });
-  const binary = testHaproxy("3.4");
-  if (binary === undefined) throw new Error("HAProxy 3.4 is not installed");
-  const crds = new URL("../../../crds/", import.meta.url);
-  for (const crd of readdirSync(crds)) {
-    api.objects.apply(parse(readFileSync(new URL(crd, crds), "utf8")) as object);
-  }
-  await until("the configuration's kinds are served", () => {
-    try {
-      return api.objects.list("haproxy-haptic.org/v1alpha1", "HAProxyTemplateConfig").length === 0;
-    } catch {
-      return false;
-    }
-  });
+export async function startStage(prefix: string, { pods: podCount = 1, legacy, example = false }: StageOptions = {}) {
+  const cluster = await new InProcessCluster().open(`${prefix}.1`);
   const { libraries, config } = example ? { libraries: [], config: exampleConfig() } : withLibraries([], emptyConfig());
-  for (const object of [...libraries, config]) api.objects.apply(object);
+  for (const object of [...libraries, config]) cluster.api.objects.apply(object);
   const pods: Pod[] = [];
-  const startNextPod = async (): Promise<Pod> => {
+  /** Starts another HAProxy pod, with an empty directory. */
+  const addPod = async (): Promise<Pod> => {
     const index = pods.length;
-    const address = `${prefix}.${11 + index}`;
-    const name = `haproxy-${index}`;
-    // The configuration reads the socket path from the environment, as it does in a pod.
-    process.env["HAPTIC_WORKER_SOCKET"] = agentPaths({ baseDir: join(root, name) }).workerSocket;
-    pods.push(await startPod({ binary, address, identities, name, ...(legacy && { basic: legacy.credentials }) }));
-    addPod(api, `haproxy-${index}`, address);
+    pods.push(await cluster.startPod(`haproxy-${index}`, `${prefix}.${11 + index}`, { basic: legacy?.credentials }));
     return pods[index]!;
   };
-  while (pods.length < podCount) await startNextPod();
+  while (pods.length < podCount) await addPod();
   const start = () =>
-    startController({
-      kube: createKubeClient(directConnection({ server: api.url })),
-      namespace: "default",
-      configName: CONFIG_NAME,
-      agents:
-        legacy === undefined
-          ? { tls: { dir: identities.controllerDir, serverName: "haptic-agent.haptic.svc" } }
-          : { basicSecret: legacy.secret },
-      haproxyBinary: binary,
+    cluster.startReplica({
       debugPort: 0,
       httpAllowList: new AllowList("127.0.0.1"),
-      log: pino({ level: process.env["TEST_LOG"] ?? "silent" }),
+      ...(legacy && { agents: { basicSecret: legacy.secret } }),
     });
   let controller = await start();
-  return {
-    api,
+  return Object.assign(cluster, {
     pods,
-    identities,
-    addPod: startNextPod,
+    addPod,
     controller: () => controller,
     counters: () => controller.variables["counters"]?.() as Counters,
-    restartController: async () => {
+    async restartController() {
       await controller.close();
       controller = await start();
     },
-    close: async () => {
-      await controller.close();
-      for (const pod of pods) await pod.close();
-      await api.close();
-      removeScratch(root);
-    },
-  };
-}
-
-function addPod(api: EmbeddedApi, name: string, address: string): void {
-  api.objects.create({
-    apiVersion: "v1",
-    kind: "Pod",
-    metadata: { name, namespace: "default", labels: { "app.kubernetes.io/component": "loadbalancer" } },
-    spec: { containers: [{ name: "agent", image: "haptic", ports: [{ name: "agent", containerPort: 5555 }] }] },
   });
-  api.objects.patch(
-    { apiVersion: "v1", kind: "Pod", name },
-    { status: { phase: "Running", podIP: address } },
-    "status",
-  );
 }
 
 /** Creates the IngressClass, a Service, its endpoints and an Ingress that routes `host` to it. */
@@ -154,42 +83,15 @@ export function addHost(
     metadata: { name: "haptic" },
     spec: { controller: "haproxy-haptic.org/ingress" },
   });
-  api.objects.apply({
-    apiVersion: "v1",
-    kind: "Service",
-    metadata: { name, namespace: "default" },
-    spec: { ports: [{ name: "http", port: 80, targetPort: port, protocol: "TCP" }] },
-  });
+  api.objects.apply(service(name, [{ name: "http", port: 80, targetPort: port }]));
   setEndpoints(api, name, endpoints, port);
-  api.objects.apply({
-    apiVersion: "networking.k8s.io/v1",
-    kind: "Ingress",
-    metadata: { name, namespace: "default" },
-    spec: {
-      ingressClassName: "haptic",
-      rules: [
-        {
-          host,
-          http: { paths: [{ path: "/", pathType: "Prefix", backend: { service: { name, port: { number: 80 } } } }] },
-        },
-      ],
-    },
-  });
+  const route = ingress(name, host, [{ service: name }], { ingressClassName: "haptic" });
+  api.objects.apply({ ...route, metadata: { name, namespace: "default" } });
 }
 
-export function setEndpoints(api: EmbeddedApi, name: string, endpoints: readonly string[], port: number): void {
-  api.objects.apply({
-    apiVersion: "discovery.k8s.io/v1",
-    kind: "EndpointSlice",
-    metadata: { name: `${name}-1`, namespace: "default", labels: { "kubernetes.io/service-name": name } },
-    addressType: "IPv4",
-    endpoints: endpoints.map((address, index) => ({
-      addresses: [address],
-      conditions: { ready: true },
-      targetRef: { kind: "Pod", name: `${name}-${index}`, namespace: "default" },
-    })),
-    ports: [{ name: "http", port, protocol: "TCP" }],
-  });
+export function setEndpoints(api: EmbeddedApi, name: string, addresses: readonly string[], port: number): void {
+  const endpoints = addresses.map((address, index) => ({ address, pod: `${name}-${index}` }));
+  api.objects.apply(slice(name, endpoints, [{ name: "http", port }]));
 }
 
 /** Starts servers that respond with their address. */
