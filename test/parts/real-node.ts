@@ -60,12 +60,17 @@ function lacking(commands: Readonly<Record<string, string>>): string | undefined
   return undefined;
 }
 
+function hasMemoryController(): boolean {
+  const v2 = "/sys/fs/cgroup/cgroup.controllers";
+  return existsSync(v2) ? /\bmemory\b/.test(readFileSync(v2, "utf8")) : existsSync("/sys/fs/cgroup/memory");
+}
+
 /** Why no real node can be started here, or undefined. */
 export function nodeObstacle(): string | undefined {
   const fault = lacking({ ...COMMANDS, ...BUILDERS });
   if (fault !== undefined) return fault;
   if (!existsSync("/usr/lib/cni/bridge")) return "needs CNI plugins (Debian package containernetworking-plugins)";
-  if (!existsSync("/sys/fs/cgroup/memory")) return "needs control groups of version 1";
+  if (!hasMemoryController()) return "needs the memory controller of cgroup v1 or v2";
   return existsSync(HAPROXY) ? undefined : "HAProxy 3.4 is not here";
 }
 

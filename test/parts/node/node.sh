@@ -41,11 +41,7 @@ start() {
   mkdir -p "$dir"/{etc,log,cni,run,kubelet,var-lib-cni,podlogs}; cg=/box-$(basename "$dir")
   [ -s "$dir/box.pid" ] && kill -0 "$(cat "$dir/box.pid")" 2>/dev/null && { echo "already running" >&2; exit 1; }
   echo "$cg" > "$dir/cgroup"
-  local c
-  for c in /sys/fs/cgroup/*/; do          # one parent cgroup in every v1 hierarchy (and in cgroup2, where it is harmless)
-    mkdir -p "$c$cg"
-    case $c in */cpuset/) cat "$c/cpuset.cpus" > "$c$cg/cpuset.cpus"; cat "$c/cpuset.mems" > "$c$cg/cpuset.mems";; esac
-  done
+  "$here/cgroup.sh" create "$cg"
   cat > "$dir/etc/init.sh" <<'I'
 # pid 1 of the box: private mounts, then wait (bash reaps the orphans)
 set -e
@@ -179,12 +175,7 @@ stop() {
     for i in $(seq 100); do kill -0 "$(cat "$dir/box.pid")" 2>/dev/null || break; sleep 0.05; done
     rm -f "$dir/outer.pid" "$dir/box.pid"
   fi
-  [ -s "$dir/cgroup" ] || exit 0
-  for i in $(seq 40); do                   # a cgroup can be removed once its last process is reaped
-    find /sys/fs/cgroup/*"$(cat "$dir/cgroup")" -depth -type d -exec rmdir {} + 2>/dev/null || true
-    ls -d /sys/fs/cgroup/*"$(cat "$dir/cgroup")" >/dev/null 2>&1 || break
-    sleep 0.1
-  done
+  [ ! -s "$dir/cgroup" ] || "$here/cgroup.sh" remove "$(cat "$dir/cgroup")"
 }
 
 status() { # all processes of the box by name: count, RSS
