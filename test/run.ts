@@ -8,7 +8,7 @@ import { findAffected } from "./support/runner/affected.ts";
 import { listChanged, watchFiles } from "./support/runner/changes.ts";
 import { type TestFile, type Tier, TIERS } from "./support/runner/directives.ts";
 import { execute, type FileResult, killAll } from "./support/runner/execute.ts";
-import { failMissingParts } from "./support/runner/missing-parts.ts";
+import { failMissingParts, PRIVILEGES } from "./support/runner/missing-parts.ts";
 import { printResult, printRows, printSummary } from "./support/runner/output.ts";
 import { selectFiles } from "./support/runner/select.ts";
 
@@ -20,6 +20,7 @@ interface Options {
   readonly list?: boolean;
   readonly limit?: string;
   readonly json?: string;
+  readonly strict?: boolean;
   readonly allowMissing?: readonly string[];
 }
 
@@ -45,7 +46,10 @@ async function runInParallel(
 }
 
 /** Runs the files and prints the summary. Returns whether all passed. */
-async function runTests(tests: readonly TestFile[], { tier, json, allowMissing }: Options): Promise<boolean> {
+async function runTests(
+  tests: readonly TestFile[],
+  { tier, json, strict, allowMissing = [] }: Options,
+): Promise<boolean> {
   const needed = new Set(tests.flatMap((test) => [...test.needs, ...(tier === "full" ? test.fullNeeds : [])]));
   if (needed.size > 0) await (await import("./support/runner/provide.ts")).provideParts(needed, tier);
 
@@ -67,7 +71,9 @@ async function runTests(tests: readonly TestFile[], { tier, json, allowMissing }
   const rows = results.flatMap((result) => result.rows);
   if (rows.length > 0) printRows(rows);
   if (json !== undefined) writeFileSync(json, `${JSON.stringify(rows, null, 2)}\n`);
-  return printSummary(tier === "ci" ? results.map((result) => failMissingParts(result, allowMissing ?? [])) : results);
+  if (!strict && tier !== "ci") return printSummary(results);
+  const allowed = strict ? allowMissing : [...PRIVILEGES, ...allowMissing];
+  return printSummary(results.map((result) => failMissingParts(result, allowed)));
 }
 
 /**
@@ -128,6 +134,7 @@ await new Command("npm test --")
   .option("--list", "list the files with their tiers and parts")
   .option("--limit <seconds>", "replace each file's time limit")
   .option("--json <file>", "save the rows of benchmarks")
+  .option("--strict", "fail every test that would be skipped, also for lack of root")
   .option(
     "--allow-missing <parts>",
     "skip the tests of these parts if they are missing",

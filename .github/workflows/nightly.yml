@@ -4,20 +4,22 @@ on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
 
 jobs:
   full:
-    # The tests on a real node need cgroup v1 and are skipped without it. FULL_TIER_RUNNER names a runner that has it.
     runs-on: ${{ vars.FULL_TIER_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 360
     container:
       image: node:24-bookworm
       options: --privileged --init
-      # containerd cannot keep its overlay mounts on the container's own overlay file system.
-      volumes: [/tmp]
+      volumes:
+        # containerd cannot keep its overlay mounts on the container's own overlay file system.
+        - /tmp
+        - /lib/modules:/lib/modules:ro
     steps:
       # The upgrade tests build earlier commits.
       - uses: actions/checkout@v4
@@ -35,7 +37,12 @@ jobs:
         run: |
           apt-get update
           apt-get install -y --no-install-recommends chromium lua-check iproute2 wrk nghttp2-client containerd runc \
-            containernetworking-plugins nftables iptables conntrack socat buildah debootstrap patchelf python3-venv python3-pip
+            containernetworking-plugins nftables iptables conntrack socat buildah debootstrap patchelf python3-venv python3-pip kmod
+      - name: Let the real node filter the traffic on its pods' bridge
+        run: test -e /proc/sys/net/bridge || modprobe br_netfilter
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm ci
-      - run: npm run test:full
+      - run: npm run test:full -- --strict
+        env:
+          # As in `npm run test:install`. Without it, the slowest installation tests are skipped.
+          HAPTIC_INSTALL_REQUESTS: 50000

@@ -12,8 +12,11 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
 
+  full:
+    uses: ./.github/workflows/nightly.yml
+
   build:
-    needs: ci
+    needs: [ci, full]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:

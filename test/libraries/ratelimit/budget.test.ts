@@ -1,4 +1,3 @@
-// runner: tier full
 // runner: needs haproxy, valkey
 // runner: limit 300 s
 import { once } from "node:events";

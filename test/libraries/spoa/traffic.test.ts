@@ -1,4 +1,3 @@
-// runner: tier full
 // runner: needs haproxy, spop
 import { spawn } from "node:child_process";
 import { once } from "node:events";

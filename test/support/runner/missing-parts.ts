@@ -1,14 +1,15 @@
 /**
- * In the `ci` tier, a test that was skipped for a missing "part" (an external dependency, such as helm) is a failure.
+ * In the `ci` tier and with `--strict`, a test that was skipped for a missing "part" (an external dependency, such as
+ * helm) is a failure.
  */
 import type { FileResult } from "./execute.ts";
 
-/** Privileges cannot be installed, so tests that lack them stay skipped. */
-const PRIVILEGES = ["needs root", "needs a network namespace"];
+/** Privileges cannot be installed, so the `ci` tier skips tests that lack them. */
+export const PRIVILEGES = ["needs root", "needs a network namespace"];
 
 /** Turns skips into failures, except those whose reason mentions one of the `allowed` parts. */
 export function failMissingParts(result: FileResult, allowed: readonly string[]): FileResult {
-  const excuses = [...PRIVILEGES, ...allowed].filter((name) => name !== "").map((name) => name.toLowerCase());
+  const excuses = allowed.filter((name) => name !== "").map((name) => name.toLowerCase());
   const { kept = [], failing = [] } = Object.groupBy(result.skips, ({ reason }) =>
     excuses.some((name) => reason.toLowerCase().includes(name)) ? "kept" : "failing",
   );

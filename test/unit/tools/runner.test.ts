@@ -38,6 +38,17 @@ test("a missing part fails the ci tier, unless the flag names it", () => {
   assert.equal(run(missing, ["--tier=ci", "--allow-missing=helm,chromium"]), skipped);
 });
 
+test("--strict fails a test that lacks a part or root, which the full tier otherwise skips", () => {
+  const [skipped, failed] = [
+    [0, "1 passed, 0 failed, 1 skipped"],
+    [1, "1 passed, 1 failed, 0 skipped"],
+  ];
+  assert.equal(run('"needs containerd"', ["--tier=full"]), skipped);
+  assert.equal(run('"needs containerd"', ["--tier=full", "--strict"]), failed);
+  assert.equal(run('"needs root"', ["--tier=ci"]), skipped);
+  assert.equal(run('"needs root"', ["--tier=ci", "--strict"]), failed);
+});
+
 needing(test, missingHaproxy("3.4"))("tests use an HAProxy on PATH when the cache is empty", () => {
   mkdirSync(join(folder, "bin"));
   symlinkSync(testHaproxy("3.4")!, join(folder, "bin", "haproxy"));

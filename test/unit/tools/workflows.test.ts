@@ -5,6 +5,7 @@ import { spawnSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { test } from "uvu";
+import { parse } from "yaml";
 import manifest from "../../../package.json" with { type: "json" };
 import { missingPrograms, programPath } from "../../parts/programs.ts";
 import { needing } from "../../support/skip.ts";
@@ -23,6 +24,15 @@ test("the workflows, .ci/run and the scripts call only scripts that exist", () =
   const calls = [...[...texts, ...Object.values(manifest.scripts)].join("\n").matchAll(/npm run (?:-s )?([\w:-]+)/g)];
   assert.ok(calls.length > 0);
   for (const [, script] of calls) assert.ok(script in manifest.scripts, script);
+});
+
+test("a release is built only after the checks and the full tier, in which no test may be skipped", () => {
+  const read = (path: string) => parse(readFileSync(resolve(root, path), "utf8"));
+  const { jobs } = read(".github/workflows/release.yml");
+  const commands = jobs.build.needs
+    .flatMap((name: string) => Object.values(read(jobs[name].uses).jobs))
+    .flatMap(({ steps }) => steps.map(({ run }) => run));
+  for (const command of [".ci/run", "npm run test:full -- --strict"]) assert.ok(commands.includes(command), command);
 });
 
 test.run();
