@@ -139,9 +139,8 @@ export class ApplyHandler {
   async write(id: number): Promise<void> {
     const context = this.#context(id);
     const set = context.set!;
-    context.entry = changes.entryOf(this.#store, context.manifest, set, "operate", this.#planId(context));
+    context.entry = await changes.writeEntry(this.#store, context.manifest, set, "operate", this.#planId(context));
     context.ops = context.entry.ops;
-    await changes.writeEntry(this.#store, context.entry, set);
     context.marks.written = this.#options.monotonic();
   }
 
@@ -185,9 +184,8 @@ export class ApplyHandler {
       const set = context.set!;
       if (this.#store.model.pendingReload === null) await this.#store.checkpoint();
       const manifest = { ...context.manifest, in_place_ops: await this.#inPlaceOps(context.manifest) };
-      context.entry = changes.entryOf(this.#store, manifest, set, "scheduled", this.#planId(context));
+      context.entry = await changes.writeEntry(this.#store, manifest, set, "scheduled", this.#planId(context));
       context.ops = context.entry.ops;
-      await changes.writeEntry(this.#store, context.entry, set);
       context.marks.written = this.#options.monotonic();
       const { outcomes } = await changes.operateEntry(this.#store, context.entry, set);
       context.outcomes = outcomes;

@@ -123,14 +123,13 @@ export function fitsWorker(store: StateStore, manifest: Manifest): boolean {
   return checksum === undefined || checksum === "" || held === "" || checksum === held;
 }
 
-/** The journal entry for a staged change. */
-export function entryOf(
-  store: StateStore,
-  manifest: Manifest,
-  set: StagedSet,
-  mode: "operate" | "scheduled",
-  planId = manifest.plan_id,
-): EntryRecord {
+type EntryMode = "operate" | "scheduled";
+
+/**
+ * The journal entry for a staged change. It must be appended at once: if a later record is checkpointed first, the
+ * entry counts as part of that checkpoint.
+ */
+function entryOf(store: StateStore, manifest: Manifest, set: StagedSet, mode: EntryMode, planId: string): EntryRecord {
   const scheduled = mode === "scheduled";
   const inPlace = scheduled && !fitsWorker(store, manifest) ? [] : manifest.in_place_ops;
   const ops = scheduled ? inPlace : [...manifest.ops, ...inPlace, ...(manifest.op_batches ?? []).flat()];
@@ -155,15 +154,22 @@ export function entryOf(
 }
 
 /**
- * Writes the entry to the journal. A large set is checkpointed at once, with a reload marked as pending until its
+ * Writes a staged change to the journal, and returns its entry. A large set is checkpointed at once, with a reload marked as pending until its
  * operations finish. After this step, crash recovery arrives at the new set.
  */
-export async function writeEntry(store: StateStore, entry: EntryRecord, set: StagedSet): Promise<void> {
+export async function writeEntry(
+  store: StateStore,
+  manifest: Manifest,
+  set: StagedSet,
+  mode: EntryMode,
+  planId = manifest.plan_id,
+): Promise<EntryRecord> {
+  if (set.large) await store.checkpoint();
+  const entry = entryOf(store, manifest, set, mode, planId);
   if (!set.large) {
     store.begin(entry, set.changes, set.blocks);
-    return;
+    return entry;
   }
-  await store.checkpoint();
   const former = store.model.rollbackSet ?? store.tree.lastCheckpoint?.name ?? null;
   const before = snapshotOf(store.model);
   store.begin(entry, set.changes, []);
@@ -179,6 +185,7 @@ export async function writeEntry(store: StateStore, entry: EntryRecord, set: Sta
     store.abandon(before);
     throw error;
   }
+  return entry;
 }
 
 export interface Operated {
@@ -241,15 +248,13 @@ export async function requireReload(
 }
 
 /** Writes a file set that needs a reload. The previous set is kept for rollback. */
-export async function takeForReload(
+export function takeForReload(
   store: StateStore,
   manifest: Manifest,
   set: StagedSet,
   planId = manifest.plan_id,
 ): Promise<EntryRecord> {
-  const entry = entryOf(store, { ...manifest, in_place_ops: [] }, { ...set, large: true }, "scheduled", planId);
-  await writeEntry(store, entry, { ...set, large: true });
-  return entry;
+  return writeEntry(store, { ...manifest, in_place_ops: [] }, { ...set, large: true }, "scheduled", planId);
 }
 
 /** Asks the master to reload, once. Throws a retriable MasterError while it is busy or re-executing itself. */

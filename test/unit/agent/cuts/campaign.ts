@@ -220,8 +220,7 @@ class Campaign {
     if (outcome.kind !== "change") throw new Error(`the apply was not taken: ${JSON.stringify(outcome)}`);
     const scheduled = outcome.way === "scheduled";
     if (scheduled && store.model.pendingReload === null) await store.checkpoint();
-    const entry = changes.entryOf(store, manifest, outcome.set, scheduled ? "scheduled" : "operate");
-    await changes.writeEntry(store, entry, outcome.set);
+    const entry = await changes.writeEntry(store, manifest, outcome.set, scheduled ? "scheduled" : "operate");
     try {
       await changes.operateEntry(store, entry, outcome.set);
       changes.commitEntry(store, entry, outcome.set);

@@ -16,6 +16,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { takeForReload } from "../../../../src/agent/apply/steps.ts";
 import { rootDigest } from "../../../../src/agent/state/digests.ts";
 import { bootstrapModel } from "../../../../src/agent/lifecycle/bootstrap.ts";
 import { StateStore } from "../../../../src/agent/state/state-store.ts";
@@ -259,6 +260,22 @@ test("a fold takes megabytes that stay from the former file, and refuses one tha
   assert.ok(readFileSync(file).equals(Buffer.concat(pieces.toSpliced(2, 0, Buffer.from("the second")))));
   truncateSync(file, 2_000_000);
   assert.match(await foldWith("third").then(() => "folded", String), "maps/b.map is shorter than it was");
+  store.close();
+});
+
+test("a reload gets its own files although a server's deletion is checkpointed at the same time", async () => {
+  const base = await twoSets();
+  const store = holdingAt(base);
+  await store.recover();
+  const token = { leader_epoch: 1, render_seq: 1 };
+  store.append({ type: "token", seq: store.nextSeq(), token });
+  const running = store.checkpoint();
+  const changes = new Map([["maps/b.map", textFile("maps/b.map", "third\n")]]);
+  const taking = takeForReload(store, { plan_id: "p3", token }, { changes, removed: [] });
+  store.append({ type: "deleted", seq: store.nextSeq(), names: ["web/one"] });
+  await Promise.all([running, taking]);
+  assert.is(store.tree.lastCheckpoint!.planId, "p3");
+  assert.is(readFileSync(join(base, "current/maps/b.map"), "utf8"), "third\n");
   store.close();
 });
 
