@@ -30,6 +30,7 @@ const flagSpecs = {
     multiple: true,
     help: "Also render with the objects in this file or directory, and fail if one would be quarantined",
   },
+  "resources-from-cluster": { help: "Not supported; save the objects with kubectl and pass --resources" },
   ...connectionFlags,
   namespace: { ...connectionFlags.namespace, default: "haptic" },
   release: { value: "name", default: "haptic", help: "Name of the release" },
@@ -71,6 +72,11 @@ export const command = defineCommand({
   epilog:
     "It changes nothing in the cluster. Exit codes: 0 passed; 1 the values, a template, a test or a resource failed; 2 usage error.",
   async run(flags) {
+    if (flags["resources-from-cluster"])
+      throw new UsageError(
+        "--resources-from-cluster is not supported",
+        "Save the watched objects with `kubectl get KINDS -A -o yaml`, and pass that file with --resources.",
+      );
     const { namespace, "schema-dir": schemaDirs, "expect-chart-version": expected } = flags;
     const release = readRelease(flags);
     const config = findConfig(release, expected);

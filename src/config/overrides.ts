@@ -12,6 +12,8 @@ import { checkSettings, type Finding } from "./setting-checks.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
 
 type Member = HAProxyTemplateConfig | HAProxyTemplateLibrary;
+/** Without a kind, a finding is a warning. */
+type KindedFinding = Finding & Partial<Pick<ConfigProblem, "kind">>;
 
 const settingsOf = ({ spec }: Member): JsonMap => (spec.templatingSettings?.extraContext ?? {}) as JsonMap;
 const mergeSettings = (members: readonly Member[]): JsonMap =>
@@ -27,9 +29,14 @@ function templateText({ spec }: Member): string {
  * Warns about a setting that is given under both its former and its current name, and about one that has no effect
  * unless the user's own templates read it.
  */
-function checkRenamedSettings(own: JsonMap, defaults: JsonMap, bundledDefaults: JsonMap, ownText: string): Finding[] {
+function checkRenamedSettings(
+  own: JsonMap,
+  defaults: JsonMap,
+  bundledDefaults: JsonMap,
+  ownText: string,
+): KindedFinding[] {
   const read = new Set(ownText.match(/(?<=extraContext\W{1,4}(?:dig\W{1,2})?)\w+/g));
-  return readRenamedSettings(defaults).flatMap(([path, { to, hint, accepts = [] }]) => {
+  return readRenamedSettings(defaults).flatMap(([path, { to, hint, protects, accepts = [] }]): KindedFinding | [] => {
     const value = settingAt(own, path) ?? undefined;
     const keys = path.split(".");
     if (value === undefined) return [];
@@ -39,6 +46,7 @@ function checkRenamedSettings(own: JsonMap, defaults: JsonMap, bundledDefaults: 
     // An enabled library has a default for this setting, so it does implement it.
     if (settingAt(bundledDefaults, path) !== undefined) return [];
     if (read.has(keys[0]!) || accepts.some((accepted) => sameJson(accepted, value))) return [];
+    if (protects === true) return { kind: "structure", field, message: `this setting is not supported; ${hint}` };
     return { field, message: `this setting has no effect; ${hint}` };
   });
 }
@@ -77,8 +85,8 @@ export function checkOverrides(
   const bundledDefaults = mergeSettings(libraries.filter(hasIsolatedTests));
   const own = [config, ...libraries.filter((library) => !hasIsolatedTests(library))];
   const ownText = own.map(templateText).join("\n");
-  const toProblems = (member: Member, findings: readonly Finding[]): ConfigProblem[] =>
-    findings.map(({ field, message }) => ({ kind: "ignored", object: objectName(member), field, message }));
+  const toProblems = (member: Member, findings: readonly KindedFinding[]): ConfigProblem[] =>
+    findings.map((finding) => ({ kind: "ignored", object: objectName(member), ...finding }));
   return [
     ...own.flatMap((member) =>
       toProblems(member, checkRenamedSettings(settingsOf(member), defaults, bundledDefaults, ownText)),

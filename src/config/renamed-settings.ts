@@ -9,6 +9,8 @@ export interface RenamedSetting {
   /** Appended to a value that is a plain number. */
   readonly unit?: string;
   readonly hint?: string;
+  /** The setting would have protected routes, so it makes the configuration invalid instead of causing a warning. */
+  readonly protects?: boolean;
   /** Values that need no warning, because they describe what happens anyway. */
   readonly accepts?: readonly Json[];
 }

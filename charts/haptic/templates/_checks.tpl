@@ -18,6 +18,11 @@
 {{- fail "config.spec cannot be combined with controller.config or controller.templateLibraries. Move its content to controller.config." -}}
 {{- end -}}
 {{- end -}}
+{{- range $name, $switch := $controller.templateLibraries -}}
+{{- if dig "podReadinessGate" "enabled" false (default dict $switch) -}}
+{{- fail (printf "controller.templateLibraries.%s.podReadinessGate is not supported. Remove it and the readiness gate haproxy-haptic.org/load-balancer-ready of your pods, and set minReadySeconds on their Deployments." $name) -}}
+{{- end -}}
+{{- end -}}
 {{- if and $controller.webhook.caBundle ($controller.webhook.certManager).enabled -}}
 {{- fail "controller.webhook.caBundle and controller.webhook.certManager.enabled exclude each other. Remove one." -}}
 {{- end -}}

@@ -45,6 +45,10 @@ const cases: readonly { readonly sets: readonly string[]; readonly says: readonl
   { sets: ["image.repository="], says: ["image.repository is empty"] },
   { sets: ["controller.templateLibraries.ingres.enabled=true"], says: ["ingres is not", "kubernetesBackends"] },
   { sets: ["controller.templateLibraries.ssl.enabled=false"], says: ["ssl is disabled", "requires it"] },
+  {
+    sets: ["controller.templateLibraries.kubernetesBackends.podReadinessGate.enabled=true"],
+    says: ["not supported", "minReadySeconds"],
+  },
   { sets: ["config.spec.dataplane.port=1", "controller.config.dataplane.port=1"], says: ["config.spec cannot"] },
   { sets: ["controller.config.watchedResources.pods.store=full"], says: ["watchedResources.pods needs"] },
   { sets: ["sizeLimits.object=1000"], says: ["HAProxyTemplateLibrary haptic-base", "sizeLimits.object (1000)"] },

@@ -44,6 +44,7 @@ for (const [title, status, args, exitCode, pattern] of [
   ["with --strict, it fails", "418", ["--strict"], 1, /Teapot/],
   ["an object that breaks a template fails", "0", [], 1, /status 0 is not allowed/],
   ["output that HAProxy rejects fails", "nonsense", [], 1, /HAProxy rejected/],
+  ["the flag --resources-from-cluster names its alternative", "418", ["--resources-from-cluster"], 2, /kubectl get/],
 ])
   test(title, async () => {
     const { code, err } = await preflight(status, ...args);

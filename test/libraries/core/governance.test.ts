@@ -109,6 +109,8 @@ plain("the guide's values deny an Ingress without TLS, unless governance is off"
 plain("an invalid rule fails the render with its fix", async () => {
   const cases = [
     [{ resource: "ingresses", satisfiedBy: "tls" }, /rules.bad: set enabled/],
+    [onIngresses({ path: "spec.tls", selector: {} }), /selector is not supported\. Limit the rule/],
+    [onIngresses({ path: "spec.tls", defaultFrom: {} }), /defaultFrom is not supported\. Use default/],
     [onIngresses({ path: "spec.tls", requird: true }), /requird is not a field/],
     [onIngresses({ path: "spec.rules[*].host", default: "a" }), /need a path without/],
     [onIngresses({ path: "spec.a", pattern: "(" }), /correct the pattern/],

@@ -17,6 +17,12 @@ const watching = (more) => config({ watchedResources: { all: watch("v1", "servic
 for (const [object, marker, expected] of [
   [config({ templateSettings: {} }), "templateSettings", /spec\.templateSettings: unknown field .*templatingSettings/],
   [config({ maps: { "a.map": { template: "x", orderd: true } } }), "orderd", 'did you mean "ordered"?'],
+  [config({ k8sResources: { a: { template: "x", sensitive: true } } }), "sensitive", /not supported[^]*kind Secret/],
+  [
+    config({ validationTests: { t: { assertions: [], useDeploymentWatchScopes: true } } }),
+    "useDeployment",
+    /not supported[^]*out of the fixtures/,
+  ],
   [config({ dataplane: { port: 99_999 } }), "99999", "spec.dataplane.port: must be <= 65535"],
   [{ ...config(), apiVersion: "haproxy-haptic.org/v1" }, "apiVersion", "must be haproxy-haptic.org/v1alpha1"],
   [watching({ indexBy: "metadata.name" }), "indexBy", "indexBy: must be a list"],

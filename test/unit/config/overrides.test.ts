@@ -50,6 +50,20 @@ test("own settings, own helpers and every documented extension point get none", 
   assert.equal(warnings({ region: "eu", port: 1, timeouts: { clientFin: "1s" } }, snippets), []);
 });
 
+test("a setting of Go HAPTIC without an equivalent gets its alternative, and an error if it protects routes", () => {
+  const found = warnings({ customResponses: { a: {} }, tls: { additionalCertificates: ["a"] }, ipBlocklists: {} });
+  assert.is(found.length, 2);
+  assert.match(found[0], /^customResponses: .*fixed-response/);
+  assert.match(found[1], /^tls.additionalCertificates: .*spec.tls/);
+  const problems = (templateSnippets) => {
+    const templatingSettings = { extraContext: { ipBlocklists: { a: {} } } };
+    const spec = { ...bundled.config.spec, templatingSettings, templateSnippets };
+    return assembleAndCheck({ ...bundled.config, spec }, libraries).problems.map(({ message }) => message);
+  };
+  assert.match(problems({}).join(), /not supported.*denylist-source-range/);
+  assert.equal(problems({ "frontend-filters-300-a": { template: "# {{ len(extraContext.ipBlocklists) }}" } }), []);
+});
+
 test("a hook that reads a setting which no annotation has gets a warning", () => {
   const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations: { team: { type: "token" } } };
   const read = (code) =>

@@ -33,6 +33,7 @@ templatingSettings:
       accessLog.targets: {hint: replace the snippet access-log-target with your own log lines}
       annotationCompatibility: {hint: the annotation guide lists the accepted password hashes}
       apiGateway: {hint: validate requests in an SPOP agent with the spoa-hub library}
+      customResponses: {hint: use the annotation haproxy-haptic.org/fixed-response or custom-errors}
       dynamicCookieKey: {hint: "affinity cookies need no key, so remove it"}
       governance.enabled: {accepts: [false], hint: enable the library governance}
       governance.exemptNamespaces: {accepts: [[]], hint: enable the library governance}
@@ -43,6 +44,11 @@ templatingSettings:
       ingressDefaultHTTPS:
         accepts: [true]
         hint: the HTTPS port always serves every host; disable haproxy.service.https
+      ipBlocklists:
+        accepts: [{}, []]
+        protects: true
+        hint: list the addresses in routeDefaults.denylist-source-range
+      jwt: {hint: "JWKS URLs are not supported; put the keys into the Secret of haproxy-haptic.org/jwt-secret"}
       nginxDefaultBackendService: {hint: "create an Ingress with only a defaultBackend, or a default-backend-* snippet"}
       nginxHttpRedirectCode: {accepts: [308, "308"], hint: set sslRedirect.code}
       prometheusExporter:
@@ -60,9 +66,14 @@ templatingSettings:
       statusPatches.enabled:
         accepts: [true]
         hint: to delay a DNS cutover, set statusAddresses to the old controller's addresses
+      tls.additionalCertificates:
+        accepts: [{}, []]
+        hint: name each Secret in spec.tls of an Ingress in its namespace, or in a Gateway's listener
       tls.sessionTickets.enabled:
         accepts: [false]
         hint: add tls-ticket-keys to a bind in an https-bind-extra-* snippet
       tune.bufsize: {to: buffers.size}
       tune.cliMaxPayloadSize: {hint: add tune.cli.max-payload-size in a global-settings-* snippet}
-      waf: {hint: run a WAF as an SPOP agent with the spoa-hub library}
+      waf:
+        hint: run a WAF as an SPOP agent with the spoa-hub library; write out a policy that uses extends, and replace
+          clientPenalty with a rate limit

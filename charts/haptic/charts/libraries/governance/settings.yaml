@@ -15,6 +15,11 @@ templateSnippets:
       {%%-
         fields := split("enabled resource path anyOf satisfiedBy required min max allowed pattern default " +
           "onViolation enforcement namespaces exemptNamespaces message", " ")
+        // Fields of Go HAPTIC, with their alternatives.
+        unsupported := map[string]string{
+          "selector": "Limit the rule with namespaces or exemptNamespaces",
+          "defaultFrom": "Use default, in one rule for each group of namespaces",
+        }
         for name, rule := range extraContext.governance.rules {
           check := func(isValid bool, fix string) {
             if not isValid {
@@ -25,6 +30,7 @@ templateSnippets:
             return isNil(rule[key]) or regex_search(toJSON(rule[key]), pattern)
           }
           for key in keys(rule) {
+            check(unsupported[key] == "", key + " is not supported. " + unsupported[key])
             check(fields contains key, key + " is not a field. Use one of " + join(fields, ", "))
           }
           check(not isNil(rule.enabled) and hasType("enabled", `^(true|false)$`), "set enabled to true or false")
