@@ -137,6 +137,16 @@ export abstract class NativeCalls extends Arguments {
     return { args, types };
   }
 
+  /** Emits `join_tokens` for each snippet of a render, if the render and the other arguments are constant. */
+  private joinTokensOfSnippets({ args: [text, ...others], spread }: Call): Code | undefined {
+    if (text?.kind !== "render" || text.path === undefined || others.length !== 2 || spread) return undefined;
+    const constants = others.map((arg) => this.expression(arg).constant);
+    if (!constants.every((constant) => typeof constant === "string")) return undefined;
+    this.natives.add("join_tokens");
+    const rest = constants.map((constant) => `, ${literal(constant)}`);
+    return this.renderedThrough(text, text.path, (output) => ["F_join_tokens($, ", output, rest, ")"]);
+  }
+
   protected nativeCall(name: string, x: Call, wanted: number, hint: Type | undefined): Value {
     const { fn, type } = this.host.natives.get(name)!;
     if (name === "dig" && !x.spread && x.args.length > 1) {
@@ -165,6 +175,8 @@ export abstract class NativeCalls extends Arguments {
     const [only] = x.args;
     if (name === "on_own_lines" && x.args.length === 1 && only!.kind === "render")
       return { code: [this.site(x.at), "$.ownLines([", commas(this.renderedParts(only)), "])"], type: STRING };
+    const located = name === "join_tokens" ? this.joinTokensOfSnippets(x) : undefined;
+    if (located !== undefined) return { code: located, type: STRING };
     const { args, types } = this.nativeArguments(name, x, !passes && (x.spread || !IN_PLACE.has(name)));
     // jsonpathSet on a variable modifies it and returns a success flag, unless the context expects another type.
     const setsVariable =

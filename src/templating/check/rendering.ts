@@ -1,5 +1,5 @@
 /** Checks `render`, `render_glob` and `default` when they are used as expressions. */
-import { literal, type Code } from "../emit/code.ts";
+import { literal, site, type Code } from "../emit/code.ts";
 import { globMatches } from "../runtime/glob.ts";
 import { nearestName } from "../../common/spelling.ts";
 import { findPrintedText } from "../syntax/printed-text.ts";
@@ -159,6 +159,20 @@ export abstract class Rendering extends Expressions {
       this.includes.add(key);
       return { node: "delegate", code: [this.site(x.at), `$.renderText(${literal(key)})`] };
     });
+  }
+
+  /**
+   * Like `renderedText`, but passes each snippet's output through a call. An error of that call is located at the
+   * snippet's first literal text, or else at its start.
+   */
+  protected renderedThrough(x: RenderExpression, path: string, call: (output: Code) => Code): Code {
+    const parts = this.renderedParts(x);
+    const calls = this.rendered(x, path)!.map((name, index): Code => {
+      const source = this.host.source(name)!;
+      const offset = findPrintedText(finish(this.host.tree(source)), source.text) ?? 0;
+      return [" + ", site({ source, offset, from: this.location(x.at) }), call(parts[index]!)];
+    });
+    return ['(""', calls, ")"];
   }
 
   /**

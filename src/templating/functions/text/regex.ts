@@ -138,6 +138,21 @@ export const regexFunctions: readonly TemplateFunction[] = [
     },
   }),
   define({
+    name: "join_tokens",
+    signature: "func(text string, pattern string, advice string) string",
+    doc: "Splits the text at white space and joins the parts. A part that the RE2 pattern does not match stops the render with the advice. If the text is a render_glob or render expression and the other arguments are constants, the error points to the snippet that printed the part.",
+    examples: [['{{ join_tokens(" a;\\n b;c; ", `^(\\w;)+$`, "Print only items.") }}', "a;b;c;"]],
+    run: (runtime: Runtime, text: string, pattern: string, advice: string) => {
+      if (text === "") return text;
+      runtime.charge(8 + 4 * text.length * (1 + (pattern.length >> 4)));
+      const tokens = text.match(/\S+/g) ?? [];
+      const unexpected = tokens.find((token) => !regexTest(pattern)(token));
+      if (unexpected !== undefined)
+        throw new TemplateFault(`unexpected text ${JSON.stringify(unexpected.slice(0, 60))}`, advice);
+      return tokens.join("");
+    },
+  }),
+  define({
     name: "regexp",
     signature: "func(pattern string) Regexp",
     doc: "Compiles an RE2 pattern into a Regexp. ReplaceAll expands $1, ${name} and $$. In methods that take n, -1 means all matches. An invalid pattern stops the render.",

@@ -31,6 +31,19 @@ test("constructs that Scriggo rejects render with a warning", () => {
   assert.equal(compile("{{ []int{7} contains 7 }}").warnings, []);
 });
 
+test("join_tokens drops white space, and locates other text in the snippet that printed it", () => {
+  for (const context of ["", " inherit_context"]) {
+    const join = (last) =>
+      render(`{{ join_tokens(render_glob "s-*"${context}, "^a;$", "Print a.") }}`, {
+        files: { "s-1": "a;\n a;\n", "s-2": "", "s-3": last },
+      });
+    assert.is(join('{{ "a;" }}\n'), "a;a;a;");
+    assert.throws(() => join('{{ "a;" }}\n  b'), /s-3:2:3: unexpected text "b"/);
+    assert.throws(() => join('{{ "b" }}'), /s-3:1:1: unexpected text "b"/);
+  }
+  assert.is(render('{{ join_tokens(render_glob "none-*", "a", "") }}'), "");
+});
+
 test("a snippet that loses its leading newline gets a warning only where two lines can join", () => {
   const trimmed = "{%- if true %}\n  retries 1\n{%- end %}";
   for (const [template, snippet, expected] of [
