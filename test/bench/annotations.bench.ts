@@ -69,7 +69,7 @@ async function compare(name, measure, measureFloor) {
   recordRow({ name, objects: ROUTES, p50, p95: max, p99: max, max, floor, ratio: p50 / floor });
 }
 
-test("routes without annotations", async () => {
+test("the annotation libraries add little render time and HAProxy CPU to routes without annotations", async () => {
   const origin = await serve(await allDialects().render());
   const floor = await start(origin, Object.fromEntries(HOOKS.map((hook) => [`${hook}-annotations`, "{# off #}"])), []);
   const full = await start(origin, {}, [

@@ -73,7 +73,7 @@ async function measure(pool: Pool) {
 
 const median = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1];
 
-test("CPU time per request", async () => {
+test("the CPU time that telemetry adds to a request is measured", async () => {
   const variants = [];
   try {
     for (const [name, extraContext] of Object.entries(VARIANTS)) variants.push(await startVariant(name, extraContext));

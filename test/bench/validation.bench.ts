@@ -57,7 +57,7 @@ async function writeOutputs(loaded, tests, parent) {
   return paths;
 }
 
-test(`${COUNT} validation tests, 90 % with haproxy_valid`, async () => {
+test(`${COUNT} validation tests are timed against their haproxy -c runs`, async () => {
   const tests = generateTests();
   const text = toYaml({
     ...config(),

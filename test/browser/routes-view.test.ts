@@ -98,7 +98,7 @@ test("the box explains a typed URL and a row's URL", async () => {
   assert.equal(complaints, []);
 });
 
-test("laptop and phone, light and dark: nothing runs over", async () => {
+test("no content overflows on a laptop or phone in either theme", async () => {
   if (pictures !== undefined) await explain("https://shop.example.com/cart");
   for (const [name, width, height, colorScheme] of [
     ["routes-phone", 390, 1500, "light"],

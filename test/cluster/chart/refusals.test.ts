@@ -62,7 +62,7 @@ for (const { sets, says } of cases) {
   });
 }
 
-test("durations at their bounds are taken", async () => {
+test("durations at their limits are accepted", async () => {
   assert.is(await refusal(["haproxy.agent.reloadInterval=0.5m30s", "haproxy.drain.maxWait=1m60000ms"]), "");
 });
 

@@ -209,7 +209,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     }
   });
 
-  test("defaults are filled in where a part is given, and neither ordered nor reloadOnPush has one", async () => {
+  test("the CRD fills in defaults inside a given section, but none for ordered or reloadOnPush", async () => {
     const answer = await create(
       api,
       object({ ...BASE, dataplane: { port: 5556 }, maps: { m: { template: "x" } }, files: { f: { template: "x" } } }),
@@ -221,7 +221,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.equal(spec.files, { f: { template: "x" } });
   });
 
-  test("the status is a part of its own, with one condition a type", async () => {
+  test("the status is a subresource with one condition per type", async () => {
     const made = await call(api, "POST", pathOf(object(BASE)), object(BASE));
     assert.is(made.status, 201, made.body.message);
     const condition = {
@@ -250,7 +250,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is(unknown.status, 422);
   });
 
-  test("a published file does not change: another content is another object", async () => {
+  test("the content of a published file is immutable", async () => {
     for (const [kind, spec] of Object.entries(PUBLISHED)) {
       const made = await call(api, "POST", pathOf({ kind }), object(spec, kind));
       assert.is(made.status, 201, made.body.message);
@@ -261,7 +261,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     }
   });
 
-  test("deployedToPods has one entry a pod, of known modes, with at most eight reasons", async () => {
+  test("deployedToPods allows one entry per pod, known modes and at most eight reasons", async () => {
     const path = `${pathOf({ kind: "HAProxyCfg" })}/t`;
     const put = async (entries: readonly object[]): Promise<Answer> => {
       const { body } = await call(api, "GET", path);

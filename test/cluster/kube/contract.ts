@@ -241,7 +241,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     assert.is(find("coordination.k8s.io", "leases")?.kind, "Lease");
   });
 
-  test("The types of a kind of one's own are those of its definition, field by field; built-in kinds have theirs", async () => {
+  test("OpenAPI gives a custom kind the field types of its CRD, and built-in kinds their own", async () => {
     await client.apply({ apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" }, definition);
     const asked = [GROUP_VERSION, "networking.k8s.io/v1", "v1", "absent.example.org/v1"];
     // A real server publishes a new kind's schema shortly after it starts serving the kind.
@@ -280,7 +280,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     );
   });
 
-  test("A list of several pages is one content, and the watch after it misses nothing", async () => {
+  test("a paged list arrives complete, and the watch after it misses nothing", async () => {
     for (let i = 0; i < 25; i++)
       await client.create(CONFIGMAPS, configMap(`page-${String(i).padStart(2, "0")}`, { v: "1" }, { set: "page" }));
     const { items } = await client.list(CONFIGMAPS, { labelSelector: "set=page", pageSize: 10 });
@@ -307,7 +307,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     for (const { metadata: kept } of (await client.list(CONFIGMAPS)).items) await client.delete(CONFIGMAPS, kept.name);
   });
 
-  test("A broken connection resumes without a new list, and what happened meanwhile is told", async () => {
+  test("a broken watch resumes without a new list and delivers the missed events", async () => {
     await client.create(CONFIGMAPS, configMap("resume", { v: "0" }));
     const through = await relayed();
     const follower = new Follower(through);
@@ -325,7 +325,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     await client.delete(CONFIGMAPS, "resume");
   });
 
-  test("A connection that carries nothing any more is given up after the idle limit", async () => {
+  test("a silent connection is closed after the idle limit", async () => {
     await client.create(CONFIGMAPS, configMap("frozen", { v: "0" }));
     const through = await relayed({ requestTimeoutMs: 1_000 });
     const follower = new Follower(through, { idleLimitMs: 1_500 });
@@ -344,7 +344,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     await client.delete(CONFIGMAPS, "frozen");
   });
 
-  test("Versions that the server has forgotten are listed anew; nothing that stayed is told as a change", async () => {
+  test("an expired resourceVersion causes a new list, which reports no unchanged object as changed", async () => {
     await client.create(CONFIGMAPS, configMap("kept", { v: "1" }));
     await client.create(CONFIGMAPS, configMap("goes", { v: "1" }));
     const through = await relayed();
@@ -373,7 +373,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     for (const name of ["kept", "comes"]) await client.delete(CONFIGMAPS, name);
   });
 
-  test("A Lease is taken by compare-and-swap: of many that begin a term at once each gets an epoch of its own", async () => {
+  test("concurrent claims of a Lease each get a different epoch", async () => {
     const ref = { namespace: NAMESPACE, name: "haptic-leader" };
     const now = (): number => Date.now();
     assert.is(await readLease(client, ref), undefined);
@@ -410,7 +410,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     assert.is((await take("e", 60)).epoch, 61);
   });
 
-  test("Who holds a Lease renews it, learns who took it, and may give it back; a deleted one is the holder's to create", async () => {
+  test("the holder of a Lease renews it, detects a takeover, releases it and recreates it after a deletion", async () => {
     const ref = { namespace: NAMESPACE, name: "haptic-renewed" };
     const as = (holder: string, instance = `${holder}-1`) => ({
       ...ref,
@@ -459,7 +459,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     }
   });
 
-  test("An Event is created once and counted when the same happens again; other stories get Events of their own", async () => {
+  test("a repeated Event increments its count, and a different Event is created separately", async () => {
     const subject = await client.create(CONFIGMAPS, configMap("subject"));
     const about = {
       apiVersion: "v1",
@@ -508,7 +508,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
   });
 
   if (secure) {
-    test("Who may do nothing hears so, and goes on trying; who is not known at all is told apart", async () => {
+    test("a watch without permission reports Forbidden and retries, and an unknown user gets Unauthorized", async () => {
       const server = `${plane.scheme}://${plane.host}:${plane.port}`;
       const powerless = createKubeClient(directConnection({ server, ca: plane.ca!, token: plane.powerlessToken! }), {
         backoff: BACKOFF,
@@ -534,11 +534,11 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
 
   // Servers send the first bookmark after a minute.
   if (isFullTier)
-    test("A quiet watch gets bookmarks and is not taken for dead", async () => {
+    test("a quiet watch gets bookmarks and stays open", async () => {
       await quiet!.until("a bookmark", () => quiet!.count("BOOKMARK") > 0, 100_000);
     });
 
-  test("A server that is restarted in the middle is found again, with what it holds", async () => {
+  test("a watch reconnects to a restarted server and gets its objects", async () => {
     await client.create(CONFIGMAPS, configMap("restart", { v: "1" }));
     const follower = new Follower(client);
     await follower.until("the list", () => follower.content.includes("restart=1"));

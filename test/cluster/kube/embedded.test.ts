@@ -35,7 +35,7 @@ kubeContract(test, async () => {
   };
 });
 
-test("A new server on the same address, behind the version of the old one, is noticed and listed anew", async () => {
+test("a replacement server with an older resourceVersion causes a new list", async () => {
   const target = { apiVersion: "v1", resource: "configmaps", namespace: "default" };
   const object = (name: string): Record<string, unknown> => ({
     apiVersion: "v1",
@@ -68,7 +68,7 @@ test("A new server on the same address, behind the version of the old one, is no
   await second.close();
 });
 
-test("Whatever goes wrong in between, in the end the store holds what the server holds", async () => {
+test("after random faults, the store equals the server's content", async () => {
   const target = { apiVersion: "v1", resource: "configmaps", namespace: "default" };
   const api = await startEmbeddedApi({ host: "127.41.0.4" });
   const client = createKubeClient(directConnection({ server: api.url }), {

@@ -99,7 +99,7 @@ const readingFaults: readonly (readonly [string, Rule, string?])[] = [
 ];
 
 for (const [name, rule, meets] of readingFaults) {
-  test(`when ${name}, the store ends as the server`, async ({ api, client }) => {
+  test(`when ${name}, the store converges on the server's content`, async ({ api, client }) => {
     api.faults.seed(11);
     await churn(api, 0);
     const id = api.faults.add({ ...rule, resources: ["configmaps"] });
@@ -115,7 +115,7 @@ for (const [name, rule, meets] of readingFaults) {
   });
 }
 
-test("history that is forgotten and all watches cut at once: the list is read anew", async ({ api, client }) => {
+test("expired history and dropped watches cause a new list", async ({ api, client }) => {
   const follower = follow(client);
   await churn(api, 0);
   await untilEqual(follower.held, () => stored(api));
@@ -137,10 +137,7 @@ async function failure(promise: Promise<unknown>): Promise<KubeError> {
   return error as KubeError;
 }
 
-test("refused writes are told apart: conflict, overload with its time, failure; nothing was written", async ({
-  api,
-  client,
-}) => {
+test("failed writes are classified as conflict, overload or failure, and store nothing", async ({ api, client }) => {
   await client.create(maps, map("a", { x: "1" }));
   const refuse = (code: number, more: object = {}): void =>
     void api.faults.add({ fault: { type: "status", code, ...more }, verbs: ["patch", "update"], count: 1 });

@@ -90,7 +90,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     },
   );
 
-  check(`a set that HAProxy ${version} refused is not tried again until something differs`, async () => {
+  check(`a set that HAProxy ${version} rejected is not retried until it changes`, async () => {
     const { pod, controller, files } = await start(version, `127.107.12.${i + 1}`);
     const worker = (await pod.client.state()).haproxy!.worker_pid;
     const bad = "backend broken\n    balance nonsense\n";
@@ -114,7 +114,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
 
 const check34 = needing(test, missingHaproxy("3.4"));
 
-check34("after a refused operation no further batch is tried, and the set comes by a reload", async () => {
+check34("after a failed operation, later batches are skipped and the set is reloaded", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.13.1");
   hosts["two.example"] = "one";
   const refused: Op = { kind: "server_enable", backend: "one", server: "nobody" };
@@ -145,7 +145,7 @@ check34("batches beyond the limits are refused before anything is done", async (
   }
 });
 
-check34("the agent proves each plan by what its files amount to, and a controller may hold it to that", async () => {
+check34("the agent reports a checksum of each plan's files, and an apply can require it", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.14.1");
   const before = await pod.client.state();
   const proof = before.applied_plan_proof!;
@@ -200,7 +200,7 @@ check34("the agent proves each plan by what its files amount to, and a controlle
 });
 
 check34(
-  "while a reload waits, the worker's proof stays that of what it runs, and operations in place need it",
+  "while a reload is pending, the worker's checksum is that of the running plan, and in-place operations require it",
   async () => {
     const { pod, controller, files } = await start("3.4", "127.107.15.1", 60_000);
     const running = (await pod.client.state()).running_plan_proof!;
@@ -235,7 +235,7 @@ check34(
   },
 );
 
-check34("what HAProxy does not hold although it took the operations is found, and a reload heals it", async () => {
+check34("the agent detects operations that HAProxy accepted but does not hold, and reloads", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.16.1");
   // HAProxy uses the first of two entries with the same key, so adding the correct entry succeeds but has no effect.
   await pod.runtime("add map maps/host.map two.example nobody");
@@ -269,7 +269,7 @@ check34("what HAProxy does not hold although it took the operations is found, an
   assert.not.match(log, "nobody");
 });
 
-check34("while a reload that nobody asked for is owed, the state and a set that waits for it say why", async () => {
+check34("while an agent-initiated reload is pending, the state and a waiting apply give its reason", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.18.1", 60_000);
   await pod.runtime("add map maps/host.map two.example nobody");
   hosts["two.example"] = "one";
@@ -281,7 +281,7 @@ check34("while a reload that nobody asked for is owed, the state and a set that 
   assert.equal([next.mode, next.reload_owed], ["scheduled", reason]);
 });
 
-check34("what a worker took is not asked of the one that was loaded after it", async () => {
+check34("operations sent to an old worker are not verified against the new worker", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.17.1");
   hosts["two.example"] = "one";
   assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
@@ -297,7 +297,7 @@ check34("what a worker took is not asked of the one that was loaded after it", a
   assert.is(ops, applied);
 });
 
-check34("a backend is read back by its name, and the others are not listed for it", async () => {
+check34("verifying one backend does not list the others", async () => {
   const { pod } = await start("3.4", "127.107.19.1");
   const holding = new StateStore({ ...agentPaths({ baseDir: pod.baseDir }), now: Date.now });
   await holding.attach();

@@ -58,7 +58,7 @@ test.after(() => {
   removeScratch(root);
 });
 
-test("It says ready until it drains, and is drained once no new connection came for the quiet period", async () => {
+test("the pod is ready until it drains, and drained after a quiet period without new connections", async () => {
   assert.is(await status(8404), 200);
   let over = false;
   const drained = drain({ workerSocket, quietMs: 5_000, limitMs: 120_000, ignoredFrontends: ["status"] }).then(
@@ -80,7 +80,7 @@ test("It says ready until it drains, and is drained once no new connection came 
   assert.is(came, 3);
 });
 
-test("Clients that do not stop coming are left at the limit", async () => {
+test("a drain ends at its time limit although clients keep connecting", async () => {
   let over = false;
   const drained = drain({ workerSocket, quietMs: 60_000, limitMs: 1_000, ignoredFrontends: ["status"] }).then(
     (outcome) => {

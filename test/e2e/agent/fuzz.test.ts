@@ -11,15 +11,12 @@ const check = needing(test, missingHaproxy("3.4"));
 // The seed changes daily. Reproduce a failure with `npm run stress fuzz-agent -- --seed N`.
 const seed = testSeed(1);
 
-check(
-  `requests that break the contract are refused by name, change nothing, and end nothing (seed ${seed})`,
-  async () => {
-    const report = await fuzz({ binary: testHaproxy("3.4")!, count: 500, seed, network: "127.121.2" });
-    assert.equal(report.violations, []);
-    assert.is(report.requests, 500);
-    assert.is(report.goodApplies, 20);
-    assert.ok((report.answers["400"] ?? 0) > 250, JSON.stringify(report.answers));
-  },
-);
+check(`malformed requests are rejected with a reason, change nothing and crash nothing (seed ${seed})`, async () => {
+  const report = await fuzz({ binary: testHaproxy("3.4")!, count: 500, seed, network: "127.121.2" });
+  assert.equal(report.violations, []);
+  assert.is(report.requests, 500);
+  assert.is(report.goodApplies, 20);
+  assert.ok((report.answers["400"] ?? 0) > 250, JSON.stringify(report.answers));
+});
 
 test.run();

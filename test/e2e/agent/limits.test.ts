@@ -82,7 +82,7 @@ const isInForce = async (pod: Pod): Promise<boolean> => {
   return applied !== "" && ops === applied && running === applied;
 };
 
-check34("a reload that is owed comes, also where the files could not be made ready for it at once", async () => {
+check34("a pending reload happens even if writing its files fails at first", async () => {
   const { pod, controller } = await start();
   const before = await controller.load(one);
   const { mkdirSync } = fs;
@@ -253,98 +253,98 @@ function trickle(pod: Pod, path: string, head: Buffer, everyMs: number, declared
   });
 }
 
+check34("a slow request body is rejected and counted, and blocks no other request", async () => {
+  const bodyTimes = { idleMs: 1_500, totalMs: 4_000 };
+  const { pod, controller } = await start({ bodyTimes, metricsPort: 9101 });
+  await controller.load(one);
+  const staging = join(pod.baseDir, ".haptic/staging");
+  const manifest = { ...controller.set, plan_id: "slow" };
+  const said = JSON.stringify({
+    identity_version: 1,
+    plan_id: manifest.plan_id,
+    plan_schema_version: 1,
+    token: { leader_epoch: 1, render_seq: 9 },
+    expected_prev_plan_id: controller.planId,
+    changed: [],
+    removed: [],
+    ops: [],
+    in_place_ops: [],
+    mode: "auto",
+  });
+  const field = (head: string): string => `\r\n--b\r\ncontent-disposition: form-data; ${head}\r\n\r\n`;
+  const start1 = `${field('name="manifest"').slice(2)}${said}${field('name="file"; filename="general/big"')}`;
+  // A part of this size is staged on disk.
+  const large = Buffer.concat([Buffer.from(start1), Buffer.alloc(2 * 1024 * 1024, "y")]);
+  const slow = [
+    trickle(pod, "/v1/apply", large, 0, 4 * 1024 * 1024),
+    trickle(pod, "/v1/apply", large, 200, 4 * 1024 * 1024),
+    trickle(pod, "/v1/apply", Buffer.from("--b"), 200, 10_000),
+    trickle(pod, "/v1/apply", Buffer.from("--b"), 0, 10_000),
+    trickle(pod, "/v1/plan?plan_id=slow", Buffer.from("p"), 200, 10_000),
+    trickle(pod, "/v1/plan", Buffer.from("p"), 0, 10_000),
+  ];
+  await until("parts are staged", () => fs.readdirSync(staging).length === 2);
+  const quick = await controller.change(filesOf({ one: { s1: 9002 } }), [
+    { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9002 },
+  ]);
+  assert.is(quick.mode, "runtime", "another apply does not wait for them");
+  const [idle, endless, small, silent, plan, nameless] = await Promise.all(slow);
+  for (const [answer, why] of [
+    [idle, "nothing for 1.5 s"],
+    [endless, "more than 4 s in all"],
+    [small, "more than 4 s in all"],
+    [silent, "nothing for 1.5 s"],
+    [plan, "more than 4 s in all"],
+    [nameless, "nothing for 1.5 s"],
+  ] as const) {
+    assert.is(answer!.status, 408, `${why}: ${answer!.text}`);
+    assert.match(answer!.text, why);
+    assert.match(answer!.text, "HAPTIC_E_AGENT_REQUEST");
+  }
+  await until("nothing of it is left", () => fs.readdirSync(staging).length === 0);
+  const metrics = await (await fetch(`http://${pod.address}:9101/metrics`)).text();
+  assert.match(metrics, 'haptic_agent_apply_rejected_total{stage="request"} 4');
+  assert.is((await pod.client.state()).applied_plan_id, controller.planId);
+});
+
 check34(
-  "a client whose body comes too slowly is refused, holds neither room nor the turn of others, and is counted",
+  "a plan upload is streamed to disk, and a truncated, oversized or superseded one replaces nothing",
   async () => {
-    const bodyTimes = { idleMs: 1_500, totalMs: 4_000 };
-    const { pod, controller } = await start({ bodyTimes, metricsPort: 9101 });
+    const { pod, controller } = await start();
     await controller.load(one);
-    const staging = join(pod.baseDir, ".haptic/staging");
-    const manifest = { ...controller.set, plan_id: "slow" };
-    const said = JSON.stringify({
-      identity_version: 1,
-      plan_id: manifest.plan_id,
-      plan_schema_version: 1,
-      token: { leader_epoch: 1, render_seq: 9 },
-      expected_prev_plan_id: controller.planId,
-      changed: [],
-      removed: [],
-      ops: [],
-      in_place_ops: [],
-      mode: "auto",
-    });
-    const field = (head: string): string => `\r\n--b\r\ncontent-disposition: form-data; ${head}\r\n\r\n`;
-    const start1 = `${field('name="manifest"').slice(2)}${said}${field('name="file"; filename="general/big"')}`;
-    // A part of this size is staged on disk.
-    const large = Buffer.concat([Buffer.from(start1), Buffer.alloc(2 * 1024 * 1024, "y")]);
-    const slow = [
-      trickle(pod, "/v1/apply", large, 0, 4 * 1024 * 1024),
-      trickle(pod, "/v1/apply", large, 200, 4 * 1024 * 1024),
-      trickle(pod, "/v1/apply", Buffer.from("--b"), 200, 10_000),
-      trickle(pod, "/v1/apply", Buffer.from("--b"), 0, 10_000),
-      trickle(pod, "/v1/plan?plan_id=slow", Buffer.from("p"), 200, 10_000),
-      trickle(pod, "/v1/plan", Buffer.from("p"), 0, 10_000),
-    ];
-    await until("parts are staged", () => fs.readdirSync(staging).length === 2);
-    const quick = await controller.change(filesOf({ one: { s1: 9002 } }), [
-      { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9002 },
-    ]);
-    assert.is(quick.mode, "runtime", "another apply does not wait for them");
-    const [idle, endless, small, silent, plan, nameless] = await Promise.all(slow);
-    for (const [answer, why] of [
-      [idle, "nothing for 1.5 s"],
-      [endless, "more than 4 s in all"],
-      [small, "more than 4 s in all"],
-      [silent, "nothing for 1.5 s"],
-      [plan, "more than 4 s in all"],
-      [nameless, "nothing for 1.5 s"],
-    ] as const) {
-      assert.is(answer!.status, 408, `${why}: ${answer!.text}`);
-      assert.match(answer!.text, why);
-      assert.match(answer!.text, "HAPTIC_E_AGENT_REQUEST");
-    }
-    await until("nothing of it is left", () => fs.readdirSync(staging).length === 0);
-    const metrics = await (await fetch(`http://${pod.address}:9101/metrics`)).text();
-    assert.match(metrics, 'haptic_agent_apply_rejected_total{stage="request"} 4');
-    assert.is((await pod.client.state()).applied_plan_id, controller.planId);
+    const staged = (): number => fs.readdirSync(join(pod.baseDir, ".haptic/staging")).length;
+    const kept = async (): Promise<string> =>
+      Buffer.from((await pod.client.state()).applied_plan ?? "", "base64").toString();
+    const begin = async (): Promise<ClientRequest> => {
+      const url = `https://${pod.address}:5555/v1/plan?plan_id=${controller.planId}`;
+      const outgoing = requestTls(url, { ...credentials, method: "PUT", servername: SERVER_NAME, agent: false });
+      outgoing.on("error", () => undefined).write("half of ");
+      await until("its beginning is on the disk", () => staged() === 1);
+      return outgoing;
+    };
+    const statusAfter = async (outgoing: ClientRequest, rest: string | Buffer): Promise<number | undefined> => {
+      const [response] = (await once(outgoing.end(rest), "response")) as [IncomingMessage];
+      return response.resume().statusCode;
+    };
+    assert.is(await statusAfter(await begin(), "it"), 200);
+    assert.is(await kept(), "half of it");
+
+    (await begin()).destroy();
+    await until("nothing of it is left", () => staged() === 0);
+    assert.is(await statusAfter(await begin(), Buffer.alloc(LIMITS.planBlobBytes)), 413);
+    assert.equal([await kept(), staged()], ["half of it", 0]);
+
+    const overtaken = await begin();
+    await controller.load(filesOf({ one: { s1: 9002 } }));
+    await pod.client.putPlan(controller.planId, Buffer.from("the newer one"));
+    assert.is(await statusAfter(overtaken, "the older one"), 409);
+    assert.equal([await kept(), staged()], ["the newer one", 0]);
   },
 );
 
-check34("a plan's blob goes to the disk as it comes; cut short, too large or overtaken, it replaces none", async () => {
-  const { pod, controller } = await start();
-  await controller.load(one);
-  const staged = (): number => fs.readdirSync(join(pod.baseDir, ".haptic/staging")).length;
-  const kept = async (): Promise<string> =>
-    Buffer.from((await pod.client.state()).applied_plan ?? "", "base64").toString();
-  const begin = async (): Promise<ClientRequest> => {
-    const url = `https://${pod.address}:5555/v1/plan?plan_id=${controller.planId}`;
-    const outgoing = requestTls(url, { ...credentials, method: "PUT", servername: SERVER_NAME, agent: false });
-    outgoing.on("error", () => undefined).write("half of ");
-    await until("its beginning is on the disk", () => staged() === 1);
-    return outgoing;
-  };
-  const statusAfter = async (outgoing: ClientRequest, rest: string | Buffer): Promise<number | undefined> => {
-    const [response] = (await once(outgoing.end(rest), "response")) as [IncomingMessage];
-    return response.resume().statusCode;
-  };
-  assert.is(await statusAfter(await begin(), "it"), 200);
-  assert.is(await kept(), "half of it");
-
-  (await begin()).destroy();
-  await until("nothing of it is left", () => staged() === 0);
-  assert.is(await statusAfter(await begin(), Buffer.alloc(LIMITS.planBlobBytes)), 413);
-  assert.equal([await kept(), staged()], ["half of it", 0]);
-
-  const overtaken = await begin();
-  await controller.load(filesOf({ one: { s1: 9002 } }));
-  await pod.client.putPlan(controller.planId, Buffer.from("the newer one"));
-  assert.is(await statusAfter(overtaken, "the older one"), 409);
-  assert.equal([await kept(), staged()], ["the newer one", 0]);
-});
-
 const basic = { username: "admin", password: "pass: wörd" };
 
-check34("without TLS, where that was chosen, username and password are asked for, and never told", async () => {
+check34("without TLS, the agent requires HTTP Basic credentials and never reveals them", async () => {
   const { pod, controller } = await start({ basic });
   assert.is((await controller.load(one)).mode, "reload");
   assert.is((await pod.client.state({ plan: false })).applied_plan_id, controller.planId);
@@ -395,7 +395,7 @@ check34("without TLS, where that was chosen, username and password are asked for
   assert.not.match(log, /w\u00f6rd|YWRtaW46/);
 });
 
-test("neither side takes certificates and HTTP Basic together", () => {
+test("agent and client both reject certificates combined with HTTP Basic", () => {
   const tls = { dir: identities.controllerDir, serverName: SERVER_NAME };
   assert.throws(() => createAgentClient({ url: "http://127.0.0.1:1", tls }), /HTTP Basic requires http/);
   assert.throws(
@@ -404,7 +404,7 @@ test("neither side takes certificates and HTTP Basic together", () => {
   );
 });
 
-check34("the agent's state can be read where the flag says, and stays what it is when the flag changes", async () => {
+check34("the agent's state is readable at the configured path, and survives a change of that path", async () => {
   const stateFile = join(root, "elsewhere/state.json");
   const { pod, controller } = await start({ stateFile });
   await controller.load(one);
@@ -444,7 +444,7 @@ const haptic = (args: readonly string[], env: Record<string, string>): string =>
   return stderr;
 };
 
-test("half of HTTP Basic is an error at the start, on both sides, which names what is missing", () => {
+test("a username without a password, or the reverse, fails the start of agent and client with the missing name", () => {
   const both = { DATAPLANE_USERNAME: "u-secret", DATAPLANE_PASSWORD: "p-secret" };
   for (const [args, env, why] of [
     [["agent", "--no-tls"], {}, /DATAPLANE_USERNAME and DATAPLANE_PASSWORD are missing/],

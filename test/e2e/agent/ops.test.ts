@@ -281,7 +281,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
   });
 
   check(
-    `what is longer than HAProxy ${version} takes is not sent: a reload brings it, and nothing else is lost`,
+    `an entry that exceeds the command limit of HAProxy ${version} is applied by a reload, and nothing else is lost`,
     async () => {
       const { pod, controller, world } = await start(version, `127.93.18.${i + 1}`);
       const map = "maps/host.map";
@@ -314,7 +314,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
 const check34 = needing(test, testHaproxy("3.4") === undefined ? "HAProxy 3.4 is not there" : undefined);
 
 check34(
-  "on 3.4 a whole backend comes and goes without a reload, and a name that waits for removal may be used again",
+  "on 3.4 a backend is added and deleted without a reload, and a name pending removal can be reused",
   async () => {
     const { pod, controller, world } = await start("3.4", "127.93.4.1");
     const worker = (await pod.client.state()).haproxy!.worker_pid;
@@ -391,7 +391,7 @@ check34("a removal waits for a running request and never delays the answer", asy
   await slow.close();
 });
 
-check34("a request that does not end is ended after its grace, although more is removed all the time", async () => {
+check34("an endless request is cut after the grace period, despite continuous further removals", async () => {
   const slow = await startServers("127.93.0.3", [9009], 60_000);
   const { pod, controller, world } = await start("3.4", "127.93.8.1", { removalGraceMs: 1_000 });
   const at = { backend: "one", server: "slow" };
@@ -446,7 +446,7 @@ check34("an operation that HAProxy refuses leads to a reload of the same set", a
   assert.is(state.running_plan_id, controller.planId);
 });
 
-check34("a name that would become another command is never sent", async () => {
+check34("a name that would inject a runtime command is never sent", async () => {
   const { pod, controller, world } = await start("3.4", "127.93.7.1");
   const result = await controller.change(filesOf(world), [
     { kind: "map_add", path: "maps/host.map", key: "x;shutdown", value: "one" },

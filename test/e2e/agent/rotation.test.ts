@@ -68,7 +68,7 @@ function issuerShown(): Promise<string> {
   });
 }
 
-test("certificates and authorities are exchanged under way: both are taken while they overlap, the former no longer than that", async () => {
+test("during a rotation both certificates and CAs are accepted, and the old ones only until the overlap ends", async () => {
   const [former, next] = [
     await createAuthority("the former", new Date()),
     await createAuthority("the next", new Date()),

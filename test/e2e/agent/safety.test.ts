@@ -68,7 +68,7 @@ async function start(options: Partial<PodOptions> = {}): Promise<{ pod: Pod; con
 
 const current = (pod: Pod, path = "haproxy.cfg"): string => readFileSync(join(pod.baseDir, "current", path), "utf8");
 
-check("a set that HAProxy refuses is rolled back, with HAProxy's words, and the worker goes on", async () => {
+check("a set that HAProxy rejects is rolled back with HAProxy's message, and the worker keeps serving", async () => {
   const { pod, controller } = await start();
   const first = await controller.load(one);
   const refused = await controller.load(broken);
@@ -97,7 +97,7 @@ check("an [ALERT] with exit code 0 is a refusal too", async () => {
   assert.match(result.error?.message ?? "", "ALERT");
 });
 
-check("a second controller with an older epoch hears that it is stale and changes nothing", async () => {
+check("a controller with an older epoch is rejected as stale and changes nothing", async () => {
   const { pod, controller } = await start();
   controller.epoch = 5;
   await controller.load(one);
@@ -149,25 +149,22 @@ check("the refusal of a large apply reaches the sender, and nothing of it is lef
   assert.equal(readdirSync(join(pod.baseDir, ".haptic", "staging")), []);
 });
 
-check(
-  "a reload that somebody else asked for is noticed, and the new worker gets every acknowledged change",
-  async () => {
-    const { pod, controller } = await start();
-    await controller.load(one);
-    const changed = await controller.change(two, [
-      { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9002 },
-    ]);
-    pod.haproxy().kill("SIGUSR2");
-    await until("another worker serves", async () => {
-      const { haproxy } = await pod.client.state({ verify: true });
-      return haproxy !== null && haproxy.worker_pid !== changed.haproxy!.worker_pid;
-    });
-    await until("it has the change", async () => (await get(pod.address, "one.example")).body === "9002");
-    assert.is((await pod.client.state()).running_plan_id, changed.plan_id);
-  },
-);
+check("an external reload is detected, and the new worker gets every acknowledged change", async () => {
+  const { pod, controller } = await start();
+  await controller.load(one);
+  const changed = await controller.change(two, [
+    { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9002 },
+  ]);
+  pod.haproxy().kill("SIGUSR2");
+  await until("another worker serves", async () => {
+    const { haproxy } = await pod.client.state({ verify: true });
+    return haproxy !== null && haproxy.worker_pid !== changed.haproxy!.worker_pid;
+  });
+  await until("it has the change", async () => (await get(pod.address, "one.example")).body === "9002");
+  assert.is((await pod.client.state()).running_plan_id, changed.plan_id);
+});
 
-check("two controllers of one epoch cannot both win: the loser's previous plan is not there any more", async () => {
+check("of two controllers with the same epoch, the second fails on its outdated previous plan", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const make = (planId: string, seq: number) =>
@@ -188,7 +185,7 @@ check("two controllers of one epoch cannot both win: the loser's previous plan i
   assert.is(conflictOf(lost!).reason, "prev_mismatch");
 });
 
-check("a delta onto an unknown plan is refused, the full set with a reload is taken", async () => {
+check("a delta onto an unknown plan is rejected, and the full set with a reload is accepted", async () => {
   const { pod } = await start();
   const delta = deltaShipment(new Map(), setOf(one), {
     planId: "x",
@@ -198,7 +195,7 @@ check("a delta onto an unknown plan is refused, the full set with a reload is ta
   assert.is(conflictOf(await pod.client.apply(delta.manifest, delta.parts)).reason, "unknown_baseline");
 });
 
-check("content that the agent lacks is asked for by path; content it has is not", async () => {
+check("the agent requests only the file contents that it lacks", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const shipment = fullShipment(setOf(two), {
@@ -213,7 +210,7 @@ check("content that the agent lacks is asked for by path; content it has is not"
   assert.ok(resultOf(await pod.client.apply(shipment.manifest, shipment.parts)).ok);
 });
 
-check("a part whose bytes are not its digest is refused and nothing changes", async () => {
+check("a part that does not match its digest is rejected and changes nothing", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const shipment = deltaShipment(setOf(one), setOf(two), {
@@ -314,7 +311,7 @@ check(
   },
 );
 
-check("a scheduled set that HAProxy refuses is rolled back to what runs", async () => {
+check("a scheduled set that HAProxy rejects is rolled back to the running one", async () => {
   const { pod, controller } = await start({ reloadIntervalMs: 4_000 });
   const first = await controller.load(one);
   assert.is((await controller.load(broken)).mode, "scheduled");
@@ -324,7 +321,7 @@ check("a scheduled set that HAProxy refuses is rolled back to what runs", async 
   assert.is((await pod.client.state()).haproxy!.worker_pid, first.haproxy!.worker_pid);
 });
 
-check("without the controller's identity nobody is served", async () => {
+check("the agent rejects clients without the controller's certificate", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const { port } = new URL(pod.agent().url);
@@ -395,7 +392,7 @@ check("new certificates are taken up by new connections, without a restart", asy
   writeIdentity(identities.agentDir, await identities.authority.issue([SERVER_NAME], "server"), identities.authority);
 });
 
-check("certificates that do not belong together end nothing: the former ones serve on", async () => {
+check("a mismatched certificate and key are ignored, and the previous pair keeps serving", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const { authority, agentDir } = identities;
@@ -440,7 +437,7 @@ check("HAProxy killed: the agent notices, and a new HAProxy has every acknowledg
   assert.is(next.mode, "runtime");
 });
 
-check("the start wrapper passes over a set that HAProxy refuses and starts the last known good one", async () => {
+check("the start wrapper skips a set that HAProxy rejects and starts the last known good one", async () => {
   const { pod, controller } = await start();
   const good = await controller.load(one);
   // Nothing has validated this change: it only writes files, and the controller has not run `haproxy -c`.
@@ -464,7 +461,7 @@ check("the start wrapper passes over a set that HAProxy refuses and starts the l
 });
 
 check(
-  "with no agent alive the wrapper folds the journal itself, and a tree with nothing good gets the bootstrap",
+  "without an agent the start wrapper checkpoints the journal, and without a good set it starts the bootstrap configuration",
   async () => {
     const { pod, controller } = await start();
     await controller.load(one);
@@ -484,7 +481,7 @@ check(
   },
 );
 
-check("state and health answer on the local socket, and a second agent cannot take the tree", async () => {
+check("the local socket serves state and health, and a second agent cannot lock the directory", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const { localSocket } = agentPaths({ baseDir: pod.baseDir });
@@ -497,7 +494,7 @@ check("state and health answer on the local socket, and a second agent cannot ta
   );
 });
 
-check("a path that leaves the tree or meets the agent's own files is refused", async () => {
+check("a path outside the directory, or of one of the agent's own files, is rejected", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   for (const path of [
@@ -553,7 +550,7 @@ check("a large plan that comes with its set is kept, and its upload is not left 
   assert.equal(readdirSync(join(pod.baseDir, ".haptic", "staging")), []);
 });
 
-check("files that somebody changed make the plan unknown at the next start", async () => {
+check("files changed outside the agent make the plan unknown at the next start", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   await pod.agent().close();

@@ -177,7 +177,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
   });
 
   check(
-    `who hears on HAProxy ${version} of a CA file's new content: binds and servers with a certificate, nobody else`,
+    `on HAProxy ${version}, an updated CA file reaches only binds and servers with a client certificate`,
     async () => {
       const site = await Site.start(version, `127.107.6.${i + 1}`);
       const { pod, files } = site;
@@ -241,39 +241,36 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     assert.not.match(await site.pod.runtime("show ssl ca-file"), /\*/);
   });
 
-  check(
-    `certificates leave HAProxy ${version} when nothing names them, and stay as long as something does`,
-    async () => {
-      const site = await Site.start(version, `127.107.4.${i + 1}`);
-      const { pod, files, list } = site;
-      files["ssl/new.pem"] = await pem("new.example");
-      list.push("ssl/new.pem new.example");
-      const entry = { path: "general/list.txt", cert: "ssl/new.pem" };
-      await site.run([
-        { kind: "cert_new", path: "ssl/new.pem" },
-        { kind: "crtlist_add", ...entry, sni_filters: ["new.example"] },
-      ]);
-      assert.equal(await site.certificates(), ["ssl/base.pem", "ssl/new.pem"]);
-      const kept = await site.run([{ kind: "cert_del", path: "ssl/new.pem" }]);
-      assert.match(kept.op_results[0]!.output, "still in use");
-      assert.equal(await site.certificates(), ["ssl/base.pem", "ssl/new.pem"]);
-      assert.ok((await pod.client.state()).runtime_inventory!.certs.includes("ssl/new.pem"));
-      list.pop();
-      delete files["ssl/new.pem"];
-      await site.run([
-        { kind: "crtlist_del", ...entry },
-        { kind: "cert_del", path: "ssl/new.pem" },
-      ]);
-      assert.equal(await site.certificates(), ["ssl/base.pem"]);
-      assert.equal((await pod.client.state()).runtime_inventory!.certs, ["ssl/base.pem"]);
-      // Deleting a certificate that is not loaded, or adding one that is, must succeed too.
-      await site.run([{ kind: "cert_del", path: "ssl/new.pem" }]);
-      files["ssl/new.pem"] = await pem("new.example");
-      await site.run([{ kind: "cert_new", path: "ssl/new.pem" }]);
-      await site.run([{ kind: "cert_new", path: "ssl/new.pem" }]);
-      assert.equal(await site.certificates(), ["ssl/base.pem", "ssl/new.pem"]);
-    },
-  );
+  check(`HAProxy ${version} unloads a certificate only when nothing refers to it`, async () => {
+    const site = await Site.start(version, `127.107.4.${i + 1}`);
+    const { pod, files, list } = site;
+    files["ssl/new.pem"] = await pem("new.example");
+    list.push("ssl/new.pem new.example");
+    const entry = { path: "general/list.txt", cert: "ssl/new.pem" };
+    await site.run([
+      { kind: "cert_new", path: "ssl/new.pem" },
+      { kind: "crtlist_add", ...entry, sni_filters: ["new.example"] },
+    ]);
+    assert.equal(await site.certificates(), ["ssl/base.pem", "ssl/new.pem"]);
+    const kept = await site.run([{ kind: "cert_del", path: "ssl/new.pem" }]);
+    assert.match(kept.op_results[0]!.output, "still in use");
+    assert.equal(await site.certificates(), ["ssl/base.pem", "ssl/new.pem"]);
+    assert.ok((await pod.client.state()).runtime_inventory!.certs.includes("ssl/new.pem"));
+    list.pop();
+    delete files["ssl/new.pem"];
+    await site.run([
+      { kind: "crtlist_del", ...entry },
+      { kind: "cert_del", path: "ssl/new.pem" },
+    ]);
+    assert.equal(await site.certificates(), ["ssl/base.pem"]);
+    assert.equal((await pod.client.state()).runtime_inventory!.certs, ["ssl/base.pem"]);
+    // Deleting a certificate that is not loaded, or adding one that is, must succeed too.
+    await site.run([{ kind: "cert_del", path: "ssl/new.pem" }]);
+    files["ssl/new.pem"] = await pem("new.example");
+    await site.run([{ kind: "cert_new", path: "ssl/new.pem" }]);
+    await site.run([{ kind: "cert_new", path: "ssl/new.pem" }]);
+    assert.equal(await site.certificates(), ["ssl/base.pem", "ssl/new.pem"]);
+  });
 
   check(
     `a certificate whose chain and key do not fit one payload is taken by HAProxy ${version} at run time`,

@@ -74,7 +74,7 @@ interface Told {
 const told = ({ out }: Ran): Told => JSON.parse(out) as Told;
 const verdicts = (answer: Told): string[] => answer.versions.map(({ haproxy, verdict }) => `${haproxy} ${verdict}`);
 
-test("two folders of resources over one configuration: each version's verdict, operations and files, exit code 1", async () => {
+test("diff of two resource folders prints each version's verdict, operations and files, and exits with 1", async () => {
   const { code, out, err } = await folder.haptic(["diff", "-f", "config.yaml", "old", "new"]);
   assert.is(code, 1, err);
   assert.match(
@@ -100,7 +100,7 @@ function lineOf(text: string): number {
   return lines.findIndex((line) => line.includes(text)) - 1;
 }
 
-test("nothing changes: exit code 0", async () => {
+test("diff without changes exits with 0", async () => {
   const { code, out } = await folder.haptic(["diff", "-f", "config.yaml", "old", "same"]);
   assert.equal([code, out], [0, "HAProxy 3.4, 3.2, 3.0: nothing changes\n"]);
 });
@@ -114,7 +114,7 @@ test("a setting changes by one operation on every version", async () => {
     ]);
 });
 
-test("two configurations over the same resources, for one version: the reason with its field and hint", async () => {
+test("diff of two configurations prints the reason for the reload with its field and a hint", async () => {
   const args = ["diff", "-f", "old", "config.yaml", "other.yaml", "--haproxy-version", "3.2", "-o", "json"];
   const ran = await folder.haptic(args);
   const answer = told(ran);
@@ -128,7 +128,7 @@ test("two configurations over the same resources, for one version: the reason wi
   );
 });
 
-test("where resources alone differ, a reason names the object that made the template's line another one", async () => {
+test("diff of resources names the object that changed the template's line", async () => {
   const args = ["diff", "-f", "limited.yaml", "old", "limited", "--haproxy-version", "3.4", "--haproxy-version", "3.0"];
   const { code, out, err } = await folder.haptic(args);
   assert.is(code, 1, err);
@@ -145,7 +145,7 @@ test("where resources alone differ, a reason names the object that made the temp
   );
 });
 
-test("where there is no answer the exit code is 2: files, templates, the command line", async () => {
+test("diff exits with 2 for bad files, templates or flags", async () => {
   const broken = await folder.haptic(["diff", "-f", "old", "config.yaml", "broken.yaml", "--json"]);
   assert.is(broken.code, 2);
   assert.equal([told(broken).ok, told(broken).problems?.[0]?.template], [false, "haproxy.cfg"]);
@@ -168,7 +168,7 @@ test("where there is no answer the exit code is 2: files, templates, the command
   }
 });
 
-test("a pod's stored plan is what the change is compared with, and what its agent can", async () => {
+test("diff compares with a pod's stored plan and respects its agent's capabilities", async () => {
   const { outcome } = await new Example("ingress/config.yaml").put(...web).render();
   const plan = outcome.result!.plan;
   const state = {
@@ -192,7 +192,7 @@ test("a pod's stored plan is what the change is compared with, and what its agen
   assert.match(unknown.notes.join(), "print it with `haptic agent state --plan`");
 });
 
-test("an edit against a cluster: both sides see its objects", async () => {
+test("diff of an edit against a cluster renders both sides with the cluster's objects", async () => {
   const api = await startEmbeddedApi({ host: "127.91.4.1", port: 0 });
   const kubeconfig = join(folder.path, "kubeconfig");
   writeFileSync(kubeconfig, api.kubeconfig);
@@ -244,7 +244,7 @@ test("an edit against a cluster: both sides see its objects", async () => {
 });
 
 const withPod = needing(test, testHaproxy("3.4") === undefined ? "HAProxy 3.4 is not installed" : undefined);
-withPod("a running pod, by its agent's URL and by what `haptic agent state --plan` prints in it", async () => {
+withPod("diff reads a running pod through its agent's URL or the output of `haptic agent state --plan`", async () => {
   const dir = scratch("diff");
   const identities = await makeIdentities(dir);
   mkdirSync(join(dir, "pod"), { recursive: true });

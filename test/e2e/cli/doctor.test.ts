@@ -261,7 +261,7 @@ fault(
   /warning ingresses edge\/broken: .*broken on purpose/,
 );
 
-test("a ready HAProxy pod whose agent does not answer", async () => {
+test("doctor reports ApplyFailed for a ready pod whose agent does not answer", async () => {
   installed.reportsPodStatus = false;
   await installed.haproxy.withoutAgent(async () => {
     await addIngress("new");
@@ -271,14 +271,14 @@ test("a ready HAProxy pod whose agent does not answer", async () => {
   await expectCodes([]);
 });
 
-test("an HAProxy pod whose agent crashes", async () => {
+test("doctor reports HAProxyNotReady for a pod whose agent crashes", async () => {
   await installed.haproxy.withoutAgent(async () => {
     assert.match(await expectCodes(["HAProxyNotReady"]), /error Pod edge\/haproxy-1: .*agent: CrashLoopBackOff/);
   });
   await expectCodes([]);
 });
 
-test("a rejected configuration, then no leader, then a missing CRD", async () => {
+test("doctor reports a rejected configuration, a missing leader and a missing CRD together", async () => {
   await installed.client.mergePatch(CONFIGS, "haptic", { spec: { maps: { "bad.map": { template: "{{ nmae }}" } } } });
   assert.match(await expectCodes(["ConfigInvalid"]), /undefined: nmae/);
   await installed.controller.end(10_000);

@@ -138,7 +138,7 @@ odd two
   assert.is(code, 0);
 });
 
-test("--namespace is that of objects that name none, --snippet renders one alone", async () => {
+test("--namespace applies to objects without one, and --snippet renders a single snippet", async () => {
   const args = ["render", "-f", "c.yaml", "--resources", "resources/apps.yaml", "--snippet", "apps"];
   const { code, out } = await folder.haptic([...args, "--namespace", "shop"]);
   assert.is(code, 0);
@@ -163,7 +163,7 @@ test("with --schema-dir a misspelt field is an error at its line in the file, an
   assert.is((await folder.haptic(["render", "-f", "c.yaml", "--schema-dir", "nowhere"])).code, 1);
 });
 
-test("--output-dir writes all files by their paths, keys for their owner alone", async () => {
+test("--output-dir writes every file at its path, with keys readable only by the owner", async () => {
   const example = join(root, "examples/ingress");
   const args = ["render", "-f", join(example, "config.yaml"), "--resources", join(example, "demo.yaml")];
   const { code, out } = await folder.haptic([...args, "--output-dir", "out"]);
@@ -178,7 +178,7 @@ test("--output-dir writes all files by their paths, keys for their owner alone",
   assert.ok(printed.out.includes(readFileSync(join(folder.path, "out/haproxy.cfg"), "utf8")));
 });
 
-test("as JSON there are files, notes, events and a profile", async () => {
+test("JSON output has files, notes, events and a profile", async () => {
   const { out } = await folder.haptic([
     "render",
     "-f",
@@ -232,7 +232,7 @@ test("a bad object is named, the rest is rendered, and the exit code is 1", asyn
   assert.match(err, "HAProxyTemplateLibrary edge/lib spec.templateSnippets.apps.template (c.yaml:");
 });
 
-test("what is wrong with a configuration is told by file and line", async () => {
+test("configuration errors are reported with file and line", async () => {
   for (const [file, message] of [
     ["revision.yaml", /^revision\.yaml:\d+: libraryRefs requires HAProxyTemplateLibrary lib at revision "2"/],
     ["wrong.yaml", /undefined: nothing[\s\S]*wrong\.yaml:22\)/],
@@ -260,7 +260,7 @@ test("a wrong command line has exit code 2", async () => {
   assert.is((await folder.haptic(["rendr"])).code, 2);
 });
 
-checked("--check lets HAProxy judge", async () => {
+checked("--check validates the output with HAProxy", async () => {
   const good = await folder.haptic([
     "render",
     "-f",
@@ -294,7 +294,7 @@ test("--check without any HAProxy says so and renders", async () => {
   assert.match(err, "not checked: HAProxy was not found");
 });
 
-test("each line is told of with the template and the object that made it, also when processors changed it", async () => {
+test("each output line is attributed to its template and object, also after post-processing", async () => {
   const run = (more: readonly string[]): ReturnType<Folder["haptic"]> =>
     folder.haptic(["render", "-f", "c.yaml", "--resources", "resources", ...more]);
   const { code, out, err } = await run(["--explain-lines"]);

@@ -27,7 +27,7 @@ test("an expression is printed on a line", async () => {
   assert.is(out, "HELLO WORLD\n");
 });
 
-test("later values win, and constructor is no name of the machine", async () => {
+test("later values files win, and JavaScript's constructor is undefined in templates", async () => {
   const { out } = await folder.haptic(["template", "-e", "name", "--values", "values.yaml", "--values", "more.json"]);
   assert.is(out, "you\n");
   const hostile = await folder.haptic(["template", "-e", "constructor"]);
@@ -53,7 +53,7 @@ test("fields of values that are resources are checked by --schema-dir", async ()
   assert.is((await folder.haptic(["template", "-e", "route.spec.hots", "--values", "routes.yaml"])).out, "\n");
 });
 
-test("a file is rendered as it is, with the others there for render and import", async () => {
+test("a template file can render and import the other files given", async () => {
   const files = ["t/main.tmpl", "t/lib.tmpl", "t/part-a.tmpl"].flatMap((name) => ["-f", name]);
   const { code, out, err } = await folder.haptic(["template", ...files, "--values", "values.yaml"]);
   assert.is(err, "");
@@ -61,12 +61,12 @@ test("a file is rendered as it is, with the others there for render and import",
   assert.is(code, 0);
 });
 
-test("standard input is a file too", async () => {
+test("a template can come from standard input", async () => {
   const { out } = await folder.haptic(["template", "-f", "-", "--values", "values.yaml"], "hi {{ name }}");
   assert.is(out, "hi world");
 });
 
-test("all errors of a template are told with file, line, column and caret; the exit code is 1", async () => {
+test("every template error is reported with file, line, column and caret, and the exit code is 1", async () => {
   const { code, out, err } = await folder.haptic(["template", "-f", "bad.tmpl", "--values", "values.yaml"]);
   assert.is(code, 1);
   assert.is(out, "");
@@ -87,7 +87,7 @@ test("errors as JSON name file and line", async () => {
   );
 });
 
-test("--check finds what is wrong without running anything", async () => {
+test("--check finds errors without running the template", async () => {
   assert.equal(await folder.haptic(["template", "-f", "fails.tmpl", "--values", "values.yaml", "--check"]), {
     code: 0,
     out: "",
@@ -103,7 +103,7 @@ test("--emit shows the JavaScript", async () => {
   assert.match(out, "function*");
 });
 
-test("values that cannot be used are told by file and line", async () => {
+test("invalid values files are reported with file and line", async () => {
   const broken = await folder.haptic(["template", "-e", "1", "--values", "broken.yaml"]);
   assert.is(broken.code, 1);
   assert.match(broken.err, /^broken\.yaml:1: YAML: /);

@@ -50,7 +50,7 @@ test("both pods serve", async () => {
   await until("everything is settled", settled, 20_000);
 });
 
-test("idle with relists, touched objects and drift checks: no apply, no check, no reload, no write", async () => {
+test("relists, unchanged updates and drift checks cause no apply, check, reload or write", async () => {
   const config = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", name: "ingress" };
   stage.api.objects.patch(config, { spec: { dataplane: { driftPreventionInterval: "1s" } } });
   const isReported = (): boolean =>
@@ -77,7 +77,7 @@ test("idle with relists, touched objects and drift checks: no apply, no check, n
   assert.equal(work(stage.counters()), work(before));
 });
 
-test("an agent that ends keeps nothing from the other pod, and catches up when it is back", async () => {
+test("a stopped agent does not delay the other pod, and catches up after its restart", async () => {
   await one.agent().close();
   setEndpoints(stage.api, "web", upstreams.slice(1, 2), 9080);
   await until("the other pod has the change", serves(two, upstreams[1]));
@@ -99,7 +99,7 @@ test("a HAProxy that was killed starts with the set it had, and takes changes ag
   await until("and the next", serves(two, upstreams[1]), 30_000);
 });
 
-test("a lost API server disturbs nobody, and what was missed comes afterwards", async () => {
+test("an API server outage does not disturb traffic, and missed changes arrive afterwards", async () => {
   const reloads = stage.counters().reloads;
   const outage = stage.api.outage(2_000);
   for (let turn = 0; turn < 10; turn += 1) {

@@ -17,7 +17,7 @@ interface Cfg {
   };
 }
 
-check("a reload that nobody asked for is published with what differed, counted, and told in an Event", async () => {
+check("an agent-initiated reload is published with its cause, counted, and reported in an Event", async () => {
   const upstream = `${PREFIX}.51`;
   const closeUpstreams = await startUpstreams([upstream], 9080);
   const stage = await startStage(PREFIX);

@@ -137,7 +137,7 @@ async function whileProbed(what: string, during: () => Promise<void>): Promise<v
 }
 
 for (const [what, marked, message] of RUNAWAYS) {
-  test(`${what} in a configuration is refused by its place, while probes are answered and the last good one serves`, async () => {
+  test(`${what} in a configuration is rejected with its location, while probes and the last good configuration keep working`, async () => {
     const text = good.haproxyConfig.template.replace(/\n*$/, "\n");
     const line = text.split("\n").length;
     const parts = marked.split("@");
@@ -228,7 +228,7 @@ test("an object that makes the main template run away is quarantined with the te
   await othersFlow();
 });
 
-test("the Lease was renewed in time all the while, by the same term", async () => {
+test("the Lease was renewed on time throughout, without a new term", async () => {
   await eventually("the Lease is renewed", async () => (await lookAtLease(), renewals.length > 3), 60_000);
   const gaps = renewals.slice(1).map((at, i) => at - renewals[i]!);
   process.stdout.write(`${renewals.length} renewals, longest gap ${Math.max(...gaps)} ms\n`);

@@ -20,7 +20,7 @@ test.after(async () => {
   await closeUpstreams();
 });
 
-test("a configuration is tried, proven, deployed, and says so in its condition", async () => {
+test("a valid configuration is deployed, and its condition reports that", async () => {
   addHost(stage.api, "web", "web.example", upstreams.slice(0, 1), 9080);
   await until(
     "the host is served",
@@ -75,7 +75,7 @@ test("a controller restart applies and reloads nothing", async () => {
   assert.is(await workerPid(), worker);
 });
 
-test("a configuration that HAProxy refuses changes nothing, is named, and clears when it is mended", async () => {
+test("a configuration that HAProxy rejects changes nothing, and is reported until it is fixed", async () => {
   const name = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", name: "ingress" };
   const config = stage.api.objects.get(name) as unknown as { spec: { haproxyConfig: { template: string } } };
   const good = config.spec.haproxyConfig.template;
@@ -106,7 +106,7 @@ test("a configuration that HAProxy refuses changes nothing, is named, and clears
   await until("the condition is well again", () => condition()?.status === "True");
 });
 
-test("an object whose text opens a quote that would end HAProxy at its reload reaches no pod, is named, and clears when it is mended", async () => {
+test("an object with an unclosed quote reaches no pod, and is reported until it is fixed", async () => {
   const name = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", name: "ingress" };
   const config = stage.api.objects.get(name) as unknown as { spec: { haproxyConfig: { template: string } } };
   const good = config.spec.haproxyConfig.template;
@@ -157,7 +157,7 @@ test("an object whose text opens a quote that would end HAProxy at its reload re
   await until("all is as before", async () => (await get(`${PREFIX}.11`, "web.example")).body === upstreams[0], 20_000);
 });
 
-test("a misspelt field of a watched resource is refused, by the schema that the API server has, and the nearest one named", async () => {
+test("a misspelled field of a watched resource is rejected using the API server's schema, with a suggestion", async () => {
   const types = stage.controller().variables["types"]?.() as { alias: string; typed: boolean }[];
   assert.ok(types.length > 0 && types.every(({ typed }) => typed), JSON.stringify(types));
   const name = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", name: "ingress" };

@@ -73,7 +73,7 @@ function processesOf(folder: string): string[] {
     .filter((line) => line.includes(folder));
 }
 
-test("--once proves itself and ends with one line of JSON", async () => {
+test("--once passes its smoke test and ends with one line of JSON", async () => {
   const once = dev("--once");
   const code = await once.exit;
   const lastLine = once.output().trimEnd().split("\n").at(-1)!;
@@ -87,7 +87,7 @@ test("--once proves itself and ends with one line of JSON", async () => {
   assert.ok(smokeResult.startMs > 0);
 });
 
-test("a folder of one's own is served and followed, changes are told, and Ctrl-C leaves nothing behind", async () => {
+test("haptic dev serves and watches a manifests folder, reports changes, and leaves nothing behind after Ctrl-C", async () => {
   cpSync(join(root, "examples/ingress"), manifests, { recursive: true });
   const running = dev(`--manifests=${manifests}`, "--pods=1");
   await running.said(/live traffic: demo\.localhost is served by web-\d+/);
@@ -130,7 +130,7 @@ test("a folder of one's own is served and followed, changes are told, and Ctrl-C
   assert.equal([existsSync(folder), processesOf(folder)], [false, []]);
 });
 
-test("killed without a chance to stop, it leaves nothing behind either", async () => {
+test("haptic dev leaves nothing behind after SIGKILL", async () => {
   const running = dev("--pods=1");
   const folder = await running.said(/files in (\S+)\/haproxy-1\/base/);
   assert.ok(processesOf(folder).length >= 4);

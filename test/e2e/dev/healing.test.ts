@@ -96,7 +96,7 @@ function podObject(name: string): PodShape["status"] {
 }
 
 for (const container of ["agent", "haproxy"] as const satisfies readonly ContainerName[]) {
-  test(`the ${container} of one pod killed: the other pod's traffic goes on, a change reaches it, and the pod heals`, async () => {
+  test(`when the ${container} of one pod is killed, the other pod keeps serving and gets changes, and the first recovers`, async () => {
     const [wounded] = cluster.session.pods;
     const before = podObject("haproxy-1").containerStatuses.find(({ name }) => name === container)!.restartCount;
     const traffic = lane(1, "demo.localhost");
@@ -124,7 +124,7 @@ for (const container of ["agent", "haproxy"] as const satisfies readonly Contain
   });
 }
 
-test("the controller killed: traffic goes on through both pods, and its successor carries on", async () => {
+test("when the controller is killed, both pods keep serving and a new controller takes over", async () => {
   const traffic = [lane(0, "demo.localhost"), lane(1, "demo.localhost")];
   process.kill(cluster.session.controllers[0]!.pid!, "SIGKILL");
   const host = createHost();
@@ -134,7 +134,7 @@ test("the controller killed: traffic goes on through both pods, and its successo
   }
 });
 
-test("the API server gone for a while: traffic goes on, and what changes afterwards is served", async () => {
+test("during an API server outage traffic continues, and later changes are served", async () => {
   const traffic = [lane(0, "demo.localhost"), lane(1, "demo.localhost")];
   await cluster.session.api.outage(2_000);
   const host = createHost();

@@ -90,7 +90,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     assert.is(applies, 0);
   });
 
-  test(`${api.name}: a leader that is stopped hands over at once, under load`, async () => {
+  test(`${api.name}: a stopped leader hands over at once, under load`, async () => {
     await unnoticed(async () => {
       const { epoch } = await leaseOf(cluster);
       const stopped = performance.now();
@@ -107,7 +107,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     await follower.ready();
   });
 
-  test(`${api.name}: a Lease that is deleted under the leader is the leader's again, and its term goes on`, async () => {
+  test(`${api.name}: the leader recreates a deleted Lease and keeps its term`, async () => {
     await unnoticed(async () => {
       const before = await leaseOf(cluster);
       await deleteLease(cluster);
@@ -119,7 +119,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     });
   });
 
-  test(`${api.name}: the leader is killed under load: what changed meanwhile is in force when the other leads`, async () => {
+  test(`${api.name}: when the leader is killed under load, the new leader deploys the changes made meanwhile`, async () => {
     await unnoticed(async () => {
       leader.kill();
       const pod = await move();
@@ -131,7 +131,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     assert.not(await follower.leads());
   });
 
-  test(`${api.name}: a leader that was frozen for longer than its Lease finds another, and its epoch is refused by every agent`, async () => {
+  test(`${api.name}: a leader frozen beyond its Lease is replaced, and every agent rejects its epoch`, async () => {
     const old = (await leaseOf(cluster)).epoch;
     const frozen = leader;
     await unnoticed(async () => {

@@ -174,7 +174,7 @@ for (const [index, version] of haproxyVersions.entries()) {
   const test = needing(base, testHaproxy(version) === undefined ? `HAProxy ${version} is not installed` : undefined);
   const address = `127.77.21.${index + 1}`;
 
-  test(`HAProxy ${version} answers each request from the backend that Kubernetes means`, async () => {
+  test(`HAProxy ${version} routes each request as the Ingress specification requires`, async () => {
     const stop = await serve(cluster(), version, address);
     try {
       const expected: readonly [host: string | undefined, path: string, status: number, body: string | RegExp][] = [
@@ -214,7 +214,7 @@ for (const [index, version] of haproxyVersions.entries()) {
     }
   });
 
-  test(`HAProxy ${version} asks rules without a host last, the exact path before the prefix`, async () => {
+  test(`HAProxy ${version} matches rules without a host last, and exact paths before prefixes`, async () => {
     const stop = await serve(cluster().put(hostLess()), version, address);
     try {
       for (const [host, path, body] of [
@@ -233,7 +233,7 @@ for (const [index, version] of haproxyVersions.entries()) {
     }
   });
 
-  test(`HAProxy ${version} tries a dead pod's requests elsewhere, POST too`, async () => {
+  test(`HAProxy ${version} retries a dead pod's requests on another pod, including POST`, async () => {
     const stop = await serve(cluster(), version, address);
     try {
       for (let i = 0; i < 10; i++) {

@@ -165,7 +165,7 @@ for (const [index, version] of VERSIONS.entries()) {
 }
 
 const newest = needing(base, testHaproxy("3.4") === undefined ? "HAProxy 3.4 is not installed" : undefined);
-newest("a backend that HAProxy 3.4 gets while it runs has its setting from its first request on", async () => {
+newest("a backend added at run time on HAProxy 3.4 has its setting from the first request", async () => {
   const serving = await new Serving("3.4", "127.77.22.4", example()).start();
   try {
     const { ops } = await serving.put(

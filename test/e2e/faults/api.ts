@@ -137,7 +137,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     assert.equal(await cluster.workerPids(), pids, "no worker was replaced");
   });
 
-  part(false)(`${api.name}: away for a while it disturbs no traffic; what changes afterwards is served`, async () => {
+  part(false)(`${api.name}: an outage disturbs no traffic, and later changes are served`, async () => {
     site.unharmed(
       await underLoad(cluster, { host: HOST }, async () => {
         const away = cluster.api.outage(OUTAGE_MS);
@@ -148,28 +148,25 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     );
   });
 
-  part(false)(
-    `${api.name}: a history that is compacted away is read anew, and what happened meanwhile is served`,
-    async () => {
-      const lists = async (): Promise<number> => {
-        const { apiRequests = {} } = (await cluster.counters()) as unknown as { apiRequests?: Record<string, number> };
-        return Object.entries(apiRequests).reduce((sum, [name, count]) => sum + (/list/.test(name) ? count : 0), 0);
-      };
-      const before = await lists();
-      site.unharmed(
-        await underLoad(cluster, { host: HOST }, async () => {
-          relay.down();
-          const by = await site.moveOther();
-          await cluster.api.expire?.();
-          relay.up();
-          await healed(by);
-        }),
-      );
-      assert.ok((await lists()) > before, "the lists were read again");
-    },
-  );
+  part(false)(`${api.name}: after a compaction the controller lists again and serves the missed changes`, async () => {
+    const lists = async (): Promise<number> => {
+      const { apiRequests = {} } = (await cluster.counters()) as unknown as { apiRequests?: Record<string, number> };
+      return Object.entries(apiRequests).reduce((sum, [name, count]) => sum + (/list/.test(name) ? count : 0), 0);
+    };
+    const before = await lists();
+    site.unharmed(
+      await underLoad(cluster, { host: HOST }, async () => {
+        relay.down();
+        const by = await site.moveOther();
+        await cluster.api.expire?.();
+        relay.up();
+        await healed(by);
+      }),
+    );
+    assert.ok((await lists()) > before, "the lists were read again");
+  });
 
-  part(false)(`${api.name}: watches that say nothing for a while hold changes back, nothing else`, async () => {
+  part(false)(`${api.name}: stalled watches only delay changes`, async () => {
     site.unharmed(
       await underLoad(cluster, { host: HOST }, async () => {
         relay.freeze();
@@ -181,22 +178,19 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     );
   });
 
-  part(false)(
-    `${api.name}: connections that went dead without a word are given up, and what changed meanwhile is served`,
-    async () => {
-      site.unharmed(
-        await underLoad(cluster, { host: HOST, pauseMs: 100 }, async () => {
-          relay.forget();
-          const by = await site.moveOther();
-          await served(cluster, OTHER_HOST, { by, limitMs: SILENCE_MS + 45_000 });
-          await healed(by);
-        }),
-      );
-    },
-  );
+  part(false)(`${api.name}: silently dead connections are replaced, and the missed changes are served`, async () => {
+    site.unharmed(
+      await underLoad(cluster, { host: HOST, pauseMs: 100 }, async () => {
+        relay.forget();
+        const by = await site.moveOther();
+        await served(cluster, OTHER_HOST, { by, limitMs: SILENCE_MS + 45_000 });
+        await healed(by);
+      }),
+    );
+  });
 
   part(false)(
-    `${api.name}: while somebody's webhook hangs on our status and Events, changes are served; it is named, and heals`,
+    `${api.name}: a webhook that hangs on status and Event writes delays no change, and is reported until it recovers`,
     async () => {
       site.unharmed(
         await underLoad(cluster, { host: HOST }, async () => {
@@ -226,7 +220,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
   );
 
   part(true)(
-    `${api.name}: forbidden to read one type it keeps that type's last objects, the others go on; it is named, and heals`,
+    `${api.name}: losing read access to one type keeps its last objects and other changes, and is reported until restored`,
     async () => {
       site.unharmed(
         await underLoad(cluster, { host: HOST }, async () => {
@@ -245,7 +239,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
   );
 
   part(false)(
-    `${api.name}: forbidden to read one type from the start it renders nothing, the last good set serves; it is named, and heals`,
+    `${api.name}: without read access to one type at the start, nothing is rendered and the last good set serves until access is restored`,
     async () => {
       site.unharmed(
         await underLoad(cluster, { host: HOST }, async () => {

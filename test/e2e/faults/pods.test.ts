@@ -98,7 +98,7 @@ const healed = async (by: string, ...more: readonly string[]): Promise<void> => 
 
 for (const victim of ["worker", "master"] as const) {
   part(false)(
-    `a HAProxy ${victim} that crashes harms its own pod alone; it is started again, with what changed meanwhile`,
+    `a crashed HAProxy ${victim} affects only its pod, and restarts with the changes made meanwhile`,
     async () => {
       const [wounded] = cluster.pods;
       const restarts = wounded!.restarts("haproxy");
@@ -119,7 +119,7 @@ for (const victim of ["worker", "master"] as const) {
 }
 
 part(true)(
-  "a full disk keeps what serves; what cannot be taken is named, the other pod goes on, and all is caught up with",
+  "on a full disk the pod keeps serving and reports the failure, the other pod is updated, and both converge afterwards",
   async () => {
     const pids = await cluster.workerPids();
     const filler = join(tree(), "filler");
@@ -150,7 +150,7 @@ function fill(path: string): void {
 }
 
 part(false)(
-  "a tree that becomes read-only keeps what serves, also over an agent's restart, and all is caught up with",
+  "on a read-only directory the pod keeps serving across an agent restart, and catches up afterwards",
   async () => {
     const pids = await cluster.workerPids();
     const from = cluster.lines.length;
@@ -180,7 +180,7 @@ for (const [what, harm] of [
   ["lost", (path: string) => rmSync(path)],
   ["spoilt", (path: string) => writeFileSync(path, "spoilt\n")],
 ] as const) {
-  part(what === "lost")(`a file of the tree that is ${what} is noticed, named, and brought anew`, async () => {
+  part(what === "lost")(`a deployed file that is ${what} is detected, reported and sent again`, async () => {
     const from = cluster.lines.length;
     const reloads = await cluster.reloadsOf(0);
     site.unharmed(
@@ -221,32 +221,29 @@ async function stateOf(): Promise<{ applied_plan_id: string; invariant_violation
   });
 }
 
-part(false)(
-  "an old copy of the tree is not believed: the worker gets everything, and traffic notices nothing",
-  async () => {
-    const copy = join(tree(), "old");
-    cpSync(join(tree(), ".haptic"), copy, {
-      recursive: true,
-      verbatimSymlinks: true,
-      filter: (path) => !path.endsWith(".sock"),
-    });
-    const current = spawnSync("readlink", [join(tree(), "current")], { encoding: "utf8" }).stdout.trim();
-    site.unharmed(
-      await underLoad(cluster, { host: HOST }, async () => {
-        const first = await site.newHost();
-        await healed(await site.moveOther(), first);
-        process.kill(cluster.pods[0]!.pod.pid("agent")!, "SIGKILL");
-        renameSync(join(tree(), ".haptic"), join(tree(), "lost"));
-        renameSync(copy, join(tree(), ".haptic"));
-        rmSync(join(tree(), "current"));
-        run("ln", "-s", current, join(tree(), "current"));
-        const second = await site.newHost();
-        await healed(await site.moveOther(), first, second);
-      }),
-    );
-    rmSync(join(tree(), "lost"), { recursive: true });
-  },
-);
+part(false)("a restored old copy of the directory causes a full resend without disturbing traffic", async () => {
+  const copy = join(tree(), "old");
+  cpSync(join(tree(), ".haptic"), copy, {
+    recursive: true,
+    verbatimSymlinks: true,
+    filter: (path) => !path.endsWith(".sock"),
+  });
+  const current = spawnSync("readlink", [join(tree(), "current")], { encoding: "utf8" }).stdout.trim();
+  site.unharmed(
+    await underLoad(cluster, { host: HOST }, async () => {
+      const first = await site.newHost();
+      await healed(await site.moveOther(), first);
+      process.kill(cluster.pods[0]!.pod.pid("agent")!, "SIGKILL");
+      renameSync(join(tree(), ".haptic"), join(tree(), "lost"));
+      renameSync(copy, join(tree(), ".haptic"));
+      rmSync(join(tree(), "current"));
+      run("ln", "-s", current, join(tree(), "current"));
+      const second = await site.newHost();
+      await healed(await site.moveOther(), first, second);
+    }),
+  );
+  rmSync(join(tree(), "lost"), { recursive: true });
+});
 
 /** The offset of the controller's clock in seconds, according to its last log line. */
 function controllerClock(): number {
@@ -255,33 +252,30 @@ function controllerClock(): number {
 }
 
 for (const seconds of [HOUR, -HOUR]) {
-  clockPart(false)(
-    `a clock that is stepped by ${seconds / HOUR} h, for one process at a time, changes nothing`,
-    async () => {
-      const pids = await cluster.workerPids();
-      const processes: readonly (readonly [string, number])[] = [
-        ["controller", cluster.controllerPid],
-        ["agent", cluster.pods[0]!.pod.pid("agent")!],
-        ["HAProxy", pids[0]!],
-      ];
-      site.unharmed(
-        await underLoad(cluster, { host: HOST }, async () => {
-          for (const [name, pid] of processes) {
-            clocks!.step(pid, seconds);
-            const host = await site.newHost();
-            await served(cluster, host, { tls: true, limitMs: OTHERS_MS });
-            await served(cluster, OTHER_HOST, { by: await site.moveOther(), limitMs: OTHERS_MS });
-            if (name === "controller")
-              await eventually("the controller's clock is stepped", () => Math.abs(controllerClock() - seconds) < 60);
-          }
-          await healed(await site.moveOther());
-          for (const [, pid] of processes) clocks!.step(pid, 0);
-          await healed(await site.moveOther(), await site.newHost());
-        }),
-      );
-      await site.notReloaded(pids);
-    },
-  );
+  clockPart(false)(`stepping one process's clock by ${seconds / HOUR} h changes nothing`, async () => {
+    const pids = await cluster.workerPids();
+    const processes: readonly (readonly [string, number])[] = [
+      ["controller", cluster.controllerPid],
+      ["agent", cluster.pods[0]!.pod.pid("agent")!],
+      ["HAProxy", pids[0]!],
+    ];
+    site.unharmed(
+      await underLoad(cluster, { host: HOST }, async () => {
+        for (const [name, pid] of processes) {
+          clocks!.step(pid, seconds);
+          const host = await site.newHost();
+          await served(cluster, host, { tls: true, limitMs: OTHERS_MS });
+          await served(cluster, OTHER_HOST, { by: await site.moveOther(), limitMs: OTHERS_MS });
+          if (name === "controller")
+            await eventually("the controller's clock is stepped", () => Math.abs(controllerClock() - seconds) < 60);
+        }
+        await healed(await site.moveOther());
+        for (const [, pid] of processes) clocks!.step(pid, 0);
+        await healed(await site.moveOther(), await site.newHost());
+      }),
+    );
+    await site.notReloaded(pids);
+  });
 }
 
 base.run();

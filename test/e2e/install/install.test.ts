@@ -38,7 +38,7 @@ test.before(async () => {
 });
 test.after(() => release.stop());
 
-test("helm installs it into a restricted namespace, and an Ingress is served and gets its address", async () => {
+test("helm installs the chart into a restricted namespace, and an Ingress is served and gets its address", async () => {
   await node.helm("lint", "--strict", chart, "--set=image.repository=x");
   await upgrade();
   await until("the Ingress is served", async () => (await curl()).includes("hello"));
@@ -99,7 +99,7 @@ test("No container runs as root, writes its root file system or holds a capabili
   }
 });
 
-test("The agent tells from inside its pod what it holds and runs", async () => {
+test("the agent's state can be read from inside its pod", async () => {
   const [pod] = await podsOf("loadbalancer");
   const ask = (verb: string): Promise<string> => kubectl("exec", pod, "-c", "agent", "--", "haptic", "agent", verb);
   assert.equal(JSON.parse(await ask("health")), { ok: true, ready: true });
@@ -129,7 +129,7 @@ test("Stand-in CRDs for cert-manager and Prometheus are established", async () =
 });
 
 for (const { name, sets } of variants) {
-  test(`The API server takes what the chart makes with ${name}`, async () => {
+  test(`the API server accepts the chart's objects with ${name}`, async () => {
     const args = sets.flatMap((set) => ["--set", set]);
     const manifest = await node.helm(
       "template",

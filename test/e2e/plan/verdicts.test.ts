@@ -85,14 +85,14 @@ for (const [i, version] of VERSIONS.entries()) {
     });
   }
 
-  check(`HAProxy ${version}: after all of it the worker is what a fresh one is`, async () => {
+  check(`HAProxy ${version}: after all changes the worker equals a fresh one`, async () => {
     const model = beginning();
     await rig!.apply(model);
     assert.equal(await rig!.differences([]), []);
   });
 
   check(
-    `HAProxy ${version}: a server that was taken away behind the agent's back: the operation fails, a reload heals`,
+    `HAProxy ${version}: an operation on a server that was removed externally fails, and a reload repairs it`,
     async () => {
       const on = rig!;
       const model = beginning();

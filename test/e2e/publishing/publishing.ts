@@ -96,7 +96,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     }
   });
 
-  test(`${api.name}: kubectl get shows what matters of every kind`, async () => {
+  test(`${api.name}: kubectl get shows the main columns of every kind`, async () => {
     await cluster.kubectl(["wait", "--for=condition=Ready", "hpmap,hpgf,hpcl", "--all", "--timeout=20s"]);
     const shown = await cluster.kubectl(["get", "htplcfg,hpcfg,hpmap"]);
     assert.match(shown, /NAME +STATUS +AGE/);
@@ -121,7 +121,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     }
   });
 
-  test(`${api.name}: keys are in Secrets alone`, async () => {
+  test(`${api.name}: private keys appear only in Secrets`, async () => {
     const { items: held } = JSON.parse(await secrets()) as { items: { data: { certificate: string } }[] };
     const keys = held
       .map(({ data }) => Buffer.from(data.certificate, "base64").toString())
@@ -136,7 +136,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     assert.not.ok(others.includes("PRIVATE KEY"));
   });
 
-  test(`${api.name}: an endpoint's change is told as one without a reload, for each pod`, async () => {
+  test(`${api.name}: an endpoint change is reported for each pod as applied without a reload`, async () => {
     await cluster.setEndpoints("app", await cluster.newEndpoints("app", 1));
     await served(cluster, "app.example", { by: cluster.endpointsOf("app")[0]!.pod });
     await eventually(
@@ -205,7 +205,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     );
   });
 
-  test(`${api.name}: files that nobody needs any more are gone, and those that stayed are the same objects`, async () => {
+  test(`${api.name}: unused files are deleted, and unchanged files keep their objects`, async () => {
     const uids = async (): Promise<ReadonlyMap<string, string>> =>
       new Map(
         [
@@ -234,7 +234,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     for (const [name, uid] of stayed) assert.is(uid, before.get(name), `${name} was written anew`);
   });
 
-  test(`${api.name}: above the threshold content is compressed, and says the same`, async () => {
+  test(`${api.name}: content above the threshold is compressed and reads back unchanged`, async () => {
     const patch = { spec: { controller: { configPublishing: { compressionThreshold: 1_000 } } } };
     await cluster.kubectl(["patch", "htplcfg", "ingress", "--type=merge", "-p", JSON.stringify(patch)]);
     await eventually(
@@ -250,7 +250,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     assert.is(found.spec.checksum, `sha256:${createHash("sha256").update(onPod("haproxy.cfg")).digest("hex")}`);
   });
 
-  test(`${api.name}: idle, and after a restart that finds the same, nothing is written but the Lease`, async () => {
+  test(`${api.name}: an idle or restarted controller writes only the Lease`, async () => {
     const writes = ({ apiWrites }: Counters): object =>
       Object.fromEntries(Object.entries(apiWrites).filter(([resource]) => !resource.startsWith("leases")));
     await inForce();
@@ -277,7 +277,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     assert.is((await cfg()).metadata.resourceVersion, version);
   });
 
-  test(`${api.name}: a kind that is not served is named, harms nothing, and is made up for when it is there again`, async () => {
+  test(`${api.name}: a missing CRD is reported without harm, and its objects are published when it returns`, async () => {
     await cluster.kubectl(["delete", "crd", "haproxymapfiles.haproxy-haptic.org"]);
     await cluster.apply(...(await hostObjects(cluster, "blind", "blind.example")));
     await served(cluster, "blind.example");
@@ -295,7 +295,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
       assert.is(plain(object), onPod((object["spec"] as { path: string }).path));
   });
 
-  test(`${api.name}: a pod that is gone has no entry any more`, async () => {
+  test(`${api.name}: a deleted pod's entry is removed`, async () => {
     const [, gone] = cluster.pods;
     await cluster.kubectl(["delete", "pod", gone!.pod.spec.name, "--wait=false", "--grace-period=0", "--force"]);
     await eventually("its entry is gone", async () => (await podEntry(1)) === undefined, 30_000);

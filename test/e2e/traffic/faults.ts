@@ -151,7 +151,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
   const CONFIG_OBJECT = `HAProxyTemplateConfig default/${CONFIG.name}`;
 
   for (const { what, edit, reason, text } of edits) {
-    test(`${api.name}: while a configuration edit that ${what} persists, others' changes are served; it is named, and clears when mended`, async () => {
+    test(`${api.name}: a configuration edit that ${what} delays no other change, and is reported until it is fixed`, async () => {
       const pids = await cluster.workerPids();
       await cluster.setSnippet(SNIPPET, edit);
       try {
@@ -176,7 +176,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     });
   }
 
-  test(`${api.name}: while a TLS Secret is broken, others' changes are served; the Secret is named, and clears when mended`, async () => {
+  test(`${api.name}: a broken TLS Secret delays no other change, and is reported until it is fixed`, async () => {
     const pids = await cluster.workerPids();
     const good = await cluster.authority.issue([HOST], "server");
     const other = await cluster.authority.issue([HOST], "server");

@@ -40,7 +40,7 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
     await eventually("no fault is left", async () => (await cluster.faults()).length === 0, HEALED_MS);
   };
 
-  test(`${api.name}: an agent killed in the middle of applies disturbs no traffic, and its pod gets what the others have`, async () => {
+  test(`${api.name}: an agent killed during applies disturbs no traffic, and its pod catches up`, async () => {
     const [wounded] = cluster.pods;
     const before = wounded!.restarts("agent");
     const report = await underLoad(cluster, { host: HOST }, async () => {
@@ -73,7 +73,7 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
     assert.is(wounded!.restarts("agent"), before + KILLS);
   });
 
-  test(`${api.name}: a HAProxy killed leaves the other pod's traffic alone, which gets what is new; its own comes back`, async () => {
+  test(`${api.name}: a killed HAProxy recovers, while the other pod keeps serving and gets changes`, async () => {
     const [wounded] = cluster.pods;
     const before = wounded!.restarts("haproxy");
     let host = "";

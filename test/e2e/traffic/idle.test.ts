@@ -121,7 +121,7 @@ test("an idle cluster causes no apply, no check and no reload, and writes nothin
   await eventually("the watches that were ended go on", async () => (await cluster.faults()).length === 0, 5_000);
 });
 
-test("a restart of the controller applies nothing, reloads nothing, and checks only what it begins with", async () => {
+test("a controller restart applies nothing, reloads nothing and runs at most one check", async () => {
   const pids = await cluster.workerPids();
   await cluster.stopController();
   cluster.startController();

@@ -38,7 +38,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
   });
   test.after(() => cluster.close());
 
-  test(`${version}: under load each new host is one reload of each pod, no HTTP/1.1 request is lost, h2 refusals are repeated and answered`, async () => {
+  test(`${version}: under load each new host reloads each pod once, no HTTP/1.1 request is lost, and refused HTTP/2 streams succeed on retry`, async () => {
     const { reloads } = await cluster.counters();
     const seen = (): Promise<number[]> => Promise.all(cluster.pods.map((_, pod) => cluster.reloadsOf(pod)));
     const first = await seen();
@@ -94,7 +94,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
     assert.is((await cluster.counters()).reloads, reloads);
   });
 
-  test(`${version}: while a reload waits for its interval, endpoints of what is served move at once`, async () => {
+  test(`${version}: while a reload waits for its interval, endpoints of running backends change at once`, async () => {
     const seen = (): Promise<number[]> => Promise.all(cluster.pods.map((_, pod) => cluster.reloadsOf(pod)));
     const scheduled = async (): Promise<number> => (await cluster.counters()).appliesByMode["scheduled"] ?? 0;
     const report = await underLoad(cluster, { host: HOST, pauseMs: 8, giveWay: true }, async () => {

@@ -47,7 +47,7 @@ export function scalingProof(base: Test, network: Network, api: ApiChoice): void
     await eventually("no fault is left", async () => (await cluster.faults()).length === 0);
   });
 
-  test(`${api.name}: a backend scales from 1 to 5 to 2 and moves every address under load; hosts come: nothing fails, nobody reloads`, async () => {
+  test(`${api.name}: scaling a backend, moving its pods and adding hosts under load cause no failure and no reload`, async () => {
     const steps: string[] = [];
     const before = { pids: await cluster.workerPids(), reloads: (await cluster.counters()).reloads };
     steps.push(`${Date.now()} load begins`);

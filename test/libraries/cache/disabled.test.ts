@@ -9,14 +9,17 @@ trafficSuite(
   "the disabled cache",
   (version) => withEdge({ version }).put(workload(web), site("shop", { "cache-enable": "true", "cache-ttl": "60" })),
   (test) => {
-    test("haproxy.cfg has no trace of it", ({ rendered }) => {
+    test("with the cache disabled, haproxy.cfg has no cache directives", ({ rendered }) => {
       assert.not.match(String(rendered.files.get("haproxy.cfg")), /(?<!no-)cache(?!-control)/i);
     });
 
-    onBothApis(test)("an annotated route is served, and told so", async (get, { rendered, api }) => {
-      const { outcome, headers } = await get("shop");
-      assert.equal([outcome, headers["x-cache"]], ["web", undefined]);
-      assert.equal(reasons(rendered, `${api} default/shop`), ["CacheDisabled"]);
-    });
+    onBothApis(test)(
+      "with the cache disabled, an annotated route is served and gets a CacheDisabled Event",
+      async (get, { rendered, api }) => {
+        const { outcome, headers } = await get("shop");
+        assert.equal([outcome, headers["x-cache"]], ["web", undefined]);
+        assert.equal(reasons(rendered, `${api} default/shop`), ["CacheDisabled"]);
+      },
+    );
   },
 );

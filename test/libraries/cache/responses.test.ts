@@ -79,7 +79,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
       "negative/?status=500": false,
     }));
 
-  test("auto follows the response", (fleet) =>
+  test("in auto mode, the response's cache headers decide whether it is stored", (fleet) =>
     assertStored(fleet, {
       "auto/": false,
       "auto/?cache-control=max-age=60": true,

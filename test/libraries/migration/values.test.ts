@@ -104,7 +104,7 @@ trafficSuite(
       assert.equal(await post("uploads", 9000), "web");
     });
 
-    test("its allow list applies to the address that a trusted proxy reports", async ({ proxy }) => {
+    test("the ConfigMap's allow list applies to the address that a trusted proxy reports", async ({ proxy }) => {
       const from = (address, headers = {}, name = "plain") => outcome(proxy, name, { from: address, headers });
       assert.equal(await from("127.0.1.1"), 403);
       assert.equal(await from("127.0.1.1", {}, "public"), "web");
@@ -176,7 +176,7 @@ const verdicts = ({ objects }) =>
       .flatMap(({ findings }) => findings.map(({ key, impact, status }) => [key, impact ?? status])),
   );
 
-plainTest("every setting above is carried over", () => {
+plainTest("migrate-check carries over every setting that these tests use", () => {
   assert.deepEqual(new Set(Object.values(verdicts(report))), new Set(["same", "different"]));
   assert.equal(extraContext.timeouts.server, "120s");
 });

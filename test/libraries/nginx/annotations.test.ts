@@ -73,7 +73,7 @@ oracleSuite("annotations against NGINX", objects, (test) => {
       assert.is((await same(`${name}.test/a%20b?c=d`)).status, status);
   });
 
-  test("request and response headers", async ({ same }) => {
+  test("request and response headers are the same as with NGINX", async ({ same }) => {
     const headers = {
       "x-scheme": "https",
       "x-request-id": "own",
@@ -94,14 +94,14 @@ oracleSuite("annotations against NGINX", objects, (test) => {
           await same(`${name}.test/`, { method, headers: origin && { origin }, ignore: ["vary"] });
   });
 
-  test("address lists and basic auth", async ({ same }) => {
+  test("address lists and basic auth give the same responses as NGINX", async ({ same }) => {
     for (const [from, status] of Object.entries({ "127.0.1.1": 200, "127.0.1.9": 403, "127.0.2.1": 403 }))
       assert.is((await same("lists.test/", { from })).status, status);
     assert.is((await same("basic.test/", basic("ann"))).status, 200);
     for (const options of [{}, basic("ann", "wrong")]) assert.is((await same("basic.test/", options)).status, 401);
   });
 
-  test("external auth", async ({ same }) => {
+  test("external auth sends the same requests and gives the same responses as NGINX", async ({ same }) => {
     for (const verdict of [200, 401, 403, 404])
       for (const name of ["external", "signin"])
         await same(`${name}.test/a?b`, { headers: { "x-verdict": verdict, "x-user": "forged", "x-groups": "forged" } });
@@ -118,7 +118,7 @@ oracleSuite("annotations against NGINX", objects, (test) => {
       for (const size of [1024, 1025]) await same("limited.test/", { method: "POST", headers, body: "b".repeat(size) });
   });
 
-  test("paths and rewrites", async ({ same }) => {
+  test("paths match and are rewritten as in NGINX", async ({ same }) => {
     for (const path of ["/admin.php", "/Admin", "/./admin/./a"]) await same(`string.test${path}`);
     for (const path of ["/API/a?b", "/api/./a", "/Older", "/other"]) await same(`regex.test${path}`);
   });

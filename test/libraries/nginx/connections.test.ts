@@ -101,7 +101,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     return [await offering("ECDHE+CHACHA20"), await offering("ECDHE+AESGCM")];
   });
 
-  test("client certificates", async ({ same }) => {
+  test("client certificates are verified and forwarded as in NGINX", async ({ same }) => {
     const ignore = ["dn", "cn", "sha1", "cert"].map((name) => `x-ssl-client-${name}`);
     const { echo } = await same("forwarded.test/", { tls: billing, ignore });
     assert.is(decodeURIComponent(echo.headers["ssl-client-cert"]).trim(), billing.cert.trim());
@@ -163,7 +163,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     return [status, body];
   });
 
-  test("the default backend, the cluster IP and the older name of the allow list", async ({ same }) => {
+  test("the default backend, the cluster IP and the allow list's older name behave as in NGINX", async ({ same }) => {
     for (const name of ["fallback", "mesh"]) assert.is((await same(`${name}.test/a?b`)).outcome, "pages");
     assert.is((await same("listed.test/")).status, 403);
     assert.is((await same("listed.test/", { from: "127.0.1.1" })).outcome, "web");

@@ -56,7 +56,7 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
       return run({ get, isShared, rendered: fleet.rendered });
     });
 
-  test("lifetimes, sizes and varyHeaders", async ({ isShared }) => {
+  test("a cache policy applies its lifetimes, size limit and varyHeaders", async ({ isShared }) => {
     hooks.set("/large", (_, response) => response.end("x".repeat(100_001)));
     const language = (name) => ({ headers: { "accept-language": name } });
     assert.ok(await isShared("cached"));
@@ -73,7 +73,9 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     assert.is((await get("private")).outcome, 401);
   });
 
-  test("negative entries, exclusions and cookies", async ({ isShared }) => {
+  test("a cache policy can store 404s and responses with cookies, and exclude paths and media types", async ({
+    isShared,
+  }) => {
     hooks.set("/html", (_, response) => response.setHeader("content-type", "text/html"));
     for (const query of ["status=404", "set-cookie=a%3D1"]) {
       assert.ok(await isShared(`options/?${query}`), query);
@@ -82,7 +84,7 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     for (const path of ["live", "html"]) assert.not.ok(await isShared(`options/${path}`), path);
   });
 
-  test("expired entries", async ({ get }) => {
+  test("a cache policy serves expired entries while refreshing or on errors, or revalidates them", async ({ get }) => {
     const addresses = ["stale", "errors/failing", "conditional/tagged?etag=%22a%22"];
     const serials = [];
     for (const address of addresses) serials.push((await get(address)).serial);

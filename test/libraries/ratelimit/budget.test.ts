@@ -40,7 +40,7 @@ for (const version of haproxyVersions) {
     });
   }
 
-  test("the burst and the status apply", async () => {
+  test("a shared limit applies its burst and status code", async () => {
     assert.equal(await fleet.count("burst", 8), { web: 5, 403: 3 });
   });
 

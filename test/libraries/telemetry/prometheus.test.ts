@@ -76,7 +76,7 @@ if (program === undefined) {
   test.run();
 } else
   podSuite("Prometheus", { extraContext: { telemetry: { enabled: true, port: PORT } } }, (test) => {
-    test("it scrapes exact counts for 10,000 requests across a reload, and the queries return data", async (pod) => {
+    test("Prometheus scrapes exact counts for 10,000 requests across a reload, and the queries return data", async (pod) => {
       await pod.deploy(...objects);
       const folder = mkdtempSync(join(tmpdir(), "haptic-prometheus-"));
       const children = startProcesses(folder);

@@ -56,7 +56,7 @@ trafficSuite(
   (version) => withEdge({ version, extraContext }).put(...objects),
   (base) => {
     const test = needing(base, python ? undefined : "needs opentelemetry-proto from PyPI");
-    test("they link the client's span to the pod's, and are flushed at the exit", async ({ proxy }) => {
+    test("spans link the client's span to the pod's, and are flushed at exit", async ({ proxy }) => {
       const child = spawnSidecar(PORT, `--otlp-endpoint=${collector.endpoint}`, "--cluster-name=eu");
       const metrics = await connectMetrics(PORT);
       const forwarded = async (headers) => {

@@ -15,7 +15,7 @@ explainedSuite(
     const received = async (proxy, traceparent, path = "/") =>
       (await proxy.request({ host: "shop.test", path, headers: { traceparent, tracestate: "a=b" } })).echo.headers;
 
-    test("a valid one is forwarded and logged", async ({ proxy }) => {
+    test("a valid traceparent is forwarded and logged", async ({ proxy }) => {
       for (const value of [VALID, `00-${TRACE}-${PARENT}-00`, `01-${TRACE}-${PARENT}-01-future`]) {
         const { traceparent, tracestate } = await received(proxy, value, "/valid");
         assert.equal([traceparent, tracestate], [value, "a=b"]);
@@ -23,7 +23,7 @@ explainedSuite(
       assert.is(JSON.parse(await proxy.logLine("/valid")).trace_id, TRACE);
     });
 
-    test("any other starts a new trace, at the sample rate", async ({ proxy }) => {
+    test("an invalid or missing traceparent starts a new trace, at the sample rate", async ({ proxy }) => {
       const invalid = [
         [],
         "text",

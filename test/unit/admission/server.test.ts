@@ -63,7 +63,7 @@ test("bad requests are rejected and leave the server working", async () => {
   assert.equal([await call(), errors], [{ uid: "12345678", allowed: true, warnings: [] }, []]);
 });
 
-test("pending bodies share a memory budget, which answers free", async () => {
+test("pending request bodies share a memory budget, which is released on response", async () => {
   await start();
   const { handler: allow } = server;
   const large = review().padEnd(6.9 * 2 ** 20);
@@ -99,7 +99,7 @@ test("missing metadata is filled in, and warnings fit into headers", async () =>
   assert.equal([warnings[0], warnings[10]], [`0 ${"x".repeat(395)}...`, "2 more warnings are not shown."]);
 });
 
-test("it fails closed before the caller's timeout and without a handler, except for deletions", async () => {
+test("the webhook fails closed before the caller's timeout and without a handler, except for deletions", async () => {
   await start();
   server.handler = () => {};
   assert.match((await call(review(), { path: "/validate?timeout=50ms" })).status.message, "within 0.045s");

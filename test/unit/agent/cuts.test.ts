@@ -7,13 +7,13 @@ import { testSeed } from "../../support/tier.ts";
 
 const SEED = testSeed(20_261_130);
 
-test("cut at random points the files are the old set or the new one, and the next agent says which", async () => {
+test("after a crash at a random write, the files are the old or the new set, and the next agent reports which", async () => {
   const report = await cuts(200, SEED);
   assert.equal(report.violations, []);
   assert.ok(report.claimed.old > 20 && report.claimed.new > 20, JSON.stringify(report));
 });
 
-test("a disk that is full, broken or read-only for a while leaves whole sets, and the agent catches up when it is well", async () => {
+test("a temporarily full, broken or read-only disk leaves complete sets, and the agent catches up afterwards", async () => {
   const report = await errors(200, SEED);
   assert.equal(report.violations, []);
   assert.ok(Object.keys(report.struck).length > 8, JSON.stringify(report));

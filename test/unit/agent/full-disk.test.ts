@@ -61,7 +61,7 @@ const bootstrap = (base: string) => ({
   listenSocket: join(base, "listen.sock"),
 });
 
-test("A record that the disk had no room for does not hide the records after it", () => {
+test("a journal record that hit a full disk does not hide later records", () => {
   const path = join(dir, "journal");
   const { journal } = Journal.open(path);
   journal.append(token(1));
@@ -75,7 +75,7 @@ test("A record that the disk had no room for does not hide the records after it"
   );
 });
 
-test("A journal opens where there is no room to write it anew", () => {
+test("a journal opens on a disk too full to rewrite it", () => {
   const path = join(dir, "opened");
   const first = Journal.open(path).journal;
   first.append(token(1));
@@ -94,7 +94,7 @@ test("A journal opens where there is no room to write it anew", () => {
   );
 });
 
-test("A write that the file system cuts short is carried on, so that no file of a set is truncated", async () => {
+test("a short write is continued, so that no file is truncated", async () => {
   const base = join(dir, "short");
   const tree = new Tree({ baseDir: base, now: () => 0 });
   await withShortWrites(
@@ -105,7 +105,7 @@ test("A write that the file system cuts short is carried on, so that no file of 
   assert.equal((await new Tree({ baseDir: base, now: () => 0 }).load())?.damaged, []);
 });
 
-test("A fold that finds no room leaves nothing of its set behind, and the set in force as it was", async () => {
+test("a checkpoint on a full disk leaves no partial files and keeps the active set", async () => {
   const base = join(dir, "left");
   const tree = new Tree({ baseDir: base, now: () => 0 });
   const model = await ensureSet(tree, bootstrap(base));
@@ -128,7 +128,7 @@ test("A fold that finds no room leaves nothing of its set behind, and the set in
   assert.is(model.files.size, tree.lastCheckpoint?.files.size);
 });
 
-test("HAProxy starts from the set in force where there is no room to fold the journal", async () => {
+test("HAProxy starts from the active set if the disk is too full for a checkpoint", async () => {
   const base = join(dir, "start");
   const options = {
     baseDir: base,

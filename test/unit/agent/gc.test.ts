@@ -21,7 +21,7 @@ function begin(): { memory: Memory; asked: string[]; world: { resident: number; 
   return { memory, asked, world };
 }
 
-test("the young generation is collected each time, everything only where the process has grown", () => {
+test("the young generation is always collected, and the whole heap only if the process has grown", () => {
   const { memory, asked, world } = begin();
   world.now = 60_000;
   world.resident = 75 * MIB;
@@ -32,7 +32,7 @@ test("the young generation is collected each time, everything only where the pro
   assert.equal(asked.splice(0), ["minor", "major"]);
 });
 
-test("not more often than every ten seconds", () => {
+test("a full collection runs at most every ten seconds", () => {
   const { memory, asked, world } = begin();
   world.resident = 90 * MIB;
   world.now = 9_000;
@@ -43,7 +43,7 @@ test("not more often than every ten seconds", () => {
   assert.equal(asked, ["minor", "major"]);
 });
 
-test("nothing is measured where V8 does not let us collect", () => {
+test("memory is not measured if V8 does not expose its collector", () => {
   const fail = (): never => {
     throw new Error("measured");
   };

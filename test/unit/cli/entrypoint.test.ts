@@ -32,13 +32,13 @@ const start = (what: string): ChildProcess =>
   });
 
 for (const code of [0, 3]) {
-  test(`The image's process 1 ends as its program does: ${code}`, async () => {
+  test(`the image's process 1 exits with its program's code: ${code}`, async () => {
     assert.equal(await once(start(String(code)), "exit"), [code, null]);
   });
 }
 
 for (const signal of ["SIGTERM", "SIGUSR1"] as const) {
-  test(`${signal} reaches a program that serves, which ends in order`, async () => {
+  test(`${signal} reaches a serving program, which shuts down cleanly`, async () => {
     const child = start("serve");
     await once(child.stdout!, "data");
     child.kill(signal);

@@ -17,13 +17,13 @@ async function start(body: string): Promise<ChildProcess> {
 }
 
 for (const signal of ["SIGTERM", "SIGUSR1"] as const) {
-  test(`A process that has nothing to finish yet ends at ${signal}`, async () => {
+  test(`a process with nothing to clean up exits on ${signal}`, async () => {
     const child = await start("endAtSignals()");
     child.kill(signal);
     assert.equal(await once(child, "exit"), [0, null]);
   });
 
-  test(`A process that serves hears ${signal} and ends in order`, async () => {
+  test(`a serving process shuts down cleanly on ${signal}`, async () => {
     const child = await start(
       "endAtSignals(); stopSignal().then((name) => setTimeout(() => { console.log(name); process.exit(7); }, 50))",
     );

@@ -73,7 +73,7 @@ test("merges maps key by key and replaces lists and single values", () => {
   assert.equal(spec.templatingSettings!.extraContext, { deep: { kept: 1, list: [3] }, other: true });
 });
 
-test("holds while a referred library is missing, in another namespace, or at another revision", () => {
+test("assembly waits while a referenced library is missing, in another namespace, or at another revision", () => {
   const own = config({ libraryRefs: refs("base") });
   const missing = assemble(own, [library("base", {}, "elsewhere")]);
   assert.is(missing.state === "hold" && missing.reason, "libraryMissing");
@@ -91,7 +91,7 @@ test("compares revisions as text and never derives them from the content", () =>
   assert.is(after.spec.templateSnippets!["s"]!.template, "new");
 });
 
-test("a library gives no operational field", () => {
+test("a library cannot set operational fields", () => {
   const rogue = library("rogue", {
     podSelector: { matchLabels: { app: "other" } },
     watchedResources: { secrets: {} },
@@ -145,7 +145,7 @@ test("haproxyConfig from two objects is an error that names both", () => {
   assert.match(problems[0]!.message, /HAProxyTemplateLibrary demo\/main also defines haproxyConfig/);
 });
 
-test("top-level keys that begin with an underscore are the author's scratch and are dropped", () => {
+test("top-level keys that begin with an underscore are dropped", () => {
   const { spec } = assembled(config({ _anchors: { x: 1 }, templateSnippets: { _kept: { template: "t" } } }));
   assert.equal(Object.keys(spec), ["templateSnippets"]);
   assert.ok("_kept" in spec.templateSnippets!);
@@ -160,7 +160,7 @@ test("a key called __proto__ stays data", () => {
   assert.is(({} as Record<string, unknown>)["template"], undefined);
 });
 
-test("every template becomes a source with its registry name, and says whose it is and whose it overrode", () => {
+test("every template becomes a source with its registry name, its owner and the owner that it overrode", () => {
   const base = library("base", {
     templateSnippets: { s: { template: "base" } },
     files: { "503.http": { template: "f" } },

@@ -84,7 +84,7 @@ test("a document that is no object is named by its line", () => {
   );
 });
 
-test("a list as kubectl prints it stands for its items", () => {
+test("a List as kubectl prints it yields its items", () => {
   const text = `apiVersion: v1
 kind: List
 items:
@@ -99,7 +99,7 @@ items:
   );
 });
 
-test("parameters of processors have places too", () => {
+test("post-processor parameters have source locations", () => {
   const text = `apiVersion: haproxy-haptic.org/v1alpha1
 kind: HAProxyTemplateConfig
 metadata: {name: c}

@@ -40,7 +40,7 @@ test("a snippet outside every extension point gets a warning", () => {
   ]);
 });
 
-test("own settings, own helpers and every documented extension point get none", () => {
+test("user-defined settings and helpers, and every documented extension point, get no warning", () => {
   const page = readFileSync(new URL("../../../docs/reference/libraries.md", import.meta.url), "utf8");
   const prefixes = [...page.match(/(?<=`)[a-z-]+-(?=\*`)/g), "uses-route-filters-"];
   const snippets = Object.fromEntries(

@@ -13,7 +13,7 @@ import {
 
 const test = suite("watches, defaults and durations");
 
-test("durations are read as Go writes them", () => {
+test("durations are parsed in Go's format", () => {
   const readable: [string, number][] = [
     ["0", 0],
     ["300ms", 300],
@@ -40,7 +40,7 @@ test("debounceInterval: empty or unreadable means 100 ms, 0 means none", () => {
   assert.is(debounceMs("2s"), 2000);
 });
 
-test("a watch takes the trimming of all resources and its own, and aliases come in the order of their names", () => {
+test("a watch combines the global ignoreFields with its own, and aliases are sorted by name", () => {
   const spec: HAProxyTemplateConfigSpec = {
     watchedResourcesIgnoreFields: ["metadata.managedFields"],
     watchedResources: {
@@ -82,7 +82,7 @@ test("a watch takes the trimming of all resources and its own, and aliases come 
   ]);
 });
 
-test("silence means the reference's defaults", () => {
+test("omitted settings take the documented defaults", () => {
   assert.equal(dataplaneTimings({}), {
     minDeploymentInterval: 2000,
     driftPreventionInterval: 60_000,

@@ -51,7 +51,7 @@ function site(): Site {
 
 const look = (on: Site): Promise<unknown> => on.sessions.readState("p", true, new AbortController().signal);
 
-test("a reload that the agent asked for by itself is told once, with its reason", async () => {
+test("an agent-initiated reload is reported once, with its reason", async () => {
   const on = site();
   await look(on);
   on.own = reload("2026-01-01T00:00:00.000Z");
@@ -66,14 +66,14 @@ test("a reload that the agent asked for by itself is told once, with its reason"
   assert.equal([on.records[1]?.mode, on.records[1]?.ok], ["rejected", false]);
 });
 
-test("what happened before the controller came was another's to tell", async () => {
+test("reloads from before the controller started are not reported", async () => {
   const on = site();
   on.own = reload("2026-01-01T00:00:00.000Z");
   await look(on);
   assert.equal(on.records, []);
 });
 
-test("it is a reload in the books, and no apply; an Event says why", () => {
+test("an agent-initiated reload counts as a reload but not as an apply, and an Event gives its reason", () => {
   const book = new FaultReporter({
     faults: new FaultRegistry(
       () => new Date(0),
@@ -90,7 +90,7 @@ test("it is a reload in the books, and no apply; an Event says why", () => {
   assert.is(book.eventQueue.next()?.message, "HAProxy is reloaded: why");
 });
 
-test("why the agent reloads what was to go without: an operation, a limit, a failure, what it owed before", () => {
+test("a fallback reload names its cause: a failed operation, a limit, an error or a pending reload", () => {
   const reasons = (result: Partial<ApplyResult>): string =>
     agentReasons({ op_results: [], ...result } as ApplyResult, [], undefined)
       .map(({ rule, text }) => `${rule}: ${text}`)

@@ -36,7 +36,7 @@ const told = (book: FaultReporter): string[] => {
   return texts;
 };
 
-test("a plan that reloads pods leaves one Event with its reasons, whichever pods and however late", () => {
+test("a plan that reloads pods causes one Event with its reasons, whichever pods reload and when", () => {
   const book = records();
   book.noteApply(apply({ mode: "scheduled" }));
   book.noteApply(apply({ pod: "q" }));
@@ -58,7 +58,7 @@ test("an Event holds as many whole reasons as there is room for, and says how ma
   assert.ok(told(book)[0]!.length < 1024);
 });
 
-test("what needed no reload, and what was refused, leaves none", () => {
+test("runtime changes and rejected plans cause no reload Event", () => {
   const book = records();
   book.noteApply(apply({ mode: "runtime", reasons: [] }));
   book.noteApply(apply({ mode: "file_only", reasons: [] }));

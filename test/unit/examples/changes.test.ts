@@ -77,7 +77,7 @@ test("endpoints come, change and go at run time on every version", async () => {
   }
 });
 
-test("what does not concern an endpoint's traffic changes nothing", async () => {
+test("a change that does not affect an endpoint's traffic changes nothing", async () => {
   const live = cluster();
   const same = slice("web", [{ address: "10.0.0.1", pod: "a" }]);
   const touched = {
@@ -108,7 +108,7 @@ test("a new host with a new backend takes no reload on 3.4, and one on 3.2", asy
   assert.is((await change(cluster(), "3.2.26", ...newHost())).verdict, "reload");
 });
 
-test("the very first backend takes no reload on 3.4: its profile is there before", async () => {
+test("the first backend needs no reload on 3.4, because its profile is already loaded", async () => {
   const diff = await change(new Example("ingress/config.yaml"), "3.4.7", ...newHost());
   assert.is(diff.verdict, "runtime", diff.reasons.join("; "));
 });
@@ -171,7 +171,7 @@ test("a Service's timeout is a map entry on every version, and a bad one changes
   }
 });
 
-test("a certificate comes for the first host, and goes, without a reload where there is no default one", async () => {
+test("without a default certificate, the first certificate is added and removed without a reload", async () => {
   const live = new Example("ingress/config.yaml").put(
     service("web"),
     slice("web", []),
@@ -184,7 +184,7 @@ test("a certificate comes for the first host, and goes, without a reload where t
   assert.equal(gone.ops[0]?.kind, "crtlist_del");
 });
 
-test("a certificate that breaks and is mended takes no reload", async () => {
+test("a certificate that breaks and is fixed needs no reload", async () => {
   const live = cluster();
   const broken = await change(live, "3.4.7", tlsSecret("m-tls", "rubbish", "rubbish"));
   assert.is(broken.verdict, "runtime", broken.reasons.join("; "));

@@ -16,7 +16,7 @@ const test = suite("custom resource example");
 test.after(closeCheckers);
 
 for (const version of installedVersions) {
-  test(`HAProxy ${version} accepts it, empty and with its demonstration`, async () => {
+  test(`HAProxy ${version} accepts the example, empty and with its demo objects`, async () => {
     assert.is(await verdict(await example().render(), version), "");
     assert.is(
       await verdict(

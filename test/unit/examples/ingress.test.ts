@@ -24,7 +24,7 @@ const test = suite("ingress example");
 test.after(closeCheckers);
 
 for (const version of installedVersions) {
-  test(`HAProxy ${version} accepts it empty, with its demonstration, and with every kind of fault`, async () => {
+  test(`HAProxy ${version} accepts the example empty, with its demo objects, and with every kind of fault`, async () => {
     const empty = example();
     assert.match(await verdict(await empty.render(), version), /^(\[WARNING\].*no SSL certificate specified.*)?$/s);
     const whole = example().put(
@@ -118,7 +118,7 @@ test("a Service that does not exist means an empty backend and an Event on the I
   assert.equal(mended.events, []);
 });
 
-test("the Service appears later: the same warm service clears the Event and fills the backend", async () => {
+test("a Service that appears later clears the Event and fills the backend in an incremental render", async () => {
   const live = example().put(ingress("a", "h.example", [{}]));
   assert.is((await live.render()).events.length, 1);
   live.put(service("web"), slice("web", [{ address: "10.0.0.1", pod: "web-1" }]));
@@ -228,7 +228,7 @@ test("pods that shut down or are not ready are disabled servers; while none is r
   assert.equal(none.backend("default_web_80")?.slice(1), ["server b 10.0.0.2:8080", "server c 10.0.0.3:8080 disabled"]);
 });
 
-test("what a backend's record declares is what its text says", async () => {
+test("a backend's record matches its text", async () => {
   const rendered = await example()
     .put(
       service("web"),
@@ -427,7 +427,7 @@ for (const [namespace, whole] of [
   ["default", true],
   ["default", false],
 ] as const) {
-  test(`no text of a user leaves its token (${namespace === "" ? "hostile" : namespace} namespace, ${whole ? "good" : "hostile"} backends)`, async () => {
+  test(`user text cannot inject directives (${namespace === "" ? "hostile" : namespace} namespace, ${whole ? "good" : "hostile"} backends)`, async () => {
     const plain = await example().put(standard()).render();
     const directives = (cfg: string): string[] =>
       cfg.split("\n").filter((line) => !/^(backend default_web_80| {4}(server|guid) )/.test(line) && line !== "");

@@ -44,7 +44,7 @@ ${more}`),
   );
 const map = (text: string): PlanFile => planFile("maps/paths.map", "map", cutBlocks(text));
 
-test("a configuration that HAProxy takes is accepted without a word", async () => {
+test("a valid configuration is accepted without a message", async () => {
   const verdict = await checker.check([config(), map("/a b\n")], never);
   assert.is(verdict.accepted, true, verdict.message);
   assert.is(verdict.message, "");
@@ -58,7 +58,7 @@ test("a rejection quotes the entries of ordinary maps, but not of secret ones", 
   assert.match(message, /'\*\*\*'.* line 1 of file 'maps\/paths.map'/);
 });
 
-test("a refusal names production paths and lines, never the mirror", async () => {
+test("a rejection names the production paths and lines, not those of the temporary copy", async () => {
   const { accepted, message } = await checker.check([config("    nonsense here\n"), map("/a b\n")], never);
   assert.is(accepted, false);
   assert.match(message, "/etc/haproxy/haproxy.cfg:14");
@@ -84,7 +84,7 @@ test("an alert is a refusal even where HAProxy ends with status 0", async () => 
   assert.is(parseCheckResult(0, "[ALERT]    (12) : config : odd\n", "haproxy").accepted, false);
 });
 
-test("a name that does not resolve is no refusal", async () => {
+test("an unresolvable host name does not fail the check", async () => {
   const { accepted, message } = await checker.check([config("    server t nowhere.invalid:80\n"), map("")], never);
   assert.is(accepted, true, message);
 });
@@ -98,7 +98,7 @@ test("a configuration without a listener is refused in plain words", async () =>
   assert.match(message, "no listener");
 });
 
-test("checks asked for at once run one after the other, each on its own files", async () => {
+test("concurrent checks run one after another, each on its own files", async () => {
   const results = await Promise.all([
     checker.check([config(), map("/a b\n")], never),
     checker.check([config("    wrong\n"), map("/a b\n")], never),
@@ -151,7 +151,7 @@ test("a running child is killed when its request is aborted", async () => {
   );
 });
 
-test("a child's status and output come back, and arguments stay what they are", async () => {
+test("the spawner returns a child's status and output, and passes arguments unchanged", async () => {
   const { code, output } = await spawner.run({
     command: ["sh", "-c", "printf '%s|' \"$@\"; exit 7", "sh", "a b", "$HOME", "*", "x;y"],
     cwd: "/",
@@ -161,7 +161,7 @@ test("a child's status and output come back, and arguments stay what they are", 
   assert.is(output, "a b|$HOME|*|x;y|");
 });
 
-test("a binary that does not exist is said to be missing", async () => {
+test("a binary that does not exist is reported as missing", async () => {
   const missing = createChecker({ binary: "/nonexistent/haproxy", spawner, parent });
   await missing.check([config()], never).then(
     () => assert.unreachable(),
@@ -188,7 +188,7 @@ test("a closed checker leaves no folder behind", async () => {
   assert.is(readdirSync(parent).length, before - 1);
 });
 
-test("the binary tells its version", async () => {
+test("the checker reads the binary's version", async () => {
   const version = await haproxyVersion(binary, spawner, never);
   assert.ok(version.major >= 3, version.fullVersion);
 });

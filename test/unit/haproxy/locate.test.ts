@@ -42,7 +42,7 @@ test("the flag wins over the environment, the environment over PATH", async () =
   assert.equal((await locate(undefined, { PATH: dirname(older) })).slice(0, 2), [older, "path"]);
 });
 
-test("a HAProxy on PATH that is too old is passed over, and said so", async () => {
+test("an HAProxy on PATH that is too old is skipped with a message", async () => {
   const [old, good] = [pretending("2.6.12"), pretending("3.2.0")];
   const [path, , lines] = await locate(undefined, { PATH: `${dirname(old)}:${dirname(good)}` });
   assert.is(path, good);
@@ -54,7 +54,7 @@ test("a version is taken from the cache folder", async () => {
   assert.equal((await locate("3.4", { XDG_CACHE_HOME: cache })).slice(0, 2), [real, "cache"]);
 });
 
-test("what was named and is no HAProxy is an error that names it", async () => {
+test("a named binary that is not HAProxy is an error with its path", async () => {
   for (const [wanted, environment] of [
     ["/nonexistent/haproxy", {}],
     [pretending("2.8.0"), {}],

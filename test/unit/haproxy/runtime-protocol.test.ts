@@ -31,7 +31,7 @@ test("answers are the lines up to the first empty line; an empty answer is a lon
   assert.equal(frames(silent), ['type=str, found=yes, key="a", value="b"', "", "", "Key not found."]);
 });
 
-test("on 3.0 the prompt before an answer and the pluses of a payload are not part of it", () => {
+test("on 3.0, prompts and payload continuation marks are stripped from responses", () => {
   assert.equal(frames(prompted), ["", 'type=str, found=yes, key="a", value="b"', "", "", "Key not found."]);
   assert.equal(frames("\n> + + + \n> [6]: New server registered.\n\n> "), ["", "", "New server registered."]);
 });
@@ -53,7 +53,7 @@ test("the severity tag is read and taken off", () => {
   assert.equal(reply, { severity: 3, text: "No such server." });
 });
 
-test("a word that would end the word, the command or begin a payload is refused", () => {
+test("an argument with a separator or a payload marker is rejected", () => {
   for (const word of ["a b", "a;b", "a\\b", "<<", "a<<b", "a\nb", "a\tb", "a\u0000", "", "\u00a0"])
     assert.throws(() => safeWord("name", word), /is empty|cannot be written/, JSON.stringify(word));
   for (const word of ["be1", "*.example.com/path", "a<b", "näme"]) assert.is(safeWord("name", word), word);
@@ -89,7 +89,7 @@ test("joined lines stay below the limit, keep the order and lose nothing", () =>
   );
 });
 
-test("what HAProxy would not take whole is answered in its place, by its size in bytes", () => {
+test("a command beyond the byte limit of HAProxy fails locally with its size", () => {
   for (const text of ["", "a".repeat(LINE_LIMIT - 1), "é".repeat(LINE_LIMIT / 2 - 1)])
     assert.is(tooLong(text), undefined);
   for (const text of ["a".repeat(LINE_LIMIT), "é".repeat(LINE_LIMIT / 2), "€".repeat(LINE_LIMIT)]) {

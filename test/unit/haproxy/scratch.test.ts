@@ -10,7 +10,7 @@ import { claimScratch } from "../../../src/haproxy/binary/scratch.ts";
 const parent = mkdtempSync(join(tmpdir(), "haptic-scratch-test-"));
 test.after(() => rmSync(parent, { recursive: true, force: true }));
 
-test("the folder of a killed owner is removed by the next one; a living owner's, others' and one without owner stay", async () => {
+test("a killed process's scratch folder is removed by the next one, and all other folders stay", async () => {
   mkdirSync(join(parent, "other-1"));
   mkdirSync(join(parent, "part-without-owner"));
   const living = await claimScratch(parent, "part-");
@@ -31,7 +31,7 @@ test("the folder of a killed owner is removed by the next one; a living owner's,
   assert.equal(readdirSync(parent).toSorted(), ["other-1", "part-without-owner"]);
 });
 
-test("where the path is too long for a socket the folder is made all the same", async () => {
+test("a scratch folder is created even if its path is too long for a socket", async () => {
   const deep = join(parent, "x".repeat(100));
   mkdirSync(deep);
   const scratch = await claimScratch(deep, "part-");

@@ -86,7 +86,7 @@ test("Names from outside cannot leave their place in the path", async () => {
   });
 });
 
-test("A refusal carries status, reason and a code, names verb and object, and repeats no rejected value", async () => {
+test("an API error has status, reason, code, verb and object, and repeats no rejected value", async () => {
   const answers: [number, unknown, string, RegExp][] = [
     [
       404,
@@ -138,7 +138,7 @@ test("A refusal carries status, reason and a code, names verb and object, and re
   }
 });
 
-test("No answer, a broken one and one that is not JSON are told apart", async () => {
+test("a missing, a truncated and a non-JSON response give different errors", async () => {
   const nobody = createKubeClient(directConnection({ server: "http://127.0.0.1:1" }));
   const refused = await failure(nobody.get(TARGET, "a"));
   assert.is(refused.code, "HAPTIC_E_KUBE_UNREACHABLE");
@@ -223,7 +223,7 @@ test("A rotated token is read again after a 401 at once, and otherwise after a w
   await server.close();
 });
 
-test("Files that are half written during a rotation do no harm: what worked goes on", async () => {
+test("half-written credential files during a rotation keep the previous credentials in use", async () => {
   const directory = mkdtempSync(join(tmpdir(), "haptic-token-"));
   const tokenFile = join(directory, "token");
   writeFileSync(tokenFile, "one");

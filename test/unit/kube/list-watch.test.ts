@@ -145,7 +145,7 @@ test("A list is read in pages, then watched from its resourceVersion, and its it
   await bench.close();
 });
 
-test("After the server ended a watch that lived a while the next one goes on from the last version, at once and without a fault", async () => {
+test("after the server ends a long-lived watch, the next resumes at once from the last version without a fault", async () => {
   const { bench, watch } = await watching();
   watch.event("BOOKMARK", { metadata: { resourceVersion: "20" } });
   await delay(150);
@@ -178,7 +178,7 @@ test("A connection that breaks in the middle of an event resumes from the last w
   await bench.close();
 });
 
-test("A watch that breaks after a while of service is opened again at once, and nobody is alarmed", async () => {
+test("a long-lived watch that breaks is reopened at once without a fault", async () => {
   const { bench, watch } = await watching();
   watch.event("MODIFIED", thing("a", "11"));
   await bench.until(4);
@@ -193,7 +193,7 @@ test("A watch that breaks after a while of service is opened again at once, and 
   await bench.close();
 });
 
-test("An expired version is listed anew, whether the server says so in an event or by its status", async () => {
+test("an expired resourceVersion causes a new list, whether reported in an event or by HTTP status", async () => {
   const { bench, watch } = await watching();
   await delay(120);
   watch.event("ERROR", gone);
@@ -215,7 +215,7 @@ test("An expired version is listed anew, whether the server says so in an event 
   await bench.close();
 });
 
-test("A list whose later page has expired is begun again", async () => {
+test("a list restarts if a later page has expired", async () => {
   const bench = new Bench(await scriptedServer());
   (await bench.server.take()).json(200, listOf("10", ["a"], "more"));
   (await bench.server.take()).json(410, gone);
@@ -242,7 +242,7 @@ test("A server that answers every watch with 410 is not asked in a loop", async 
   await bench.close();
 });
 
-test("After an outage that made the pauses long, an expired version is listed anew at once", async () => {
+test("after a long backoff, an expired resourceVersion still causes a new list at once", async () => {
   const { bench, watch } = await watching();
   watch.response.destroy();
   for (let i = 0; i < 5; i++) (await probe(bench)).json(404, { kind: "Status", code: 404, reason: "NotFound" });
@@ -271,7 +271,7 @@ test("A server that accepts watches and drops them at once is a fault, with grow
   await bench.close();
 });
 
-test("A stream that falls silent is taken for dead and resumed without a fault, as a quiet server sends nothing either", async () => {
+test("a silent watch is closed and resumed without a fault", async () => {
   const { bench, watch } = await watching({ idleLimitMs: 150 });
   watch.event("MODIFIED", thing("a", "11"));
   (await probe(bench)).json(200, listOf("11", ["a"]));
@@ -283,7 +283,7 @@ test("A stream that falls silent is taken for dead and resumed without a fault, 
   await bench.close();
 });
 
-test("When a quiet watch goes on after a fault, that is told once", async () => {
+test("the recovery of a quiet watch after a fault is reported once", async () => {
   const { bench, watch } = await watching();
   watch.request.socket.destroy();
   (await probe(bench)).json(200, listOf("10", ["a"]));
@@ -292,7 +292,7 @@ test("When a quiet watch goes on after a fault, that is told once", async () => 
   await bench.close();
 });
 
-test("A server that is behind the version after a failure is another one: the list is read anew", async () => {
+test("a server with an older resourceVersion after a failure causes a new list", async () => {
   const { bench, watch } = await watching();
   watch.request.socket.destroy();
   (await probe(bench)).json(200, listOf("3", ["z"]));
@@ -316,7 +316,7 @@ test("Events keep a stream alive beyond the idle limit", async () => {
   await bench.close();
 });
 
-test("A version that goes back comes from another server: the list is read anew", async () => {
+test("a resourceVersion that decreases causes a new list", async () => {
   const { bench, watch } = await watching();
   watch.event("BOOKMARK", { metadata: { resourceVersion: "9" } });
   (await bench.server.take(isList)).json(200, listOf("9", ["z"]));
@@ -401,7 +401,7 @@ test("Unsubscribing aborts the open request at once, in the list, in the watch a
   }
 });
 
-test("A flood of events is handed on in order and leaves the process turns for other work", async () => {
+test("a flood of events is delivered in order without blocking the event loop", async () => {
   const { bench, watch } = await watching();
   const padding = "ü".repeat(2_000);
   let text = "";
@@ -427,7 +427,7 @@ test("A flood of events is handed on in order and leaves the process turns for o
   await bench.close();
 });
 
-test("What is no event stream is a fault, not an end", async () => {
+test("a response that is not an event stream is a fault, and the watch continues", async () => {
   const { bench, watch } = await watching();
   watch.response.write("<html>\n");
   (await probe(bench)).json(200, listOf("10", ["a"]));

@@ -54,7 +54,7 @@ async function withWorld(body: (world: World) => Promise<void>, requestTimeoutMs
   }
 }
 
-test("Only the documents of the group versions asked for are fetched, each again only when its hash is another", async () => {
+test("only the requested group versions are fetched, and again only when their hash changes", async () => {
   await withWorld(async ({ index, asked, read }) => {
     index["api/v1"] = "/openapi/v3/api/v1?hash=A";
     index["apis/apps/v1"] = "/openapi/v3/apis/apps/v1?hash=B";
@@ -70,7 +70,7 @@ test("Only the documents of the group versions asked for are fetched, each again
   });
 });
 
-test("What the server does not describe is missing, with the reason, and hinders nothing else", async () => {
+test("a group version without a document is reported with the reason and blocks no other", async () => {
   await withWorld(async ({ index, broken, read }) => {
     index["api/v1"] = "/openapi/v3/api/v1?hash=A";
     index["apis/apps/v1"] = "/openapi/v3/apis/apps/v1?hash=B";
@@ -84,7 +84,7 @@ test("What the server does not describe is missing, with the reason, and hinders
   });
 });
 
-test("A server that falls silent leaves what it said last in force", async () => {
+test("the last documents stay in use while the server does not respond", async () => {
   await withWorld(async ({ index, broken, read }) => {
     index["api/v1"] = "/openapi/v3/api/v1?hash=A";
     await read("v1");
@@ -101,7 +101,7 @@ test("A server that falls silent leaves what it said last in force", async () =>
   }, 2_000);
 });
 
-test("No address outside the server is followed, and no name of the index that it does not hold itself", async () => {
+test("index entries that point to another host, or are no paths, are ignored", async () => {
   await withWorld(async ({ index, asked, read }) => {
     index["apis/a/v1"] = "//elsewhere.example/openapi";
     index["apis/b/v1"] = "http://elsewhere.example/openapi";
@@ -112,7 +112,7 @@ test("No address outside the server is followed, and no name of the index that i
   });
 });
 
-test("Who is aborted hears so", async () => {
+test("an aborted request for documents rejects", async () => {
   await withWorld(async ({ client, broken }) => {
     broken.set("/openapi/v3", 0);
     const abort = new AbortController();

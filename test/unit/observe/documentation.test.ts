@@ -56,7 +56,7 @@ test("docs/reference/metrics.md names every metric with its type and labels, and
   assert.equal(documented.toSorted(), existing.toSorted());
 });
 
-test("figures that are kept elsewhere are read when somebody asks", async () => {
+test("metrics from other components are read at scrape time", async () => {
   const text = await metrics().registry.metrics();
   for (const line of [
     "haptic_events_published_total 7",
@@ -74,7 +74,7 @@ test("figures that are kept elsewhere are read when somebody asks", async () => 
     assert.ok(text.split("\n").includes(line), line);
 });
 
-test("the agent's figures are read when somebody asks, and what it does is counted", async () => {
+test("the agent's gauges are read at scrape time, and its actions are counted", async () => {
   const figures = agentMetrics();
   const result = { mode: "rejected", error: { stage: "reload", message: "" } };
   figures.recordResponse({ status: 200, body: { mode: "runtime" } });
@@ -118,7 +118,7 @@ test("the agent's figures are read when somebody asks, and what it does is count
     assert.ok(lines.includes(line), line);
 });
 
-test("old workers that cannot be asked for have no figures, not zeros", async () => {
+test("old workers that cannot be queried have no samples instead of zeros", async () => {
   const sources = {
     generation: () => 0,
     isReady: () => false,
@@ -148,7 +148,7 @@ test("a pod that is gone leaves no series behind", async () => {
   assert.not.match(await figures.registry.metrics(), 'pod="n/one"');
 });
 
-test("the component map shows the controller's charts, and an edge for every event that one of them reads", async () => {
+test("the component map shows the controller's state machines, and an edge for every event that one reads", async () => {
   const charts = (await loadMachines()).filter(({ file }) => !/^(agent|dev|ratelimit|telemetry)|supervisor/.test(file));
   const shown = nodes.filter((node) => node.outside === undefined).map((node) => node.id);
   assert.equal(shown.toSorted(), charts.map(({ machine }) => machine.id).toSorted());
@@ -162,7 +162,7 @@ test("the component map shows the controller's charts, and an edge for every eve
   }
 });
 
-test("no two components stand in one place of the map, wide or tall", () => {
+test("no two components overlap on the map, in the wide or the tall layout", () => {
   for (const layout of ["wide", "tall"] as const)
     assert.is(new Set(nodes.map((node) => node[layout].join())).size, nodes.length, layout);
 });

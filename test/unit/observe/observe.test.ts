@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { EventHistory, FaultRegistry, startDebugServer } from "../../../src/observe/index.ts";
 
-test("a fault keeps the time of its beginning while it lasts, and is gone when its source does not name it", () => {
+test("a fault keeps its start time while it lasts, and ends when its source no longer reports it", () => {
   let now = 0;
   const changes: string[] = [];
   const faults = new FaultRegistry(
@@ -48,7 +48,7 @@ test("the history gives the newest events first and forgets the oldest", () => {
   });
 });
 
-test("the debug server lists its variables, gives each, tells health, and knows nothing else", async () => {
+test("the debug server serves its variables and health, and nothing else", async () => {
   let ready = false;
   const server = await startDebugServer({
     host: "127.93.0.1",

@@ -30,7 +30,7 @@ for (const [line, isDeaf] of [
   ["    # server s ca-file ssl/ca.pem", false],
   ["    server s 10.0.0.1:443 ssl verify required ca-file ssl/ca.pem.old", false],
 ] as const) {
-  test(`whether a reload is needed for what \`${line.trim()}\` reads`, () => {
+  test(`a changed CA file ${isDeaf ? "needs a" : "needs no"} reload for \`${line.trim()}\``, () => {
     const config = `backend b\n    balance roundrobin\n${line}\n`;
     assert.is(findStaleReference("ssl/ca.pem", planOf(config, "1\n")), isDeaf ? line.trim() : undefined);
   });
@@ -43,7 +43,7 @@ test("the line is found wherever it stands in a long configuration", () => {
   assert.is(findStaleReference("ssl/ca.pem", planOf(filler + filler, "1\n")), undefined);
 });
 
-test("a changed CA file of servers without a client certificate is a reload that says so", () => {
+test("a changed CA file of servers without a client certificate needs a reload, with that reason", () => {
   const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
   const servers = "backend b\n    server s 10.0.0.1:443 ssl ca-file ssl/ca.pem\n";
   const deaf = diffPlans(planOf(servers, "2\n"), planOf(servers, "1\n"), options);
@@ -53,7 +53,7 @@ test("a changed CA file of servers without a client certificate is a reload that
   assert.equal(kinds(diffPlans(planOf(bind, "2\n"), planOf(bind, "1\n"), options).ops), ["ca_set"]);
 });
 
-test("a changed CA file is a reload on HAProxy 3.0, whose binds lose their certificates by it", () => {
+test("a changed CA file needs a reload on HAProxy 3.0, whose binds would lose their certificates", () => {
   const options = { haproxyVersion: "3.0.11", agentOps: ALL_OPS };
   const bind = "frontend f\n    bind :443 ssl crt a.pem ca-file ssl/ca.pem\n";
   const { reasons } = diffPlans(planOf(bind, "2\n"), planOf(bind, "1\n"), options);

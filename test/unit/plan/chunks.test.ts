@@ -73,7 +73,7 @@ test("applying splices to the old blocks gives the new blocks", () => {
   );
 });
 
-test("a list that was made from another one has the digest and the size that it has by itself", () => {
+test("a block list derived from another has the same digest and size as one built from scratch", () => {
   const pool = Array.from({ length: 60 }, (_, i) => blockOf(Buffer.from(`block ${i}\n`.repeat(i + 1))));
   const list = fc
     .array(fc.integer({ min: 0, max: 59 }), { minLength: 15, maxLength: 40 })
@@ -93,7 +93,7 @@ test("a list that was made from another one has the digest and the size that it 
   );
 });
 
-test("splices of equal lists are none", () => {
+test("equal block lists give no splices", () => {
   const blocks = cutBlocks(lines(5000));
   assert.equal(splices(blocks, cutBlocks(lines(5000))), []);
 });

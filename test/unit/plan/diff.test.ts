@@ -138,7 +138,7 @@ test("before 3.4, for a structural backend and for a profile that is not loaded,
   assert.is(diff(next, {}).verdict, "runtime");
 });
 
-test("beside a reload, servers of backends that stay change in place; nothing is deleted, and new backends wait", () => {
+test("with a reload pending, servers of existing backends change in place, nothing is deleted and new backends wait", () => {
   const server = (name: string, port: number) => ({ name, address: "10.0.0.1", port });
   const before = plan({
     backends: { a: { servers: [server("s1", 1), server("s2", 2)] }, b: { servers: [server("s1", 1)] } },
@@ -178,7 +178,7 @@ test("every fixed field and every text outside servers needs a reload that names
   }
 });
 
-test("comments and blank lines of a backend's text mean nothing", () => {
+test("comments and blank lines in a backend's text cause no change", () => {
   const withText = (text: string): RenderPlan => {
     const record: BackendRecord = { name: "a", servers: [], shape: "structural" };
     const trees = emptyTrees();
@@ -194,7 +194,7 @@ test("comments and blank lines of a backend's text mean nothing", () => {
   assert.is(of("backend a\n    server s 10.0.0.2:80\n", "backend a\n    server s 10.0.0.1:80\n"), "reload");
 });
 
-test("an algorithm that stands in the backend's own text counts", () => {
+test("a balance algorithm in the backend's own text is taken into account", () => {
   const body = "    balance source";
   const { reasons } = diff({ backends: { a: { body, servers: [server("s")] } } }, { backends: { a: { body } } });
   assert.match(reasons[0] as string, "balance source");
@@ -233,7 +233,7 @@ test("entries of an unordered map change one by one; duplicates and values with 
   assert.equal(kinds(change("a 1\n", "# words\na   1\n", true)), []);
 });
 
-test("a map that the worker has not loaded is a file only", () => {
+test("a map that the worker has not loaded is only written to disk", () => {
   const loaded = {
     maps: new Set<string>(),
     certs: new Set<string>(),
@@ -243,7 +243,7 @@ test("a map that the worker has not loaded is a file only", () => {
   assert.is(diff({ maps: { "maps/m": "a 2\n" } }, { maps: { "maps/m": "a 1\n" } }, { loaded }).verdict, "file_only");
 });
 
-test("certificates are set, or made before a crt-list names them; removed ones are files only", () => {
+test("certificates are updated, or created before a crt-list names them, and removed ones only leave the disk", () => {
   const before: World = { certs: { "ssl/a.pem": "1" }, crtList: "ssl/a.pem a.example\nssl/z.pem z.example\n" };
   const { verdict, ops } = diff(
     {
@@ -297,7 +297,7 @@ test("names that an entry of a crt-list gains are added at run time", () => {
   assert.is(diff(list("d.pem *\na.pem [alpn h2] a.example b.example\nb.pem b.example\n"), before).verdict, "reload");
 });
 
-test("an entry of a crt-list with other options, other names or fewer takes the place of the former one at run time", () => {
+test("a crt-list entry with changed options or names is replaced at run time", () => {
   const list = (entry: string): World => ({ crtList: `d.pem *\n${entry}\nb.pem b.example\n` });
   const before = list("a.pem [alpn h2] a.example c.example");
   const op = { kind: "crtlist_set", path: "general/list.txt", cert: "a.pem" };
@@ -367,12 +367,12 @@ test("the check of a new server uses TLS and PROXY where that of a server in the
   assert.equal(names("ssl verify none port 81"), ["check", "inter", "ssl", "verify", "port"]);
 });
 
-test("a server's guid is fixed", () => {
+test("a changed server guid needs a reload", () => {
   const world = (guid: string): World => ({ backends: { a: { servers: [server("s", "10.0.0.1", { guid })] } } });
   assert.equal(diff(world("x"), world("y")).reasons, ["backend a, server s changed its guid"]);
 });
 
-test("a certificate or crt-list that the worker has not loaded is a file only", () => {
+test("a certificate or crt-list that the worker has not loaded is only written to disk", () => {
   const loaded = {
     maps: new Set<string>(),
     certs: new Set<string>(),
@@ -383,7 +383,7 @@ test("a certificate or crt-list that the worker has not loaded is a file only", 
   assert.is(diff(world("2", "ssl/a.pem b\n"), world("1", "ssl/a.pem a\n"), { loaded }).verdict, "file_only");
 });
 
-test("a general file reloads or not as it says", () => {
+test("a general file reloads only if it is declared to", () => {
   const general = (content: string, reload: boolean): World => ({
     general: { "general/503.http": { text: content, reload } },
   });

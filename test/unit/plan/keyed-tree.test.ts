@@ -37,7 +37,7 @@ test("a tree's chunks and digest depend on its content, not on the order of chan
   );
 });
 
-test("without a key that began a chunk, a tree is the one that never had it", () => {
+test("removing a key that began a chunk gives the same tree as never adding it", () => {
   const names = Array.from({ length: 2_000 }, (_, i) => `ns/name-${i}`);
   const tree = ChunkedTree.from(
     names.map((name, i) => [name, i] as const),
@@ -63,7 +63,7 @@ test("without a key that began a chunk, a tree is the one that never had it", ()
   }
 });
 
-test("an update that changes nothing gives the same tree, one key gives all other chunks back", () => {
+test("an update without changes returns the same tree, and changing one key reuses all other chunks", () => {
   const tree = ChunkedTree.from(
     Array.from({ length: 10_000 }, (_, i) => [`k${i}`, i] as const),
     digestOf,
@@ -83,7 +83,7 @@ test("an update that changes nothing gives the same tree, one key gives all othe
   assert.ok(tree.chunks.length > 150 && tree.chunks.length < 400, `${tree.chunks.length} chunks`);
 });
 
-test("equal entries under other borders of key text have other digests", () => {
+test("entries that differ only in where the key ends have different digests", () => {
   const a = ChunkedTree.from(
     [
       ["ab", 1],

@@ -41,7 +41,7 @@ const change = fc.record({
 const entriesOf = (lines: readonly string[]): Map<string, string> =>
   new Map(lines.map((each) => each.split(" ") as [string, string]));
 
-test("operations on single entries make of the old map what the new file says", () => {
+test("per-entry operations turn the old map into the new file's content", () => {
   const keys = fc.uniqueArray(fc.integer({ min: 0, max: 60 }), { maxLength: 40 });
   const lines = (of: readonly number[], salt: number): string[] => of.map((key) => `k${key} v${(key * salt) % 3}`);
   let single = 0;
@@ -67,7 +67,7 @@ test("operations on single entries make of the old map what the new file says", 
   assert.ok(single > 1_000);
 });
 
-test("a map's operations are those of a difference that nothing was compared before", () => {
+test("a map's operations do not depend on earlier comparisons", () => {
   fc.assert(
     fc.property(fc.array(block, { maxLength: 6 }), fc.array(change, { maxLength: 6 }), (first, changes) => {
       // Equal blocks are the same object in every list, as in a real render.

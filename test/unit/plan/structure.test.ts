@@ -55,7 +55,7 @@ test("a deferred line does not count", () => {
   assert.is(digests("peers all\n    table a size 1 # haptic:deferred\n"), digests("peers all\n"));
 });
 
-test("a key tells its section", () => {
+test("a structure key identifies its section", () => {
   assert.is(sectionOf(structureKey("frontend web", "mount 1 x")), "frontend web");
 });
 

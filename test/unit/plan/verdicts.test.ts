@@ -43,7 +43,7 @@ for (const [what, before, after, kind] of [
   ["weight", { weight: 1 }, { weight: 0 }, "server_set_weight"],
   ["admin state", {}, { disabled: true }, "server_set_state"],
 ] as const) {
-  test(`row "server address/port/weight/admin state → runtime": ${what}`, () => {
+  test(`a server's address, port, weight and state change at run time: ${what}`, () => {
     for (const haproxyVersion of ["3.0.1", "3.2.1", "3.4.7"]) {
       const { verdict, ops } = diff(withServer(after), withServer(before), { haproxyVersion });
       assert.equal([verdict, kinds(ops)], ["runtime", [kind]]);
@@ -58,7 +58,7 @@ test("another weight needs a reload where the algorithm takes none at run time",
   reloads(diff(world(2), world(1)), /server s: balance static-rr takes no weight at run time/);
 });
 
-test('row "add server: literal IP, runtime-creatable keywords, algorithm accepts dynamic → runtime, from 3.0"', () => {
+test("a server with a literal IP and runtime keywords is added at run time from 3.0 on", () => {
   const before: World = { backends: { a: {} } };
   for (const haproxyVersion of ["3.0.1", "3.2.1", "3.4.7"]) {
     const added = diff(withServer({ extra: "maxconn 9" }), before, { haproxyVersion });
@@ -72,7 +72,7 @@ test('row "add server: literal IP, runtime-creatable keywords, algorithm accepts
   reloads(diff(withServer({ extra: "resolvers r" }), before), /keyword resolvers/);
 });
 
-test('row "add server: the algorithm accepts dynamic (roundrobin, leastconn, random, first; hash needs consistent; static-rr no)"', () => {
+test("a server is added at run time with roundrobin, leastconn, random, first or consistent hashing, but not static-rr", () => {
   const change = (fields: object) =>
     diff({ backends: { a: { ...fields, servers: [server("s")] } } }, { backends: { a: fields } });
   for (const balance of ["roundrobin", "leastconn", "random", "random(2)", "first"])
@@ -84,7 +84,7 @@ test('row "add server: the algorithm accepts dynamic (roundrobin, leastconn, ran
   reloads(change({ balance: "static-rr" }), /balance static-rr/);
 });
 
-test('row "add server: the certificate and CA file that it names are loaded": the plan\'s are loaded first, others need a reload', () => {
+test("a new server's certificate and CA file are loaded first if the plan has them, and otherwise need a reload", () => {
   const before: World = {
     backends: { a: {} },
     certs: { "ssl/c.pem": "c" },
@@ -125,14 +125,14 @@ test("a server that waits for its CA file does not run in place while a reload i
   );
 });
 
-test('row "remove server → disable, wait until removable, delete"', () => {
+test("a removed server is disabled, awaited and deleted", () => {
   for (const haproxyVersion of ["3.0.1", "3.2.1", "3.4.7"]) {
     const { verdict, ops } = diff({ backends: { a: {} } }, withServer({}), { haproxyVersion });
     assert.equal([verdict, kinds(ops)], ["runtime", ["server_disable", "wait_srv_removable", "server_del"]]);
   }
 });
 
-test('row "other keyword on an existing server → reload"', () => {
+test("any other keyword change on an existing server needs a reload", () => {
   reloads(
     diff(withServer({ extra: "check" }), withServer({ extra: "check inter 9s" })),
     /backend a, server s changed its keywords/,
@@ -140,7 +140,7 @@ test('row "other keyword on an existing server → reload"', () => {
   );
 });
 
-test('row "add/remove dynamic backend (declared, empty body, profile already loaded) → runtime from 3.4, else reload"', () => {
+test("a dynamic backend with a loaded profile is added and removed at run time from 3.4 on, and by a reload before", () => {
   const one: World = { backends: { a: { servers: [server("s")] } } };
   const added = diff(one, {});
   assert.equal(
@@ -181,7 +181,7 @@ for (const [field, value] of Object.entries({
   defaultServer: "check",
   body: "    option httpchk",
 })) {
-  test(`row "backend profile, mode, balance, hash-type, guid, default-server, body → reload": ${field}`, () => {
+  test(`a change of a backend's fixed field needs a reload: ${field}`, () => {
     const profiles = [PROFILE, planProfile("haptic-be-2", "    mode http\n")];
     reloads(
       diff({ profiles, backends: { a: { [field]: value } } }, { profiles, backends: { a: {} } }),
@@ -191,14 +191,14 @@ for (const [field, value] of Object.entries({
   });
 }
 
-test('row "new named defaults profile → reload", and one that nothing uses any more stays in the worker', () => {
+test("a new defaults profile needs a reload, and an unused one stays in the worker", () => {
   reloads(diff({ profiles: [PROFILE] }, { profiles: [] }), "profile haptic-be-1 is new");
   assert.is(diff({ profiles: [] }, { profiles: [PROFILE] }).verdict, "file_only");
   const other = diff({ profiles: [planProfile(PROFILE.name, "x")] }, { profiles: [PROFILE] });
   reloads(other, "profile haptic-be-1 changed its text");
 });
 
-test('row "any section text, listen → reload"', () => {
+test("a change of any section's text needs a reload", () => {
   for (const section of ["global", "frontend http", "listen l", "defaults base", "userlist u"])
     reloads(
       diff({ structure: { [section]: "2" } }, { structure: { [section]: "1" } }),
@@ -212,7 +212,7 @@ test('row "any section text, listen → reload"', () => {
   reloads(diff({ structure: { ...order, "listen l": "1" } }, {}), "listen l is new");
 });
 
-test('row "unaccounted text → reload": text of a backend that its record does not hold', () => {
+test("backend text that its record does not account for needs a reload", () => {
   const of = (text: string): RenderPlan => {
     const record: BackendRecord = { name: "a", servers: [server("s")], shape: "structural" };
     const backend = { ...planBackend(record, text), origin: "Route default/web" };
@@ -229,7 +229,7 @@ test('row "unaccounted text → reload": text of a backend that its record does 
 
 const map = (text: string, ordered = false): World => ({ maps: { "maps/m": text }, ordered });
 
-test('row "map loaded by the worker, ordered=false → per-entry add/set/del (whole replace if cheaper or unrepresentable)"', () => {
+test("an unordered map changes entry by entry, or is replaced if that is cheaper or necessary", () => {
   const loaded = loadedWith({ maps: ["maps/m"] });
   assert.equal(kinds(diff(map("a 1\nb 3\nd 4\n"), map("a 1\nb 2\nc 3\n"), { loaded }).ops), [
     "map_set",
@@ -242,14 +242,14 @@ test('row "map loaded by the worker, ordered=false → per-entry add/set/del (wh
   assert.equal(kinds(diff(map(lines(5000)), map(lines(0)), { loaded }).ops), ["map_replace"]);
 });
 
-test('row "map ordered=true → atomic versioned replace when order matters"', () => {
+test("an ordered map is replaced atomically when the order matters", () => {
   assert.equal(kinds(diff(map("b 2\na 1\n", true), map("a 1\nb 2\n", true)).ops), ["map_replace"]);
   assert.equal(kinds(diff(map("c 3\na 1\nb 2\n", true), map("a 1\nb 2\n", true)).ops), ["map_replace"]);
   assert.equal(kinds(diff(map("a 1\nb 2\nc 3\n", true), map("a 1\nb 2\n", true)).ops), ["map_add"]);
   assert.equal(kinds(diff(map("a 1\nb 3\n", true), map("a 1\nb 2\n", true)).ops), ["map_set"]);
 });
 
-test('row "an entry of a map or a crt-list of 12 KiB or more → reload"', () => {
+test("a map or crt-list entry of 12 KiB or more needs a reload", () => {
   const long = "x".repeat(12 * 1024);
   const wide = "ä".repeat(6 * 1024);
   const text = "map maps/m has an entry of 12 KiB or more";
@@ -268,13 +268,13 @@ test('row "an entry of a map or a crt-list of 12 KiB or more → reload"', () =>
   assert.equal(kinds(diff(wideList(10), wideList(1_000), inList).ops), ["crtlist_set"]);
 });
 
-test('row "map not loaded → file_only"', () => {
+test("a map that is not loaded is only written to disk", () => {
   assert.is(diff(map("a 2\n"), map("a 1\n"), { loaded: loadedWith({}) }).verdict, "file_only");
   assert.is(diff(map("a 1\n"), {}).verdict, "file_only");
   assert.is(diff({}, map("a 1\n")).verdict, "file_only");
 });
 
-test('row "cert / CA content → runtime set+commit / new", and what is gone is unloaded', () => {
+test("certificates and CA files are created, updated and unloaded at run time", () => {
   const certs = (content: string): World => ({ certs: { "ssl/a.pem": content } });
   const cas = (content: string): World => ({ caFiles: { "ssl/ca.pem": content } });
   const loaded = loadedWith({ certs: ["ssl/a.pem"], caFiles: ["ssl/ca.pem"] });
@@ -310,7 +310,7 @@ const inList = {
   loaded: loadedWith({ crtLists: LIST, certs: ["0.pem", "a.pem", "b.pem", "d.pem"] }),
 };
 
-test('row "crt-list entries of an existing loaded list, order preserved → runtime; add/remove list or reorder one name → reload"', () => {
+test("entries of a loaded crt-list change at run time, but adding, removing or reordering a list needs a reload", () => {
   const before = list("d.pem *\na.pem a.example\n");
   const added = diff(list("d.pem *\na.pem a.example\nb.pem b.example\n"), before, inList);
   assert.equal([added.verdict, kinds(added.ops)], ["runtime", ["crtlist_add"]]);
@@ -346,7 +346,7 @@ test("a crt-list without a default certificate: its first entry comes and goes a
   assert.is(diff(one, list("", false), inList).verdict, "reload", "it had a default certificate before");
 });
 
-test('row "general file reloadOnPush=true changed/removed → reload; false → file_only"', () => {
+test("a changed or removed general file reloads only with reloadOnPush", () => {
   const general = (text: string, reload: boolean): World => ({ general: { "general/e": { text, reload } } });
   reloads(diff(general("2", true), general("1", true)), "file general/e changed", "content");
   reloads(diff({}, general("1", true)), "file general/e is gone");
@@ -359,7 +359,7 @@ test('row "general file reloadOnPush=true changed/removed → reload; false → 
     assert.is(diff(next, before).verdict, "file_only");
 });
 
-test("nil or unknown baseline, another schema, an unknown operation → the full set and a reload", () => {
+test("an unknown baseline, another schema or an unknown operation needs the full set and a reload", () => {
   const next = plan(withServer({}));
   const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
   assert.equal(diffPlans(next, undefined, options).reasons, ["the pod's current plan is unknown"]);
@@ -381,7 +381,7 @@ test("a baseline read back from the pod's stored plan gives the same difference 
   assert.equal(kinds(diff(after, before).ops), ["crtlist_add", "server_set_weight", "map_set"]);
 });
 
-test("of many reasons seven are told, and how many more there are", () => {
+test("seven reload reasons are listed, with a count of the rest", () => {
   const backends = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`b${10 + i}`, { body: "    x" }]));
   const { reasons } = diff({ backends }, { backends: Object.fromEntries(Object.keys(backends).map((n) => [n, {}])) });
   assert.is(reasons.length, 8);

@@ -33,7 +33,7 @@ const refused = async (work: Promise<unknown>): Promise<PublishError> => {
   throw new Error("nothing was refused");
 };
 
-test("the checksum is that of the bytes, whatever blocks they come in, with pauses on the way", async () => {
+test("the checksum depends only on the bytes, and computing it yields to the event loop", async () => {
   const content = lines(40_000);
   let pauses = 0;
   const sum = await checksumOf(text(content), async () => void (pauses += 1));
@@ -56,7 +56,7 @@ test("content up to the threshold stays text; above it is compressed and reads b
   assert.is(readBack(packed), content);
 });
 
-test("what does not become smaller stays text, and what is no text is compressed all the same", async () => {
+test("text that does not shrink stays uncompressed, and binary content is always compressed", async () => {
   assert.equal(await storedContent(text("a"), 0), { content: "a", compressed: false });
   const broken = Buffer.from([0x61, 0xff, 0xfe]);
   const stored = await storedContent(bytes(broken), 1_000);
@@ -64,7 +64,7 @@ test("what does not become smaller stays text, and what is no text is compressed
   assert.equal(zstdDecompressSync(Buffer.from(stored.content, "base64")), broken);
 });
 
-test("a large configuration is compressed where the threshold would have it as text that no object holds", async () => {
+test("a configuration too large for an object is compressed even below the threshold", async () => {
   const content = lines(40_000);
   assert.ok(content.length > MAX_STORED_BYTES);
   const stored = await storedContent(text(content), 100 * MAX_STORED_BYTES);

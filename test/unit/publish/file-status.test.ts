@@ -50,31 +50,31 @@ const ready = (status: FileStatus | undefined): string => {
   return `${condition?.status} ${condition?.reason} ${condition?.message}`;
 };
 
-test("a pod has the file when its plan has the same at the path, whichever plan that is", () => {
+test("a pod has a file if its plan has the same content at that path", () => {
   const status = lacking(file(), [pod("a", "now"), pod("b", "same")]);
   assert.equal(had(status), [`a ${OWN}`, `b ${OWN}`]);
   assert.is(ready(status), "True OnEveryPod 2 of 2 HAProxy pods run it");
 });
 
-test("what a pod has instead is named where it is known; where nothing is, nothing is", () => {
+test("a pod's differing content is named only if it is known", () => {
   const status = lacking(file(), [pod("a", "other"), pod("b", "none"), pod("c", ""), pod("d", "now")]);
   assert.equal(had(status), ["a sha256:other", "b -", "c -", `d ${OWN}`]);
   assert.is(ready(status), "False NotOnEveryPod 1 of 4 HAProxy pods run it");
 });
 
-test("who took the file and has still to reload is told so", () => {
+test("a pod that has the file but awaits its reload is reported as such", () => {
   const status = lacking(file(), [pod("a", "now", { runningPlanID: "other" }), pod("b", "now")]);
   assert.is(ready(status), "False ReloadDue 1 of 2 HAProxy pods run it");
 });
 
-test("of a plan that is not known any more each file keeps what it says", () => {
+test("for a plan that is no longer known, each file keeps its status", () => {
   const before = lacking(file(), [pod("a", "other"), pod("b", "now")]);
   assert.is(lacking(file(before), [pod("a", "forgotten"), pod("b", "forgotten")], LATER), undefined);
   const fresh = lacking(file(), [pod("a", "forgotten")]);
   assert.equal(had(fresh), ["a -"]);
 });
 
-test("errors are told of files that the pod lacks alone", () => {
+test("a pod's error appears only on the files that it lacks", () => {
   const problem = { lastError: "connection refused", consecutiveErrors: 3 };
   const status = lacking(file(), [pod("a", "other", problem), pod("b", "now", problem)]);
   assert.equal(
@@ -83,7 +83,7 @@ test("errors are told of files that the pod lacks alone", () => {
   );
 });
 
-test("without pods it is not ready; what is said already is not said again, and times change with what they speak of", () => {
+test("a file without pods is not ready, an unchanged status is not rewritten, and times change only with their field", () => {
   const nowhere = lacking(file(), []);
   assert.is(ready(nowhere), "False NoPods no HAProxy pod is known");
   assert.is(lacking(file(nowhere), [], LATER), undefined);
@@ -94,7 +94,7 @@ test("without pods it is not ready; what is said already is not said again, and 
   assert.is(there?.observedGeneration, 1);
 });
 
-test("another content of the path, which is about to be deleted, is not told anything", () => {
+test("a superseded file that is about to be deleted gets no status", () => {
   const told: ReportedFile = { path: PATH, checksum: "sha256:former", status: undefined };
   const news = { pods: [pod("a", "now")], planId: "now", plan: (id: string) => plans[id], checksum: () => OWN };
   assert.is(lackingStatuses([["k", { reported: { ...told, key: "" } }]], news, NOW).size, 0);
@@ -102,7 +102,7 @@ test("another content of the path, which is about to be deleted, is not told any
   assert.is(lackingStatuses([["k", { reported: { ...unneeded, key: "" } }]], news, NOW).size, 0);
 });
 
-test("very many pods with long errors have room beside a large content", () => {
+test("many pods with long errors still fit next to a large content", () => {
   const many = Array.from({ length: 1_000 }, (_, index) =>
     pod(`haproxy-${index}`, "other", { lastError: "x".repeat(1_000), consecutiveErrors: 1 }),
   );

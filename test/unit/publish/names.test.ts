@@ -6,7 +6,7 @@ const parent = { name: "main-haproxycfg", uid: "u1" };
 const map = carrierOf("map", false);
 const SUM = `sha256:${"1".repeat(64)}`;
 
-test("an object's name says which file it is, and is another one for another content, path, use or owner", () => {
+test("an object's name identifies its file, and differs with content, path, use and owner", () => {
   const name = fileObjectName(map, "maps/Host_1.map", SUM, parent);
   assert.match(name, /^haproxy-map-host-1-map-[0-9a-f]{20}$/);
   assert.is(fileObjectName(map, "maps/Host_1.map", SUM, parent), name);
@@ -21,7 +21,7 @@ test("an object's name says which file it is, and is another one for another con
   assert.is(new Set([name, ...others]).size, others.length + 1);
 });
 
-test("the ending is left out but for maps, and nothing that a name may not have stays", () => {
+test("names drop the extension except for maps, and contain only valid characters", () => {
   assert.match(
     fileObjectName(carrierOf("cert", true), "ssl/example_com.pem", SUM, parent),
     /^haproxy-cert-example-com-/,
@@ -42,7 +42,7 @@ test("certificates and authorities are Secrets, and so is any file that holds ke
   assert.equal([carrierOf("map", true).kind, carrierOf("map", true).list], ["Secret", "mapFiles"]);
 });
 
-test("a long name is cut to a label that is told from others", () => {
+test("a long name is shortened to a unique label", () => {
   assert.is(labelValue("main"), "main");
   const long = `${"a".repeat(43)}-${"b".repeat(100)}`;
   assert.ok(labelValue(long).length <= 63);

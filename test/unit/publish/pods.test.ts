@@ -16,7 +16,7 @@ const silent = (): { applied: string; running: string } => ({ applied: "", runni
 const entries = (from: PodTracker, published: readonly DeployedToPod[] = []): readonly DeployedToPod[] =>
   from.entries(published, silent, (planId) => (planId === "" ? undefined : `sum of ${planId}`));
 
-test("an apply is told with its mode, its reasons, its plan and its time", () => {
+test("an apply is reported with its mode, reasons, plan and time", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "reload", ok: true, reasons: ["section x changed"] });
   made.applied(pod("a").id, "p1", "reload");
@@ -36,7 +36,7 @@ test("an apply is told with its mode, its reasons, its plan and its time", () =>
   ]);
 });
 
-test("a reload that the agent asked for by itself takes the place of how the plan came, with its reason", () => {
+test("an agent-initiated reload replaces the apply's mode and reason", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "runtime", ok: true, reasons: [] });
   made.applied(pod("a").id, "p1", "runtime");
@@ -50,14 +50,14 @@ test("a reload that the agent asked for by itself takes the place of how the pla
   assert.equal([entry?.appliedPlanID, entry?.deployedAt], ["p1", NOW]);
 });
 
-test("what the pod said of itself last counts more than what it was sent", () => {
+test("a pod's last reported state takes precedence over what it was sent", () => {
   const made = book("a");
   made.applied(pod("a").id, "p2", "scheduled");
   const [entry] = made.entries([], () => ({ applied: "p2", running: "p1" }), nothing);
   assert.equal([entry?.appliedPlanID, entry?.runningPlanID, entry?.checksum], ["p2", "p1", undefined]);
 });
 
-test("a look that finds the plan there changes nothing: not the mode, not the reasons, not the time", () => {
+test("a probe that finds the expected plan keeps the mode, reasons and time", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "runtime", ok: true, reasons: ["why"] });
   made.applied(pod("a").id, "p1", "runtime");
@@ -67,7 +67,7 @@ test("a look that finds the plan there changes nothing: not the mode, not the re
   assert.equal(entries(made), before);
 });
 
-test("a new leader that finds the plan there says the same as the one before it", () => {
+test("a new leader that finds the expected plan reports the same status as the previous one", () => {
   const former = book("a");
   former.answered({ pod: pod("a").id, planId: "p1", mode: "reload", ok: true, reasons: ["why"] });
   former.applied(pod("a").id, "p1", "reload");
@@ -110,7 +110,7 @@ test("a pod that is gone has no entry; one that is there but does not answer kee
   );
 });
 
-test("another incarnation of a pod of the same name begins anew", () => {
+test("a new pod with the same name starts with a fresh entry", () => {
   const former = book("a");
   former.failed(pod("a").id, "refused");
   const published = entries(former);
@@ -125,7 +125,7 @@ test("another incarnation of a pod of the same name begins anew", () => {
   }
 });
 
-test("of a pod that nobody knows nothing is kept", () => {
+test("nothing is stored for an unknown pod", () => {
   const made = book("a");
   made.applied("stranger", "p", "runtime");
   made.failed("stranger", "no");
@@ -136,7 +136,7 @@ test("of a pod that nobody knows nothing is kept", () => {
   assert.is(entries(made)[0]?.appliedPlanID, undefined, "it was away meanwhile");
 });
 
-test("at most eight reasons, the last of which counts the others", () => {
+test("a pod has at most eight reasons, the last of which counts the rest", () => {
   assert.equal(fewReasons(["a"]), ["a"]);
   assert.is(fewReasons(Array.from({ length: 8 }, (_, index) => `r${index}`)).at(-1), "r7");
   const many = fewReasons(Array.from({ length: 20 }, (_, index) => `r${index}`));
@@ -145,7 +145,7 @@ test("at most eight reasons, the last of which counts the others", () => {
   assert.is(fewReasons(["x".repeat(600)])[0]?.length, 512);
 });
 
-test("a large fleet of which much is to be said leaves room for the configuration", () => {
+test("the status of many pods with long messages leaves room for the configuration", () => {
   const names = Array.from({ length: 200 }, (_, index) => `pod-${index}`);
   const made = book(...names);
   for (const name of names) {

@@ -27,7 +27,7 @@ const said = (status: HAProxyCfgStatus, type: string): string => {
   return found === undefined ? "" : `${found.status} ${found.reason} ${found.message}`;
 };
 
-test("all is well: each condition says so, for this generation", () => {
+test("in a healthy state every condition reports success for the current generation", () => {
   const status = made();
   assert.is(said(status, "ConfigValidated"), "True HAProxyAccepted HAProxy accepts the newest render");
   assert.is(said(status, "ConfigPinned"), "False NotPinned new renders are deployed");
@@ -37,7 +37,7 @@ test("all is well: each condition says so, for this generation", () => {
   assert.is(status.observedGeneration, 3);
 });
 
-test("a refusal is told in HAProxy's own words, and so is that it refuses again and again", () => {
+test("a rejection is reported with HAProxy's message, and so are repeated rejections", () => {
   const status = made({ gate: { refusal: "[ALERT] unknown keyword", isPinned: true } });
   assert.match(said(status, "ConfigValidated"), /^False HAProxyRefused .*\[ALERT\] unknown keyword$/);
   assert.match(said(status, "ConfigPinned"), /^True RefusedRepeatedly /);
@@ -45,7 +45,7 @@ test("a refusal is told in HAProxy's own words, and so is that it refuses again 
   assert.ok(said(long, "ConfigValidated").length < 5_000, "it must fit beside the configuration");
 });
 
-test("what this term has not heard of yet stays as the former one left it", () => {
+test("a new term keeps the previous term's status until it has its own data", () => {
   const before = made({ gate: { refusal: "no", isPinned: true } });
   const after = made({ gate: { refusal: undefined, isPinned: undefined } }, before, LATER);
   assert.equal(
@@ -55,7 +55,7 @@ test("what this term has not heard of yet stays as the former one left it", () =
   assert.is(said(made({ gate: { refusal: undefined, isPinned: undefined } }), "ConfigPinned"), "");
 });
 
-test("Ready names the pods that do not run it, the first five of them", () => {
+test("Ready names the first five pods that do not run the configuration", () => {
   assert.match(said(made({ pods: [] }), "Ready"), /^False NoPods /);
   for (const other of [
     running("b", "p0"),
@@ -71,7 +71,7 @@ test("Ready names the pods that do not run it, the first five of them", () => {
   assert.match(said(made({ pods: many }), "Ready"), /not b0, b1, b2, b3, b4 and 3 more$/);
 });
 
-test("a condition's time is that of its last change, and nothing else is news", () => {
+test("a condition's time changes only with its status, and nothing else causes a write", () => {
   const before = made();
   const same = made({}, before, LATER);
   assert.ok(sameStatus(before, same));
@@ -84,7 +84,7 @@ test("a condition's time is that of its last change, and nothing else is news", 
   assert.is(time("Synced"), NOW);
 });
 
-test("trouble that passes is told once, in whatever words it is told again; what is too large is told as it is", () => {
+test("a transient error is reported once even if its message changes, and an oversized set with its current message", () => {
   const before = made({ problem: { reason: "Unreachable", message: "no answer after 1 ms" } });
   assert.is(said(before, "Synced"), "False Unreachable no answer after 1 ms");
   assert.ok(sameStatus(before, made({ problem: { reason: "Unreachable", message: "no answer after 2 ms" } }, before)));
@@ -92,7 +92,7 @@ test("trouble that passes is told once, in whatever words it is told again; what
   assert.is(said(made({ problem: { reason: "TooLarge", message: "b" } }, large), "Synced"), "False TooLarge b");
 });
 
-test("what is published of the set stays while another set is not written", () => {
+test("the published set's status stays while a new set cannot be written", () => {
   const before = made();
   const after = made({ set: undefined }, before);
   assert.equal([after.auxiliaryFiles, after.metadata], [before.auxiliaryFiles, before.metadata]);
@@ -100,7 +100,7 @@ test("what is published of the set stays while another set is not written", () =
   assert.equal([auxiliaryFiles, metadata], [undefined, undefined]);
 });
 
-test("conditions of others, and the order of ours, make no difference", () => {
+test("foreign conditions and the order of conditions cause no write", () => {
   const status = made();
   const foreign = {
     type: "example.com/Audited",

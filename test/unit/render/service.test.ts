@@ -51,7 +51,7 @@ function filled(): World {
   return on;
 }
 
-test("files hold what the templates say, backends in their places and profiles in their group", async () => {
+test("files hold the templates' output, with backends in place and profiles in their group", async () => {
   const plan = await planOf(service(), filled());
   const config = text(plan, "haproxy.cfg") as string;
   const profile = [...plan.profiles.entries()][0]?.[0] as string;
@@ -78,7 +78,7 @@ test("files hold what the templates say, backends in their places and profiles i
   assert.is(plan.backends.get("ns_web")?.record.shape, "dynamic");
 });
 
-test("nothing changed gives the former result without running anything", async () => {
+test("a render without changes returns the previous result and runs no template", async () => {
   const on = filled();
   const rendering = service();
   const first = await render(rendering, on);
@@ -89,7 +89,7 @@ test("nothing changed gives the former result without running anything", async (
   assert.is(second.result?.stats.executed, 0);
 });
 
-test("a changed object runs only what read it, and the difference is what changed", async () => {
+test("a changed object reruns only its readers, and the diff holds only that change", async () => {
   const on = filled();
   const rendering = service();
   const before = await planOf(rendering, on);
@@ -116,7 +116,7 @@ test("a new route is a runtime change: comments that components write do not cou
   );
 });
 
-test("an object that appears wakes those who looked for it in vain", async () => {
+test("a new object reruns the templates that looked for it before", async () => {
   const on = filled();
   const rendering = service();
   const { result } = await render(rendering, on);
@@ -187,7 +187,7 @@ test("a broken object keeps its last good output, is named, and harms nobody els
   assert.equal((await render(rendering, on)).isolated, []);
 });
 
-test("a defect met while one object is rendered harms that object only", async () => {
+test("an internal error while rendering one object affects only that object", async () => {
   const extraContext = Object.defineProperty({}, "bad", {
     get: () => {
       throw new Error("boom");
@@ -207,7 +207,7 @@ test("a defect met while one object is rendered harms that object only", async (
   );
 });
 
-test("more files than an agent takes are a problem", async () => {
+test("a plan with more files than the agent accepts is rejected", async () => {
   const templates = {
     ...TEMPLATES,
     "file:many": `{% for i := 0; i < 32768; i++ %}{% fileRegistry.Register("file", "f" + tostring(i), "x") %}{% end %}`,
@@ -216,7 +216,7 @@ test("more files than an agent takes are a problem", async () => {
   assert.match(problems[0]?.message as string, "files exceed the agent's limit of 32768");
 });
 
-test("a root that fails gives problems and no result, and the next good state a result", async () => {
+test("a failing root template gives problems and no result, and the next valid state renders", async () => {
   const templates = {
     ...TEMPLATES,
     "file:error.http": `{% if len(resources.routes.List()) > 2 %}{% fail("too many") %}{% end %}fine`,
@@ -236,14 +236,14 @@ test("a root that fails gives problems and no result, and the next good state a 
   assert.is(mended.result?.plan.id, (await planOf(service(templates), on)).id);
 });
 
-test("templates that do not compile are told by place", () => {
+test("compile errors are reported with their location", () => {
   const { problems } = createRenderService(options({ ...TEMPLATES, hosts: "{{ itm.spec.host }}" }));
   assert.is(problems.length, 1);
   assert.is(problems[0]?.template, "hosts");
   assert.match(problems[0]?.message as string, "itm");
 });
 
-test("profiles without a place for them are a problem with a hint", async () => {
+test("profiles that no template places are an error with a hint", async () => {
   const templates = {
     ...TEMPLATES,
     "haproxy.cfg": (TEMPLATES["haproxy.cfg"] as string).replace("{{ planRegistry.ProfileGroup() }}\n", ""),
@@ -267,7 +267,7 @@ test("registered files are in the plan, and a conflict with a template's own fil
   assert.match(problems[0]?.message as string, "general/error.http is registered, but file:error.http also renders it");
 });
 
-test("a root that takes snippets as strings follows their instances, and who wins a backend", async () => {
+test("a root that reads snippets as strings follows changes of their instances and of a backend's winner", async () => {
   const config = (TEMPLATES["haproxy.cfg"] as string).replace(
     `{{ render "backends" }}`,
     `{% var text = render "backends" %}{{ text }}\n{{ render "aaa" }}`,
@@ -291,7 +291,7 @@ test("a root that takes snippets as strings follows their instances, and who win
   }
 });
 
-test("a root that begins to share values makes those that share already run again", async () => {
+test("a root that starts to share values reruns the roots that already share", async () => {
   const templates = {
     ...TEMPLATES,
     "file:a": `{% if len(resources.services.List()) > 1 %}{% var n, first = shared.ComputeIfAbsent("n", func() any { return "a" }) %}{{ n }} {{ first }}{% end %}`,
@@ -334,7 +334,7 @@ const timed = (name: string, timeout: string) => {
   return { ...object, spec: { ...(object["spec"] as object), timeout } };
 };
 
-test("settings of backends stand in a map: another value is one entry at run time, and what is lost leaves", async () => {
+test("backend settings live in a map, where a changed value updates one entry at run time and a dropped one is removed", async () => {
   const on = filled();
   const rendering = service(SETTINGS);
   on.put("services", timed("web", "5s"));
@@ -357,7 +357,7 @@ test("settings of backends stand in a map: another value is one entry at run tim
   assert.is((await planOf(service(SETTINGS), on)).id, none.id);
 });
 
-test("a new backend's settings are there before it, and go after it", async () => {
+test("a backend's settings are added before it and removed after it", async () => {
   const on = filled();
   on.put("services", timed("web", "5s"));
   const rendering = service(SETTINGS);
@@ -396,7 +396,7 @@ test("two routes that declare one backend with different settings: the first one
   assert.is((await planOf(service(perRoute), on)).id, plan.id);
 });
 
-test("a profile that kills HAProxy is refused at its place in the template", async () => {
+test("a profile that crashes HAProxy is rejected with its template location", async () => {
   const body = "retries 3\\nhttp-request cache-use c";
   const templates = {
     ...TEMPLATES,
@@ -458,7 +458,7 @@ test("roots that share values run together, the others do not", async () => {
   );
 });
 
-test("templates are measured once the profile is asked for, and no longer a minute after the last question", async () => {
+test("templates are profiled from the first request for a profile until a minute after the last", async () => {
   let clock = 0;
   const on = world();
   on.put("routes", route("n", "r", "a.example", "s"));
@@ -480,7 +480,7 @@ test("templates are measured once the profile is asked for, and no longer a minu
   assert.equal(rendering.profile().rows, [], "it has ended meanwhile, and begins again");
 });
 
-test("what the fleet can do is known to roots and components, and a change of it renders everything anew", async () => {
+test("roots and components see the pods' capabilities, and a change of them renders everything again", async () => {
   const templates = {
     ...TEMPLATES,
     "file:can": `{{ capabilities.supports_crt_list }} {{ capabilities["unheard_of"] }}`,
@@ -513,7 +513,7 @@ test("the HAProxy pods are a store whose change runs its readers", async () => {
   assert.is(second.result?.stats.executed, 1);
 });
 
-test("reads of stores are checked: too many keys, none, and several objects where one is wanted", async () => {
+test("a store read fails with too many keys, no key, or several objects where one is expected", async () => {
   const fails = async (expression: string): Promise<string> => {
     const { problems } = await render(service({ ...TEMPLATES, "file:x": `{{ toJSON(${expression}) }}` }), filled());
     return problems[0]?.message as string;
@@ -523,7 +523,7 @@ test("reads of stores are checked: too many keys, none, and several objects wher
   assert.match(await fails(`resources.routes.GetSingle("ns")`), "found 2 objects");
 });
 
-test("a render that is abandoned leaves nothing that the next one could get wrong", async () => {
+test("an aborted render does not affect the next one", async () => {
   const on = filled();
   for (let i = 0; i < 60; i++) on.put("routes", route("ns", `r${i}`, `r${i}.example`, `s${i}`));
   let turns = 0;

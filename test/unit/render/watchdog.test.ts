@@ -7,7 +7,7 @@ import { context, never, options, route, service, TEMPLATES, texts, world } from
 /** A frozen clock: the render never notices that its time slice is over, like a function that never returns. */
 const STUCK = { now: () => 0, watchdogMs: 400 };
 
-test("a root that does not come back is stopped, told, and nothing else is lost", async () => {
+test("a root template that never returns is stopped and reported, and nothing else is lost", async () => {
   const on = world();
   on.put("routes", route("ns", "a", "a.example", "web"));
   const made = service(
@@ -22,7 +22,7 @@ test("a root that does not come back is stopped, told, and nothing else is lost"
   );
 });
 
-test("an object whose incremental snippet does not come back harms itself only", async () => {
+test("an object whose incremental snippet never returns affects only itself", async () => {
   const on = world();
   on.put("routes", route("ns", "a", "a.example", "web"));
   on.put("routes", route("ns", "stuck", "stuck.example", "web"));
@@ -42,7 +42,7 @@ for (const [what, stuck] of [
   ["a root", { "haproxy.cfg": `{% for i in seq(20000) %}{% end %}${TEMPLATES["haproxy.cfg"]}` }],
   ["an instance", { hosts: `{% for i in seq(20000) %}{% end %}${TEMPLATES["hosts"]}` }],
 ] as const) {
-  test(`${what} that is killed because others have the processor is begun anew, and gives what it would have given`, async () => {
+  test(`${what} that is killed for lack of CPU time is restarted and gives the same result`, async () => {
     const on = world();
     on.put("routes", route("ns", "a", "a.example", "web"));
     const wanted = await service({ ...TEMPLATES, ...stuck }, { nonce: "n" }).render(context(on), never);
@@ -66,7 +66,7 @@ for (const [what, stuck] of [
   });
 }
 
-test("work that never has the processor is told as what it is, after three attempts", async () => {
+test("work that never gets CPU time is reported as such after three attempts", async () => {
   const on = world();
   on.put("routes", route("ns", "a", "a.example", "web"));
   const made = service(

@@ -183,7 +183,7 @@ const checked = needing(
 const spawner = createSpawner();
 base.after(() => spawner.close());
 
-base("there are ten sets, each of a hundred lines and more", () => {
+base("there are ten template sets of at least 100 lines each", () => {
   assert.ok(names.length >= 10, names.join());
   for (const name of names) {
     const { lines } = new TemplateSet(name);
@@ -201,7 +201,7 @@ for (const name of names) {
     for (const expected of asserts) judgeAssertion(expected, outcome);
   });
 
-  base(`the set ${name} renders the same bytes whatever came first, also when one object comes later`, async () => {
+  base(`the set ${name} renders the same bytes in any order of objects, also incrementally`, async () => {
     const set = new TemplateSet(name);
     const wanted = textsOf(await render(set.service(), set.stores(set.objects)));
     const mixed = await render(set.service(), set.stores(turned(set.objects, 2)));

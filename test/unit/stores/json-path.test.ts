@@ -74,7 +74,7 @@ test("A wrong expression is refused with its column", () => {
   }
 });
 
-test("Trimming copies only the way to what goes, and gives the same object when nothing does", () => {
+test("trimming copies only the path to removed fields, and returns the same object if there are none", () => {
   const trimmed = withoutPath(object, parseJsonPath("metadata.labels"));
   assert.equal(trimmed, { metadata: { namespace: "n" }, spec: object.spec });
   assert.is(trimmed.spec, object.spec);

@@ -325,7 +325,7 @@ test("An overlay replaces, moves, adds and hides objects without changing the st
   assert.is(overlay.alias("things")!.fetch(["n", "moved"])[0], overlay.alias("things")!.get("n/o1"));
 });
 
-test("A snapshot of a set is the same one until something changes, and replaced stores are compared by content", () => {
+test("a store set returns the same snapshot until it changes, and replaced stores are compared by content", () => {
   const options = { indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" };
   const store = new ObjectStore(options, "v1");
   const set = createStoreSet([["things", store]]);

@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { storeKey, streamKey } from "../../../src/stores/index.ts";
 
-test("What asks the API server for other objects reads another stream", () => {
+test("watches that request different objects use different streams", () => {
   const base = { apiVersion: "v1", resource: "pods" };
   assert.is(streamKey(base), streamKey({ ...base, namespace: "", labelSelector: "" }));
   for (const other of [

@@ -180,7 +180,7 @@ test("no attack reaches a global, a prototype or the host", () => {
   );
 });
 
-test("V8's collector, which writes files, is not found either where somebody has exposed it", () => {
+test("templates cannot reach V8's gc function even if it is exposed", () => {
   const code = `import { compileInRealm } from "./src/templating/runtime/realm.ts";
     process.stdout.write(compileInRealm("try { gc = 1 } catch {} return typeof gc + NaN + Infinity + undefined", {}, "probe"));`;
   const { stdout, stderr } = spawnSync(process.execPath, ["--expose-gc", "--input-type=module", "--eval", code], {

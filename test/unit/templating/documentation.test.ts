@@ -8,7 +8,7 @@ import { compile, render, type Setup } from "./engine.ts";
 
 const page = (name: string): URL => new URL(`../../../docs/reference/${name}`, import.meta.url);
 
-test("docs/reference/functions.md says what the functions say", () => {
+test("docs/reference/functions.md matches the functions' declarations", () => {
   // To update the page, run `node tools/generate/functions-page.ts`.
   assert.is(readFileSync(page("functions.md"), "utf8"), functionsPage(providedFamilies, valueMethods));
 });
@@ -57,7 +57,7 @@ const withRoutes: Setup = {
 };
 
 for (const [, options, template, kind, expected] of examples) {
-  test(`docs/reference/template-language.md tells the truth about ${JSON.stringify(template!.slice(0, 60))}`, () => {
+  test(`docs/reference/template-language.md gives the right output for ${JSON.stringify(template!.slice(0, 60))}`, () => {
     const given = JSON.parse(options ?? "{}") as { snippets?: Record<string, string>; routes?: boolean };
     const setup: Setup = { files: given.snippets ?? {}, ...(given.routes === true ? withRoutes : {}) };
     if (kind === "output") {

@@ -111,7 +111,7 @@ for (const [template, ...expected] of compileCases) {
   });
 }
 
-test("a compile problem shows line, caret, hint, the way to the place, and where the text came from", () => {
+test("a compile error shows the line, a caret, a hint, the call chain and the source file", () => {
   const set = compile('first\n  {{ render "snip" }}\n', { files: { snip: 'x\n\té {{ toLowr("a") }}\n' } });
   assert.is(
     set.problems[0]!.text,
@@ -210,7 +210,7 @@ for (const [template, expected, data = {}] of runCases) {
   });
 }
 
-test("a macro that is compiled in the place of its call is in the chain like any other", () => {
+test("an inlined macro appears in the call chain like any other", () => {
   const files = {
     lib: "{% macro Bad(x any, n string) string %}{{ x.a.b }}{{ n }}{% end %}{% macro Outer(x any) %}{% if true %}{{ Bad(x, `k`) }}{% end %}{% end %}",
     snip: '{% import "lib" for Bad, Outer %}{% var v any = map[string]any{"a": 5} %}\n{{ CALL }}',
@@ -292,7 +292,7 @@ test("too much text ends at a limit before it is made", () => {
   );
 });
 
-test("a problem is JSON with its place in the template and in the file, the line, and the way there", () => {
+test("an error as JSON has its template location, file location, source line and call chain", () => {
   const at = (name: string, line: number) => ({
     object: "HAProxyTemplateConfig default/c",
     field: `spec.templateSnippets.${name}.template`,

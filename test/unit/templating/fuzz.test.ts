@@ -46,7 +46,7 @@ const templates = fc
 
 const data = { d: { x: 1, list: ["a", 2, null] }, routes: [{ spec: {} }] };
 
-test("whatever an author writes is compiled, refused with a place, or fails with a place: nothing crashes", () => {
+test("any template compiles and runs, or fails with a location, and nothing crashes", () => {
   let ran = 0;
   fc.assert(
     fc.property(templates, (template) => {

@@ -57,7 +57,7 @@ test("a shared snippet is compiled for each kind that renders it", () => {
   assert.is(output(set, "inc-a", { globals: { item: "i" } }), "pi");
 });
 
-test("a mount stands between the texts around it, in loops and branches too", () => {
+test("a mounted snippet keeps its position between the surrounding text, also in loops and branches", () => {
   const set = engine({
     main: 'a{% for i in seq(2) %}{% if true %}[{{ render "inc-a" }}]{% end %}{% end %}b',
     "inc-a": "",
@@ -65,7 +65,7 @@ test("a mount stands between the texts around it, in loops and branches too", ()
   assert.is(output(set, "main"), "a[<inc-a>][<inc-a>]b");
 });
 
-test("the text of an incremental snippet as a value is refused where the host gives none", () => {
+test("using an incremental snippet's text as a value fails if the host does not provide it", () => {
   const set = engine({ main: '{% s := render "inc-a" %}{{ s }}', "inc-a": "" });
   assert.throws(
     () => output(set, "main"),
@@ -107,7 +107,7 @@ test("a host function without an effect is not a statement", () => {
   );
 });
 
-test("starting what is no entry point, or a set with problems, is refused", () => {
+test("running a template that is no entry point, or a set with errors, is rejected", () => {
   assert.throws(() => engine({ main: "", other: "" }).start("other", {} as RunEnvironment), /not an entry point/);
   assert.throws(
     () => engine({ main: "{{ nope }}" }).start("main", {} as RunEnvironment),

@@ -43,7 +43,7 @@ cases([
   ],
 ]);
 
-test("extends is refused where it does not stand first, without its file, and in a circle", () => {
+test("extends is rejected if it is not first, its file is missing, or it forms a cycle", () => {
   const files = { a: '{% extends "b" %}', b: '{% extends "a" %}' };
   assert.equal(problems('x{% extends "a" %}', { files }), ["1:5: extends must be the first statement of a file"]);
   assert.equal(problems('{% extends "nope" %}'), ['1:12: extends path "nope" does not exist']);
@@ -81,7 +81,7 @@ cases([
   ["using after show keeps its line", "a\n{% show itea; using %}\nb\n{% end using %}\nc\n", "a\n\nb\nc\n"],
 ]);
 
-test("itea is a name of its statement only", () => {
+test("itea is defined only within its statement", () => {
   assert.equal(problems("{% show itea; using %}{% end %}{{ itea }}"), ["1:35: undefined: itea"]);
   assert.equal(problems("{%% using %%}"), ["1:5: syntax error: using must follow a statement and a semicolon"]);
 });
@@ -146,7 +146,7 @@ cases([
   ],
 ]);
 
-test("mistakes about types are told", () => {
+test("type errors are reported", () => {
   assert.equal(problems("{% type P struct { X int } %}{{ P{}.Y }}{{ P{Z: 1}.X }}{{ P{1, 2}.X }}{{ P{} }}{{ P }}"), [
     "1:36: P has no field Y",
     "1:46: P has no field Z",
@@ -249,7 +249,7 @@ cases([
   ],
 ]);
 
-test("constants that do not fit are told", () => {
+test("constants that overflow their type are reported", () => {
   assert.equal(
     problems("{{ 1 << 100 }}{% var x int = 9223372036854775808 %}{{ int8(200) }}{% var f float32 = 1e300 %}"),
     [

@@ -35,7 +35,7 @@ const NESTED = [
   { name: "leaf", text: "{{ work(100) }}" },
 ];
 
-test("a profile counts runs, and tells a template's own time from that of what it renders", () => {
+test("a profile counts runs, and separates a template's own time from that of its snippets", () => {
   const { profile, start } = measured(NESTED);
   runSync(start());
   assert.equal(profile.rows(), [

@@ -81,7 +81,7 @@ test("each line names the line of the template that made it, and the loop's obje
   );
 });
 
-test("lines of macros, imported files, rendered and inherited snippets are told of where they are written", () => {
+test("lines of macros, imports, and rendered or inherited snippets are attributed to where they are written", () => {
   const { lines } = explained({
     main: '{% import "lib" for Server -%}\n{% for r in resources.routes.List() -%}\n{{ Server(r) }}\n{% end -%}\n{{ render "part" }}!\n{{ render "inner" inherit_context }}',
     lib: "{% macro Server(r any) string -%}\n{%- if true %}server {{ r.metadata.name }}\n  weight 1{% return %}{% end -%}\n{%- end %}",
@@ -101,7 +101,7 @@ test("lines of macros, imported files, rendered and inherited snippets are told 
   );
 });
 
-test("text that a template takes and changes is as without; it is told of where it is shown", () => {
+test("text that a template captures and changes renders unchanged, and is attributed to where it is shown", () => {
   const { lines } = explained({
     main: '{% macro M %}abc{% end %}{{ len(M()) }}\n{{ M() | toUpper() }}\n{% show itea + "!"; using %}in\nner{% end %}\n{% var s = render "part" %}{{ len(s) }} {{ s }}',
     part: "x\ny",
@@ -116,7 +116,7 @@ test("text that a template takes and changes is as without; it is told of where 
   ]);
 });
 
-test("a set that is not compiled for it has none of it in its code", () => {
+test("a set compiled without provenance contains no provenance code", () => {
   const sources = [{ name: "main", text: "a {{ 1 }}{% macro M %}b{% end %}{{ M() }}" }];
   const options = {
     sources,

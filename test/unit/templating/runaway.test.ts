@@ -46,7 +46,7 @@ for (const [name, template, message] of runaways) {
   });
 }
 
-test("straight code is charged for its length, wherever it stands", () => {
+test("straight-line code counts against the budget by its length, wherever it is", () => {
   const limited = { environment: { limits: { fuel: 10_000 } } };
   const long = `{% macro E %}{% end %}${"{{ E() }}".repeat(2000)}`;
   const many = '{% for i in seq(300) %}{{ render "part" }}{% end %}';

@@ -214,7 +214,7 @@ test("a host function is not a value", () => {
   );
 });
 
-test("a defect of the host is not taken for an error of the template", () => {
+test("an error in the host is not reported as a template error", () => {
   const { run } = start("{% v, err := shared.Try(false) %}");
   assert.throws(
     () => runSync(run),
@@ -222,7 +222,7 @@ test("a defect of the host is not taken for an error of the template", () => {
   );
 });
 
-test("an unknown member of a host object names what there is", () => {
+test("an unknown member of a host object is reported with the available members", () => {
   const set = createEngine({
     sources: [
       {

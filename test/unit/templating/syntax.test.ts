@@ -164,7 +164,7 @@ test("a faulty tag does not hide the faults of later ones", () => {
   );
 });
 
-test("nesting beyond all sense is refused, not a stack overflow", () => {
+test("extreme nesting is rejected instead of overflowing the stack", () => {
   assert.match(parseTemplate(`{{ ${"(".repeat(5000)}1${")".repeat(5000)} }}`).faults[0]!.message, /too deeply/);
   assert.match(parseTemplate(`{{ ${"!".repeat(5000)}x }}`).faults[0]!.message, /too deeply/);
   assert.match(parseTemplate("{% if x %}".repeat(5000)).faults.at(-1)!.message, /too deeply/);
@@ -178,7 +178,7 @@ test("columns count code points", () => {
   assert.equal(lineColumn("a\né😀x", 5), { line: 2, column: 3, lineStart: 2 });
 });
 
-test("the nearest name is found when it is near", () => {
+test("a similar name is suggested only if it is close", () => {
   assert.is(nearestName("toLowr", ["toUpper", "toLower"]), "toLower");
   assert.is(nearestName("hots", ["host"]), "host");
   assert.is(nearestName("xyz", ["host"]), undefined);

@@ -37,7 +37,7 @@ for (const body of [
   });
 }
 
-test("a function without a result may end anyhow", () => {
+test("a function without a result may end with any statement", () => {
   assert.equal(problems("{% var x = 1 %}{% var f = func() { x = 2 } %}"), []);
 });
 

@@ -39,7 +39,7 @@ const ask = (model: Model, asked: Manifest, lkgPlanId = "p1", lkgChecksum = ""):
   return verdict.ok ? verdict.way : verdict.conflict.reason;
 };
 
-test("what an admitted apply asks for follows from its mode and its operations", () => {
+test("an accepted apply's action follows from its mode and operations", () => {
   assert.is(ask(holding(), manifest()), "file_only");
   assert.is(ask(holding(), manifest({ ops: [op] })), "runtime");
   assert.is(ask(holding(), manifest({ mode: "reload" })), "reload");
@@ -52,7 +52,7 @@ test("what an admitted apply asks for follows from its mode and its operations",
   );
 });
 
-test("an older epoch is stale whatever else is right, also for the plan that is applied", () => {
+test("an older epoch is stale even if everything else matches, also for the applied plan", () => {
   assert.is(ask(holding(), manifest({ token: { leader_epoch: 2, render_seq: 99 } })), "stale_epoch");
   assert.is(ask(holding(), manifest({ plan_id: "p1", token: { leader_epoch: 2, render_seq: 99 } })), "stale_epoch");
   assert.is(
@@ -79,14 +79,14 @@ test("an unknown plan takes only the full set with a reload", () => {
   assert.is(ask(unknown, full), "reload");
 });
 
-test("operations need the worker's baseline, by default the previous plan", () => {
+test("operations require the worker's baseline, which defaults to the previous plan", () => {
   const behind = holding({ workerOpsPlanId: "" });
   assert.is(ask(behind, manifest({ ops: [op] })), "worker_ops_mismatch");
   assert.is(ask(holding(), manifest({ ops: [op], expected_worker_ops_plan_id: "p0" })), "worker_ops_mismatch");
   assert.is(ask(behind, manifest()), "file_only");
 });
 
-test("a reload for a worker that was behind is not made any more when it has caught up", () => {
+test("a reload for a lagging worker is skipped once the worker has caught up", () => {
   const difference = manifest({ mode: "reload", expected_worker_ops_plan_id: "p0" });
   assert.is(
     ask(holding({ pendingReload: "scheduled", runningPlanId: "p0", workerOpsPlanId: "p0" }), difference),
@@ -98,7 +98,7 @@ test("a reload for a worker that was behind is not made any more when it has cau
   assert.is(ask(holding(), { ...rest, files: [] }), "reload", "the full set is asked for whatever runs");
 });
 
-test("the applied plan again is a noop; a reload of it is one only when the worker runs it", () => {
+test("applying the applied plan again is a noop, and so is reloading it if the worker runs it", () => {
   const again = manifest({ plan_id: "p1", expected_prev_plan_id: "p0" });
   assert.is(ask(holding(), again), "noop");
   assert.is(ask(holding(), { ...again, mode: "reload" }), "noop");
@@ -106,7 +106,7 @@ test("the applied plan again is a noop; a reload of it is one only when the work
   assert.is(ask(behind, { ...again, mode: "reload", expected_prev_plan_id: "p1" }), "reload");
 });
 
-test("a proof that is given has to be right; one that nobody knows is not asked for", () => {
+test("a given plan checksum must match, and an empty one is not checked", () => {
   const held = {
     path: "haproxy.cfg",
     kind: "config",
@@ -133,7 +133,7 @@ test("a proof that is given has to be right; one that nobody knows is not asked 
   assert.is(ask(model, { ...revert, plan_proof: right }, "p0", other), "prev_mismatch");
 });
 
-test("operations of later batches are operations", () => {
+test("operations in later batches count as runtime operations and need the worker's baseline", () => {
   assert.is(ask(holding(), manifest({ op_batches: [[op]] })), "runtime");
   assert.is(ask(holding({ workerOpsPlanId: "p0" }), manifest({ op_batches: [[op]] })), "worker_ops_mismatch");
 });

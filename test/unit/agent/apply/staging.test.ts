@@ -124,7 +124,7 @@ test("a wrong block, a wrong root, a short and a long part are refused", async (
   }
 });
 
-test("a full list removes what it does not name; a difference removes only what it says", async () => {
+test("a full list removes the files that it omits, and a delta only those that it names", async () => {
   const files = new Map([
     ["haproxy.cfg", held(["a"])],
     ["maps/x.map", { ...held(["m"]), path: "maps/x.map" }],
@@ -160,7 +160,7 @@ test("a journal entry that does not fit the files makes them untrusted", () => {
   );
 });
 
-test("a difference that makes a held file a folder, or the reverse, is refused, for no set could be written", async () => {
+test("a delta that turns a file into a folder, or the reverse, is rejected", async () => {
   const text = Buffer.from("x\n");
   const block = blockOf(text);
   const plain = (path: string): ManifestFile => ({

@@ -56,7 +56,7 @@ for (const [way, turn] of Object.entries(WAYS))
     });
   }
 
-test("all three turn with the kubelet's link, also within one tick of the clock", async () => {
+test("certificate, key and CA are reloaded when the kubelet swaps its link, even within one clock tick", async () => {
   const dir = await identity();
   const directory = new CredentialDirectory(join(dir, "..data"));
   let before = told(directory);
@@ -71,7 +71,7 @@ test("all three turn with the kubelet's link, also within one tick of the clock"
   }
 });
 
-test("what is half there, cut short or does not belong together leaves the former ones in use, and is told once", async () => {
+test("incomplete, truncated or mismatched credentials keep the previous ones in use, and are reported once", async () => {
   const [dir, next] = [await identity(), await identity()];
   const heard: string[] = [];
   const directory = new CredentialDirectory(dir, (error) => heard.push(String(error.cause)));
@@ -93,7 +93,7 @@ test("what is half there, cut short or does not belong together leaves the forme
   assert.equal(told(directory), told(new CredentialDirectory(next)));
 });
 
-test("a directory that cannot be used from the beginning is refused by its name", async () => {
+test("an unusable credential directory fails the start with its name", async () => {
   const empty = join(base, "empty");
   mkdirSync(empty);
   assert.throws(() => new CredentialDirectory(empty), /certificates in .*empty cannot be used/);

@@ -34,7 +34,7 @@ test("An agent that starts beside a living agent is refused", async () => {
   await living.release();
 });
 
-test("Of ten that start in the same moment one holds the lock, and it can be asked", async () => {
+test("of ten agents that start at once, one gets the lock and answers on the socket", async () => {
   const path = join(dir, "race.sock");
   for (let round = 0; round < 20; round++) {
     const locks = await Promise.all(Array.from({ length: 10 }, () => LocalLock.tryTake(path)));
@@ -46,7 +46,7 @@ test("Of ten that start in the same moment one holds the lock, and it can be ask
   }
 });
 
-test("A request whose address cannot be read is answered 400, and the agent lives on", async () => {
+test("a request with a malformed URL gets 400, and the agent keeps running", async () => {
   const path = join(dir, "address.sock");
   const lock = (await LocalLock.tryTake(path))!;
   lock.serve(async () => ({ status: 200, body: {} }));

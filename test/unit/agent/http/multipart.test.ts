@@ -46,7 +46,7 @@ function read(
 const bytesOf = (part: Part | undefined): Buffer | undefined =>
   part === undefined ? undefined : "bytes" in part ? part.bytes : readFileSync(part.path);
 
-test("what the client writes the agent reads, however the network cuts it", async () => {
+test("the agent reads the client's multipart body however it is split into chunks", async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 3 }), { maxLength: 4 }),
@@ -94,7 +94,7 @@ test("a large part goes to a staged file, a small one stays in memory", async ()
   assert.ok("bytes" in got.parts.get("small")!);
 });
 
-test("content of a file that the manifest does not name is refused by its name, and so is a header without end", async () => {
+test("a part that the manifest does not list is rejected by name, and so is an endless header", async () => {
   const { body, contentType } = encodeApply(naming(["a"]), new Map([["b", [Buffer.alloc(3 * 1024 * 1024)]]]));
   const long = encodeApply(naming(["a"]), new Map([["x".repeat(5_000), [Buffer.from("x")]]]));
   const before = readdirSync(dir).length;
@@ -109,7 +109,7 @@ test("content of a file that the manifest does not name is refused by its name, 
   assert.is(readdirSync(dir).length, before);
 });
 
-test("an upload goes to a new file: a link that lies where it would go is passed over", async () => {
+test("an upload goes to a new file and does not follow an existing link", async () => {
   const target = join(dir, "not-the-agents");
   writeFileSync(target, "as it was");
   symlinkSync(target, join(dir, String(staged + 1)));
@@ -119,7 +119,7 @@ test("an upload goes to a new file: a link that lies where it would go is passed
   assert.is(readFileSync(target, "utf8"), "as it was");
 });
 
-test("the manifest is looked at before any file's bytes are kept", async () => {
+test("the manifest is validated before any file content is stored", async () => {
   const { body, contentType } = encodeApply(manifest, new Map([["a", [Buffer.alloc(100)]]]));
   await read(body, contentType, [], () => {
     throw new Error("refused at once");

@@ -16,13 +16,13 @@ https,FRONTEND,0,3,0,
 web,BACKEND,0,99,1,
 `;
 
-test("The connections of frontends count, those of ignored ones and of backends do not", () => {
+test("the drain counts frontend connections, but not those of ignored frontends or backends", () => {
   assert.is(acceptedConnections(TABLE, new Set(["status"])), 10);
   assert.is(acceptedConnections(TABLE, new Set()), 50);
   assert.is(acceptedConnections("", new Set()), 0);
 });
 
-test("An HAProxy that is not there is drained after the quiet period", async () => {
+test("a stopped HAProxy counts as drained after the quiet period", async () => {
   const drained = await drain({
     workerSocket: join(dir, "none.sock"),
     quietMs: 20,
@@ -32,7 +32,7 @@ test("An HAProxy that is not there is drained after the quiet period", async () 
   assert.equal(drained, { end: "quiet", came: 0 });
 });
 
-test("The socket answers GET /drain when it is over, and nothing else", async () => {
+test("the socket answers GET /drain when the drain ends, and serves nothing else", async () => {
   const path = join(dir, "drain.sock");
   const options = {
     workerSocket: join(dir, "none.sock"),

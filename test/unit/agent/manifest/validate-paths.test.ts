@@ -11,12 +11,12 @@ const refused = (path: string, reserved?: ReadonlySet<string>): void => {
   );
 };
 
-test("plain relative paths are taken, up to 254 bytes", () => {
+test("plain relative paths of up to 254 bytes are accepted", () => {
   for (const path of ["haproxy.cfg", "maps/host.map", "ssl/example_com.pem", "a/b/c/d", "ä/ö.map", "x".repeat(254)])
     checkPath(path);
 });
 
-test("what could leave the tree, hide in it or confuse a header is refused", () => {
+test("paths that leave the directory, are hidden or would break a header are rejected", () => {
   for (const path of [
     "",
     "/etc/passwd",

@@ -24,7 +24,7 @@ const splice = { index: 0, remove: 1, insert: [block] };
 
 const check = (more: object): void => checkManifest({ ...manifest, ...more } as unknown as Manifest, new Set());
 
-test("a manifest of the right form is taken, with blocks, with splices, with every optional field", () => {
+test("a valid manifest is accepted, with blocks, splices and every optional field", () => {
   check({ changed: [{ ...file, blocks: [block] }] });
   check(patch([splice]));
   check({
@@ -85,7 +85,7 @@ const wrong: Record<string, object> = {
   "a validated plan that is a number": { validated_plan_id: 7 },
 };
 for (const [name, more] of Object.entries(wrong)) {
-  test(`a manifest with ${name} is a breach of the contract, not an error of the agent`, () => {
+  test(`a manifest with ${name} is rejected as a client error`, () => {
     assert.throws(
       () => check(more),
       (error: unknown) => error instanceof AgentRequestError && error.status === 400,

@@ -5,12 +5,12 @@ import { anonymousMemory, ReloadLimiter, reloadInterval } from "../../../../src/
 const MIB = 1024 * 1024;
 const rules = { leastMs: 5_000, mostMs: 600_000, memoryBytes: 512 * MIB };
 
-test("each old worker doubles the time between reloads, up to the most", () => {
+test("each old worker doubles the reload interval, up to the maximum", () => {
   const seconds = [0, 1, 2, 3, 4, 7, 50].map((count) => reloadInterval(rules, { count, bytes: undefined }) / 1_000);
   assert.equal(seconds, [5, 10, 20, 40, 80, 600, 600]);
 });
 
-test("where their memory is seen, small old workers count less; where no further one fits, they stretch to the most at once", () => {
+test("small old workers lengthen the interval less, and without memory for another worker it is the maximum", () => {
   assert.is(reloadInterval(rules, { count: 8, bytes: 0 }), 5_000);
   assert.is(reloadInterval(rules, { count: 8, bytes: 128 * MIB }), 10_000);
   assert.is(reloadInterval(rules, { count: 8, bytes: 256 * MIB }), 20_000);
@@ -21,12 +21,12 @@ test("where their memory is seen, small old workers count less; where no further
   assert.is(reloadInterval(rules, { count: 0, bytes: 0 }), 5_000, "the first one is always left behind");
 });
 
-test("no interval is none, whatever lives; a most below the least is the least", () => {
+test("an interval of zero stays zero, and a maximum below the minimum counts as the minimum", () => {
   assert.is(reloadInterval({ ...rules, leastMs: 0 }, { count: 9, bytes: 900 * MIB }), 0);
   assert.is(reloadInterval({ ...rules, mostMs: 1_000 }, { count: 9, bytes: 900 * MIB }), 5_000);
 });
 
-test("the rest counts from the beginning of the last reload, and the next reload begins with the least again", () => {
+test("the wait counts from the start of the last reload, and the next reload resets the interval to the minimum", () => {
   let now = 1_000_000;
   const pacer = new ReloadLimiter(rules, () => now);
   assert.is(pacer.restMs, 0, "the first one is immediate");
@@ -42,7 +42,7 @@ test("the rest counts from the beginning of the last reload, and the next reload
   assert.is(pacer.restMs, 5_000);
 });
 
-test("only what a HAProxy process has for itself alone counts", () => {
+test("only a worker's private memory counts", () => {
   const status = (name: string): string =>
     `Name:\t${name}\nVmRSS:\t  173800 kB\nRssAnon:\t  162136 kB\nRssFile:\t 11664 kB\n`;
   assert.is(anonymousMemory(status("haproxy")), 162_136 * 1024);

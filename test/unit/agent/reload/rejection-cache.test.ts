@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { RejectionCache, describeRejection } from "../../../../src/agent/reload/rejection-cache.ts";
 
-test("a refusal is kept for a minute, by the bytes of its set", () => {
+test("a rejection is cached for a minute, by the content of its set", () => {
   const known = new RejectionCache();
   known.remember("a", "[ALERT] no", 1_000);
   assert.is(known.find("a", 60_999)?.output, "[ALERT] no");
@@ -11,21 +11,21 @@ test("a refusal is kept for a minute, by the bytes of its set", () => {
   assert.is(known.find("a", 1_000), undefined, "what is over is forgotten");
 });
 
-test("a set that is refused again is known from then on", () => {
+test("a repeated rejection replaces the cached one and restarts its lifetime", () => {
   const known = new RejectionCache();
   known.remember("a", "first", 0);
   known.remember("a", "second", 50_000);
   assert.equal(known.find("a", 100_000), { output: "second", at: 50_000, until: 110_000 });
 });
 
-test("the oldest refusal goes when there are too many", () => {
+test("the oldest rejection is evicted when the cache is full", () => {
   const known = new RejectionCache();
   for (let n = 0; n < 17; n++) known.remember(String(n), "no", n);
   assert.is(known.find("0", 20), undefined);
   for (let n = 1; n < 17; n++) assert.ok(known.find(String(n), 20), String(n));
 });
 
-test("a refusal says when it was, until when it counts, and HAProxy's words", () => {
+test("a cached rejection has its time, its expiry and HAProxy's message", () => {
   const told = describeRejection({ output: "[ALERT] no", at: 0, until: 60_000 });
   assert.match(told, "rejected these files at 1970-01-01T00:00:00.000Z");
   assert.match(told, "not retried before 1970-01-01T00:01:00.000Z: [ALERT] no");

@@ -65,7 +65,7 @@ test("records come back as they were written, with the bytes of their blocks", (
   );
 });
 
-test("cut anywhere, the whole records before the cut are read and the torn one is not", () => {
+test("a journal truncated anywhere yields the complete records before the cut", () => {
   const parts = [entry(1, [10]), entry(2, [3, 4]), entry(3)].map((record, i) =>
     encodeRecord(record, bytesOf([[10], [3, 4], []][i]!)),
   );
@@ -87,7 +87,7 @@ test("a flipped bit ends the reading before the record that holds it", () => {
   }
 });
 
-test("opening drops a torn tail from the file, and a cut drops what a fold holds", () => {
+test("opening a journal drops a torn tail, and truncating it drops checkpointed records", () => {
   const path = join(dir, "journal");
   const { journal } = Journal.open(path);
   const done: JournalRecord = { type: "done", seq: 3, entry: 2, worker: { pid: 7, startMicros: 8 } };

@@ -32,14 +32,14 @@ const open = (baseDir: string): StateStore => {
   return new StateStore({ baseDir, config, masterSocket, workerSocket, now: () => 1_700_000_000_000 });
 };
 
-test("the default is .haptic-agent.json inside the base directory", () => {
+test("the state file defaults to .haptic-agent.json in the base directory", () => {
   assert.is(agentPaths({ baseDir: "/etc/haproxy" }).stateFile, "/etc/haproxy/.haptic-agent.json");
   assert.is(agentPaths({ baseDir: "/etc/haproxy", stateFile: "state/s.json" }).stateFile, "/etc/haproxy/state/s.json");
   assert.is(agentPaths({ baseDir: "/etc/haproxy", stateFile: "/run/s.json" }).stateFile, "/run/s.json");
   assert.is(agentPaths({ baseDir: "/etc/haproxy", stateFile: "" }).stateFile, undefined);
 });
 
-test("no place that the agent or HAProxy needs becomes the link", () => {
+test("the state link cannot replace a path that the agent or HAProxy uses", () => {
   const baseDir = "/etc/haproxy";
   for (const stateFile of [
     ".",
@@ -72,7 +72,7 @@ test("no place that the agent or HAProxy needs becomes the link", () => {
   for (const stateFile of ["haproxy.cfg.json", "../state.json", "currents/s.json"]) agentPaths({ baseDir, stateFile });
 });
 
-test("it leads to the state of the set in force, fold after fold, and what was there before it is read as ever", async () => {
+test("the state link points to the active set's state after each checkpoint, and earlier state stays readable", async () => {
   const baseDir = folder();
   const first = open(baseDir);
   await first.recover();
@@ -94,7 +94,7 @@ test("it leads to the state of the set in force, fold after fold, and what was t
   second.close();
 });
 
-test("it may lie elsewhere, and an agent that is told another place turns only links of its kind", () => {
+test("the state link can be outside the base directory, and the agent replaces only its own links", () => {
   const baseDir = folder();
   mkdirSync(join(baseDir, "current"));
   writeFileSync(join(baseDir, "current/.haptic-agent.json"), "{}");
@@ -110,7 +110,7 @@ test("it may lie elsewhere, and an agent that is told another place turns only l
   assert.is(readlinkSync(inside), "../current/.haptic-agent.json");
 });
 
-test("what somebody else laid there stays, and is told", () => {
+test("a foreign file at the state link's path is kept and reported", () => {
   const baseDir = folder();
   const file = join(baseDir, ".haptic-agent.json");
   writeFileSync(file, "of another program");

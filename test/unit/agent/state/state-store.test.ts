@@ -66,7 +66,7 @@ async function twoSets(): Promise<string> {
 /** Corrupts a file in place, keeping its inode, as a disk fault or a manual edit would. */
 const spoil = (base: string): void => writeFileSync(join(base, "current", "maps", "b.map"), "spoilt\n");
 
-test("a file that was changed or lost beside the agent makes the plan unknown, and its content is asked for anew", async () => {
+test("a file changed or deleted outside the agent makes the plan unknown, and its content is requested again", async () => {
   for (const harm of [spoil, (base: string) => rmSync(join(base, "current", "maps", "b.map"))]) {
     const base = await twoSets();
     harm(base);
@@ -85,7 +85,7 @@ test("a file that was changed or lost beside the agent makes the plan unknown, a
   }
 });
 
-test("who asks for a fold before the files were read, or while they are, changes none of them", async () => {
+test("a checkpoint requested before or during recovery changes no file", async () => {
   const base = await twoSets();
   const before = readlinkSync(join(base, "current"));
   const store = holdingAt(base);
@@ -100,7 +100,7 @@ test("who asks for a fold before the files were read, or while they are, changes
   store.close();
 });
 
-test("what HAProxy reads stays while it reads, though a fold comes meanwhile", async () => {
+test("files that HAProxy is reading survive a concurrent checkpoint", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();
@@ -121,7 +121,7 @@ test("what HAProxy reads stays while it reads, though a fold comes meanwhile", a
   store.close();
 });
 
-test("the same is noticed by a running agent, which settles it before the next apply", async () => {
+test("a running agent detects a lost file and resolves it before the next apply", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();
@@ -141,7 +141,7 @@ test("the same is noticed by a running agent, which settles it before the next a
   store.close();
 });
 
-test("where the set in force is gone the last good one takes its place, of an unknown plan", async () => {
+test("if the active set is gone, the last good set replaces it with an unknown plan", async () => {
   const base = await twoSets();
   const inForce = readlinkSync(join(base, "current"));
   rmSync(join(base, inForce), { recursive: true });
@@ -152,7 +152,7 @@ test("where the set in force is gone the last good one takes its place, of an un
   store.close();
 });
 
-test("an old copy of the tree is known by its folders: what the worker runs by now is not what it says", async () => {
+test("a restored old copy of the directory is detected, and its plan becomes unknown", async () => {
   const base = await twoSets();
   const copy = `${base}-copy`;
   cpSync(base, copy, { recursive: true, verbatimSymlinks: true });
@@ -165,7 +165,7 @@ test("an old copy of the tree is known by its folders: what the worker runs by n
   store.close();
 });
 
-test("what was remembered of an entry for the next worker is forgotten once it is in the files", async () => {
+test("an entry kept for the next worker is dropped once it is in the files", async () => {
   const store = holdingAt(dir);
   await store.recover();
   const worker = { pid: 1, startMicros: 1 };
@@ -205,7 +205,7 @@ test("what was remembered of an entry for the next worker is forgotten once it i
   next.close();
 });
 
-test("a file's content can be read at any moment of a fold", async () => {
+test("a file's content is readable throughout a checkpoint", async () => {
   for (let round = 0; round < 20; round++) {
     bases += 1;
     const base = join(dir, `base-${bases}`);
@@ -243,7 +243,7 @@ test("a file's content can be read at any moment of a fold", async () => {
   }
 });
 
-test("a fold takes megabytes that stay from the former file, and refuses one that has become shorter", async () => {
+test("a checkpoint copies unchanged ranges from the previous file, and fails if that was truncated", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();

@@ -31,7 +31,7 @@ function follow() {
   return { signals, lines, followed, asked };
 }
 
-test("username and password are those of the Secret, from its first listing on, and follow it", () => {
+test("the agent credentials come from the Secret's first listing and follow its changes", () => {
   const { signals, followed, asked, lines } = follow();
   assert.match(asked, '"secrets","namespace":"haptic"');
   assert.match(asked, "metadata.name=credentials");
@@ -49,7 +49,7 @@ test("username and password are those of the Secret, from its first listing on, 
   assert.is(followed.current()?.username, "two");
 });
 
-test("a Secret that is not there is named; what it was stays in use when it goes or cannot be used", () => {
+test("a missing Secret is reported, and the last credentials stay in use if it is deleted or invalid", () => {
   const { signals, followed, lines } = follow();
   signals.next({ type: "RELIST", reason: "start" });
   signals.next({ type: "SYNCED", resourceVersion: "1" });

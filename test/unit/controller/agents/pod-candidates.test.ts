@@ -23,7 +23,7 @@ test("a pod that runs and has an address is a candidate, by name, with its agent
   ]);
 });
 
-test("no address, another phase, an agent that does not run, or a pod that goes and tells nothing of its containers: no candidate", () => {
+test("a pod is no candidate without an address, the Running phase or a running agent, or if it terminates without container statuses", () => {
   const found = candidatesOf(
     [
       pod("a", { phase: "Running" }),
@@ -53,7 +53,7 @@ test("an agent that is a native sidecar is found among the init containers", () 
   assert.equal(candidatesOf([sidecar({ terminated: {} })], 5555), []);
 });
 
-test("a pod that goes follows changes until its agent takes no more or one of its containers has ended", () => {
+test("a terminating pod gets changes until its agent is unready or one of its containers has exited", () => {
   const going = (haproxy: object, ready = true): readonly unknown[] =>
     candidatesOf(
       [
@@ -77,7 +77,7 @@ test("a pod that goes follows changes until its agent takes no more or one of it
   assert.is(going({ terminated: { exitCode: 0 } }).length, 0);
 });
 
-test("a restarted agent is another candidate", () => {
+test("a restarted agent is a new candidate", () => {
   const id = (containerID: string): string | undefined =>
     candidatesOf([pod("a", { podIP: "10.0.0.1", containerStatuses: [{ ...running, containerID }] })], 5555)[0]?.id;
   assert.is.not(id("c1"), id("c2"));

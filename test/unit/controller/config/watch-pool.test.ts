@@ -55,7 +55,7 @@ const list = (signals: Subject<WatchSignal>, ...objects: KubeObject[]): void => 
   signals.next({ type: "SYNCED", resourceVersion: "1" });
 };
 
-test("Aliases that ask for the same objects are stores of one stream, each with its own index; a change of an object is told once", async () => {
+test("aliases for the same objects share one stream, each with its own index, and a change is reported once", async () => {
   const { pool, streams, said } = rig();
   const things = request("things");
   const [first, second, ...none] = pool.acquire([things, request("others", { resource: "others" }), byColour]);
@@ -102,7 +102,7 @@ test("Aliases that ask for the same objects are stores of one stream, each with 
   assert.equal(names(watch.store(things).version().list()), ["d"], "what a new list does not hold leaves every store");
 });
 
-test("A request finds an open watch whose stream has its store; one that lacks it does not serve it", () => {
+test("an open watch is reused only if its stream has the requested store", () => {
   const { pool, streams } = rig();
   const [both] = pool.acquire([request("things"), byColour]);
   const [one] = pool.acquire([{ ...byColour, alias: "other name" }]);
@@ -125,7 +125,7 @@ test("A request finds an open watch whose stream has its store; one that lacks i
   assert.ok(anew!.watch.value !== both!.watch.value && streams[4]!.signals.observed, "the last one has closed it");
 });
 
-test("A store that nobody needs any more is filled no longer, and its changes ask for nothing", async () => {
+test("an unused store is no longer filled and triggers nothing", async () => {
   const { pool, streams, said } = rig();
   const things = request("things");
   const [both] = pool.acquire([things, byColour]);
@@ -152,7 +152,7 @@ test("A store that nobody needs any more is filled no longer, and its changes as
   assert.is(streams.length, 3);
 });
 
-test("The order in which a configuration names its aliases does not make another watch", () => {
+test("the order of aliases in a configuration does not cause a new watch", () => {
   const { pool, streams } = rig();
   const [there] = pool.acquire([request("things"), byColour]);
   const [back] = pool.acquire([byColour, request("things")]);

@@ -21,17 +21,17 @@ const refused = (performed: boolean, output = OUTPUT): Pick<ApplyResult, "op_res
   reload: { performed, ok: false, worker_pid: 1, took_ms: 0, output },
 });
 
-test("a reload that HAProxy refuses is told by its alerts alone, without the password of a line that they quote", () => {
+test("a rejected reload is reported by its alerts only, with quoted passwords masked", () => {
   const error = { stage: "reload", message: OUTPUT } as const;
   assert.is(refusalOf({ ...refused(true), error }), `reload: ${WORDS}`);
 });
 
-test("a set that HAProxy refused before is told in the same words, behind when it was", () => {
+test("a cached rejection is reported with the same message, after its time", () => {
   const error = { stage: "known_bad", message: `HAProxy rejected these files at noon: ${OUTPUT}` } as const;
   assert.is(refusalOf({ ...refused(false), error }), `known_bad: HAProxy rejected these files at noon: ${WORDS}`);
 });
 
-test("a worker that ends without an alert is told by all that HAProxy said", () => {
+test("a worker that exits without an alert is reported with all of HAProxy's output", () => {
   const output =
     "[NOTICE]   (1) : Initializing new worker (2)\n[WARNING]  (1) : Failed to load worker (2) exited with code 139";
   const error = { stage: "reload", message: output } as const;
@@ -41,7 +41,7 @@ test("a worker that ends without an alert is told by all that HAProxy said", () 
   );
 });
 
-test("what has nothing to do with a reload is told as the agent said it", () => {
+test("an error unrelated to a reload is reported with the agent's message", () => {
   const error = { stage: "files", message: "ENOSPC" };
   assert.is(refusalOf({ op_results: [], error }), "files: ENOSPC");
   const failed = { kind: "map_add", ok: false, output: "no such map" } as const;

@@ -54,7 +54,7 @@ const line = (number: number): string => `line ${number} ${"x".repeat(60)}\n`;
 const long = (changed = -1): string =>
   Array.from({ length: 3_000 }, (_, i) => (i === changed ? "changed\n" : line(i))).join("");
 
-test("a difference names what changed and what is gone, fenced by what the pod holds", () => {
+test("a delta lists changed and removed files, and is fenced by the pod's current plan", () => {
   const before = planWith({ "general/a": long(), "general/gone": "old\n" });
   const after = planWith({ "general/a": long(1_500), "general/new": "new\n" });
   const { manifest, parts, verdict } = deltaDelivery(after, before, podAt(before), token);
@@ -79,7 +79,7 @@ test("a patch applied to the base gives the new file", () => {
   assert.is(rootDigest(refs), patched?.digest);
 });
 
-test("a patch that only takes away has its part, which is empty", () => {
+test("a patch that only deletes has an empty part", () => {
   const before = planWith({ "general/a": long() });
   const kept = before.files.get("general/a")?.blocks.slice(0, 2) ?? [];
   const after = assemblePlan({
@@ -96,7 +96,7 @@ test("a patch that only takes away has its part, which is empty", () => {
   );
 });
 
-test("a worker whose operations are not the applied plan's is reloaded", () => {
+test("a worker whose operations belong to another plan is reloaded", () => {
   const before = planWith({ "general/a": "1\n" });
   const after = planWith({ "general/a": "2\n" });
   const { manifest, reasons } = deltaDelivery(after, before, podAt(before, { workerOps: "" }), token);
@@ -106,7 +106,7 @@ test("a worker whose operations are not the applied plan's is reloaded", () => {
   assert.is(reasons.length, 1);
 });
 
-test("a worker that waits for its reload is told with it: the agent refuses when that reload has come meanwhile", () => {
+test("a reload request names the worker's plan, so that the agent can reject it if that reload already happened", () => {
   const [before, after] = [planWith({ "general/a": "1\n" }), planWith({ "general/a": "2\n" })];
   const { manifest } = deltaDelivery(after, before, podAt(before, { workerOps: "waits" }), token);
   assert.is(manifest.mode, "reload");
@@ -132,7 +132,7 @@ test("the full set names every file and brings the content of those that the pod
   assert.is(fullDelivery(plan, podAt(held), token, [], true).parts.length, 2);
 });
 
-test("operations go in batches of a thousand to agents that take several, in one batch or by a reload to others", () => {
+test("operations go in batches of 1,000 if the agent supports that, otherwise in one batch or as a reload", () => {
   const agentOps: AgentState["agent_ops"] = ["cert_set", "cert_new"];
   const certs = (content: string): RenderPlan =>
     assemblePlan({
@@ -182,7 +182,7 @@ test("a large plan takes more than 8,000 operations without a reload, if the age
   );
 });
 
-test("a manifest proves the plan that it leads to, and names what the pod is believed to hold", () => {
+test("a manifest has the checksum of its target plan and names the plan that the pod should hold", () => {
   const [before, after] = [planWith({ "general/a": "old\n" }), planWith({ "general/a": "new\n" })];
   const checksums = { applied: planChecksum(before), workerOps: planChecksum(before), lastGood: "" };
   const { manifest } = deltaDelivery(after, before, podAt(before, { checksums }), token);
@@ -200,7 +200,7 @@ test("an agent without patches gets whole files", () => {
   assert.is(manifest.changed?.[0]?.blocks?.length, after.files.get("general/a")?.blocks.length);
 });
 
-test("an agent of another version is told apart", () => {
+test("an agent of another version is detected", () => {
   const state = {
     api_version: 1,
     features: ["worker_fence"],

@@ -18,7 +18,7 @@ test("a line that ends inside a quote is found, wherever it stands", () => {
     assert.ok(isOpen(text), text);
 });
 
-test("quotes that are closed, escaped, inside others or behind a comment are none", () => {
+test("quotes that are closed, escaped, nested or in a comment are not reported", () => {
   for (const text of [
     "",
     "global\n    maxconn 10\n",
@@ -41,7 +41,7 @@ const planOf = (blocks: readonly Block[]): RenderPlan => {
   });
 };
 
-test("of a plan only what is new is looked at, and an open quote is found again as long as it is there", () => {
+test("only new parts of a plan are scanned, and an unclosed quote is reported as long as it remains", () => {
   const lines = Array.from({ length: 4_000 }, (_, i) => `    http-request set-header X-Line "number ${i}"\n`);
   const good = cutBlocks(`frontend x\n${lines.join("")}`);
   const bad = cutBlocks(`frontend x\n    http-request deny if { path "/a }\n`);

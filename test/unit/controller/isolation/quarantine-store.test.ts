@@ -57,7 +57,7 @@ test("a damaged Secret counts as empty, and its content is not logged", async ()
   assert.not.match(JSON.stringify(warnings), "private");
 });
 
-test("a configuration validated by another HAProxy version has another mark", () => {
+test("the validation mark differs between HAProxy versions", () => {
   assert.is(open("a").markOf("v1"), open("a").markOf("v1"));
   assert.is.not(open("a", "3.2.0").markOf("v1"), open("a").markOf("v1"));
 });

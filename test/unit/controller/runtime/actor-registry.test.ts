@@ -5,7 +5,7 @@ import { RunningActors } from "../../../../src/controller/runtime/actor-registry
 
 const actor = (value: string): AnyActorRef => ({ getSnapshot: () => ({ value }) }) as unknown as AnyActorRef;
 
-test("where two actors have one name the newer one is shown while it lives, then the older one again", () => {
+test("of two actors with one name, the newer is shown while it runs and then the older again", () => {
   const added: string[] = [];
   const actors = new RunningActors((name) => added.push(name));
   const [serving, tried, triedAgain] = [actor("serving"), actor("tried"), actor("tried again")];

@@ -44,7 +44,7 @@ const turns = async (): Promise<void> => {
   for (let turn = 0; turn < 4; turn++) await new Promise((wake) => setImmediate(wake));
 };
 
-test("who subscribes at leisure hears the same events in the same order, after everybody else and after this turn", async () => {
+test("a deferred subscriber gets the same events in the same order, after the others and in a later turn", async () => {
   const { bus } = make();
   const seen: string[] = [];
   const hear =
@@ -64,7 +64,7 @@ test("who subscribes at leisure hears the same events in the same order, after e
   assert.is(bus.metrics().depth, 0);
 });
 
-test("who has left hears nothing more, at leisure neither; what it says there has its cause", async () => {
+test("an unsubscribed deferred subscriber gets no events, and an event published by a deferred one keeps its cause", async () => {
   const { bus, failures } = make();
   let heard = 0;
   const causes: unknown[] = [];
@@ -101,7 +101,7 @@ test("a subscription ends at once, also in the middle of a delivery", () => {
   assert.is(heard, 0);
 });
 
-test("who comes in the middle of a delivery hears the next event, not this one", () => {
+test("a subscriber added during a delivery gets the next event, not the current one", () => {
   const { bus } = make();
   const seen: string[] = [];
   let joined = false;
@@ -116,7 +116,7 @@ test("who comes in the middle of a delivery hears the next event, not this one",
   assert.equal(seen, ["late"]);
 });
 
-test("observers hear everything before those that named their types", () => {
+test("observers get every event before subscribers of specific types", () => {
   const { bus } = make();
   const seen: string[] = [];
   bus.subscribe("named", ["TERM.BEGAN"], () => seen.push("named"));
@@ -127,7 +127,7 @@ test("observers hear everything before those that named their types", () => {
   assert.equal(seen, ["TERM.BEGAN", "named"]);
 });
 
-test("the longest wait in the queue is kept", () => {
+test("the bus records the longest wait in its queue", () => {
   let now = 0;
   const { bus } = make(() => now);
   bus.subscribe("slow", ["TERM.BEGAN"], () => {

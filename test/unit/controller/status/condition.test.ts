@@ -30,19 +30,19 @@ const config = (status?: unknown): HAProxyTemplateConfig =>
     ...(status !== undefined && { status }),
   }) as unknown as HAProxyTemplateConfig;
 
-test("nothing is written before anything is known", () => {
+test("no condition is written before the first verdict", () => {
   assert.is(verdictOf(INITIAL_CONDITION_STATE), undefined);
   assert.is(conditionDiffers(INITIAL_CONDITION_STATE, config()), false);
 });
 
-test("an accepted configuration is True; the same status again is no difference", () => {
+test("an accepted configuration is True, and the same status again causes no write", () => {
   const status = conditionStatus(conditionState(accepted), config(), NOW);
   assert.is(conditionDiffers(conditionState(accepted), config()), true);
   assert.is(conditionDiffers(conditionState(accepted), config(status)), false);
   assert.is(verdictOf(conditionState(accepted))?.reason, "ValidationSucceeded");
 });
 
-test("a refused configuration is False with HAProxy's words, and the time of the change is kept while it stays so", () => {
+test("a rejected configuration is False with HAProxy's message, and keeps its transition time", () => {
   const refused: BusEvent = {
     type: "ITERATION.REFUSED",
     version: "v",
@@ -67,7 +67,7 @@ test("a refused configuration is False with HAProxy's words, and the time of the
   assert.is(later.conditions[0]?.message, "[ALERT] third");
 });
 
-test("renders that fail or are refused show while they last", () => {
+test("failed or rejected renders appear in the condition while they last", () => {
   const failed = conditionState(accepted, { type: "RENDER.FAILED", iteration: 1, message: "bad object" });
   assert.equal(verdictOf(failed), { status: "False", reason: "ConfigInvalid", message: "bad object" });
   const refused = noteEvent(
@@ -83,7 +83,7 @@ test("renders that fail or are refused show while they last", () => {
   assert.is(verdictOf(noteEvent(refused, { type: "PLAN.PASSED", planId: "r" }))?.status, "True");
 });
 
-test("a held configuration says that the last good one goes on", () => {
+test("a held configuration's condition says that the last good one keeps serving", () => {
   const held = conditionState(accepted, { type: "CONFIG.HELD", generation: 5, message: "library at 1" });
   assert.match(verdictOf(held)?.message ?? "", /last-good.*library at 1/);
   assert.is(held.generation, 5);

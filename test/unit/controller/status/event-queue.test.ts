@@ -13,7 +13,7 @@ const drain = (ledger: EventQueue): string[] => {
   return said;
 };
 
-test("identical warnings are told once, however often they are stated", () => {
+test("identical warnings are emitted once, however often they are reported", () => {
   const ledger = new EventQueue();
   ledger.state("objects", [bad, { ...bad }]);
   ledger.state("objects", [bad]);
@@ -21,7 +21,7 @@ test("identical warnings are told once, however often they are stated", () => {
   assert.is(ledger.hasWork, false);
 });
 
-test("a warning that is not stated any more is answered, once", () => {
+test("a warning that is no longer reported is resolved once", () => {
   const ledger = new EventQueue();
   ledger.state("objects", [bad]);
   drain(ledger);
@@ -30,14 +30,14 @@ test("a warning that is not stated any more is answered, once", () => {
   assert.equal(drain(ledger), ["Normal Resolved: BadPort is resolved: port 0"]);
 });
 
-test("another text of the same reason on the same object takes its place: nothing is mended", () => {
+test("a new message for the same reason and object replaces the warning without resolving it", () => {
   const ledger = new EventQueue();
   ledger.state("objects", [bad]);
   ledger.state("objects", [{ ...bad, message: "port 70000" }]);
   assert.equal(drain(ledger), ["Warning BadPort: port 0", "Warning BadPort: port 70000"]);
 });
 
-test("sources do not answer each other's warnings", () => {
+test("one source does not resolve another source's warnings", () => {
   const ledger = new EventQueue();
   ledger.state("objects", [bad]);
   ledger.state("gate", []);

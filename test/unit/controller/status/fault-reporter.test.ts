@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { FaultReporter } from "../../../../src/controller/status/fault-reporter.ts";
 import { FaultRegistry } from "../../../../src/observe/index.ts";
 
-test("a configuration object that is gone is a fault that says how it comes back, and ends when one is accepted", () => {
+test("a deleted configuration is a fault with a hint, until a configuration is accepted", () => {
   const ended: string[] = [];
   const faults = new FaultRegistry(
     () => new Date(0),

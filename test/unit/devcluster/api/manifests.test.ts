@@ -10,7 +10,7 @@ const test = suite("manifests folder");
 
 const until = (holds: () => boolean) => poll(holds.toString(), holds);
 
-test("a folder is applied, followed as it changes, and a broken file keeps what it said", async () => {
+test("a manifests folder is applied and watched, and a broken file keeps its previous objects", async () => {
   const folder = await mkdtemp(join(tmpdir(), "haptic-manifests-"));
   const file = join(folder, "things.yaml");
   const said: string[] = [];
@@ -51,7 +51,7 @@ spec:
   }
 });
 
-test("a JSON file is read like a YAML file, and told when it is none", async () => {
+test("a JSON manifest is read like YAML, and invalid JSON is reported", async () => {
   const folder = await mkdtemp(join(tmpdir(), "haptic-manifests-"));
   const said: string[] = [];
   const map = (name: string) => ({ apiVersion: "v1", kind: "ConfigMap", metadata: { name }, data: { v: "1" } });
@@ -77,7 +77,7 @@ test("a JSON file is read like a YAML file, and told when it is none", async () 
   }
 });
 
-test("an object that was deleted comes back when its own file is saved again, as it is, and not with another file", async () => {
+test("a deleted object returns when its own file is saved again, but not when another file is", async () => {
   const folder = await mkdtemp(join(tmpdir(), "haptic-manifests-"));
   const text = (name: string, value: string): string =>
     `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\ndata: {v: "${value}"}\n`;
@@ -99,7 +99,7 @@ test("an object that was deleted comes back when its own file is saved again, as
   }
 });
 
-test("an API that is closed follows no folder any more, and nothing of it keeps the process alive", async () => {
+test("a closed API stops watching its folder and does not keep the process alive", async () => {
   const folder = await mkdtemp(join(tmpdir(), "haptic-manifests-"));
   await writeFile(join(folder, "a.yaml"), "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n");
   const watchers = (): number => process.getActiveResourcesInfo().filter((name) => /FSEvent/.test(name)).length;

@@ -25,7 +25,7 @@ test("the banner suggests scaling only a Deployment that exists", () => {
   assert.match(bannerWith(["Service"]), "Host: a.localhost");
 });
 
-test("a backend is named only if it named itself", () => {
+test("the banner names a backend only if its response does", () => {
   const pod = "haproxy-1";
   assert.is(describeTraffic("a", [{ pod, backend: "web-1" }]), "live traffic: a is served by web-1 through haproxy-1");
   assert.is(describeTraffic("a", [{ pod, backend: "" }]), "live traffic: a is served through haproxy-1");

@@ -22,7 +22,7 @@ spec:
 `,
 );
 
-test("a problem of a template in a file is told with the file and its line there", () => {
+test("a template error is reported with its file and line", () => {
   const message = `haproxy.cfg:2:4: undefined: nmae
   {{ nmae }}
      ^
@@ -37,7 +37,7 @@ a b:1:4: undefined: other
   assert.is(told.split("\n").length, message.split("\n").length);
 });
 
-test("what is in no file stays as it is", () => {
+test("an error without a source file is printed unchanged", () => {
   for (const message of [
     "no problem of a template",
     "x:1:1: y\n  in HAProxyTemplateConfig other/edge spec.haproxyConfig.template",

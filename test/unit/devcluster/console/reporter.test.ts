@@ -21,7 +21,7 @@ function site(): {
 
 const fault = { event: "fault.raised", object: "Pod default/p", reason: "ApplyFailed" };
 
-test("the first set is told by the live traffic; what changes after it is told as it is in force", () => {
+test("the first deployment is reported by the traffic probe, and later changes once they are deployed", () => {
   const { reporter, told, logs } = site();
   const reached: number[] = [];
   reporter.onDeployed(({ pods }) => reached.push(pods));
@@ -41,7 +41,7 @@ test("the reasons for reloads are kept, also when an agent reloads by itself", (
   assert.equal([...reporter.reloadReasons], ["global changed", "the worker differs"]);
 });
 
-test("a set that HAProxy refuses is told once, not again while the agent repeats what HAProxy said", () => {
+test("a set that HAProxy rejects is reported once, although the agent repeats the error", () => {
   const { told, logs } = site();
   logs({ event: "pod.apply_rejected", pod: "p", message: "reload: [ALERT] no" });
   logs({ ...fault, message: "reload: [ALERT] no" });
@@ -57,7 +57,7 @@ test("a set that HAProxy refuses is told once, not again while the agent repeats
   assert.is(told.length, 4, "after it was mended it is news");
 });
 
-test("of HAProxy's own words those are told that say what is wrong, without its closing remarks", () => {
+test("HAProxy's alerts are printed without its closing summary lines", () => {
   const { reporter, told } = site();
   for (const line of [
     "[NOTICE]   (1) : haproxy version is 3.4.7",

@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { RolloutTracker } from "../../../../src/devcluster/console/rollout-tracker.ts";
 import { formatRollout } from "../../../../src/devcluster/console/reporter.ts";
 
-test("a change is in force when the last pod has the plan that followed it", () => {
+test("a change counts as deployed when the last pod has its plan", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Ingress a/x", 1_000);
   ledger.changed("Ingress a/x", 1_001);
@@ -32,7 +32,7 @@ test("a change during a deployment counts for the next plan", () => {
   });
 });
 
-test("a plan that another one overtakes leaves its changes to that one, with their time", () => {
+test("a superseded plan passes its changes and their times to the next plan", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 5);
@@ -42,7 +42,7 @@ test("a plan that another one overtakes leaves its changes to that one, with the
   assert.equal([reached.objects, reached.tookMs, reached.mode], [["Service a", "Service b"], 20, "reload"]);
 });
 
-test("promotions, plans without a change and changes that nothing followed from are not told", () => {
+test("promotions, plans without a change and changes without effect are not reported", () => {
   const ledger = new RolloutTracker(1);
   assert.is(ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 5), undefined);
   ledger.changed("Pod a", 10);
@@ -51,7 +51,7 @@ test("promotions, plans without a change and changes that nothing followed from 
   assert.equal(ledger.applied({ pod: "1", plan: "p2", mode: "runtime" }, 5_003)!.objects, ["Service b"]);
 });
 
-test("a change of the configuration counts for the first plan after it was accepted, however long that took", () => {
+test("a configuration change counts for the first plan after its acceptance, however late", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.changed("Route b", 1);
@@ -66,7 +66,7 @@ test("a change of the configuration counts for the first plan after it was accep
   });
 });
 
-test("a plan of the configuration before, still on its way, does not count for the accepted one; one that overtook it does", () => {
+test("an in-flight plan of the previous configuration does not count for the new one, but its successor does", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.changed("Route b", 1);
@@ -77,7 +77,7 @@ test("a plan of the configuration before, still on its way, does not count for t
   assert.equal(overtaking.objects, ["HAProxyTemplateConfig a", "Route c"]);
 });
 
-test("a change of the configuration that alters no plan is told as it is accepted, and not again with a later plan", () => {
+test("a configuration change that alters no plan is reported once, on acceptance", () => {
   const ledger = new RolloutTracker(2);
   ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 0);
   ledger.applied({ pod: "2", plan: "p1", mode: "reload" }, 1);
@@ -90,7 +90,7 @@ test("a change of the configuration that alters no plan is told as it is accepte
   assert.equal(ledger.applied({ pod: "2", plan: "p2", mode: "runtime" }, 30_003)!.objects, ["Route b"]);
 });
 
-test("a change of the configuration that alters no plan waits for the pod that does not have that plan yet", () => {
+test("a configuration change that alters no plan waits for a pod that lacks the current plan", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Route b", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 2);
@@ -102,13 +102,13 @@ test("a change of the configuration that alters no plan waits for the pod that d
   ]);
 });
 
-test("an acceptance that no change came before is not told", () => {
+test("an acceptance without a preceding change is not reported", () => {
   const ledger = new RolloutTracker(1);
   ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 0);
   assert.is(ledger.configurationAccepted("p1", 5), undefined);
 });
 
-test("a change of the configuration that was refused is never told to be in force", () => {
+test("a rejected configuration change is never reported as deployed", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.configurationRejected();
@@ -117,7 +117,7 @@ test("a change of the configuration that was refused is never told to be in forc
   assert.is(ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 120)!.tookMs, 20);
 });
 
-test("a reload that one pod has put off is told before one that another has done", () => {
+test("a reload that one pod has deferred is reported ahead of one that another has finished", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "scheduled" }, 5);

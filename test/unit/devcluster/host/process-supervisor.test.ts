@@ -20,7 +20,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-test("output comes by lines, and the end of a process says how", async () => {
+test("a process's output arrives line by line, and its exit is reported with the cause", async () => {
   const own = mkdtempSync(join(folder, "a-"));
   const supervisor = new ProcessSupervisor(own);
   const said: string[] = [];
@@ -38,7 +38,7 @@ test("output comes by lines, and the end of a process says how", async () => {
   assert.not(existsSync(own));
 });
 
-test("a process that will not end by itself is ended, with what it started", async () => {
+test("a process that does not exit is killed together with its children", async () => {
   const supervisor = new ProcessSupervisor(mkdtempSync(join(folder, "b-")));
   const said: string[] = [];
   const script = "trap '' TERM; sleep 60 & echo $!; wait; wait";

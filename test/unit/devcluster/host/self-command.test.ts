@@ -21,12 +21,12 @@ function launched(args: readonly string[]): string[] {
 }
 
 for (const args of [["agent", "health"], ["run"], ["dev", "--once"]]) {
-  test(`what starts \`haptic ${args.join(" ")}\` itself gives Node the flags that bin/haptic.mjs gives`, () => {
+  test(`a self-started \`haptic ${args.join(" ")}\` gets the same Node flags as from bin/haptic.mjs`, () => {
     assert.equal(hapticCommand(args).slice(1), launched(args));
   });
 }
 
-test("an agent is kept small, a controller is not", () => {
+test("the agent gets the low-memory Node flags, and the controller does not", () => {
   assert.ok(hapticCommand(["agent"]).includes("--no-turbofan"));
   assert.not.ok(hapticCommand(["run"]).includes("--no-turbofan"));
 });

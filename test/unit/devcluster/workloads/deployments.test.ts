@@ -84,7 +84,7 @@ async function cluster(): Promise<{
 const readyOf = (slice: Slice): string[] =>
   slice.endpoints.filter(({ conditions }) => conditions.ready).map(({ addresses }) => addresses[0]!);
 
-test("replicas become backends that answer, pods that are ready, and endpoints; scaling down lets them end", async () => {
+test("replicas become serving backends, ready pods and endpoints, and scaling down stops them", async () => {
   const { api, slice, close } = await cluster();
   api.objects.create(service);
   api.objects.create(deployment(3));
@@ -126,7 +126,7 @@ test("replicas become backends that answer, pods that are ready, and endpoints; 
   await close();
 });
 
-test("another template moves every pod to another address, new ones first", async () => {
+test("a new pod template moves every pod to a new address, starting the new pods first", async () => {
   const { api, slice, close } = await cluster();
   api.objects.create(service);
   api.objects.create(deployment(2));
@@ -161,7 +161,7 @@ test("a pod that is deleted is replaced, and a Deployment that is deleted takes 
   await close();
 });
 
-test("a backend whose Pod cannot be created, or that is ready after the close, is ended and leaves its port", async () => {
+test("a backend whose Pod cannot be created, or that starts after the close, is stopped and frees its port", async () => {
   const api = await startEmbeddedApi({ host: "127.61.3.2" });
   const client = createKubeClient(directConnection({ server: api.url }));
   const free = ["127.61.3.3", "127.61.3.4"];

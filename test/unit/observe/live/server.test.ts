@@ -94,7 +94,7 @@ const ask = (port: number, path: string, headers: Record<string, string> = {}): 
   });
 
 test(
-  "the page and its parts are served, under a policy that lets nothing else in",
+  "the page and its assets are served with a restrictive content security policy",
   withServer(async ({ url }) => {
     const page = await fetch(`${url}/live`);
     assert.is(page.url, `${url}/live/`);
@@ -118,7 +118,7 @@ test(
 );
 
 test(
-  "nothing but the page's own files can be had",
+  "only the page's own files are served",
   withServer(async ({ port }) => {
     for (const path of [
       "/live/../package.json",
@@ -137,7 +137,7 @@ test(
 );
 
 test(
-  "a name that was made to lead here gets neither page nor variables",
+  "a DNS rebinding host name gets neither the page nor variables",
   withServer(async ({ port }) => {
     for (const path of ["/live/", "/live/stream", "/debug/vars", "/debug/events"]) {
       assert.is((await ask(port, path, { host: "evil.example:80" }))[0], 403, path);
@@ -149,7 +149,7 @@ test(
 );
 
 test(
-  "events are asked for by number and by correlation id",
+  "events can be queried by count and by correlation id",
   withServer(async ({ url, history }) => {
     for (let number = 1; number <= 5; number += 1)
       history.add(number, { type: `N${number}` }, "someone", number % 2 === 0 ? "even" : "odd");
@@ -165,7 +165,7 @@ test(
 );
 
 test(
-  "the log level is read and changed, and a word that is none is refused",
+  "the log level can be read and changed, and an unknown level is rejected",
   withServer(async ({ url }) => {
     const put = async (body: string): Promise<[number, unknown]> => {
       const answer = await fetch(`${url}/debug/log-level`, { method: "PUT", body });
@@ -182,7 +182,7 @@ test(
 );
 
 test(
-  "the stream tells the present, then what changes, and ends with its page",
+  "the stream sends the current state, then changes, and ends when the page closes",
   withServer(async ({ url, feed, actor, ticks }) => {
     const leave = new AbortController();
     const answer = await fetch(`${url}/live/stream`, { signal: leave.signal });
@@ -241,7 +241,7 @@ test(
 );
 
 test(
-  "an address that cannot be read is refused, asked plainly or as a WebSocket, and the server goes on",
+  "a malformed URL is rejected over HTTP and WebSocket, and the server keeps running",
   withServer(async ({ port }) => {
     assert.is((await ask(port, "//["))[0], 400);
     const upgrade = { connection: "Upgrade", upgrade: "websocket" };
@@ -251,7 +251,7 @@ test(
 );
 
 test(
-  "a client that resets its connection in the middle of a refused WebSocket harms nobody",
+  "a connection reset during a rejected WebSocket upgrade does not crash the server",
   withServer(async ({ port }) => {
     const socket = connect({ host: HOST, port });
     await once(socket, "connect");

@@ -55,7 +55,7 @@ const templates = {
   limits: `${LOOP}{%- if each.metadata.name == "web" %}    maxconn {{ each.spec.limit }}\n{% end -%}{% end %}`,
 };
 
-test("text that an object's change makes another one: the object, the template's line, the value; of a password no more than its directive", async () => {
+test("a reload reason names the changed object, the template line and the value, but no password", async () => {
   const objects = world();
   const on = sourced(templates);
   const web = { secret: "open", page: "a", limit: 100 };
@@ -78,7 +78,7 @@ test("text that an object's change makes another one: the object, the template's
   );
 });
 
-test("a line that goes on behind a backslash is one: what stands there is no directive's name", async () => {
+test("a line continued with a backslash counts as one directive", async () => {
   const objects = world();
   const on = sourced({
     ...TEMPLATES,
@@ -95,7 +95,7 @@ test("a line that goes on behind a backslash is one: what stands there is no dir
   assert.not.match(told, /sesame|nobody/);
 });
 
-test("files, profiles and backends of haproxy.cfg's own template: who changed, who came, who went", async () => {
+test("files, profiles and backends of the main template name the objects that were changed, added or removed", async () => {
   const objects = world();
   const on = sourced({
     ...templates,
@@ -128,7 +128,7 @@ test("files, profiles and backends of haproxy.cfg's own template: who changed, w
   );
 });
 
-test("another configuration is named, with the object that a backend was rendered for", async () => {
+test("a configuration change is named, with the object that a backend was rendered for", async () => {
   const objects = world();
   objects.put("routes", route("shop", "web", "web.example", "web"));
   const before = await planOf(sourced(TEMPLATES), objects);
@@ -157,7 +157,7 @@ test("another configuration is named, with the object that a backend was rendere
   assert.match(reasons(next, stored).join("\n"), /^defaults base changed \(haproxyConfig\.template line 3\); /m);
 });
 
-test("what many objects changed at once names the first and how many more", async () => {
+test("a change by many objects names the first and counts the rest", async () => {
   const objects = world();
   const on = sourced(templates);
   const put = (page: string): void => {

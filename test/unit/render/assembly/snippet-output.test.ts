@@ -16,7 +16,7 @@ const value = fc.oneof(
 );
 const step = fc.array(fc.tuple(key, value), { minLength: 1, maxLength: 80 });
 
-test("blocks that were made from those of a former tree are those that the tree has by itself", async () => {
+test("blocks derived from a previous tree equal those built from scratch", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 8 }), async (steps) => {
       const slices = new Slices(

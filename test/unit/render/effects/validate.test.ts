@@ -119,7 +119,7 @@ const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
 for (const [template, problem] of refusals)
   test(`${template} fails: ${problem.source}`, async () => assert.match(await problemOf(template), problem));
 
-test("roots know the instant of their render; what incremental snippets give does not depend on it", async () => {
+test("root templates see the time of their render, and incremental snippets do not depend on it", async () => {
   let now = Date.UTC(2026, 10, 30);
   const rendering = service(main('# {{ now().Format("2006-01-02") }} {{ transitionTime(nil, "a", "True") }}'), {
     wallClock: () => now,

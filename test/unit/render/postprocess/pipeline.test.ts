@@ -78,7 +78,7 @@ test("all matches of a line are replaced, and an empty one beside another does n
   assert.is(one("$", ";", "a"), "a;");
 });
 
-test("lines are what stands between line ends, without a carriage return; the final line end stays", () => {
+test("lines exclude the carriage return, and the final newline is kept", () => {
   assert.is(replaceLines("a \r\nb\r\n\nc", [lineProcessor(" +$", "").rule]), "a\nb\n\nc");
   assert.is(replaceLines("a\n", [lineProcessor("a", "b").rule]), "b\n");
   assert.is(replaceLines("a\n\n", [lineProcessor("^$", "#").rule]), "a\n#\n");
@@ -121,7 +121,7 @@ test("text is cut at section headers only", () => {
   assert.equal(cutSections("").head, "");
 });
 
-test("processors run one after another, on haproxy.cfg a template section by section, on other files whole", async () => {
+test("processors run in order, and a template processor handles haproxy.cfg by section and other files whole", async () => {
   const on = world();
   on.put("services", target("n", "s"));
   on.put("endpoints", slice("n", "e", "s", ["10.0.0.1"]));
@@ -144,7 +144,7 @@ test("processors run one after another, on haproxy.cfg a template section by sec
   assert.is(text(plan, "general/error.http"), "HTTP/1.0 503 Unavailable\n\nlater\n");
 });
 
-test("a backend that comes out with another meaning is changed by reloads only; changed blanks leave it dynamic", async () => {
+test("a backend whose meaning a processor changes needs reloads, but whitespace changes keep it dynamic", async () => {
   const on = world();
   on.put("services", target("n", "s"));
   on.put("endpoints", slice("n", "e", "s", ["10.0.0.1"]));
@@ -167,7 +167,7 @@ test("a backend that comes out with another meaning is changed by reloads only; 
   assert.is(await verdict(source('{{ replace(input, ":8080", ":8081") }}')), "reload");
 });
 
-test("other processors are a reason to reload, other rules for blanks only other files", async () => {
+test("changed processors cause a reload, but changed whitespace rules only rewrite files", async () => {
   const on = world();
   on.put("routes", route("n", "r", "a.example", "s"));
   const plan = (...list: ProcessorSpec[]): Promise<RenderPlan> =>
@@ -180,7 +180,7 @@ test("other processors are a reason to reload, other rules for blanks only other
   assert.match(reasons.join(), "postProcessing of haproxy.cfg");
 });
 
-test("what cannot be compiled is told by object, field, index and place", () => {
+test("a processor that does not compile is reported with object, field, index and location", () => {
   const more = processed({
     "haproxy.cfg": [
       regex("a(?=b)", ""),
@@ -222,7 +222,7 @@ test("what cannot be compiled is told by object, field, index and place", () => 
     assert.ok(found.includes(part), `${part}\n${found}`);
 });
 
-test("a template that fails on the text is a problem with its place, and the next good text a result", async () => {
+test("a failing processor template is reported with its location, and the next valid text renders", async () => {
   const on = world();
   on.put("routes", route("n", "bad", "a.example", "s"));
   const rendering = service(
@@ -242,7 +242,7 @@ test("a template that fails on the text is a problem with its place, and the nex
   assert.is(text(await planOf(rendering, on), "maps/names.map"), "other s\n");
 });
 
-test("a change of one object processes its own block anew, and no other", async () => {
+test("a change of one object processes only its own block again", async () => {
   const on = world();
   for (let i = 0; i < 600; i++) {
     on.put("services", target("n", `s${i}`));
@@ -318,7 +318,7 @@ test("incremental equals full with processors, after any sequence of changes", a
   );
 });
 
-test("a render that is abandoned while text is processed leaves nothing wrong behind", async () => {
+test("a render aborted during post-processing does not affect the next one", async () => {
   const on = world();
   for (let i = 0; i < 50; i++) on.put("routes", route("n", `r${i}`, `h${i}.example`, `s${i}`));
   const more = processed({ "haproxy.cfg": [source("{{ input }}# {{ len(input) }}\n")] });

@@ -130,7 +130,7 @@ for (const [pattern, names, matched] of globs) {
     assert.equal(globMatches(pattern, names.split(" ")), matched.split(" "));
   });
 }
-test("malformed patterns are told apart", () => {
+test("malformed patterns are detected", () => {
   for (const pattern of ["[", "[]", "[a", "[a-", "a\\", "[-a]"])
     assert.is(globMatches(pattern, ["a"]), undefined, pattern);
 });

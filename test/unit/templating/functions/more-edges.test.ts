@@ -256,7 +256,7 @@ test("random bytes come from the environment", () => {
   assert.is(render("{{ hex(randBytes(3)) }}", { environment: { random } }), "070707");
 });
 
-test("a set with a clock is one program: the instant is that of the run", () => {
+test("now() returns the time of each run without recompiling the set", () => {
   const set = compile('{{ now().Format("05") }}');
   assert.is(run(set, { environment: { now: 5000 } }) + run(set, { environment: { now: 9000 } }), "0509");
 });

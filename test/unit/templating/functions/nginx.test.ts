@@ -7,7 +7,7 @@ import { isFullTier } from "../../../support/tier.ts";
 const runs = { numRuns: isFullTier ? 50_000 : 500 };
 const words = (text) => parseNginx(text).map(({ name, args }) => [name, ...args]);
 
-test("it splits words as NGINX does", () => {
+test("the NGINX parser splits words as NGINX does", () => {
   assert.equal(words(`a b#c "d;'e" 'f\\'g' \${h}i j} \\.k; # l;\nm;`), [
     ["a", "b#c", "d;'e", "f'g", "${h}i", "j}", "\\.k"],
     ["m"],

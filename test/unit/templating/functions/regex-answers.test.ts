@@ -5,7 +5,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { regexTest } from "../../../../src/templating/functions/text/regex.ts";
 
-test("answers are those of the pattern, asked once or twice, for more texts than are remembered", () => {
+test("cached regular expression results stay correct for more texts than the cache holds", () => {
   for (const pattern of ["^[a-z]+-[0-9]*[02468]$", "1.*2|77$"]) {
     const expected = new RegExp(pattern);
     for (let pass = 0; pass < 2; pass++) {
@@ -17,7 +17,7 @@ test("answers are those of the pattern, asked once or twice, for more texts than
   }
 });
 
-test("nor do they change when more patterns come than are kept", () => {
+test("results stay correct for more patterns than the cache holds", () => {
   for (let pass = 0; pass < 2; pass++) {
     for (let i = 0; i < 700; i++) {
       assert.ok(regexTest(`^x+${i}$`)(`xx${i}`));
@@ -26,12 +26,12 @@ test("nor do they change when more patterns come than are kept", () => {
   }
 });
 
-test("a long text is asked anew each time", () => {
+test("the result for a long text is not cached", () => {
   const long = `${"a".repeat(300)}b`;
   for (let i = 0; i < 2; i++) assert.equal([regexTest("a+b$")(long), regexTest("a+c$")(long)], [true, false]);
 });
 
-test("what is remembered of a part of a text does not keep the whole text", () => {
+test("a cached result for a substring does not retain the whole text", () => {
   setFlagsFromString("--expose-gc");
   const gc = runInNewContext("gc") as () => void;
   gc();

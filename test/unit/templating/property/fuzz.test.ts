@@ -11,7 +11,7 @@ import { isFullTier, testSeed } from "../../../support/tier.ts";
 const corpus = join(import.meta.dirname, "../../../fuzz/corpus");
 const SECONDS = 30;
 
-test("nothing that was ever found fails again", () => {
+test("every input of the fuzzing corpus still passes", () => {
   const intact = fingerprint();
   const pool = inputPool(1);
   for (const file of globSync(join(corpus, "*.json"))) {

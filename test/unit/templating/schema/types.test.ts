@@ -217,14 +217,14 @@ const refusals: readonly (readonly [template: string, problem: string])[] = [
 for (const [template, problem] of refusals)
   test(`${template} is refused: ${problem}`, () => assert.equal(refused(template), [problem]));
 
-test("a value that is not what its schema says ends the run with its place", () => {
+test("a value that contradicts its schema fails the run with its location", () => {
   const wrong = { ...widgets[0]!, spec: { size: { a: 1 } } };
   const data = { ...setup.data, resources: hostObject("Stores", {}, { widgets: store("Widgets", [wrong]) }) };
   const set = compile(each("{{ w.spec.size }}"), setup);
   assert.throws(() => run(set, { ...setup, data }), /main:1:\d+: cannot use a value of type map\[string\]any as int/);
 });
 
-test("documents without a schema are told", () => {
+test("documents without a schema are reported", () => {
   assert.equal(schemas.unused, [2]);
 });
 
@@ -243,7 +243,7 @@ test("definitions in files are found", () => {
   assert.is(config?.nested("SpecWatchedResources")?.field("indexBy")?.type.kind, "slice");
 });
 
-test("a file that cannot be read is a problem, not a fault", () => {
+test("an unreadable schema file is reported without an exception", () => {
   const { problems } = loadSchemaFiles(["/nonexistent.yaml"]);
   assert.is(problems.length, 1);
   assert.not.instance(problems[0], TemplateFault);

@@ -96,7 +96,7 @@ const append =
     return { allowed: true, patchType: "JSONPatch", patch };
   };
 
-test("a refusal is the webhook's, with its warnings; nothing is stored", async (world) => {
+test("a denial carries the webhook's message and warnings, and stores nothing", async (world) => {
   configure(world, "Validating", [{}]);
   world.reply = () => ({ allowed: false, status: { message: "not today" }, warnings: ["look out"] });
   const answer = await call(world.api, "POST", maps, map("a", { x: "1" }));
@@ -106,7 +106,7 @@ test("a refusal is the webhook's, with its warnings; nothing is stored", async (
   assert.is((await call(world.api, "GET", `${maps}/a`)).status, 404);
 });
 
-test("a webhook that does not answer in its time refuses by default and is passed over with Ignore", async (world) => {
+test("a webhook timeout denies by default, and is skipped with Ignore", async (world) => {
   configure(world, "Validating", [{ timeoutSeconds: 1 }]);
   world.reply = () => undefined;
   const refused = await call(world.api, "POST", maps, map("a"));
@@ -119,7 +119,7 @@ test("a webhook that does not answer in its time refuses by default and is passe
   assert.is((await call(world.api, "POST", maps, map("a"))).status, 201);
 });
 
-test("mutating webhooks see each other's changes; one that wants to is asked again after a later change", async (world) => {
+test("mutating webhooks see each other's changes, and IfNeeded reinvokes one after a later change", async (world) => {
   configure(world, "Mutating", [
     { path: "/a", reinvocationPolicy: "IfNeeded" },
     { path: "/b" },
@@ -133,7 +133,7 @@ test("mutating webhooks see each other's changes; one that wants to is asked aga
   assert.equal(made.body["data"], { trail: ">abca" });
 });
 
-test("by a Service the address behind it is called, under the Service's name", async (world) => {
+test("a webhook behind a Service is called at its endpoint, under the Service's name", async (world) => {
   const { api, server, caBundle } = world;
   const service = { name: "hook", namespace: "default", port: 443, path: "/x" };
   configure(world, "Validating", [{ clientConfig: { service, caBundle } }]);
@@ -159,7 +159,7 @@ test("by a Service the address behind it is called, under the Service's name", a
   assert.equal(world.asked, ["/x"]);
 });
 
-test("an authority that the configuration does not name is not trusted", async (world) => {
+test("a webhook whose CA is not in the caBundle is not trusted", async (world) => {
   const other = await createAuthority("others", new Date());
   const url = `https://${HOST}:${port(world.server)}/`;
   const caBundle = Buffer.from(other.certificate).toString("base64");
@@ -169,7 +169,7 @@ test("an authority that the configuration does not name is not trusted", async (
   assert.equal(world.asked, []);
 });
 
-test("a change that came while a webhook thought is not written over: the patch is made anew", async (world) => {
+test("a write during a webhook call is not overwritten, because the patch is applied again", async (world) => {
   await call(world.api, "POST", maps, map("a", { one: "1" }));
   configure(world, "Validating", [{}]);
   let first = true;
@@ -184,7 +184,7 @@ test("a change that came while a webhook thought is not written over: the patch 
   assert.is(world.asked.length, 2);
 });
 
-test("code in the same process, webhook configurations and other kinds are not asked about", async (world) => {
+test("in-process writes, webhook configurations and unmatched kinds bypass webhooks", async (world) => {
   configure(world, "Validating", [{}]);
   world.reply = () => ({ allowed: false });
   world.api.objects.create({ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "inside" } });

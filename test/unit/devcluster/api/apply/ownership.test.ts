@@ -90,7 +90,7 @@ test("equal values are shared, different ones are a conflict that force decides"
   );
 });
 
-test("what a manager gives up goes unless somebody else owns it", () => {
+test("a field that a manager drops is removed unless another manager owns it", () => {
   const one = apply({}, { color: "red", tags: ["a", "b"], ports: [{ port: 80 }, { port: 81 }] }, "one", none);
   const two = apply(one.object, { tags: ["b"], ports: [{ port: 81, name: "x" }] }, "two", one.managers);
   const less = apply(two.object, { tags: [], ports: [{ port: 80 }] }, "one", two.managers);
@@ -105,7 +105,7 @@ test("an update takes the fields that it changes from their owner", () => {
   assert.equal(setOf(managers, "editor"), { "f:spec": { "f:color": {} } });
 });
 
-test("applying the same again changes nothing, whatever it is", () => {
+test("repeating any apply changes nothing", () => {
   const port = fc.record(
     {
       port: fc.integer({ min: 1, max: 4 }),

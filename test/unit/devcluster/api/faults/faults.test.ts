@@ -15,7 +15,7 @@ test.before.each(async (context) => {
 });
 test.after.each(({ api }) => api.close());
 
-test("a status fails the requests that it means, as a server would say it, so often as it was told", async ({
+test("a status fault fails the matching requests with the server's message, the given number of times", async ({
   api,
 }) => {
   await call(api, "POST", maps, map("a"));
@@ -36,7 +36,7 @@ test("a status fails the requests that it means, as a server would say it, so of
   assert.equal(api.faults.list(), []);
 });
 
-test("429 says when to come again; another namespace, verb or resource is not hit", async ({ api }) => {
+test("a 429 fault sets Retry-After, and spares other namespaces, verbs and resources", async ({ api }) => {
   api.faults.add({
     fault: { type: "status", code: 429, retryAfter: 3 },
     verbs: ["list"],
@@ -51,7 +51,7 @@ test("429 says when to come again; another namespace, verb or resource is not hi
   assert.is(api.faults.list()[0]?.hits, 1);
 });
 
-test("a lost write is done, and nobody hears of it", async ({ api }) => {
+test("a lost write is stored, but its client gets no response", async ({ api }) => {
   api.faults.add({ fault: { type: "lost" }, verbs: ["create"], count: 1 });
   await call(api, "POST", maps, map("a")).then(
     () => assert.unreachable(),
@@ -60,7 +60,7 @@ test("a lost write is done, and nobody hears of it", async ({ api }) => {
   assert.is((await call(api, "GET", `${maps}/a`)).status, 200);
 });
 
-test("a stale read shows what was, with the version of then; what was already there stays", async ({ api }) => {
+test("a stale read returns the objects and resourceVersion of an earlier revision", async ({ api }) => {
   await call(api, "POST", maps, map("a", { x: "1" }));
   await call(api, "PATCH", `${maps}/a`, { data: { x: "2" } }, merge);
   await call(api, "POST", maps, map("b"));
@@ -75,9 +75,7 @@ test("a stale read shows what was, with the version of then; what was already th
   assert.equal(names((await call(api, "GET", maps)).body), ["a", "b"]);
 });
 
-test("a stalled watch stays open and silent, and gets everything when the rule goes; other watches go on", async ({
-  api,
-}) => {
+test("a stalled watch gets its events when the rule is removed, and other watches continue", async ({ api }) => {
   const id = api.faults.add({ fault: { type: "stall" }, resources: ["configmaps"] });
   const stalled = await watch(api, `${maps}?watch=true`);
   const other = await watch(api, "/api/v1/namespaces/default/secrets?watch=true");
@@ -91,7 +89,7 @@ test("a stalled watch stays open and silent, and gets everything when the rule g
   other.close();
 });
 
-test("a watch is cut in mid-stream after its time, a request at once, all watches together", async ({ api }) => {
+test("faults can drop one watch after a delay, all watches at once, or a request", async ({ api }) => {
   api.faults.add({ fault: { type: "drop", afterMs: 30 }, count: 1 });
   await (
     await watch(api, `${maps}?watch=true`)
@@ -108,7 +106,7 @@ test("a watch is cut in mid-stream after its time, a request at once, all watche
   );
 });
 
-test("delays add up; what comes by chance is the same for the same seed", async ({ api }) => {
+test("delays add up, and random faults repeat for the same seed", async ({ api }) => {
   api.faults.add({ fault: { type: "slow", ms: 40 } });
   api.faults.add({ fault: { type: "slow", ms: 40 } });
   const begun = performance.now();

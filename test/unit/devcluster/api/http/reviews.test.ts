@@ -37,7 +37,7 @@ async function review(api: EmbeddedApi, spec: object): Promise<ReviewStatus> {
   return answer.body["status"] as ReviewStatus;
 }
 
-test("a token is known again, for its audience and its time", async (world) => {
+test("TokenReview accepts an issued token for its audience and lifetime", async (world) => {
   const { api } = world;
   const own = await token(api, { audiences: ["haptic"], expirationSeconds: 600 });
   const known = await review(api, { token: own, audiences: ["other", "haptic"] });
@@ -50,7 +50,7 @@ test("a token is known again, for its audience and its time", async (world) => {
   assert.is((await review(api, { token: own, audiences: ["haptic"] })).error, "invalid bearer token");
 });
 
-test("a token ends with its account, also when another of that name is made; a forged one is none", async ({ api }) => {
+test("a token is invalid if it is forged or its service account was deleted, even if recreated", async ({ api }) => {
   const own = await token(api, {});
   assert.is((await review(api, { token: own })).authenticated, true);
   const [head = "", body = "", signature = ""] = own.split(".");
@@ -65,13 +65,13 @@ test("a token ends with its account, also when another of that name is made; a f
   }
 });
 
-test("no token without an account, none for less than ten minutes", async ({ api }) => {
+test("TokenRequest rejects an unknown service account and a lifetime under ten minutes", async ({ api }) => {
   assert.is((await call(api, "POST", `${accounts}/nobody/token`, {})).status, 404);
   const short = await call(api, "POST", `${accounts}/robot/token`, { spec: { expirationSeconds: 60 } });
   assert.equal([short.status, short.body.reason], [422, "Invalid"]);
 });
 
-test("everybody may do everything, and is the administrator", async ({ api }) => {
+test("access reviews allow everything, and every user is the administrator", async ({ api }) => {
   for (const path of [
     "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
     "/apis/authorization.k8s.io/v1/subjectaccessreviews",

@@ -22,7 +22,7 @@ test.after.each(async (context) => {
 const revision = async (api: EmbeddedApi): Promise<string> =>
   String((await call(api, "GET", maps)).body.metadata["resourceVersion"]);
 
-test("a watch from a list's revision tells every later change in order", async ({ api }) => {
+test("a watch from a list's revision delivers every later change in order", async ({ api }) => {
   const from = await revision(api);
   api.objects.create(map("a"));
   const open = await watch(api, `${maps}?watch=true&resourceVersion=${from}`);
@@ -133,7 +133,7 @@ test("a Table watch carries its columns once", async ({ api }) => {
   );
 });
 
-test("an outage cuts everything and what was stored is there afterwards", async ({ api }) => {
+test("an outage closes all connections and keeps the stored objects", async ({ api }) => {
   api.objects.create(map("kept"));
   const open = await watch(api, `${maps}?watch=true`);
   const outage = api.outage(50);

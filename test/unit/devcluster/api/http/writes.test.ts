@@ -17,7 +17,7 @@ test.after.each(async (context) => {
   await context.api.close();
 });
 
-test("a PUT with an old resourceVersion loses", async ({ api }) => {
+test("a PUT with an old resourceVersion gets a conflict", async ({ api }) => {
   const { body } = await call(api, "POST", maps, map("a"));
   const old = { ...body, data: { x: "1" } };
   assert.is((await call(api, "PUT", `${maps}/a`, old)).status, 200);
@@ -52,7 +52,7 @@ test("of two writers who take a Lease by compare-and-swap one wins", async ({ ap
   assert.is((await call(api, "PUT", `${leases}/l`, lease)).status, 422);
 });
 
-test("a write that changes nothing keeps the revision and tells nobody", async ({ api }) => {
+test("a write that changes nothing keeps the revision and causes no watch event", async ({ api }) => {
   const { body } = await call(api, "POST", maps, map("a"));
   const told: string[] = [];
   api.onChange((resource) => told.push(resource));
@@ -61,7 +61,7 @@ test("a write that changes nothing keeps the revision and tells nobody", async (
   assert.equal(told, []);
 });
 
-test("pages show the snapshot of the first one", async ({ api }) => {
+test("later pages of a list come from the first page's snapshot", async ({ api }) => {
   for (const name of ["a", "b", "c"]) api.objects.create(map(name));
   const first = await call(api, "GET", `${maps}?limit=1`);
   assert.is(first.body.metadata["remainingItemCount"], 2);
@@ -100,7 +100,7 @@ test("a deleted namespace takes its content along", async ({ api }) => {
   assert.is(api.objects.list("v1", "ConfigMap").length, 0);
 });
 
-test("a definition is served once it is established and takes its objects along", async ({ api }) => {
+test("a CRD is served once established, and deleting it deletes its objects", async ({ api }) => {
   const schema = {
     type: "object",
     properties: { spec: { type: "object", properties: { n: { type: "integer", default: 3 } } } },
@@ -147,7 +147,7 @@ test("a definition is served once it is established and takes its objects along"
   assert.not.ok(api.objects.serves("demo.io/v1", "Thing"));
 });
 
-test("an event is one object in two shapes", async ({ api }) => {
+test("an Event is the same object in the core and events.k8s.io APIs", async ({ api }) => {
   const event = {
     apiVersion: "events.k8s.io/v1",
     kind: "Event",

@@ -41,7 +41,7 @@ test("nested lists and an int-or-string are read", () => {
   ]);
 });
 
-test("a kind that is not known and bytes that are no message are refused", () => {
+test("an unknown kind and malformed protobuf are rejected", () => {
   assert.throws(() => decodeProtobuf(envelope("x.io/v1", "Gadget", Buffer.alloc(0))), /send JSON/);
   assert.throws(() => decodeProtobuf(Buffer.from("k8s\0\xff\xff\xff")), /unable to decode protobuf/);
 });

@@ -36,7 +36,7 @@ test("every operator of a label selector selects what it says", () => {
   }
 });
 
-test("an object without labels fits only what asks for absence", () => {
+test("an object without labels matches only selectors for absence", () => {
   assert.not.ok(matches("a=b"));
   assert.ok(matches("!a"));
   assert.ok(matches("a notin (b)"));
@@ -52,7 +52,7 @@ test("a malformed label selector is refused with its position", () => {
   assert.throws(() => parseLabelSelector("=b"), /expected: !, identifier/);
 });
 
-test("a field selector tells the name it demands and refuses unknown fields", () => {
+test("a field selector exposes the name that it requires, and rejects unknown fields", () => {
   const refuse = (field: string): string => `no ${field}`;
   const selector = parseFieldSelector("metadata.name=a,metadata.namespace!=x", metadataFields, refuse);
   assert.is(selector?.name, "a");

@@ -58,7 +58,7 @@ test("a list that was handed out does not change with later writes", () => {
   assert.is(store.records().length, 2);
 });
 
-test("a revision that is forgotten is refused and those behind it are complete", () => {
+test("an expired revision is rejected, and the later history is complete", () => {
   const store = newStore(3);
   for (let i = 0; i < 10; i++) store.put("a/x", object("x", i));
   assert.is(store.history.since(6), undefined);
@@ -68,7 +68,7 @@ test("a revision that is forgotten is refused and those behind it are complete",
   );
 });
 
-test("a deletion is told with its own revision and the last state", () => {
+test("a deletion event has its own revision and the object's last state", () => {
   const store = newStore(10);
   const told: string[] = [];
   store.put("a/x", object("x", 1));

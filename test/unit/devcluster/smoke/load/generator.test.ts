@@ -72,7 +72,7 @@ test("an announced closing of the connection is no failure", async () => {
   server.close();
 });
 
-test("bodies by chunks and after an interim answer are read whole", async () => {
+test("chunked bodies and bodies after an interim response are read completely", async () => {
   const bodies: string[] = [];
   const chunked =
     "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n1\r\nd\r\n0\r\n\r\n";
@@ -127,7 +127,7 @@ test("h2 streams that the server refuses are repeated and counted", async () => 
   server.close();
 });
 
-test("an h2 session that says goodbye is followed by a new one, and no request is lost", async () => {
+test("after an HTTP/2 GOAWAY a new session opens, and no request is lost", async () => {
   let [sessions, n] = [0, 0];
   const server = createHttp2Server();
   server.on("session", () => (sessions += 1));
@@ -156,7 +156,7 @@ test("an h2 stream that is reset after it began is a failure", async () => {
   server.close();
 });
 
-test("a lane that is stopped lets its requests end", async () => {
+test("stopping the load generator lets its requests finish", async () => {
   const server = createServer((_, response) => setTimeout(() => response.end("ok"), 30));
   const lane = startLane(plan(await listen(server), { limit: 1_000_000 }));
   await new Promise((wake) => setTimeout(wake, 100));
