@@ -49,13 +49,13 @@ export const PARTS: readonly Part[] = [
   },
   {
     name: "slow",
-    title: "what changes during a slow reload is in force after it",
+    title: "changes made during a slow reload are active after it",
     stage: () => BUSY,
     prove: (stage, extent) => slowReload(stage, HOLD_MS[extent]),
   },
   {
     name: "baselines",
-    title: "two pods with different baselines each get their own least work",
+    title: "two pods with different baselines each get their own minimal delta",
     stage: () => BUSY,
     prove: (stage) => differentBaselines(stage),
   },

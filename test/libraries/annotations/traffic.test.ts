@@ -209,7 +209,7 @@ trafficSuite(
       assert.equal([fixed.status, fixed.body, fixed.headers["content-type"]], [410, AWKWARD, "text/x"]);
     });
 
-    both("NGINX variables, header snippets and response rewrites", async (get) => {
+    both("NGINX variables, header snippets and response rewrites take effect", async (get) => {
       const { echo, headers } = await get("proxy/?q=$host%0a");
       assert.equal(
         [echo.headers.host, echo.headers["x-arg"], echo.headers.connection],

@@ -136,19 +136,22 @@ trafficSuite(
       return socket;
     };
 
-    both("loadBalancing, hashKey and initialWeight", async ({ get, outcome }) => {
-      for (const [name, header, prefix] of [
-        ["tuned", "x-user", ""],
-        ["hashed", "cookie", "user="],
-      ]) {
-        const as = (user) => get(name, { headers: { [header]: prefix + user } });
-        assert.is((await distinct(6, () => as("ann"))).length, 1);
-        assert.equal(await distinct(24, as), ["one", "two"]);
-      }
-      assert.is(await outcome("weightless"), 503);
-    });
+    both(
+      "loadBalancing with a hashKey keeps a key on its pod, and an initialWeight of 0 gets no requests",
+      async ({ get, outcome }) => {
+        for (const [name, header, prefix] of [
+          ["tuned", "x-user", ""],
+          ["hashed", "cookie", "user="],
+        ]) {
+          const as = (user) => get(name, { headers: { [header]: prefix + user } });
+          assert.is((await distinct(6, () => as("ann"))).length, 1);
+          assert.equal(await distinct(24, as), ["one", "two"]);
+        }
+        assert.is(await outcome("weightless"), 503);
+      },
+    );
 
-    both("connection limits, which rules share unless standalone", async ({ outcome }) => {
+    both("rules share a connection limit unless they are standalone", async ({ outcome }) => {
       for (const [name, other, expected] of [
         ["single", "single-too", 503],
         ["total", "total", 503],
@@ -201,13 +204,16 @@ trafficSuite(
       assert.ok(received.at(-1).startsWith("\r\n\r\n\0\r\nQUIT\n"));
     });
 
-    http("websocketProtocol and connectionHeader", async (context) => {
-      const headers = "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
-      const socket = open(context, "websocket", "GET /", headers);
-      assert.match(String(await once(socket, "data")), /^HTTP\/1.1 101/);
-      socket.destroy();
-      assert.is((await context.get("close")).echo.headers.connection, "close");
-    });
+    http(
+      "websocketProtocol lets a WebSocket through, and connectionHeader sets the Connection header",
+      async (context) => {
+        const headers = "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
+        const socket = open(context, "websocket", "GET /", headers);
+        assert.match(String(await once(socket, "data")), /^HTTP\/1.1 101/);
+        socket.destroy();
+        assert.is((await context.get("close")).echo.headers.connection, "close");
+      },
+    );
 
     both("requestBuffering waits for the body", async (context) => {
       const [suffix, path] = [context.kind === "GRPCRoute" ? ".rpc" : "", `/partial-${context.kind}`];

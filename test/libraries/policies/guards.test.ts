@@ -98,7 +98,7 @@ trafficSuite(
     const [both, http] = [onKinds(suite), onKinds(suite, ["HTTPRoute"])];
     const fromEach = (get, name, addresses) => repeat(addresses.length, (i) => get(name, { from: addresses[i] }));
 
-    both("address lists, inline and from a ConfigMap", async ({ get }) => {
+    both("address lists apply, inline and from a ConfigMap", async ({ get }) => {
       const addresses = ["127.0.1.1", "127.0.1.9", "127.0.2.1"];
       assert.equal(await fromEach(get, "inline", addresses), ["web", 403, 403]);
       assert.equal(await fromEach(get, "branches", addresses), ["web", 403, 403]);
@@ -205,7 +205,7 @@ trafficSuite(
       assert.equal(await repeat(5, (i) => get("by-subject", sent(i))), ["web", "web", 429, "web", 429]);
     });
 
-    both("a limit by header, with its own status and exemptions", async ({ get, outcome, kind }) => {
+    both("a limit by header applies its own status and exemptions", async ({ get, outcome, kind }) => {
       const as = (tenant, from) => ({ headers: { "x-tenant": kind + tenant }, from });
       assert.equal(await repeat(3, (i) => get("by-header", as("aba"[i]))), ["web", "web", 503]);
       assert.is(await outcome("by-header", as("a", "127.0.1.9")), "web");

@@ -130,11 +130,11 @@ trafficSuite(
         for (const name of ["header", "parameter", "path", "key", "source"]) await assertHashes(get, `${tls}-${name}`);
       });
 
-      http(`${tls}: balancing in a rule with retries and a deadline`, async ({ get }) => {
+      http(`${tls}: hashing works in a rule with retries and a deadline`, async ({ get }) => {
         for (const name of ["header", "key", "source"]) await assertHashes(get, `${tls}-deadline-${name}`);
       });
 
-      both(`${tls}: compression, timeouts and the PROXY protocol`, async ({ get, outcome }) => {
+      both(`${tls}: compression, timeouts and the PROXY protocol take effect`, async ({ get, outcome }) => {
         const { headers } = await get(`${tls}-header`, { headers: { "accept-encoding": "gzip" } });
         assert.is(headers["content-encoding"], "gzip");
         assert.is(await outcome(`${tls}-slow/slow`), 504);
@@ -148,7 +148,7 @@ trafficSuite(
         await untilEqual(async () => String(await distinct(4, () => get(`${tls}-checked`))), "one");
       });
 
-      both(`${tls}: versions and ciphers`, async ({ get }) => {
+      both(`${tls}: TLS versions and ciphers take effect`, async ({ get }) => {
         assert.equal((await get(`${tls}-old`)).echo.tls, ["TLSv1.2", "ECDHE-ECDSA-CHACHA20-POLY1305"]);
         assert.equal((await get(`${tls}-suite`)).echo.tls, ["TLSv1.3", "TLS_CHACHA20_POLY1305_SHA256"]);
       });

@@ -69,7 +69,7 @@ trafficSuite(
       assert.is(headers.location, "https://shop.test/next");
     });
 
-    both("forwardedFor and requestID", async ({ get }) => {
+    both("forwardedFor appends the client's address, and requestID fills its header if absent", async ({ get }) => {
       const headers = { "x-forwarded-for": "192.0.2.1", "x-trace": "mine" };
       const { echo } = await get("legacy", { headers, from: "127.0.1.1" });
       assert.equal([echo.headers["x-forwarded-for"], echo.headers["x-trace"]], ["192.0.2.1, 127.0.1.1", "mine"]);
