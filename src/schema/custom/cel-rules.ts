@@ -9,6 +9,7 @@ import { fieldDuplicate, fieldForbidden, fieldInvalid, fieldInvalidUnshown, fiel
 import type { FieldError } from "../status.ts";
 import { celValue } from "./cel-values.ts";
 import { registerKubernetesFunctions } from "./cel-functions.ts";
+import { rewriteHas } from "./cel-has.ts";
 import type { CelRule, StructuralSchema } from "./structural.ts";
 
 const environment = registerKubernetesFunctions(
@@ -21,6 +22,12 @@ const environment = registerKubernetesFunctions(
     .registerVariable("oldSelf", "dyn"),
 );
 
+function parse(expression: string): ParseResult {
+  const program = environment.parse(expression);
+  const rewritten = rewriteHas(expression, program.ast);
+  return rewritten === undefined ? program : parse(rewritten);
+}
+
 const compiled = new Map<string, ParseResult | Error>();
 
 /** Compiles and caches a rule. Returns the error if it is invalid. */
@@ -28,7 +35,7 @@ export function compileRule(expression: string): ParseResult | Error {
   let result = compiled.get(expression);
   if (result !== undefined) return result;
   try {
-    result = environment.parse(expression);
+    result = parse(expression);
     const checked = result.check();
     if (!checked.valid) result = checked.error ?? new Error("does not type-check");
   } catch (error) {

@@ -134,4 +134,24 @@ test("rules judge maps whose keys are names of JavaScript's own", () => {
   assert.match(texts(schema, spec(0))[0] ?? "", "n must be positive");
 });
 
+test("has() tests a field of a list element", () => {
+  const rule = "has(self[0].a) && !has(self[size(self) - 1].b.c) && self.all(x, has([x][0].b))";
+  const b: StructuralSchema = { type: "object", properties: { c: { type: "string" } } };
+  const schema: StructuralSchema = {
+    type: "array",
+    items: { type: "object", properties: { a: { type: "string" }, b } },
+    "x-kubernetes-validations": [{ rule, message: "rejected" }],
+  };
+  assert.equal(texts(schema, [{ a: "", b: {} }]), []);
+  for (const value of [[{ b: {} }], [{ a: "", b: { c: "" } }], [{ a: "" }, { b: {} }]])
+    assert.match(texts(schema, value).join(), /: rejected$/);
+});
+
+test("the format library validates names", () => {
+  const rule = "!format.dns1123Label().validate(self).hasValue()";
+  const schema: StructuralSchema = { type: "string", "x-kubernetes-validations": [{ rule, message: "rejected" }] };
+  assert.equal(texts(schema, "web-1"), []);
+  assert.match(texts(schema, "web.1").join(), /: rejected$/);
+});
+
 test.run();
