@@ -115,6 +115,14 @@ templatingSettings:
       enabled: {{ .Values.gatewayClass.enabled }}
       name: {{ .Values.gatewayClass.name | default .Values.ingressClass.name | quote }}
       controllerName: {{ .Values.gatewayClass.controllerName | default $controller | quote }}
+    gateway:
+      sidecarPorts:
+        agent: {{ int $haproxy.agent.port }}
+        agentMetrics: {{ int $haproxy.agent.metricsPort }}
+        {{- with .haptic.telemetry }}
+        telemetry: {{ int .port }}
+        telemetryMetrics: {{ int .metricsPort }}
+        {{- end }}
     {{- end }}
 {{- if and (has "ingress" .haptic.libraries) .haptic.spec.watchedResources.ingressClasses }}
 {{- if or (ne .Values.ingressClass.name "haptic") (ne .Values.ingressClass.controller "haproxy-haptic.org/ingress") }}

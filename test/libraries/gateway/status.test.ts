@@ -130,6 +130,21 @@ test("a pod port that a Service records is not taken by an older Gateway", async
   assert.match(listenerProblems(rendered, "edge").http, "Accepted=False/PortUnavailable");
 });
 
+test("a listener gets no port that the pods already use", async () => {
+  const ports = [9101, 5555, 8080, 8081, 8444, 9102];
+  const extraContext = {
+    gateway: { service: { enabled: false }, podPorts: { first: 1024, last: 32_767 } },
+    proxyProtocol: { enabled: true, httpPort: 8081 },
+  };
+  const listeners = ports.map((port) => listener(`port-${port}`, "HTTP", port));
+  const rendered = await withGatewayClass({ extraContext }).put(gateway("edge", listeners)).render();
+  assert.equal(
+    Object.values(listenerProblems(rendered, "edge")).map((text) => text.includes("Accepted=False/PortUnavailable")),
+    [true, true, true, true, true, false],
+  );
+  assert.not.match(rendered.cfg, ":9101");
+});
+
 test("routes, matches, weights, backends, filters and certificates change without a reload", async () => {
   const base = [
     gateway("edge", [http, listener("https", "HTTPS", 443, { tls: certificates("site") })]),

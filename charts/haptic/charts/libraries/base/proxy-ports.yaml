@@ -10,16 +10,25 @@ templateSnippets:
     template: |
       {%- import "util-bind" for Bind -%}
       {%%
+        var configuredPort = func(key string) string {
+          if port := extraContext.proxyProtocol[key]; port {
+            return tostring(port)
+          }
+          return map[string]string{"httpPort": "8081", "httpsPort": "8444"}[key]
+        }
+
+        // The key is httpPort or httpsPort.
+        var ProxyPort = func(key string) int {
+          return toint(configuredPort(key))
+        }
+
         // The bind line of an additional PROXY protocol port, or "". frontend-connection recognizes it by its name.
-        var ProxyBind = func(key string, standard int) string {
+        var ProxyBind = func(key string) string {
           settings := extraContext.proxyProtocol
           if not settings.enabled or not (settings.httpPort or settings.httpsPort) {
             return ""
           }
-          port := tostring(standard)
-          if settings[key] {
-            port = tostring(settings[key])
-          }
+          port := configuredPort(key)
           isTaken := false
           for _, other := range extraContext.ports {
             isTaken = isTaken or tostring(other) == port
@@ -34,6 +43,6 @@ templateSnippets:
   http-bind-extra-100-proxy-protocol:
     template: |
       {% import "util-proxy-ports" for ProxyBind %}
-      {% if bind := ProxyBind("httpPort", 8081); bind != "" %}
+      {% if bind := ProxyBind("httpPort"); bind != "" %}
           {{ bind }}
       {% end %}

@@ -4,7 +4,7 @@ templateSnippets:
   ssl-proxy-port:
     template: |
       {% import "util-proxy-ports" for ProxyBind %}
-      {% proxied := ProxyBind("httpsPort", 8444) %}
+      {% proxied := ProxyBind("httpsPort") %}
       {% if proxied != "" and incremental_value_count("routes", "ssl-passthrough.map") == 0 %}
           {{ proxied }} {{ ssl }} alpn h2,http/1.1
       {% end %}
@@ -12,6 +12,6 @@ templateSnippets:
   ssl-tcp-bind-extra-100-proxy-protocol:
     template: |
       {% import "util-proxy-ports" for ProxyBind %}
-      {% if bind := ProxyBind("httpsPort", 8444); bind != "" %}
+      {% if bind := ProxyBind("httpsPort"); bind != "" %}
           {{ bind }}
       {% end %}

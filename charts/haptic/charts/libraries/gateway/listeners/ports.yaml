@@ -6,10 +6,8 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-proxy-ports" for ProxyPort -%}
       {%%
-        const agentPort = 5555
-        const agentMetricsPort = 5557
-
         // A Gateway has one Service for each address it requests, and at least one.
         var ServiceName = func(gateway resources.gateways.T, position int) string {
           name := replace(gateway.metadata.name, ".", "-")
@@ -30,6 +28,28 @@ templateSnippets:
           return 0
         }
 
+        // Binding one of these would fail every reload, or take the connections of another frontend.
+        var reservedPorts = func() []int {
+          reserved := []int{}
+          for _, each := range extraContext.ports {
+            reserved = append(reserved, toint(each))
+          }
+          for _, each := range extraContext.gateway.sidecarPorts {
+            reserved = append(reserved, toint(each))
+          }
+          if proxied := extraContext.proxyProtocol; proxied.enabled and (proxied.httpPort or proxied.httpsPort) {
+            reserved = append(reserved, ProxyPort("httpPort"), ProxyPort("httpsPort"))
+          }
+          if extraContext.sharedCache.enabled {
+            reserved = append(reserved, toint(extraContext.sharedCache.originPort))
+          }
+          waf := extraContext | dig_string("", "spoaHub", "address")
+          if local := regexp(`^127\.[\d.]+:(\d+)$`).FindSubmatch(waf); local {
+            reserved = append(reserved, toint(local[1]))
+          }
+          return reserved
+        }
+
         // The pod ports that a listener port may use, best first.
         var candidates = func(gateway resources.gateways.T, port int) []int {
           first, last := toint(extraContext.gateway.podPorts.first), toint(extraContext.gateway.podPorts.last)
@@ -45,10 +65,7 @@ templateSnippets:
               proposed = append([]int{recorded}, proposed...)
             }
           }
-          reserved := []int{agentPort, agentMetricsPort}
-          for _, each := range extraContext.ports {
-            reserved = append(reserved, toint(each))
-          }
+          reserved := reservedPorts()
           return proposed | filter(each => each >= first and each <= last and reserved not contains each)
         }
 
