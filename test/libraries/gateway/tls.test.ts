@@ -51,6 +51,8 @@ const https = (name: string, port: number, hostname: string | undefined, ...secr
   listener(name, "HTTPS", port, { hostname, tls: certificates(...secrets) });
 const stream = (kind: string, name: string, backends: string[], spec: object) =>
   route(name, [{ backendRefs: backends.map((each) => backendRef(each)) }], spec, kind);
+const listenerSet = (id: string, listeners: object[]) =>
+  resource("ListenerSet", id, { parentRef: { name: "shared", namespace: "default" }, listeners });
 const section = (sectionName: string) => ({ parentRefs: [{ name: "edge", sectionName }] });
 
 const objects = [
@@ -98,6 +100,15 @@ const objects = [
     policy(name, name, validation),
   ]),
   policy("conflicting", "verified", { hostname: "other.test" }),
+  gateway("shared", [listener("http", "HTTP", 80)], { allowedListeners: { namespaces: { from: "All" } } }),
+  listenerSet("older", [https("shop", 443, "shop.site.test", "absent")]),
+  listenerSet("rival/younger", [
+    https("shop", 443, "shop.site.test", "wild"),
+    https("all", 443, "*.site.test", "wild"),
+  ]),
+  await certificate("rival/wild", "*.site.test"),
+  workload({ ...b, name: "rival/b" }),
+  route("rival/all", [rule("/", "b")], { parentRefs: [{ kind: "ListenerSet", name: "younger" }] }),
 ];
 
 const get = ({ proxy, rendered }, port: number, options = {}) =>
@@ -142,6 +153,14 @@ trafficSuite(
       assert.is(pending, "ResolvedRefs=False/InvalidCertificateRef Programmed=False/Invalid");
       assert.is(routeProblems(site.rendered, "pending"), "");
       assert.is((await get(site, 443, { host: "pending.test", tls: true })).outcome, "closed");
+    });
+
+    test("a ListenerSet without a certificate keeps its host from a younger one", async ({ proxy, rendered }) => {
+      const port = podPort(rendered, 443, "shared");
+      const outcome = async (host) => (await proxy.request({ port, host, tls: true })).outcome;
+      assert.equal([await outcome("shop.site.test"), await outcome("other.site.test")], [404, "b"]);
+      const [shop] = statusOf(rendered, "ListenerSet", "younger", "rival").listeners;
+      assert.match(problems(shop), "Conflicted=True/HostnameConflict");
     });
 
     test("a listener without routes serves its certificate", async ({ proxy, rendered }) => {

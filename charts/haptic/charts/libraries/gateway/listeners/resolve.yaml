@@ -31,8 +31,19 @@ templateSnippets:
           }
         }
 
+        // A listener that only lacks a certificate keeps its hostname, so that a later owner cannot take it over.
+        var keepClaim = func(listener map[string]any, taken map[string]any) {
+          slot, onPort := Slot(listener.port, listener.hostname), taken[tostring(listener.port)]
+          lacksCertificate := not listener.rejected or listener.rejected.reason == "NoValidCACertificate"
+          fitsPort := not onPort or transports[onPort.mode] == transports[listener.mode]
+          if lacksCertificate and fitsPort and not taken[slot] {
+            listener["keepsClaim"] = true
+            taken[slot] = listener
+          }
+        }
+
         // Rejects the listeners of one owner that conflict with an earlier owner's or with each other, and adds the
-        // others to `taken` by port and by slot. Invalid listeners take no part.
+        // others to `taken` by port and by slot. An invalid listener yields to its own owner's.
         var ResolveConflicts = func(listeners []any, taken map[string]any) {
           valid := listeners | filter(listener => IsValid(listener))
           for _, listener := range valid {
@@ -50,12 +61,16 @@ templateSnippets:
               taken[Slot(listener.port, listener.hostname)] = listener
             }
           }
+          for _, listener := range listeners | reject(each => IsValid(each)) {
+            keepClaim(listener, taken)
+          }
         }
 
         var MarkOverlaps = func(taken map[string]any) {
           for _, listener := range taken {
             for _, hostname := range CoveringHostnames(listener.hostname)[1:] {
-              if other := taken[Slot(listener.port, hostname)]; other and transports[listener.mode] == "TLS" {
+              other := taken[Slot(listener.port, hostname)]
+              if other and IsValid(other) and IsValid(listener) and transports[listener.mode] == "TLS" {
                 listener["overlaps"] = true
                 other["overlaps"] = true
               }

@@ -4,7 +4,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-listener-certificates" for PublishListenerCertificates -%}
-      {%- import "util-gateway-hostnames" for HostEntry -%}
+      {%- import "util-gateway-hostnames" for CoveringHostnames, HostEntry -%}
       {%%
         // Takes the valid listeners of one port. On a port with TLS listeners, the frontend gateway-tls reads the SNI
         // name and relays the connections that must be decrypted to an internal socket.
@@ -36,6 +36,14 @@ templateSnippets:
             HostEntry(hostname, port, listener.id + ":" + listener.port + ":" + tostring(bind.relay), "0")
           }
         }
+
+        // Keeps the requests for an invalid listener from a wildcard listener of another namespace. They find no route.
+        var PublishClaim = func(listener any, byHostname map[string]any) {
+          wider := CoveringHostnames(listener.hostname) | filter(hostname => byHostname contains hostname)
+          if wider and split(byHostname[wider[0]].parent, "/")[1] != split(listener.parent, "/")[1] {
+            HostEntry(listener.hostname, tostring(listener.podPort), listener.id + ":" + listener.port + ":", "0")
+          }
+        }
       %%}
 
   routes-510-gateway-sockets:
@@ -44,7 +52,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
-      {%- import "util-gateway-sockets" for PublishSockets -%}
+      {%- import "util-gateway-sockets" for PublishClaim, PublishSockets -%}
       {%%-
         parents, _ := shared.Select("gateway-parents", "gateways", ObjectKey(item))
         ports := map[string]map[string]any{}
@@ -59,5 +67,10 @@ templateSnippets:
         }
         for port, byHostname := range ports {
           PublishSockets(port, byHostname)
+        }
+        for _, parent := range parents {
+          for _, listener := range toSlice(parent.listeners) | filter(each => each.keepsClaim == true) {
+            PublishClaim(listener, ports[tostring(listener.podPort)])
+          }
         }
       -%%}
