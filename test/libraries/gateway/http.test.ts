@@ -80,6 +80,7 @@ const objects = [
       setHeader(LITERAL),
       filter("ResponseHeaderModifier", { add: [{ name: "x-out", value: LITERAL }], remove: ["Date"] }),
     ),
+    filtered("/host", filter("RequestHeaderModifier", { add: [{ name: "Host", value: "inner.test" }] })),
     filtered("/strip", filter("URLRewrite", { hostname: "inner.test", ...prefix("/") })),
     filtered("/literal", filter("URLRewrite", prefix("/%[src] #$1"))),
     filtered("/moved", filter("RequestRedirect", prefix("/new/"))),
@@ -218,6 +219,10 @@ explainedSuite(
         });
         assert.equal([response.status, response.headers["access-control-allow-methods"]], [204, allowed]);
       }
+    });
+
+    test("adding a Host header replaces the client's", async (site) => {
+      assert.is((await get(site, "filter.test/host")).echo.headers.host, "inner.test");
     });
 
     test("a mirror gets whole requests only, and one without endpoints is harmless", async (site) => {

@@ -80,6 +80,7 @@ const objects = [
   ]),
   httpRoute("asks", "asks.test", [
     rule("/", "web", asks()),
+    rule("/listed", "web", asks({ http: { path: "/a,b;c$host'(*)", allowedResponseHeaders: ["Content-Language"] } })),
     rule("/absent", "web", asks({ backendRef: backendRef("absent") })),
     rule("/foreign", "web", asks({ backendRef: backendRef("web", { namespace: "team" }) })),
     rule("/grpc", "web", asks({ protocol: "GRPC" })),
@@ -106,6 +107,11 @@ trafficSuite(
         };
         return run({ get, rendered, outcome: async (address, options) => (await get(address, options)).outcome });
       });
+
+    test("ExternalAuth takes any characters of a path", async ({ get }) => {
+      assert.is((await get("asks/listed", { headers: { authorization: "200" } })).outcome, "web");
+      assert.is(auth.requests.at(-1).url, "/a,b;c$host'(*)/listed");
+    });
 
     test("ExternalAuth allows only on 200, and fails closed", async ({ get, outcome, rendered }) => {
       const answering = (authorization, more) => ({ headers: { authorization, "x-user": "forged", ...more } });

@@ -21,7 +21,12 @@ templateSnippets:
           }
           for _, operation := range []string{"set", "add"} {
             for _, header := range toSlice(modifier[operation]) | unique_by(each => toLower(each.name)) {
-              steps += HeaderStep(Header{Operation: operation, Side: side, Name: header.name, Value: header.value})
+              step := Header{Operation: operation, Side: side, Name: header.name, Value: header.value}
+              // A request has exactly one Host.
+              if side == "request" and toLower(header.name) == "host" {
+                step.Operation = "set"
+              }
+              steps += HeaderStep(step)
             }
           }
           return steps
@@ -64,11 +69,13 @@ templateSnippets:
           if not identity {
             identity = []string{"*"}
           }
+          // The path is a template. An empty variable after each $ keeps it from starting one.
+          prefix := replace(trimSuffix(tostring(auth.http.path), "/"), "$", "$${empty}")
           return ExternalAuthStep(ExternalAuth{
             Backend: UseBackend(attachment, nil, auth.backendRef),
             Method: "*",
             Authority: "$http_host",
-            Path: trimSuffix(tostring(auth.http.path), "/") + "$request_uri",
+            Path: prefix + "$request_uri",
             Forwarded: append([]string{"authorization"}, toStringSlice(auth.http.allowedHeaders)...),
             Identity: identity,
             Relayed: []string{"*"},

@@ -58,7 +58,7 @@ templateSnippets:
             return "the ExternalAuth filter supports only the protocol HTTP"
           case toint(fallback(auth.forwardBody.maxSize, 0)) > 0:
             return "the ExternalAuth filter does not support forwardBody"
-          case not regex_search(tostring(auth.http.path), `^(/[-.~\w/%@:+=]*)?$`):
+          case not regex_search(tostring(auth.http.path), `^(/[-.~\w/%@:+=!$&'()*,;]*)?$`):
             return "http.path of the ExternalAuth filter must be a plain path that starts with /"
           case len(headers | reject(name => regex_search(name, `^[-.\w]+$`))) > 0:
             return "the ExternalAuth filter has an invalid header name"
