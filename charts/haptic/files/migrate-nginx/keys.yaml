@@ -53,7 +53,7 @@ templatingSettings:
         generate-request-id: {accepts: ["true"], note: Requests without an ID always get one.}
         proxy-buffering: {accepts: ["off"], note: HAProxy streams bodies.}
         server-tokens: {accepts: ["false"], note: Set extraContext.serverHeader.}
-        enable-ocsp: {accepts: ["false"], note: OCSP responses are not stapled.}
+        enable-ocsp: {accepts: ["false"], note: List your CAs' responders in extraContext.ocspResponders.}
         no-auth-locations: {accepts: [/.well-known/acme-challenge], note: Give these paths an Ingress without authentication.}
         no-tls-redirect-locations: {accepts: [/.well-known/acme-challenge], note: 'Give these paths an Ingress with ssl-redirect: "false".'}
         enable-modsecurity: &waf {accepts: ["false"], security: true, note: Enable the library spoa-hub and connect a WAF.}

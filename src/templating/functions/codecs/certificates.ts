@@ -26,7 +26,16 @@ interface CertificateInfo {
   selfSigned: boolean;
   /** Set for a valid pair. The names match `public_key_info`: RSA, ECDSA, Ed25519. */
   keyAlgorithm: string;
+  /** The first certificate's OCSP responder; "" unless it names exactly one. */
+  ocspURL: string;
+  /** Whether the first certificate has the TLS feature extension of RFC 7633. */
+  mustStaple: boolean;
+  /** Whether the chain has the first certificate's issuer, which an OCSP request needs. */
+  hasIssuer: boolean;
 }
+
+/** The object identifier 1.3.6.1.5.5.7.1.24 in DER. Node.js does not list a certificate's extensions. */
+const TLS_FEATURE_OID = Buffer.from("06082b06010505070118", "hex");
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g;
 /**
@@ -126,6 +135,9 @@ function validatePair(certificate: string, keyText: string): PairValidation {
     dnsNames: [],
     selfSigned: false,
     keyAlgorithm: "",
+    ocspURL: "",
+    mustStaple: false,
+    hasIssuer: false,
   };
   const reject = (reason: string): PairValidation => ({ info: { ...info, reason }, from, to });
   const chain = blocks(
@@ -148,6 +160,10 @@ function validatePair(certificate: string, keyText: string): PairValidation {
       found[1]!.replace(/^"|"$/g, ""),
     );
     info.selfSigned = leaf.subject === leaf.issuer && attempt(() => leaf.checkIssued(leaf)) === true;
+    const responders = leaf.infoAccess?.match(/(?<=^OCSP - URI:).*/gm) ?? [];
+    info.ocspURL = responders.length === 1 ? responders[0] : "";
+    info.mustStaple = leaf.raw.includes(TLS_FEATURE_OID);
+    info.hasIssuer = parsed.slice(1).some((other) => attempt(() => leaf.checkIssued(other!)) === true);
   }
   if (broken !== -1) return reject(`certificate ${broken + 1} of ${chain.length} cannot be read`);
   const stray =
@@ -227,7 +243,7 @@ export const certificateFunctions: readonly TemplateFunction[] = [
   define({
     name: "certificate_info",
     signature: "func(certificate any, key any) map[string]any",
-    doc: "Validates a PEM certificate chain and its private key without failing the render. Returns valid (HAProxy can load the pair, even if expired), reason (why it is invalid), matches (the key fits the leaf certificate), expired (outside the validity period; always false in incremental snippets), notBefore and notAfter (RFC 3339, UTC), subject, dnsNames, selfSigned and keyAlgorithm (such as RSA or ECDSA). The result never contains the key.",
+    doc: "Validates a PEM certificate chain and its private key without failing the render. Returns valid (HAProxy can load the pair, even if expired), reason (why it is invalid), matches (the key fits the leaf certificate), expired (outside the validity period; always false in incremental snippets), notBefore and notAfter (RFC 3339, UTC), subject, dnsNames, selfSigned, keyAlgorithm (such as RSA or ECDSA), ocspURL (empty unless the leaf names exactly one responder), mustStaple and hasIssuer (the chain has the issuer of the leaf). The result never contains the key.",
     examples: [
       [
         '{% var info = certificate_info("x", "y") %}{{ info.valid }}: {{ info.reason }}',

@@ -69,6 +69,9 @@ test("a pair that belongs together is valid, and everything about it is told", (
     dnsNames: ["a.example", "*.b.example"],
     selfSigned: true,
     keyAlgorithm: "ECDSA",
+    ocspURL: "",
+    mustStaple: false,
+    hasIssuer: false,
   });
 });
 

@@ -99,6 +99,7 @@ templateSnippets:
       {%- import "util-certificates" for Certificate -%}
       {%- import "util-certificate-expiry" for WarnOfExpiry -%}
       {%- import "util-names" for BoundedName -%}
+      {%- import "util-stapling" for StaplingOption -%}
       {%%
         // Registers the certificate's file from a routes-* snippet, and returns its path. Each variant has a file.
         var RegisterCertificate = func(certificate Certificate, variant string) string {
@@ -115,6 +116,13 @@ templateSnippets:
 
         // Registers the certificate and returns its crt-list line for one SNI name.
         var CertificateLine = func(certificate Certificate, host string, options string, variant string) string {
+          // A line's ALPN list also replaces that of the QUIC bind.
+          if extraContext.http3.enabled and not regex_search(options, `\balpn (\S+,)?h3(,| |$)`) {
+            options = regexp(`\balpn \S+`).ReplaceAll(options, "${0},h3")
+          }
+          if certificate.Info.ocspURL or certificate.Info.mustStaple {
+            options = strip(options + " " + StaplingOption(certificate))
+          }
           // Lines change without a reload only if all lines of a file have the same options.
           path := RegisterCertificate(certificate, options + variant)
           if options == "" {
