@@ -6,6 +6,7 @@ import manifest from "../../package.json" with { type: "json" };
 import type { BodyTimeouts } from "./http/body-timeout.ts";
 import { ApplyHandler, storePlan } from "./apply/handler.ts";
 import { serveDrain, type DrainOptions } from "./lifecycle/drain.ts";
+import { EjectionFile } from "./ejection/ejection-file.ts";
 import { Ejector } from "./ejection/ejector.ts";
 import { startEjection } from "./ejection/wiring.ts";
 import { StateStore } from "./state/state-store.ts";
@@ -91,9 +92,16 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
   const lock = await LocalLock.takeAfterWrapper(paths.localSocket);
   try {
     const { removalGraceMs } = options;
+    const ejector: Ejector = new Ejector({
+      session: () => store.session,
+      monotonic,
+      note: (note) => monitor.note(note),
+      file: new EjectionFile(paths.workerSocket),
+    });
     const store = new StateStore({
       ...paths,
       now,
+      aroundOperations: (session, ops, run) => ejector.deploy(session, ops, run),
       note: (note) => monitor.note(note),
       ...(removalGraceMs !== undefined && { removalGraceMs }),
     });
@@ -264,7 +272,6 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
               actor.send({ type: "WORKER.LOST" });
             },
           );
-    const ejector = new Ejector({ session: () => store.session, monotonic, note: (note) => monitor.note(note) });
     const metricsListen = options.metricsListen ?? "";
     const exposition =
       metricsListen === ""

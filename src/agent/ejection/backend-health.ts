@@ -2,10 +2,15 @@
  * Decides which servers of one backend leave and rejoin the rotation. Pure: callers supply counters, probes and time.
  *
  * A server with failed requests is a suspect. The agent probes it with a connection of its own, and may eject it from
- * the rotation. In a trial, an ejected server gets one real request at a time to show that it has recovered.
+ * the rotation. A suspect that passes the probe is ejected only if request samples blame it. In a trial, an ejected
+ * server gets one real request at a time to show that it has recovered.
  */
 import { exponentialBackoff } from "../../common/backoff.ts";
 import type { ServerStats } from "../../haproxy/index.ts";
+import type { Op } from "../../plan/ops.ts";
+import type { ProbeResult } from "./probe.ts";
+import { type Sample, Samples } from "./samples.ts";
+import { statsAfter } from "./server-changes.ts";
 
 /**
  * Consecutive failures that make a server a suspect. The first failure is not among them, because a backend's counters
@@ -23,6 +28,8 @@ const MAX_TRIAL_WAIT_MS = 60_000;
 const UNPROBED_TRIAL_MS = 300_000;
 /** A server that has not failed its trial after this time, and has no request in flight, returns to the rotation. */
 const IDLE_TRIAL_MS = 60_000;
+/** Requests are sampled for at most this long after a suspect's last failure. */
+const SAMPLING_MS = 300_000;
 
 export interface Action {
   readonly kind: "eject" | "trial" | "restore";
@@ -49,22 +56,113 @@ interface Server {
   errors: number;
   abandoned: number;
   failedTrials: number;
+  failedAt: number;
+  respondedAt: number;
+  /** True if the server has passed a probe since its last failure. */
+  hasPassedProbe: boolean;
 }
 
 const SERVING: Phase = { kind: "serving" };
+const NO_FAILURES = { errors: 0, abandoned: 0, hasPassedProbe: false } as const;
 const failures = ({ errors, abandoned }: Server): number => errors + abandoned;
+
+function newServer(stats: ServerStats): Server {
+  // Earlier responses have no known time, so they count as very old.
+  return {
+    stats,
+    phase: SERVING,
+    ...NO_FAILURES,
+    failedTrials: 0,
+    failedAt: 0,
+    respondedAt: Math.sign(stats.responses),
+  };
+}
 
 export class BackendHealth {
   readonly #servers = new Map<string, Server>();
+  readonly #samples = new Samples();
   #actions: Action[] = [];
+  /** The healthy server that is probed for comparison in this round. */
+  #control = "";
 
   /** Servers that are ejected or on trial. */
-  get ejected(): string[] {
-    return [...this.#servers].filter(([, { phase }]) => phase !== SERVING).map(([name]) => name);
+  get ejected(): ServerStats[] {
+    return this.#all.filter(({ phase }) => phase !== SERVING).map(({ stats }) => stats);
   }
 
-  /** Records new counters. A new worker starts its counters at zero and has no ejections. */
-  observe(all: readonly ServerStats[], now: number, isNewWorker: boolean): void {
+  /** Records new counters and samples. A new worker starts its counters at zero, and may lack the ejections. */
+  observe(all: readonly ServerStats[], now: number, isNewWorker: boolean, samples: readonly Sample[] = []): void {
+    if (this.needsSamples(now)) for (const sample of samples) this.#samples.add(sample);
+    else this.#samples.clear();
+    this.#track(all, (server, stats) => this.#update(server, stats, now, isNewWorker));
+    if (isNewWorker)
+      for (const { name } of this.ejected) this.#actions.push({ kind: "eject", server: name, isNew: false });
+  }
+
+  /** Ends the ejections that must not outlast these operations of a deployment. */
+  anticipate(ops: readonly Op[]): void {
+    const all = this.#all.map(({ stats }) => stats);
+    this.#track(statsAfter(all, ops), (server, stats) => {
+      const hasMoved = stats.address !== server.stats.address;
+      server.stats = stats;
+      if (hasMoved || !stats.isEnabled) this.#restore(server);
+    });
+  }
+
+  /** Whether a server keeps failing requests although it passes probes. */
+  needsSamples(now: number): boolean {
+    const isUndecided = (server: Server): boolean => this.#failsRequests(server) && now - server.failedAt < SAMPLING_MS;
+    return this.#remainingEjections > 0 && this.#all.some(isUndecided);
+  }
+
+  /** The servers whose probe result `decide` needs: the suspects, and a healthy one for comparison. */
+  suspects(now: number): { readonly control: ServerStats | undefined; readonly suspects: ServerStats[] } {
+    // Ejection requires a healthy server. If all fail, the cause is elsewhere, such as a timeout that is too short.
+    const [control] = this.#healthy.toSorted((a, b) => b.respondedAt - a.respondedAt);
+    const canEject = this.#remainingEjections > 0 && control !== undefined;
+    const isSuspect = (server: Server): boolean =>
+      server.phase.kind === "ejected"
+        ? server.phase.failsProbes && now - server.phase.since >= MIN_EJECTION_MS
+        : canEject && this.#isInRotation(server) && failures(server) >= THRESHOLD && !server.hasPassedProbe;
+    const suspects = this.#all.filter(isSuspect).map(({ stats }) => stats);
+    this.#control = control?.stats.name ?? "";
+    return { control: suspects.length > 0 ? control?.stats : undefined, suspects };
+  }
+
+  /** Ejects and restores by the results of the probes, which are keyed by server name. */
+  decide(probes: ReadonlyMap<string, ProbeResult>, now: number): void {
+    // Some applications never answer the probe's request.
+    const isSilenceNormal = probes.get(this.#control) === "silent";
+    const healthy = this.#healthy.map(({ stats }) => stats.name);
+    for (const [name, server] of this.#servers) {
+      const result = probes.get(name);
+      const isAlive = result === "alive" || (result === "silent" && isSilenceNormal);
+      if (server.phase.kind === "ejected") {
+        if (isAlive) this.#restore(server);
+        else if (now - server.phase.since >= trialWaitMs(server, server.phase.failsProbes)) this.#try(server, now);
+        continue;
+      }
+      if (!this.#isInRotation(server) || failures(server) < THRESHOLD) continue;
+      if (isAlive) {
+        // Forget the requests that clients aborted or HAProxy retried. They may be due to impatient clients or a retry
+        // on a status code.
+        Object.assign(server, { hasPassedProbe: true, abandoned: 0, errors: server.stats.isHttp ? server.errors : 0 });
+      }
+      const failsProbe = result !== undefined && !isAlive;
+      const isBlamed = this.#failsRequests(server) && this.#samples.blames(name, healthy, this.#enabled.length);
+      if ((failsProbe || isBlamed) && this.#remainingEjections > 0) this.#eject(server, now, failsProbe);
+    }
+  }
+
+  /** Returns the actions since the last call. */
+  takeActions(): Action[] {
+    const actions = this.#actions;
+    this.#actions = [];
+    return actions;
+  }
+
+  /** Follows the backend's list of servers, and restores some if too many of them are out. */
+  #track(all: readonly ServerStats[], update: (server: Server, stats: ServerStats) => void): void {
     const present = new Set(all.map(({ name }) => name));
     for (const [name, server] of this.#servers) {
       if (present.has(name)) continue;
@@ -73,45 +171,11 @@ export class BackendHealth {
     }
     for (const stats of all) {
       const server = this.#servers.get(stats.name);
-      if (server === undefined)
-        this.#servers.set(stats.name, { stats, phase: SERVING, errors: 0, abandoned: 0, failedTrials: 0 });
-      else this.#update(server, stats, now, isNewWorker);
+      if (server === undefined) this.#servers.set(stats.name, newServer(stats));
+      else update(server, stats);
     }
-    // Restore servers if too many are out. Other servers may have been removed or marked down since the ejections.
     const excess = Math.max(0, -this.#remainingEjections);
-    const ejected = [...this.#servers.values()].filter(({ phase }) => phase !== SERVING);
-    for (const server of ejected.slice(0, excess)) this.#restore(server);
-  }
-
-  /** The servers whose probe result `decide` needs. */
-  suspects(now: number): ServerStats[] {
-    const canEject = this.#remainingEjections > 0 && this.#hasHealthyServer;
-    const isSuspect = (server: Server): boolean =>
-      server.phase.kind === "ejected"
-        ? server.phase.failsProbes && now - server.phase.since >= MIN_EJECTION_MS
-        : canEject && this.#isInRotation(server) && failures(server) >= THRESHOLD;
-    return [...this.#servers.values()].filter(isSuspect).map(({ stats }) => stats);
-  }
-
-  /** Returns the actions since the last call. `probes` maps each server name to whether it is alive. */
-  decide(probes: ReadonlyMap<string, boolean>, now: number): Action[] {
-    for (const [name, server] of this.#servers) {
-      const isAlive = probes.get(name);
-      if (server.phase.kind === "ejected") {
-        if (isAlive === true) this.#restore(server);
-        else if (now - server.phase.since >= trialWaitMs(server, server.phase.failsProbes)) this.#try(server, now);
-      } else if (isAlive === true && !(server.stats.isHttp && server.errors >= THRESHOLD)) {
-        // The server passed its probe, so forget the requests that clients aborted or HAProxy retried. They may be due
-        // to impatient clients or a retry on a status code.
-        server.abandoned = 0;
-        if (!server.stats.isHttp) server.errors = 0;
-      } else if (isAlive !== undefined && this.#remainingEjections > 0) {
-        this.#eject(server, now, !isAlive);
-      }
-    }
-    const actions = this.#actions;
-    this.#actions = [];
-    return actions;
+    for (const server of this.#all.filter(({ phase }) => phase !== SERVING).slice(0, excess)) this.#restore(server);
   }
 
   #update(server: Server, stats: ServerStats, now: number, isNewWorker: boolean): void {
@@ -119,18 +183,20 @@ export class BackendHealth {
     server.stats = stats;
     if (isNewWorker && phase.kind === "trial") server.phase = { kind: "ejected", since: now, failsProbes: false };
     if (!stats.isEnabled || stats.address !== before.address) return this.#restore(server);
-    if (isNewWorker) {
-      if (phase !== SERVING) this.#actions.push({ kind: "eject", server: stats.name, isNew: false });
-      return;
-    }
+    if (isNewWorker) return;
     if (phase.kind === "ejected") {
       // A deployment or an operator has put it back. Responses do not count here: they belong to earlier requests.
       if (!stats.isDown) this.#restore(server);
       return;
     }
-    if (stats.responses !== before.responses) return this.#restore(server);
+    if (stats.responses !== before.responses) {
+      server.respondedAt = now;
+      return this.#restore(server);
+    }
+    const earlier = failures(server);
     server.errors += Math.max(0, stats.errors - before.errors);
     server.abandoned += Math.max(0, stats.abandoned - before.abandoned);
+    if (failures(server) > earlier) Object.assign(server, { failedAt: now, hasPassedProbe: false });
     if (phase.kind !== "trial") return;
     // Queued requests fail the trial too, because sticky requests wait behind the trial request instead of going to
     // another server.
@@ -144,7 +210,8 @@ export class BackendHealth {
 
   #eject(server: Server, now: number, failsProbes: boolean): void {
     this.#act("eject", server, server.phase === SERVING);
-    Object.assign(server, { phase: { kind: "ejected", since: now, failsProbes }, errors: 0, abandoned: 0 });
+    Object.assign(server, { phase: { kind: "ejected", since: now, failsProbes } }, NO_FAILURES);
+    this.#samples.endStreak(server.stats.name);
   }
 
   /** Starts a trial that lets one request at a time through. A non-HTTP server is restored instead. */
@@ -162,8 +229,12 @@ export class BackendHealth {
   }
 
   #restore(server: Server): void {
-    if (server.phase !== SERVING) this.#act("restore", server, true);
-    Object.assign(server, { phase: SERVING, errors: 0, abandoned: 0, failedTrials: 0 });
+    if (server.phase !== SERVING) {
+      this.#act("restore", server, true);
+      server.stats = { ...server.stats, isDown: false };
+    }
+    Object.assign(server, { phase: SERVING, failedTrials: 0 }, NO_FAILURES);
+    this.#samples.endStreak(server.stats.name);
   }
 
   #act(kind: Action["kind"], { stats, phase }: Server, isNew: boolean): void {
@@ -174,16 +245,26 @@ export class BackendHealth {
     return stats.isEnabled && !stats.isDown && phase === SERVING;
   }
 
-  /** How many more servers may leave, so that half of the enabled ones stay. */
-  get #remainingEjections(): number {
-    const enabled = [...this.#servers.values()].filter(({ stats }) => stats.isEnabled);
-    const out = enabled.filter((server) => !this.#isInRotation(server));
-    return Math.floor(enabled.length / 2) - out.length;
+  #failsRequests(server: Server): boolean {
+    return this.#isInRotation(server) && server.stats.isHttp && server.errors >= THRESHOLD;
   }
 
-  /** Ejection requires a healthy server. If all fail, the cause is elsewhere, such as a timeout that is too short. */
-  get #hasHealthyServer(): boolean {
-    return [...this.#servers.values()].some((server) => this.#isInRotation(server) && failures(server) === 0);
+  get #all(): Server[] {
+    return [...this.#servers.values()];
+  }
+
+  get #enabled(): Server[] {
+    return this.#all.filter(({ stats }) => stats.isEnabled);
+  }
+
+  get #healthy(): Server[] {
+    return this.#all.filter((server) => this.#isInRotation(server) && failures(server) === 0);
+  }
+
+  /** How many more servers may leave, so that half of the enabled ones stay. */
+  get #remainingEjections(): number {
+    const enabled = this.#enabled;
+    return Math.floor(enabled.length / 2) - enabled.filter((server) => !this.#isInRotation(server)).length;
   }
 }
 

@@ -1,21 +1,17 @@
 /**
  * Takes failing servers out of HAProxy's rotation. HAProxy marks a backend in a map when one of its requests fails.
  * Each round reads the counters only of marked backends and of those with an ejected server. An ejection changes the
- * server's operational state, which deployments neither set nor verify.
+ * server's operational state, which plans neither set nor verify. A deployment's operations run through `deploy`.
  */
 import { readServerStats, sameWorker } from "../../haproxy/index.ts";
-import type { RuntimeSession, ServerStats, WorkerIdentity } from "../../haproxy/index.ts";
+import type { RuntimeSession, WorkerIdentity } from "../../haproxy/index.ts";
+import type { Op } from "../../plan/ops.ts";
 import type { Note } from "../telemetry/events.ts";
-import { type Action, BackendHealth } from "./backend-health.ts";
-import { probe } from "./probe.ts";
-
-/**
- * An in-memory map. HAProxy adds the key BACKEND after a failure, and the agent adds BACKEND/SERVER while that server
- * is ejected. See charts/haptic/charts/libraries/base/ejection.yaml.
- */
-const MAP = "virt@haptic-ejection";
-const TCP_FAILURE = "proc.haptic.failure";
-const NAME = /^[\w.:-]+$/;
+import { BackendHealth } from "./backend-health.ts";
+import { commandsFor, MAP, NAME, samplingCommands, TCP_FAILURE } from "./commands.ts";
+import type { EjectionFile } from "./ejection-file.ts";
+import { probe, type ProbeResult } from "./probe.ts";
+import { parseSample, type Sample } from "./samples.ts";
 
 /** The most backends to read and servers to probe in one round. The others wait for a later round. */
 const MAX_BACKENDS = 100;
@@ -26,13 +22,14 @@ interface Watched {
   readonly health: BackendHealth;
   worker: WorkerIdentity;
   readAt: number;
-  readonly probes: Map<string, boolean>;
+  readonly probes: Map<string, ProbeResult>;
 }
 
 export interface EjectorDeps {
   readonly session: () => RuntimeSession | undefined;
   readonly monotonic: () => number;
   readonly note: Note;
+  readonly file?: EjectionFile;
 }
 
 export class Ejector {
@@ -44,6 +41,12 @@ export class Ejector {
   /** A worker whose configuration does not enable ejection. */
   #ignored: WorkerIdentity | undefined;
   #tcpFailure = "";
+  /** The backends that the worker samples, each with its unread samples. */
+  #sampled = new Map<string, Sample[]>();
+  /** The backends whose servers a deployment is changing. */
+  #changing: ReadonlySet<string> = new Set();
+  /** Counts the starts and ends of deployments that change the backend being read. */
+  readonly #reading = { backend: "", changes: 0 };
 
   constructor(deps: EjectorDeps) {
     this.#deps = deps;
@@ -58,16 +61,17 @@ export class Ejector {
     const session = this.#deps.session();
     if (session === undefined || session.closed || sameWorker(session.info, this.#ignored)) return false;
     await this.#readMarks(session);
+    const now = this.#deps.monotonic();
     for (const [name, { health, readAt }] of this.#watched) {
-      if (health.ejected.length > 0) this.#queue.add(name);
-      else if (this.#deps.monotonic() - readAt > FORGET_AFTER_MS) this.#watched.delete(name);
+      if (health.ejected.length > 0 || health.needsSamples(now)) this.#queue.add(name);
+      else if (now - readAt > FORGET_AFTER_MS) this.#watched.delete(name);
     }
-    const backends = [...this.#queue].slice(0, MAX_BACKENDS);
-    for (const name of backends) {
-      this.#queue.delete(name);
-      this.#observe(name, await readServerStats(session, name), session.info);
-    }
+    const backends: string[] = [];
+    for (const name of [...this.#queue].slice(0, MAX_BACKENDS))
+      if (await this.#read(session, name)) backends.push(name);
     this.#round = { session, backends };
+    await session.batch(this.#samplingChanges());
+    this.#save();
     return backends.length > 0;
   }
 
@@ -78,37 +82,96 @@ export class Ejector {
     const probes = backends.flatMap((backend) => {
       const watched = this.#watched.get(backend)!;
       watched.probes.clear();
-      const suspects = watched.health.suspects(this.#deps.monotonic());
+      const { control, suspects } = watched.health.suspects(this.#deps.monotonic());
       // Rotate the start, so that all suspects are probed eventually.
       const start = Math.floor(watched.readAt) % Math.max(1, suspects.length);
-      return [...suspects.slice(start), ...suspects.slice(0, start)]
+      return [...(control === undefined ? [] : [control]), ...suspects.slice(start), ...suspects.slice(0, start)]
         .slice(0, share)
         .map(async ({ name, address, isHttp }) => watched.probes.set(name, await probe(address, isHttp)));
     });
     await Promise.all(probes);
   }
 
-  /** Ejects and restores. If the worker was replaced meanwhile, the next round repeats the ejections on the new one. */
+  /** Ejects and restores. If the worker was replaced meanwhile, the next round decides with the new one's servers. */
   async apply(): Promise<void> {
     const { session, backends } = this.#round!;
-    const commands = backends.flatMap((backend) => {
+    if (session.closed) return;
+    for (const backend of backends) {
       const { health, probes } = this.#watched.get(backend)!;
-      return health.decide(probes, this.#deps.monotonic()).flatMap((action) => {
-        const { kind, server, isNew } = action;
-        if (isNew)
-          this.#deps.note({ what: "ejection", action: kind === "eject" ? "ejected" : "restored", backend, server });
-        return commandsFor(`${backend}/${server}`, action);
-      });
-    });
-    // Replies do not matter: a server may have no health check, or may be gone.
-    if (!session.closed) await session.batch(commands);
+      health.decide(probes, this.#deps.monotonic());
+    }
+    await this.#send(session, backends);
+    this.#save();
   }
 
-  #observe(name: string, stats: readonly ServerStats[], worker: WorkerIdentity): void {
-    const readAt = this.#deps.monotonic();
+  /** Runs a deployment's operations. First restores the servers that may not stay out once they have run. */
+  async deploy<T>(session: RuntimeSession, ops: readonly Op[], run: () => Promise<T>): Promise<T> {
+    const byBackend = Map.groupBy(
+      ops.filter(({ server }) => server !== undefined),
+      ({ backend }) => backend ?? "",
+    );
+    const setChanging = (backends: ReadonlySet<string>): void => {
+      this.#changing = backends;
+      if (byBackend.has(this.#reading.backend)) this.#reading.changes += 1;
+    };
+    setChanging(new Set(byBackend.keys()));
+    try {
+      const watched = [...byBackend.keys()].filter((backend) => this.#watched.has(backend));
+      for (const backend of watched) this.#watched.get(backend)!.health.anticipate(byBackend.get(backend)!);
+      if (watched.length > 0) await this.#send(session, watched);
+      return await run();
+    } finally {
+      setChanging(new Set());
+    }
+  }
+
+  /** Reads a backend's counters. False if a deployment overlapped, so that they may describe its former servers. */
+  async #read(session: RuntimeSession, name: string): Promise<boolean> {
+    Object.assign(this.#reading, { backend: name, changes: 0 });
+    const stats = await readServerStats(session, name);
+    if (this.#reading.changes > 0 || this.#changing.has(name)) return false;
+    this.#queue.delete(name);
+    const [worker, readAt] = [session.info, this.#deps.monotonic()];
     const watched = this.#watched.get(name) ?? { health: new BackendHealth(), worker, readAt, probes: new Map() };
-    watched.health.observe(stats, readAt, !sameWorker(watched.worker, worker));
+    watched.health.observe(stats, readAt, !sameWorker(watched.worker, worker), this.#sampled.get(name));
     this.#watched.set(name, Object.assign(watched, { worker, readAt }));
+    // These actions need no probe, so they do not wait for one.
+    await this.#send(session, [name]);
+    return true;
+  }
+
+  async #send(session: RuntimeSession, backends: readonly string[]): Promise<void> {
+    const commands = backends.flatMap((backend) =>
+      this.#watched
+        .get(backend)!
+        .health.takeActions()
+        .flatMap((action) => {
+          const { kind, server, isNew } = action;
+          if (isNew)
+            this.#deps.note({ what: "ejection", action: kind === "eject" ? "ejected" : "restored", backend, server });
+          return commandsFor(`${backend}/${server}`, action);
+        }),
+    );
+    // Replies do not matter: a server may have no health check, or may be gone.
+    await session.batch(commands);
+  }
+
+  #save(): void {
+    this.#deps.file?.write(
+      [...this.#watched].flatMap(([backend, { health }]) =>
+        health.ejected.map(({ name, address }) => `${backend} ${name} ${address}`),
+      ),
+    );
+  }
+
+  #samplingChanges(): string[] {
+    const now = this.#deps.monotonic();
+    const wanted = new Set([...this.#watched].flatMap(([name, { health }]) => (health.needsSamples(now) ? name : [])));
+    const sampled = new Set(this.#sampled.keys());
+    return [
+      ...[...wanted.difference(sampled)].flatMap((name) => samplingCommands("add", name)),
+      ...[...sampled.difference(wanted)].flatMap((name) => samplingCommands("del", name)),
+    ];
   }
 
   async #readMarks(session: RuntimeSession): Promise<void> {
@@ -120,14 +183,22 @@ export class Ejector {
       return;
     }
     const commands: string[] = [];
+    this.#sampled = new Map();
     for (const line of map?.text.split("\n") ?? []) {
       const [, key = "", value = ""] = line.split(" ");
-      const [backend = "", server] = key.split("/");
-      if (!NAME.test(backend)) continue;
-      if (server === undefined) {
+      const [backend = "", server, slot = "0"] = key.replace("?", "").split("/");
+      if (![backend, server ?? "-", slot].every((part) => NAME.test(part))) continue;
+      if (key.includes("?")) {
+        const samples = this.#sampled.get(backend) ?? [];
+        this.#sampled.set(backend, samples);
+        if (server === undefined) continue;
+        const sample = parseSample(server, value);
+        if (sample !== undefined) samples.push(sample);
+        commands.push(`del map ${MAP} ${key}`);
+      } else if (server === undefined) {
         this.#queue.add(backend);
         commands.push(`del map ${MAP} ${backend}`);
-      } else if (NAME.test(server) && this.#watched.get(backend)?.health.ejected.includes(server) !== true) {
+      } else if (this.#watched.get(backend)?.health.ejected.some(({ name }) => name === server) !== true) {
         // An earlier agent process ejected this server and nothing tracks it now, so restore it.
         const maxconn = /^\d+$/.test(value) ? { maxconn: Number(value) } : {};
         commands.push(...commandsFor(key, { kind: "restore", server, isNew: false, ...maxconn }));
@@ -137,29 +208,5 @@ export class Ejector {
     if (backend !== undefined && failure !== this.#tcpFailure) this.#queue.add(backend);
     this.#tcpFailure = failure;
     await session.batch(commands);
-  }
-}
-
-/**
- * The runtime API commands for an action. An ejection is recorded in the map, so that a restarted agent can undo it. It
- * also disables the health check, which would otherwise restore the server too early.
- */
-function commandsFor(name: string, { kind, maxconn, configuredMaxconn }: Action): string[] {
-  if (!name.split("/").every((part) => NAME.test(part))) return [];
-  const limit = maxconn === undefined ? [] : [`set maxconn server ${name} ${maxconn}`];
-  const forget = `del map ${MAP} ${name}`;
-  switch (kind) {
-    case "eject":
-      return [
-        forget,
-        `add map ${MAP} ${name} ejected`,
-        `disable health ${name}`,
-        `set server ${name} health down`,
-        ...limit,
-      ];
-    case "trial":
-      return [`set map ${MAP} ${name} ${configuredMaxconn}`, ...limit, `set server ${name} health up`];
-    case "restore":
-      return [...limit, `set server ${name} health up`, `enable health ${name}`, forget];
   }
 }

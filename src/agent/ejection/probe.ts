@@ -4,18 +4,21 @@ import { connect, isIP } from "node:net";
 /** Allows for one lost SYN. */
 const TIMEOUT_MS = 2_000;
 
+/** `silent`: the server accepted the connection, but did not react to the request. */
+export type ProbeResult = "alive" | "silent" | "unreachable";
+
 /**
  * An HTTP server must respond to a request or close the connection. A server that expects TLS, HTTP/2 or the PROXY
  * protocol does the latter. For other servers, it is enough to accept the connection.
  */
-export function probe(address: string, isHttp: boolean): Promise<boolean> {
+export function probe(address: string, isHttp: boolean): Promise<ProbeResult> {
   const [, host = "", port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
-  if (isIP(host) === 0) return Promise.resolve(true);
+  if (isIP(host) === 0) return Promise.resolve("alive");
   return new Promise((resolve) => {
     const socket = connect({ host, port: Number(port), timeout: TIMEOUT_MS });
     let isConnected = false;
-    const finish = (isAlive: boolean): void => {
-      resolve(isAlive);
+    const finish = (hasReacted: boolean): void => {
+      resolve(isConnected ? (hasReacted ? "alive" : "silent") : "unreachable");
       socket.destroy();
     };
     socket.on("connect", () => {
@@ -24,6 +27,6 @@ export function probe(address: string, isHttp: boolean): Promise<boolean> {
       socket.write(`OPTIONS / HTTP/1.1\r\nHost: ${address}\r\nUser-Agent: haptic-agent\r\nConnection: close\r\n\r\n`);
     });
     socket.on("timeout", () => finish(false));
-    for (const event of ["data", "end", "error"]) socket.on(event, () => finish(isConnected));
+    for (const event of ["data", "end", "error"]) socket.on(event, () => finish(true));
   });
 }

@@ -43,6 +43,8 @@ export interface StateStoreOptions {
   readonly removalGraceMs?: number;
   /** Receives events for logs and metrics. */
   readonly note?: Note;
+  /** Wraps each batch of runtime operations, which `run` sends to the worker. */
+  readonly aroundOperations?: <T>(session: RuntimeSession, ops: readonly Op[], run: () => Promise<T>) => Promise<T>;
 }
 
 export class StateStore {
@@ -368,14 +370,11 @@ export class StateStore {
     if (ops.length === 0) return [];
     void this.worker;
     const content = (path: string): Promise<Buffer | undefined> => this.contentOf(path, changes);
-    const outcomes = await runOps(this.session!, ops, {
-      nameOf: this.nameOf,
-      content,
-      redo,
-      isInPlace,
-      revived: this.removals.revived,
-      lingering: this.removals.lingering,
-    }).catch((error: unknown) => {
+    const session = this.session!;
+    const { revived, lingering } = this.removals;
+    const run = (): Promise<OpOutcome[]> =>
+      runOps(session, ops, { nameOf: this.nameOf, content, redo, isInPlace, revived, lingering });
+    const outcomes = await (this.options.aroundOperations?.(session, ops, run) ?? run()).catch((error: unknown) => {
       // Every operation that passed manifest validation should be expressible as a command.
       if (error instanceof RuntimeTokenError) this.note({ what: "broken", invariant: "ops_executable" });
       throw error;

@@ -38,7 +38,7 @@ export async function readServerStats(session: RuntimeSession, backend: string):
       name: field("svname"),
       address: field("addr"),
       isHttp: field("mode") === "http",
-      isEnabled: !/^(MAINT|DRAIN)/.test(field("status")) && field("bck") !== "1",
+      isEnabled: !/^(MAINT|DRAIN)/.test(field("status")) && field("bck") !== "1" && field("uweight") !== "0",
       isDown: field("status").startsWith("DOWN"),
       sessions: sum("scur"),
       queued: sum("qcur"),

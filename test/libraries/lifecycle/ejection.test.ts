@@ -4,10 +4,10 @@
 import { once } from "node:events";
 import { request } from "node:http";
 import { connect, createServer } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { backendRef, gateway, listener, route } from "../gateway/objects.ts";
 import { ingress, issue, startBackend } from "../harness/index.ts";
+import { burst, down, everDown, served, untilDown } from "./ejections.ts";
 import { httpRoute, type LivePod, podSuite, until } from "./pod.ts";
 import { type App, serving, startApps, startBlackHole } from "./services.ts";
 
@@ -15,49 +15,23 @@ const SHORT = { "haproxy-haptic.org/timeout-server": "1s" };
 const site = (name: string, annotations = {}, service = name) =>
   ingress(name, { [`${name}.test/`]: service }, {}, annotations);
 
-/** The servers that HAProxy has marked as down, in the backends of a Service. */
-async function down(pod: LivePod, service: string): Promise<string[]> {
-  const rows = (await pod.runtime("show servers state")).split("\n").map((line) => line.split(" "));
-  return rows
-    .filter((row) => row[1]?.startsWith(`default_${service}_`) && row[5] === "0" && row[6] === "0")
-    .map((row) => row[3]);
-}
-
-const burst = (pod: LivePod, host: string, options = {}) =>
-  Promise.all(Array.from({ length: 12 }, () => pod.outcome(host, options)));
-const served = async (pod: LivePod, host: string) => [...new Set(await burst(pod, host))].map(String).toSorted();
-
-/** Sends requests until exactly these servers are down. */
-const untilDown = (pod: LivePod, service: string, names: string[], send: () => Promise<unknown>) =>
-  until(
-    `${service}: exactly [${names.join()}] is down`,
-    async () => {
-      if ((await down(pod, service)).toSorted().join() === names.join()) return true;
-      await Promise.all([send(), sleep(200)]);
-      return false;
-    },
-    30_000,
-  );
-
-/** Sends requests during several of the agent's rounds, and returns every server that was down meanwhile. */
-async function everDown(pod: LivePod, service: string, send: () => Promise<unknown>): Promise<string[]> {
-  const seen = new Set<string>();
-  for (let round = 0; round < 6; round++) {
-    await Promise.all([send(), sleep(1_000)]);
-    for (const name of await down(pod, service)) seen.add(name);
-  }
-  return [...seen];
-}
-
-function giveUp(pod: LivePod, host: string): Promise<unknown> {
-  const options = { host: pod.address, port: 8080, headers: { host }, agent: false };
+/** Sends three requests and gives each up after 400 ms. */
+function giveUp(pod: LivePod, host: string, path = "/", cookie = ""): Promise<string[]> {
+  const options = { host: pod.address, port: 8080, path, headers: { host, cookie }, agent: false };
   const one = () =>
-    once(request({ ...options, signal: AbortSignal.timeout(400) }, (response) => response.resume()).end(), "close");
-  return Promise.allSettled([one(), one(), one()]);
+    once(request({ ...options, signal: AbortSignal.timeout(400) }).end(), "response").then(
+      ([response]) => String(response.resume().statusCode),
+      () => "given up",
+    );
+  return Promise.all([one(), one(), one()]);
 }
+
+const STICKY = { "haproxy-haptic.org/affinity": "cookie" };
+const cookieOf = async (pod: LivePod, host: string) => (await pod.get(host)).headers["set-cookie"][0].split(";")[0];
 
 interface Case {
   readonly pods?: number;
+  readonly prepare?: (app: App) => unknown;
   readonly routes: (name: string) => object[];
   run(pod: LivePod, apps: App[], name: string): Promise<void>;
 }
@@ -131,7 +105,7 @@ const cases: Record<string, Case> = {
       for (const app of apps.slice(1)) hang(app);
       const send = () => burst(pod, `${name}.test`);
       await until("two are down", () => send().then(async () => (await down(pod, name)).length >= 2), 60_000);
-      assert.is((await everDown(pod, name, send)).length, 2);
+      assert.is((await everDown(pod, name, send)).servers.length, 2);
       const [kept] = await down(pod, name);
       await pod.deploy(
         serving(
@@ -146,14 +120,82 @@ const cases: Record<string, Case> = {
     routes: (name) => [site(name), httpRoute(name, name, { retry: { codes: [503], attempts: 2 } })],
     async run(pod, [bad], name) {
       bad.status = 503;
-      const send = () => Promise.all([burst(pod, `${name}.test`), burst(pod, `${name}.gateway.test`)]);
-      assert.equal(await everDown(pod, name, send), []);
+      const statuses = (host: string) => Array.from({ length: 12 }, async () => (await pod.get(host)).status);
+      const send = () => Promise.all([...statuses(`${name}.test`), ...statuses(`${name}.gateway.test`)]);
+      assert.equal(await everDown(pod, name, send), { servers: [], outcomes: ["200", "503"] });
+      const backend = new RegExp(`^default_${name}_80_\\w+`, "m").exec(await pod.runtime("show backend"))[0];
+      assert.match(await pod.runtime(`show stat ${backend} 2 -1 typed`), /\.(wretr|wredis)\..*:[1-9]\d*$/m);
     },
   },
   "never a pod for a path that hangs on all of them": {
     routes: (name) => [site(name, SHORT)],
-    run: async (pod, _, name) =>
-      assert.equal(await everDown(pod, name, () => burst(pod, `${name}.test`, { path: "/hang" })), []),
+    async run(pod, _, name) {
+      const send = () => burst(pod, `${name}.test`, { path: "/hang" });
+      assert.equal(await everDown(pod, name, send), { servers: [], outcomes: ["504"] });
+    },
+  },
+  "never a pod for a path that hangs on all of them, between working requests": {
+    pods: 4,
+    routes: (name) => [site(name, SHORT)],
+    async run(pod, _, name) {
+      const send = async () => [
+        await burst(pod, `${name}.test`, { path: "/hang" }),
+        (await pod.get(`${name}.test`)).status,
+      ];
+      assert.equal(await everDown(pod, name, send, 8), { servers: [], outcomes: ["200", "504"] });
+    },
+  },
+  "never a pod on which one client's slow requests happen to land": {
+    pods: 2,
+    routes: (name) => [site(name, SHORT)],
+    async run(pod, _, name) {
+      const send = async () => [
+        await pod.outcome(`${name}.test`, { headers: { "x-hang": "1" } }),
+        (await pod.get(`${name}.test`)).status,
+      ];
+      assert.equal(await everDown(pod, name, send, 10), { servers: [], outcomes: ["200", "504"] });
+    },
+  },
+  "never a pod for the timeouts of one sticky client": {
+    routes: (name) => [site(name, { ...SHORT, ...STICKY })],
+    async run(pod, _, name) {
+      const host = `${name}.test`;
+      const [slow, other] = [await cookieOf(pod, host), await cookieOf(pod, host)];
+      const send = () =>
+        Promise.all([
+          ...["/", "/a", "/b"].map((path) => pod.outcome(host, { path, headers: { cookie: slow, "x-hang": "1" } })),
+          pod.get(host, { headers: { cookie: other } }).then(({ status }) => status),
+        ]);
+      assert.equal(await everDown(pod, name, send, 8), { servers: [], outcomes: ["200", "504"] });
+    },
+  },
+  "never a pod for a probe that its healthy peers leave unanswered too": {
+    pods: 2,
+    routes: (name) => [site(name, STICKY)],
+    async run(pod, apps, name) {
+      for (const app of apps) app.ignoresProbes = true;
+      const cookie = await cookieOf(pod, `${name}.test`);
+      const send = () => giveUp(pod, `${name}.test`, "/hang", cookie);
+      assert.equal(await everDown(pod, name, send, 10), { servers: [], outcomes: ["given up"] });
+    },
+  },
+  "a refusing pod of an application that answers no probes": {
+    ...leavesAndReturns(
+      (name) => [site(name)],
+      "test",
+      (app) => app.refuse(),
+    ),
+    prepare: (app) => (app.ignoresProbes = true),
+  },
+  "a pod that answers probes but fails several clients on several paths": {
+    routes: (name) => [site(name, SHORT)],
+    async run(pod, [bad], name) {
+      bad.answersProbes = hang(bad);
+      let sent = 0;
+      const one = () =>
+        pod.outcome(`${name}.test`, { method: "POST", path: `/${++sent}`, from: `127.0.1.${1 + (sent % 7)}` });
+      await untilDown(pod, name, [bad.name], () => Promise.all(Array.from({ length: 12 }, one)));
+    },
   },
   "a slow pod only for the route with the short timeout": {
     routes: (name) => [
@@ -185,6 +227,7 @@ podSuite("ejection", { agent: { metricsPort: 9101 } }, (test) => {
       await pod.deploy(...sites.flatMap(({ name, apps, routes }) => [serving(name, apps), routes(name)])),
       "reload",
     );
+    for (const { apps, prepare } of sites) for (const app of apps) prepare?.(app);
     for (const each of sites)
       running.set(
         each.title,
@@ -193,6 +236,7 @@ podSuite("ejection", { agent: { metricsPort: 9101 } }, (test) => {
   });
   for (const title of Object.keys(cases))
     test(`ejection takes out ${title}`, async () => {
+      assert.ok(running.has(title), "the case has started");
       const error = await running.get(title);
       if (error !== undefined) throw error;
     });
@@ -210,7 +254,7 @@ podSuite("ejection", { agent: { metricsPort: 9101 } }, (test) => {
     const state = await pod.client.state({ verify: true });
     assert.equal([state.reload_owed, await pod.workerPid(), await down(pod, "last")], [undefined, pid, [bad.name]]);
     assert.is(await pod.deploy(site("sticky", { "haproxy-haptic.org/affinity": "cookie" }, "case0")), "reload");
-    await untilDown(pod, "last", [bad.name], async () => {});
+    assert.equal(await down(pod, "last"), [bad.name]);
     await pod.agent().close();
     await pod.startAgent();
     await untilDown(pod, "last", [], async () => {});

@@ -5,13 +5,14 @@ import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { endpointSlice, service } from "../harness/index.ts";
 
-/** A pod responds with its name. It echoes the body of /stream, and never responds to /hang. */
+/** A pod responds with its name. It echoes the body of /stream, and never responds to /hang or to X-Hang. */
 async function startApp(name: string, address: string, port: number) {
   const held: ServerResponse[] = [];
   const server = createServer((request, response) => {
     if (request.method === "OPTIONS" && app.answersProbes) return void response.end();
+    if (request.method === "OPTIONS" && app.ignoresProbes) return;
     if (request.url === "/stream") return void request.pipe(response);
-    if (app.isHanging || request.url === "/hang") return void held.push(response);
+    if (app.isHanging || request.url === "/hang" || request.headers["x-hang"]) return void held.push(response);
     response.statusCode = app.status;
     setTimeout(() => response.end(JSON.stringify({ service: name })), app.delayMs);
   });
@@ -23,6 +24,7 @@ async function startApp(name: string, address: string, port: number) {
     port: (server.address() as AddressInfo).port,
     status: 200,
     answersProbes: false,
+    ignoresProbes: false,
     isHanging: false,
     delayMs: 0,
     refuse() {

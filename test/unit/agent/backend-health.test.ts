@@ -19,15 +19,14 @@ function backend() {
   });
   const [a, b, health] = [server("a"), server("b"), new BackendHealth()];
   let now = 0;
-  const round = (isNewWorker = false): string[] => {
+  const round = (isNewWorker = false, samples = []): string[] => {
     now += 1_000;
-    health.observe([{ ...a }, { ...b }], now, isNewWorker);
-    return health
-      .decide(new Map(health.suspects(now).map(({ name }) => [name, true])), now)
-      .map(({ kind, maxconn }) => {
-        a.isDown = kind === "eject";
-        return `${kind} ${maxconn ?? ""}`.trim();
-      });
+    health.observe([{ ...a }, { ...b }], now, isNewWorker, samples);
+    health.decide(new Map(health.suspects(now).suspects.map(({ name }) => [name, "alive"])), now);
+    return health.takeActions().map(({ kind, maxconn }) => {
+      a.isDown = kind === "eject";
+      return `${kind} ${maxconn ?? ""}`.trim();
+    });
   };
   const secondsUntilTrial = (): number => {
     for (let seconds = 1; seconds < 1_000; seconds++) if (round().join() === "trial 1") return seconds;
@@ -35,8 +34,14 @@ function backend() {
   };
   round();
   a.errors += 2;
-  assert.equal(round(), ["eject"]);
-  return { a, b, round, secondsUntilTrial };
+  assert.equal(round(), []);
+  const sample = { client: "c", path: "p", request: "r" };
+  const samples = [
+    { ...sample, server: "a", hasFailed: true },
+    { ...sample, server: "b", hasFailed: false },
+  ];
+  assert.equal(round(false, samples), ["eject"]);
+  return { a, b, health, round, secondsUntilTrial };
 }
 
 test("failed trials double the wait up to a minute, and a response restores the connection limit", () => {
@@ -73,6 +78,21 @@ for (const [name, change] of Object.entries({
     const state = backend();
     change(state);
     assert.equal(state.round(), ["restore"]);
+  });
+
+for (const [name, [ops, expected]] of Object.entries({
+  "disables the other server": [[{ kind: "server_disable", server: "b" }], ["restore"]],
+  "takes the other server's weight": [[{ kind: "server_set_weight", server: "b", weight: 0 }], ["restore"]],
+  "moves the server": [[{ kind: "server_set_addr", server: "a", address: "::1", port: 80 }], ["restore"]],
+  "changes a weight": [[{ kind: "server_set_weight", server: "b", weight: 2 }], []],
+}))
+  test(`an ejection ${expected.length > 0 ? "ends before" : "outlasts"} a deployment that ${name}`, () => {
+    const { health } = backend();
+    health.anticipate(ops);
+    assert.equal(
+      health.takeActions().map(({ kind }) => kind),
+      expected,
+    );
   });
 
 test.run();

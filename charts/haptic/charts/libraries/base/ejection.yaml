@@ -5,7 +5,19 @@ templatingSettings:
     ejection: {enabled: true}
 
 templateSnippets:
-  # The map exists only in memory. HAProxy adds BACKEND, and the agent adds BACKEND/SERVER while that is ejected.
+  # A new worker repeats the ejections that the agent lists in this file.
+  global-settings-420-ejection:
+    template: |
+      {% if extraContext.ejection.enabled %}
+          {% socket := "${HAPTIC_WORKER_SOCKET-" + pathResolver.GetBaseDir() + "/haproxy-worker.sock}" %}
+          lua-load {{ fileRegistry.Register("file", "ejection.lua", render "ejection.lua") }} "{{ socket }}.ejected"
+      {% end %}
+
+  # The map exists only in memory:
+  #   BACKEND               HAProxy adds it after a failure
+  #   BACKEND/SERVER        the server is ejected
+  #   BACKEND?              the agent wants samples of this backend's requests
+  #   BACKEND?/SERVER/SLOT  the latest sample in one of four slots: STATE,METHOD,CLIENT,PATH,REQUEST
   backends-900-ejection:
     template: |
       {% if extraContext.ejection.enabled %}
@@ -14,11 +26,17 @@ templateSnippets:
       {% end %}
 
   # The states are a server error (S), a server timeout (s), and a client that gave up waiting (CH).
+  # The sampled backends are also in a pattern list, because HAProxy 3.0 allows only one lookup in an in-memory map.
   backend-profile-900-ejection:
     template: |
       {% if extraContext.ejection.enabled %}
+      {% isSampled := "{ be_name -m str -f virt@haptic-sampled }" %}
+      {% sample := "%[method],%[src,ipmask(32,64)],%[path,sha1,hex],%[url,sha1,hex]%[req.hdrs,sha1,hex]" %}
+      http-request set-var-fmt(txn.sample) {{ sample }} if {{ isSampled }}
       {% failed := "{ txn.conn_retries gt 0 } || { txn.sess_term_state -m beg S s CH }" %}
       http-after-response set-map(virt@haptic-ejection) %[be_name] 1 if {{ failed }}
+      {% entry := "%[be_name]?/%[srv_name]/%[var(txn.sample),crc32,mod(4)] %[txn.sess_term_state],%[var(txn.sample)]" %}
+      http-after-response set-map(virt@haptic-ejection) {{ entry }} if { var(txn.sample) -m found } { srv_id gt 0 }
       {% end %}
 
   # TCP rules cannot write maps, so the agent samples the most recent failure.
