@@ -31,7 +31,7 @@ export const AGENT_OPS_30: readonly OpKind[] = [
   "crtlist_del",
 ];
 
-/** HAProxy 3.4 can also add and delete backends. */
+/** HAProxy 3.4 can also add and delete backends, and keys that verify JSON Web Tokens. */
 export const AGENT_OPS_34: readonly OpKind[] = [
   ...AGENT_OPS_30,
   "backend_add",
@@ -39,6 +39,8 @@ export const AGENT_OPS_34: readonly OpKind[] = [
   "backend_unpublish",
   "backend_del",
   "wait_be_removable",
+  "jwt_add",
+  "jwt_del",
 ];
 
 /** `version` is HAProxy's version, such as `3.4` or `3.4.7-1`. */

@@ -24,6 +24,8 @@ export type OpKind =
   | "cert_set"
   | "cert_new"
   | "cert_del"
+  | "jwt_add"
+  | "jwt_del"
   | "ca_set"
   | "ca_new"
   | "ca_del"
@@ -48,7 +50,7 @@ export interface Op {
   /** server_add: keywords after the address, in order. */
   keywords?: { name: string; args: string[] }[];
   timeout_ms?: number;
-  /** map_*, acl_*, cert_*, ca_*, crtlist_*: path relative to the base directory, as in the manifest. */
+  /** map_*, acl_*, cert_*, jwt_*, ca_*, crtlist_*: path relative to the base directory, as in the manifest. */
   path?: string;
   key?: string;
   /** acl_*: the pattern. */

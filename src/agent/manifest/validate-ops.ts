@@ -32,6 +32,8 @@ const NEEDED: Readonly<Partial<Record<OpKind, readonly Field[]>>> = {
   cert_set: FILE,
   cert_new: FILE,
   cert_del: FILE,
+  jwt_add: FILE,
+  jwt_del: FILE,
   ca_set: FILE,
   ca_new: FILE,
   ca_del: FILE,

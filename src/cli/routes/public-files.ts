@@ -1,8 +1,16 @@
 /**
  * Strips the secrets from the rendered files, so that the sandboxed HAProxy cannot be used to test guessed credentials.
  */
-import { generateKeyPairSync } from "node:crypto";
-import { baseName, joinBlocks, type PlanFile, type RenderPlan, sectionKeyword } from "../../plan/index.ts";
+import { generateKeyPairSync, type KeyObject } from "node:crypto";
+import {
+  baseName,
+  isJwtKey,
+  joinBlocks,
+  type PlanFile,
+  type RenderPlan,
+  sectionKeyword,
+  wrapJwtKey,
+} from "../../plan/index.ts";
 import { crtListLines, filtersFor, forEachSliced } from "./plan-text.ts";
 
 export interface PublicFile extends Pick<PlanFile, "path" | "kind"> {
@@ -16,10 +24,11 @@ const KEY_PLACEHOLDER = "-----BEGIN PRIVATE KEY-----\n";
 /**
  * Keeps certificates and revocation lists. Keys that verify tokens are replaced, because HAProxy needs one to start.
  */
-function withoutSecrets(file: PlanFile, verificationKey: () => string): string {
+function withoutSecrets(file: PlanFile, verificationKey: () => KeyObject): string {
+  if (isJwtKey(file.path)) return wrapJwtKey(verificationKey());
   if (file.kind === "map") return "";
   const text = joinBlocks(file.blocks).toString();
-  if (text.includes("PUBLIC KEY-----")) return verificationKey();
+  if (text.includes("PUBLIC KEY-----")) return String(verificationKey().export({ type: "spki", format: "pem" }));
   const kept = (text.match(PUBLIC_PEM) ?? []).map((block) => `${block}\n`).join("");
   return text.includes("PRIVATE KEY-----") ? kept + KEY_PLACEHOLDER : kept;
 }
@@ -63,11 +72,8 @@ export async function listPublicFiles(plan: RenderPlan, host: string): Promise<P
     files.push({ path: list.path, kind: list.kind, chunks: [Buffer.from(lines.join(""))] });
   }
 
-  let key: string | undefined;
-  const verificationKey = (): string =>
-    (key ??= String(
-      generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey.export({ type: "spki", format: "pem" }),
-    ));
+  let key: KeyObject | undefined;
+  const verificationKey = (): KeyObject => (key ??= generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey);
   await forEachSliced(all, (file) => {
     const { path, kind, secret, blocks } = file;
     const name = baseName(path);

@@ -11,6 +11,8 @@ const SINCE: Readonly<Record<string, string>> = {
   supports_runtime_maps: "3.0",
   supports_runtime_servers: "3.0",
   supports_dynamic_backends: "3.4",
+  supports_runtime_jwt_keys: "3.4",
+  supports_table_increment: "3.2",
   supports_automatic_sni: "3.3",
 };
 

@@ -53,6 +53,9 @@ const silentOrGone: ReplyCheck = (replies) => {
   return nonEmpty === undefined ? done : outcome(false, nonEmpty);
 };
 
+const silentOrNoCertificate: ReplyCheck = (replies) =>
+  replies[0]?.text.includes("Not found") === true ? done : silent(replies);
+
 /** Matches the end of the reply, because warnings may precede the acknowledgement. */
 const expectReply =
   (text: string): ReplyCheck =>
@@ -348,6 +351,11 @@ function compile(op: Op, context: OpsContext): Step {
           setCertificate(session, name, await context.content(op.path ?? ""), op.kind === "cert_new"),
       };
     }
+    case "jwt_add":
+      // On a replay, a later change may have removed the certificate.
+      return { lines: [`add ssl jwt ${file()}`], check: context.redo ? silentOrNoCertificate : silent };
+    case "jwt_del":
+      return { lines: [`del ssl jwt ${file()}`], check: silentOrNoCertificate };
     case "crtlist_add":
       return addToCrtList(op, context);
     case "crtlist_del_names":

@@ -2,6 +2,7 @@
  * Collects the result of comparing two rendered configurations: runtime API operations in a safe order, and reload
  * reasons.
  */
+import { isJwtKey } from "../files/jwt-keys.ts";
 import type { Op, OpKind } from "../ops.ts";
 import { MAX_REASONS, moreReasons, type ReasonDetails, reloadReason, type ReloadReason } from "../reasons/reasons.ts";
 import type { ReloadRuleName } from "../reasons/reload-rules.ts";
@@ -120,6 +121,7 @@ export class DiffBuilder {
     this.#loading.add(path);
     const verb = this.holds(kind === "cert" ? "certs" : "caFiles", path) === true ? "set" : "new";
     this.add("certs", [{ kind: `${kind}_${verb}`, path }]);
+    if (kind === "cert" && isJwtKey(path)) this.add("certs", [{ kind: "jwt_add", path }]);
   }
 
   /** The reasons, interleaved by rule, so that many of one rule do not hide the others. */

@@ -4,6 +4,7 @@ import { changedCrtList } from "./crt-lists.ts";
 import { changedMap } from "./maps.ts";
 import { changedPatterns } from "./patterns.ts";
 import { isReferenced } from "../files/file-references.ts";
+import { isJwtKey } from "../files/jwt-keys.ts";
 import { treeDifferences } from "../tree/keyed-tree.ts";
 import type { DiffBuilder, LoadedFiles } from "./diff-builder.ts";
 import { fileDigest } from "../plan.ts";
@@ -75,6 +76,10 @@ function unload(files: readonly PlanFile[], next: RenderPlan, baseline: RenderPl
   for (const { kind, path } of files) {
     const [op, list] = kind === "cert" ? (["cert_del", "certs"] as const) : (["ca_del", "caFiles"] as const);
     if (!builder.supports(op) || builder.holds(list, path) !== true) continue;
+    if (isJwtKey(path)) {
+      if (!builder.supports("jwt_del")) continue;
+      builder.add("certDel", [{ kind: "jwt_del", path }]);
+    }
     named ??= new Set([...namedByServers(baseline), ...namedByServers(next)]);
     if (!named.has(path)) builder.add("certDel", [{ kind: op, path }]);
   }

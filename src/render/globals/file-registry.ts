@@ -1,4 +1,6 @@
 /** Implements `fileRegistry`: collects the additional files that one template run registers. */
+import { createPublicKey } from "node:crypto";
+import { wrapJwtKey } from "../../plan/index.ts";
 import type { FileKind } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import type { HttpBody } from "./http-request.ts";
@@ -23,6 +25,7 @@ const KINDS: Readonly<Record<string, FileKind>> = {
   map: "map",
   "crt-list": "crtlist",
   "ca-file": "ca",
+  "jwt-key": "cert",
   secret: "general",
   "sensitive-file": "general",
 };
@@ -65,7 +68,7 @@ export class FileRecorder {
       ...(blob !== undefined && { blob }),
       path: this.#paths.resolve(name, kind),
       kind: KINDS[kind] as FileKind,
-      content,
+      content: kind === "jwt-key" ? certificateFor(content) : content,
       reloadOnPush: reloadOnPush ?? true,
       secret: kind === "secret" || kind === "sensitive-file",
     };
@@ -78,6 +81,14 @@ export class FileRecorder {
 
   files(): ReadonlyMap<string, RegisteredFile> {
     return this.#files;
+  }
+}
+
+function certificateFor(pem: string): string {
+  try {
+    return wrapJwtKey(createPublicKey(pem));
+  } catch {
+    throw new TemplateFault("a jwt-key is not a public key", "pass the key as PEM, as public_key_info returns it");
   }
 }
 

@@ -1,5 +1,6 @@
 /** Implements `pathResolver`: the paths of rendered files, relative to HAProxy's `default-path origin`. */
 import { posix } from "node:path";
+import { JWT_KEY_SUFFIX } from "../../plan/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
 
 export interface Folders {
@@ -15,6 +16,11 @@ export function sanitizeName(name: string): string {
   const base = dot > 0 ? name.slice(0, dot) : name;
   const extension = dot > 0 ? name.slice(dot) : "";
   return base.replace(/[^A-Za-z0-9_-]+/g, "_") + extension;
+}
+
+function fileNameOf(name: string, type: string): string {
+  if (type === "jwt-key") return sanitizeName(name) + JWT_KEY_SUFFIX;
+  return type === "cert" || type === "crt-list" || type === "ca-file" ? sanitizeName(name) : name;
 }
 
 /**
@@ -36,6 +42,7 @@ export class PathResolver {
       ["cert", certs],
       ["crt-list", general],
       ["ca-file", certs],
+      ["jwt-key", certs],
       ["sensitive-file", general],
       ["secret", posix.basename(dataplane.secretsDir ?? "secrets")],
     ]);
@@ -60,7 +67,7 @@ export class PathResolver {
         `valid types: ${[...this.#folders.keys()].join(", ")}`,
       );
     if (name === "") return folder;
-    const file = type === "cert" || type === "crt-list" || type === "ca-file" ? sanitizeName(name) : name;
+    const file = fileNameOf(name, type);
     const path = `${folder}/${file}`;
     if (
       file.split("/").some((part) => part === "" || part.startsWith(".")) ||

@@ -86,19 +86,20 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
     const isSynchronized = async () => /id=haptic-limits \S+ flags=0x\w*[37bf] /.test(await pod.runtime("show peers"));
     await until("the worker has synchronized", isSynchronized, 60_000);
     assert.is(await pod.deploy(site("tenant/sticky", { affinity: "cookie" })), "reload");
-    const table = () => pod.runtime("show table haptic-limits/default-86400s");
-    await until("the new worker has the counters", async () => /used:[2-9]/.test(await table()));
+    await until("the new worker has the counters", async () =>
+      /-86400s,.* used:[2-9]\b/.test(await pod.runtime("show table")),
+    );
     assert.equal(await answers(), [429, 429]);
   });
 
-  test("only a namespace's first rate limit reloads", async (pod) => {
+  test("rate limits come and go without a reload", async (pod) => {
     const limits = [{ "rate-limit-rps": 3 }, { "rate-limit-connections": 2 }, { ...HOURLY, "rate-limit-period": "7d" }];
     for (const limit of limits) assert.is(await pod.deploy(site("second", limit)), "runtime");
     assert.is(await pod.deploy(site("tenant/flood", {})), "runtime");
     assert.is(await pod.deploy(site("second", {}), site("limited", {}), onGateway("limited", [])), "runtime");
     assert.equal(await repeat(6, () => pod.get("limited.test")), Array(6).fill("web"));
 
-    assert.is(await pod.deploy(site("tenant/flood", HOURLY)), "reload");
+    assert.is(await pod.deploy(site("tenant/flood", HOURLY)), "runtime");
     assert.equal(await repeat(6, () => pod.get("flood.test")), [...Array(5).fill("tenant/web"), 429]);
   });
 });

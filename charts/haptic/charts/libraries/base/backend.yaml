@@ -6,39 +6,14 @@ templateSnippets:
       http-request disable-l7-retry unless { method GET HEAD OPTIONS }
       http-reuse safe
 
-  # HAProxy 3.4 adds a backend without a reload only if its profile is already loaded.
-  features-100-default-profiles:
-    template: |
-      {%- import "util-backend" for Profile -%}
-      {%%
-        Profile("", map[string]any{"mode": "http"})
-        Profile("", map[string]any{"mode": "tcp"})
-      %%}
-
   util-backend:
     template: |
+      {%- import "util-backend-profiles" for DeclareProfile -%}
       {%- import "util-backend-records" for RecordOptions, RecordServers -%}
       {%%
-        // Declares the defaults section that backends with these options share, and returns its name.
+        // Returns the name of the profile for these options. See backend-profiles.yaml.
         var Profile = func(backend string, options map[string]any) string {
-          mode := options | dig_string("http", "mode")
-          body := join(toSlice(options.profile), "\n")
-          if mode == "http" {
-            common := render_glob "backend-profile-*"
-            body = common + "\n" + body
-          } else {
-            common := render_glob "tcp-backend-profile-*"
-            body = common + "\n" + body
-          }
-          name := planRegistry.Profile(map[string]any{
-            "mode": mode,
-            "balance": options | dig_string("roundrobin", "balance"),
-            "hashType": options.hashType,
-            "body": body,
-            "backend": backend,
-            "settings": merge(map[string]any{"timeout server": ""}, options.settings | fallback(map[string]any{})),
-          })
-          return name
+          return DeclareProfile(backend, options)
         }
 
         var serverLine = func(server any) string {

@@ -45,6 +45,13 @@ templateSnippets:
         for tls in []bool{false, true} {
           Profile("", map[string]any{"mode": "http", "profile": SchemeRules(tls)})
         }
+        if not capabilities.supports_dynamic_backends {
+          return
+        }
+        Profile("", map[string]any{"profile": SchemeRules(true), "settings": map[string]any{"timeout tunnel": ""}})
+        for attempts in append([]any{nil, 0}, toSlice(extraContext.preloadedRetries.attempts)...) {
+          Profile("", map[string]any{"profile": SchemeRules(false), "retry": map[string]any{"attempts": attempts}})
+        }
       %%}
 
   # A client may be silent for as long as its route's server timeout allows, as in a two-way gRPC stream.

@@ -2,6 +2,8 @@
 
 local R = Routes
 local CONNECTION_COUNTER = 3
+-- spare-tables.lua maintains this map.
+local leases = Map.new("virt@haptic-table-leases", Map._str)
 
 -- All routes of one object, or of one scope, share a limit.
 local function client_key(context, step)
@@ -22,11 +24,23 @@ function R.request.connection_limit(context, step)
   return current > step.limit and { status = step.status }
 end
 
-local function read(txn, stick_table, key)
-  local loaded, count = pcall(txn.c.table_gpc0, txn.c, key, stick_table)
-  if not loaded then R.fail("limit_not_loaded", 503) end
-  return count or 0
+local is_loaded = R.memoize(function(stick_table, txn) return (pcall(txn.c.table_gpc0, txn.c, "", stick_table)) end)
+
+-- Returns the table to count in, and a spare one that may have counts from before the last reload.
+local function tables_for(txn, own)
+  local namespace, period = own:match("/(.*)(%-%d+s)$")
+  local function loaded_spare(set)
+    local name = set and "haptic-limits/" .. set .. period
+    return name and is_loaded(name, txn) and name or nil
+  end
+  local spare = loaded_spare(leases:lookup(namespace))
+  if is_loaded(own, txn) then return own, spare end
+  return spare
+    or loaded_spare(R.internal_check("/lease", "x-namespace: " .. namespace .. "\r\n").fields["x-set"])
+    or R.fail("limit_not_loaded", 503)
 end
+
+local function read(txn, stick_table, key) return stick_table and txn.c:table_gpc0(key, stick_table) or 0 end
 
 -- HAProxy 3.0 has no converter for this, so a rule of the internal frontend counts.
 local function increment(txn, stick_table, key)
@@ -42,15 +56,19 @@ function R.request.rate_limit(context, step)
   if R.is_listed(txn, step.exempt) then return end
   local client, window = client_key(context, step), now // step.period
   local function key(number)
-    return txn.c:hex(txn.c:sha1(("%s %d %d %s"):format(step.name, step.period, number, client))):sub(1, 20)
+    -- A spare table may hold entries of its previous namespace.
+    local text = ("%s %s %d %d %s"):format(step.table, step.name, step.period, number, client)
+    return txn.c:hex(txn.c:sha1(text)):sub(1, 20)
   end
 
+  local counters, earlier = tables_for(txn, step.table)
+  local previous, current = key(window - 1), key(window)
   local overlap = 1 - now % step.period / step.period
-  local allowed = step.limit - math.floor(read(txn, step.table, key(window - 1)) * overlap + 0.5)
-  local current = key(window)
-  if read(txn, step.table, current) >= allowed then return { status = step.status } end
+  local carried = (read(txn, counters, previous) + read(txn, earlier, previous)) * overlap
+  local allowed = step.limit - math.floor(carried + 0.5) - read(txn, earlier, current)
+  if read(txn, counters, current) >= allowed then return { status = step.status } end
   -- Another thread may have counted meanwhile.
-  local count = increment(txn, step.table, current) or R.fail("limit_table_full", 503)
+  local count = increment(txn, counters, current) or R.fail("limit_table_full", 503)
   return count > allowed and { status = step.status }
 end
 

@@ -1,6 +1,8 @@
 -- The access check for JSON Web Tokens.
 
 local R = Routes
+-- Results of HAProxy's converters. Any other means that the key could not be used.
+local VALID, WRONG_SIGNATURE, MALFORMED = "1", "0", "-3"
 
 local function decode_object(txn, part)
   local node = R.parse_json(txn.sc:ub64dec(part))
@@ -12,9 +14,15 @@ local verified_claims = R.memoize(function(_, txn, step, token)
   local header, payload = token:match("^([%w_-]+)%.([%w_-]+)%.[%w_-]+$")
   header = header and decode_object(txn, header)
   if not header or (header.members.alg or {}).text ~= step.algorithm then return nil end
-  local lines = "x-keys: " .. step.keys .. "\r\nauthorization: Bearer " .. token .. "\r\n"
-  local response = R.internal_check("/token", lines)
-  return response.status == 204 and decode_object(txn, payload) or nil
+  local is_undecided = false
+  for key in step.keys:gmatch("%S+") do
+    local lines = "x-key: " .. key .. "\r\nauthorization: Bearer " .. token .. "\r\n"
+    local result = R.internal_check("/token", lines).fields["x-verified"]
+    if result == VALID then return decode_object(txn, payload) end
+    is_undecided = is_undecided or result ~= WRONG_SIGNATURE and result ~= MALFORMED
+  end
+  -- A 401 would tell the client to discard a token that may be valid.
+  if is_undecided then R.fail("key_not_loaded", 503) end
 end)
 
 -- A name with dots also selects a nested claim. null counts as absent.

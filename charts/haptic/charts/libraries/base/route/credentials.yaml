@@ -8,7 +8,7 @@ templateSnippets:
     template: |
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-owner" for RequestLists -%}
-      {%- import "util-route-rules" for Rule -%}
+      {%- import "util-route-token-keys" for PublishTokenKey -%}
       {%%
         // Credentials from one source, and the object that uses them.
         type CredentialList struct {
@@ -117,11 +117,7 @@ templateSnippets:
         var JWTStep = func(jwt JWT) string {
           ids := []string{}
           for key in jwt.Keys {
-            id := jwt.Algorithm + "-" + sha256(key)[:32]
-            file := fileRegistry.Register("sensitive-file", "jwt-" + id + ".pem", key)
-            verifies := sprintf("{ http_auth_bearer,jwt_verify(%s,%s) -m int 1 }", jwt.Algorithm, file)
-            Rule("checks", sprintf("http-request return status 204 if { req.fhdr(x-keys) -m sub %s } %s", id, verifies))
-            ids = append(ids, id)
+            ids = append(ids, PublishTokenKey(jwt.Algorithm, key))
           }
           forwarded, required := join(jwt.ForwardedClaims, " "), join(jwt.RequiredClaims, " ")
           headers := regexp(`\S+:`).ReplaceAll(forwarded, "")

@@ -1,13 +1,67 @@
-# Each namespace counts rates in tables of its own, so its clients cannot evict another's. route-limits.lua does the
-# rest.
+# Each namespace counts rates in tables of its own, so its clients cannot evict another's. HAProxy cannot add a table at
+# run time, so until the next reload a namespace leases a set of spare ones (spare-tables.lua). route-limits.lua does
+# the rest.
 templateSnippets:
+  util-limit-tables:
+    template: |
+      {%%
+        const Day, DefaultClients = 86400000, 102400
+
+        // A set has one table for each of these longest periods, in milliseconds.
+        var TablePeriods = []int{10000, 600000, Day, 12 * Day}
+
+        var TableName = func(set string, longest int) string {
+          return sprintf("%s-%ds", set, longest / 1000)
+        }
+
+        var TableClients = func(wanted int) int {
+          return min(max(wanted, DefaultClients), toint(extraContext.budgets.rateLimitClients))
+        }
+
+        // The lines of a set for the peers section. A client has an entry for each of two windows.
+        var TableLines = func(set string, clients int, marker string) string {
+          lines := ""
+          for longest in TablePeriods {
+            capacity := sprintf("size %d expire %d", 2 * clients, 2 * longest)
+            name := TableName(set, longest)
+            lines += sprintf("    table %s type string len 20 %s store gpc0 # %s\n", name, capacity, marker)
+          }
+          return lines
+        }
+
+        // The rules with which HAProxy 3.0 counts in the tables of a set.
+        var CounterRules = func(set string, marker string) string {
+          lines := ""
+          for longest in TablePeriods {
+            table := "haptic-limits/" + TableName(set, longest)
+            selects := sprintf("if { req.fhdr(x-table) -m str %s }", table)
+            lines += sprintf("    http-request track-sc0 req.fhdr(x-key) table %s %s # %s\n", table, selects, marker)
+          }
+          return lines
+        }
+      %%}
+
+  util-spare-tables:
+    template: |
+      {%%
+        // There is a set for every namespace with limits, because all of them may be newer than the worker. No
+        // namespace has a dot in its name.
+        var SpareSets = func() []string {
+          const step = 16
+          sets := []string{}
+          for i in seq((incremental_value_count("routes", "rate-limit-tables") / step + 1) * step) {
+            sets = append(sets, "spare." + (i + 1))
+          }
+          return sets
+        }
+      %%}
+
   util-route-limits:
     template: |
+      {%- import "util-limit-tables" -%}
+      {%- import "util-publish" for MapEntry -%}
       {%- import "util-route-filters" for Filter -%}
-      {%- import "util-route-rules" for Rule -%}
       {%%
-        const day = 86400000
-
         type Limit struct {
           // Tells the limits of one object apart.
           Name string
@@ -32,33 +86,31 @@ templateSnippets:
           Burst int
         }
 
-        // Declares all tables of a namespace, so that only its first limit reloads. Returns the one for the period.
+        // Declares all tables of a namespace, and returns the one for the period.
         var tableFor = func(limit Limit) string {
-          clients := min(max(limit.Clients, 102400), toint(extraContext.budgets.rateLimitClients))
-          lines, selected := "", ""
-          for longest in []int{10000, 600000, day, 12 * day} {
-            name := sprintf("%s-%ds", limit.Namespace, longest / 1000)
-            capacity := sprintf("size %d expire %d", 2 * clients, 2 * longest)
-            lines += sprintf("    table %s type string len 20 %s store gpc0 # haptic:removable\n", name, capacity)
-            table := "haptic-limits/" + name
-            selects := sprintf("if { req.fhdr(x-table) -m str %s } # haptic:removable", table)
-            Rule("counters", sprintf("http-request track-sc0 req.fhdr(x-key) table %s %s", table, selects))
-            if selected == "" and limit.Period <= longest {
-              selected = table
-            }
+          namespace, clients, marker := limit.Namespace, TableClients(limit.Clients), "haptic:deferred"
+          if clients > TableClients(0) {
+            // The spare tables are too small, so this needs a reload.
+            marker = "haptic:removable"
           }
           // The largest size wins.
-          rank := sprintf("%s %010d", limit.Namespace, 9999999999 - clients)
-          shared.PublishRanked("rate-limit-tables", limit.Namespace, rank, lines)
-          return selected
+          rank := sprintf("%s %010d", namespace, 9999999999 - clients)
+          shared.PublishRanked("rate-limit-tables", namespace, rank, TableLines(namespace, clients, marker))
+          shared.PublishRanked("rate-limit-counters", namespace, namespace, CounterRules(namespace, "haptic:deferred"))
+          MapEntry("annotation-data.map", "rate-limits/" + namespace, "1", namespace)
+          for longest in TablePeriods {
+            if limit.Period <= longest {
+              return "haptic-limits/" + TableName(namespace, longest)
+            }
+          }
+          return ""
         }
 
         var LimitStep = func(limit Limit) string {
-          limit.Period = min(limit.Period, 12 * day)
-          table := tableFor(limit)
+          limit.Period = min(limit.Period, 12 * Day)
           step, fields := "connection_limit", []any{limit.Key, limit.Exempt, limit.Requests, limit.Status}
           if limit.Period > 0 {
-            step, fields = "rate_limit", append([]any{limit.Name, table, limit.Period}, fields...)
+            step, fields = "rate_limit", append([]any{limit.Name, tableFor(limit), limit.Period}, fields...)
           }
           if limit.Period > 0 and limit.Shared and extraContext.sharedRateLimit.enabled {
             if limit.Burst == 0 {
@@ -78,12 +130,40 @@ templateSnippets:
   global-top-200-rate-limits:
     template: |
       {% import "util-internal-socket" for InternalSocket %}
-      {% if incremental_value_count("routes", "rate-limit-tables") > 0 %}
+      {% import "util-limit-tables" for TableClients, TableLines %}
+      {% import "util-spare-tables" for SpareSets %}
 
-      peers haptic-limits # haptic:removable
-          bind {{ InternalSocket("peers") }} # haptic:removable
-          server "${HAPROXY_LOCALPEER-local}" # haptic:removable
+      peers haptic-limits
+          bind {{ InternalSocket("peers") }}
+          server "${HAPROXY_LOCALPEER-local}"
       {{ incremental_ranked_fragments("routes", "rate-limit-tables") }}
+      {% for set in SpareSets() %}
+      {{ TableLines(set, TableClients(0), "haptic:removable") -}}
+      {% end %}
+
+  # Unlike the other scripts, this one has a single state for all threads.
+  global-settings-410-spare-tables:
+    template: |
+      {% import "util-optional-maps" for MapPath %}
+      {% script := fileRegistry.Register("file", "spare-tables.lua", render "spare-tables.lua") %}
+      {% socket := "${HAPTIC_WORKER_SOCKET-" + pathResolver.GetBaseDir() + "/haproxy-worker.sock}" %}
+          lua-load {{ script }} "{{ socket }}.leases" {{ MapPath("annotation-data") }}
+
+  route-checks-limits:
+    template: |
+      {% import "util-limit-tables" for CounterRules %}
+      {% import "util-spare-tables" for SpareSets %}
+          http-request set-var(txn.namespace) req.fhdr(x-namespace) if { path /lease }
+          http-request return status 204 hdr x-set %[lua.lease_tables] if { path /lease }
+      {% if not capabilities.supports_table_increment %}
+          .if version_before(3.2)
+      {{ incremental_ranked_fragments("routes", "rate-limit-counters") }}
+          {% for set in SpareSets() %}
+      {{ CounterRules(set, "haptic:removable") -}}
+          {% end %}
+          http-request set-var(txn.count) sc0_inc_gpc0 if { path /count }
+          http-request return status 204 hdr x-count %[var(txn.count)] if { path /count }
+          .endif
       {% end %}
 
   # One table is enough: an entry is in use while its requests run, so it cannot be evicted.

@@ -62,7 +62,7 @@ templateSnippets:
           use_backend annotation_response if { var(txn.route_state) -m found }
           use_backend %[var(txn.backend_name)]
 
-  # Answers 204 if a password or a token's signature is valid.
+  # Verifies passwords and tokens, and counts requests.
   frontends-501-route-checks:
     template: |
       {% import "util-connection-limits" for CheckLimit %}
@@ -73,12 +73,8 @@ templateSnippets:
           maxconn {{ CheckLimit }}
           http-request return status 204 if { path /password } { http_auth(haptic-passwords) }
       {{ render "route-checks-shared-limits" -}}
-      {{ incremental_ranked_fragments("routes", "route-rules/checks") }}
-          .if version_before(3.2)
-      {{ incremental_ranked_fragments("routes", "route-rules/counters") }}
-          http-request set-var(txn.count) sc0_inc_gpc0 if { path /count }
-          http-request return status 204 hdr x-count %[var(txn.count)] if { path /count }
-          .endif
+      {{ render "route-checks-tokens" -}}
+      {{ render "route-checks-limits" -}}
           http-request return status 403
 
   frontends-502-route-mirror:

@@ -34,7 +34,7 @@ templateSnippets:
               }
             }
             attempts := max(0, min(toint(fallback(rule.retry.attempts, 3)), 100))
-            options["profile"] = []string{"retries " + attempts, "retry-on " + join(causes, " ")}
+            options["retry"] = map[string]any{"attempts": attempts, "conditions": toStringSlice(causes)}
           }
           return options
         }

@@ -269,7 +269,7 @@ validationTests:
       - {type: contains, pattern: '(?s)timeout connect (1000ms|var).*timeout queue (2000ms|var).*timeout server-fin 5000ms'}
       - {type: contains, target: "map:haptic-setting-timeout-server.map", pattern: '\s3000'}
       - {type: contains, target: "map:haptic-setting-timeout-tunnel.map", pattern: '\s4000'}
-      - {type: contains, pattern: '(?s)retries 7\s+retry-on 502\s+option abortonclose\s+fullconn 99\s+http-request wait-for-body.*timeout check 6000ms'}
+      - {type: contains, pattern: '(?s)retries 7\s+retry-on 502\s+option abortonclose\s+fullconn 99\s.*timeout check 6000ms'}
       - {type: contains, pattern: 'ssl-min-ver TLSv1.0 ssl-max-ver TLSv1.3'}
       - {type: contains, pattern: 'maxqueue 6 weight 5 send-proxy-v2 check addr 192.0.2.1 fall 4 inter 8000 port 98 rise 3 .* maxconn 7 .*cookie pod'}
       - {type: contains, pattern: '(?s)balance first.*meth GET uri ./h'}

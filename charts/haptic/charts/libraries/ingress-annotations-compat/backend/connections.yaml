@@ -18,13 +18,15 @@ templateSnippets:
   annotation-backend-200-retries:
     template: |
       {%%-
+        retry, conditions := merge(map[string]any{}, serverOpts.retry), toStringSlice(s["retry-on"])
         if not isNil(s.retries) {
-          add("profile", "retries " + s.retries)
+          retry["attempts"] = toint(s.retries)
         }
-        if conditions := toStringSlice(s["retry-on"]); conditions contains "none" {
-          add("profile", "retry-on none")
-        } else if conditions and serverOpts.mode != "tcp" {
-          add("profile", "retry-on " + join(conditions, " "))
+        if conditions contains "none" or conditions and serverOpts.mode != "tcp" {
+          retry["conditions"] = conditions
+        }
+        if retry {
+          serverOpts["retry"] = retry
         }
         if s["abort-on-close"] {
           add("profile", "option abortonclose")

@@ -93,3 +93,11 @@ templateSnippets:
           return ""
         }
       %%}
+
+  # The profile that URLBackend asks for, so that the first auth-url needs no reload.
+  features-120-url-profile:
+    template: |
+      {%- import "util-backend" for Profile -%}
+      {%- if capabilities.supports_dynamic_backends -%}
+      {%- Profile("", map[string]any{"profile": []string{"http-reuse always"}}) -%}
+      {%- end -%}

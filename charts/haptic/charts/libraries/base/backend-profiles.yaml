@@ -1,0 +1,123 @@
+# HAProxy 3.4 adds a backend at run time only from a defaults section (a profile) that it has loaded. So backends read
+# their settings from maps where a rule can apply them, and the common profiles are declared before anyone uses them.
+templatingSettings:
+  extraContext:
+    # No rule can set retries in a profile, so each combination needs its own. Others reload at their first use.
+    preloadedRetries:
+      attempts: [1, 2, 3, 5]
+      conditions:
+        - conn-failure empty-response response-timeout
+        - conn-failure empty-response 503
+        - conn-failure empty-response 502 503 504
+        - conn-failure empty-response 500 502 503 504
+        - conn-failure empty-response response-timeout 502 503 504
+        - all-retryable-errors
+
+templateSnippets:
+  util-backend-profiles:
+    template: |
+      {%%
+        var runtimeTimeouts = []string{"timeout connect", "timeout queue", "timeout tunnel"}
+
+        var retryOrder = []string{"none", "conn-failure", "empty-response", "junk-response", "response-timeout"}
+
+        // Equal sets of conditions get equal text, so that they share a profile.
+        var sortConditions = func(conditions []string) []string {
+          sorted := []string{}
+          for condition in unique(append(append([]string{}, retryOrder...), sort_strings(conditions)...)) {
+            if conditions contains condition {
+              sorted = append(sorted, condition)
+            }
+          }
+          return sorted
+        }
+
+        // The lines for the option `retry`, which has `attempts` and `conditions`. Either may be absent.
+        var retryLines = func(retry any, common string) []string {
+          lines, conditions := []string{}, toStringSlice(retry.conditions)
+          if conditions contains "none" or tostring(retry.attempts) == "0" {
+            return []string{"retries 0"}
+          }
+          if not isNil(retry.attempts) {
+            lines = append(lines, "retries " + toint(retry.attempts))
+          }
+          line := "retry-on " + join(sortConditions(conditions), " ")
+          if conditions and common not contains (line + "\n") {
+            lines = append(lines, line)
+          }
+          return lines
+        }
+
+        // Most backends set nothing but a server timeout, and their requests skip the lookups of the other settings.
+        var isTuned = func(options map[string]any) bool {
+          for name in runtimeTimeouts {
+            if not isNil(options.settings[name]) {
+              return true
+            }
+          }
+          balance := options | dig_string("roundrobin", "balance")
+          return options.owner or options.retry or options.buffersRequests or balance != "roundrobin"
+        }
+
+        // Declares the defaults section that backends with these options share, and returns its name.
+        var DeclareProfile = func(backend string, options map[string]any) string {
+          mode, common := options | dig_string("http", "mode"), ""
+          lines, settings := toStringSlice(options.profile), map[string]any{"timeout server": ""}
+          if mode == "http" {
+            common = render_glob "backend-profile-*"
+          } else {
+            common = render_glob "tcp-backend-profile-*"
+          }
+          if options.retry {
+            lines = append(retryLines(options.retry, common), lines...)
+          }
+          if mode == "http" and isTuned(options) {
+            for name in runtimeTimeouts {
+              settings[name] = ""
+            }
+            // The wait follows the common rules, so that a request that they reject does not hold a connection.
+            buffering := map[string]any{"value": "", "rules": "http-request set-var(txn.buffered) $value"}
+            if options.buffersRequests {
+              buffering["value"] = "on"
+            }
+            settings["request buffering"] = buffering
+            condition := "{ var(txn.buffered) -m found } { req.hdr_val(content-length) gt 0 }"
+            common += sprintf("\nhttp-request wait-for-body time %s if %s", extraContext.timeouts.client, condition)
+          }
+          return planRegistry.Profile(map[string]any{
+            "mode": mode,
+            "balance": options | dig_string("roundrobin", "balance"),
+            "hashType": options.hashType,
+            "body": common + "\n" + join(lines, "\n"),
+            "backend": backend,
+            "settings": merge(settings, options.settings | fallback(map[string]any{})),
+          })
+        }
+      %%}
+
+  features-100-default-profiles:
+    template: |
+      {%- import "util-backend" for Profile -%}
+      {%- import "util-route-sessions" for WithSessions -%}
+      {%%
+        Profile("", map[string]any{"mode": "http"})
+        Profile("", map[string]any{"mode": "tcp"})
+        if not capabilities.supports_dynamic_backends {
+          return
+        }
+        for balance in []string{"roundrobin", "leastconn", "random"} {
+          Profile("", map[string]any{"balance": balance, "settings": map[string]any{"timeout tunnel": ""}})
+        }
+        for balance in []string{"hash var(txn.hash_key)", "source"} {
+          Profile("", map[string]any{"balance": balance, "hashType": "consistent"})
+        }
+        Profile("", WithSessions(map[string]any{}))
+        preloaded := extraContext.preloadedRetries
+        Profile("", map[string]any{"retry": map[string]any{"attempts": 0}})
+        for attempts in append([]any{nil}, toSlice(preloaded.attempts)...) {
+          for conditions in append([]string{""}, toStringSlice(preloaded.conditions)...) {
+            retry := map[string]any{"attempts": attempts, "conditions": regexp(`\S+`).FindAll(conditions, -1)}
+            Profile("", map[string]any{"retry": retry})
+          }
+        }
+      %%}

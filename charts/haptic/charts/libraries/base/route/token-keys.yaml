@@ -1,0 +1,42 @@
+# The public keys that verify JSON Web Tokens. route-tokens.lua sends a token and a key's id to the frontend
+# route-checks, which answers with the result of HAProxy's converter, or without one if the key is not loaded.
+templateSnippets:
+  util-route-token-keys:
+    template: |
+      {%- import "util-route-rules" for Rule -%}
+      {%%
+        // Makes a PEM public key available to route-tokens.lua, and returns its id.
+        var PublishTokenKey = func(algorithm string, pem string) string {
+          id := algorithm + "-" + sha256(pem)[:32]
+          if capabilities.supports_runtime_jwt_keys {
+            // The agent loads the key into a running worker, so only the next worker needs the line.
+            Rule("token-keys", "load crt " + fileRegistry.Register("jwt-key", id, pem) + " jwt on # haptic:deferred")
+            return id
+          }
+          // jwt_verify knows only the files that a rule names, so adding a key reloads.
+          file := fileRegistry.Register("sensitive-file", "jwt-" + id + ".pem", pem, false)
+          verify := sprintf("set-var(txn.verified) http_auth_bearer,jwt_verify(%s,%s)", algorithm, file)
+          Rule("checks", sprintf("http-request %s if { req.fhdr(x-key) -m str %s } # haptic:removable", verify, id))
+          return id
+        }
+      %%}
+
+  global-top-220-token-keys:
+    template: |
+      {% if capabilities.supports_runtime_jwt_keys %}
+
+      crt-store
+      {{ incremental_ranked_fragments("routes", "route-rules/token-keys") }}
+      {% end %}
+
+  route-checks-tokens:
+    template: |
+      {{ incremental_ranked_fragments("routes", "route-rules/checks") }}
+      {% if capabilities.supports_runtime_jwt_keys %}
+          {% file := replace(pathResolver.GetPath("KEY_ID", "jwt-key"), "KEY_ID", "%[req.fhdr(x-key)]") %}
+          acl token path /token
+          http-request set-var(txn.algorithm) req.fhdr(x-key),field(1,-) if token
+          http-request set-var-fmt(txn.key) {{ file }} if token
+          http-request set-var(txn.verified) http_auth_bearer,jwt_verify_cert(txn.algorithm,txn.key) if token
+      {% end %}
+          http-request return status 204 hdr x-verified %[var(txn.verified)] if { path /token }
