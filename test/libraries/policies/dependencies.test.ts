@@ -93,7 +93,6 @@ for (const [index, [message, spec]] of [
   [/header x_user/, forwards("X-User", "x_user")],
   [/Add allowedGroups/, jwt({ groupsClaim: "roles" })],
   [/path is invalid/, jwt({ resourceMetadata: { configMapRef: { name: "a" }, path: "/a/../b" } })],
-  [/Add spec.authentication/, { rateLimit: { requests: 1, key: "consumer" } }],
   [/key is invalid/, { rateLimit: { requests: 1, key: "tenant" } }],
   [/needs requests/, { rateLimit: { period: "1s" } }],
   [/more than an hour/, { rateLimit: { requests: 1, period: "1m", burst: 61 } }],

@@ -1,46 +1,9 @@
-# Connects the annotations to the gateway library. A Gateway's annotations are the host layer of its routes.
+# Connects annotations and policies to the gateway library. A Gateway's annotations are the host layer of its routes.
 templatingSettings:
   extraContext:
     annotations:
-      # The settings that Gateway API routes take. TLS and TCP routes take only the address lists.
-      routeSettings:
-        - "*list-source-range"
-        - src-ip-header
-        - allowed-methods
-        - require-*
-        - max-request-body-size
-        - satisfy
-        - rate-limit-*
-        - auth-type
-        - auth-secret*
-        - auth-realm
-        - auth-url
-        - auth-method
-        - auth-signin*
-        - auth-request-redirect
-        - auth-headers-*
-        - api-key-*
-        - jwt-*
-        - waf*
-        - cors-*
-        - hsts*
-        - https-redirect
-        - https-redirect-code
-        - https-redirect-port
-        - permanent-redirect*
-        - temporary-redirect*
-        - root-redirect
-        - fixed-response*
-        - path-rewrite
-        - request-set-header
-        - request-id*
-        - request-capture*
-        - response-*
-        - set-host
-        - x-forwarded-prefix
-        - forwardfor
-        - access-log
-        - cache-*
+      # Patterns of settings that HTTPRoutes and GRPCRoutes take, whatever their `kinds` in the catalog.
+      routeSettings: []
 
 templateSnippets:
   gateway-route-500-annotations:
@@ -50,60 +13,70 @@ templateSnippets:
         key := split(attachment.Gateway.key, "/")
         var gateway any = resources.gateways.GetSingle(key[1], key[2])
         hasAnnotations := object.metadata.annotations or gateway.metadata.annotations or extraContext.routeDefaults
-        if hasAnnotations or route.settings or route.wafs {
+        hasPolicies := route.policyName or
+          shared.SelectValues("route-inputs", "route-policies-of/" + attachment.Gateway.key)
+        if hasAnnotations or hasPolicies {
           _ = render "annotation-gateway-route" inherit_context
         }
       -%%}
 
-  # Gives the annotation-policy-* snippets the variables that they have for an Ingress.
-  annotation-gateway-route:
+  util-gateway-annotations:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
-      {%- import "util-acme" for IsSolverRoute -%}
-      {%- import "util-annotation-challenges" for ChallengeContext -%}
       {%- import "util-annotations" for Invalid, Report -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
-      {%- import "util-names" for AgeRank -%}
       {%- import "util-read-annotations" for ReadLayers -%}
+      {%- import "util-route-features" for AppliesTo -%}
       {%- import "util-route-layers" for Layer -%}
-      {%%-
-        dropUnsupported := func(a map[string]any) {
-          patterns, supported := toStringSlice(extraContext.annotations.routeSettings), []string{}
-          if IsStreamRoute(object) {
-            patterns = []string{"*list-source-range"}
+      {%%
+        var isSupported = func(a map[string]any, setting string) bool {
+          for pattern in toStringSlice(extraContext.annotations.routeSettings) {
+            if glob_match([]string{setting}, pattern) and not IsStreamRoute(a.object) {
+              return true
+            }
           }
-          for pattern in patterns {
-            supported = append(supported, toStringSlice(glob_match(keys(a.settings), pattern))...)
+          return AppliesTo(coalesce(extraContext.annotationSettings[setting], a.sources[setting]), a.kind)
+        }
+
+        var reportUnsupported = func(a map[string]any, setting string) {
+          origin, problem := a.sources[setting], "the annotation is not supported on " + a.kind + "s. Remove it"
+          // Defaults that a route's kind cannot use are meant for other routes.
+          if origin.layer == "extraContext.routeDefaults" or origin.layer and not origin.security {
+            return
           }
-          for setting in keys(a.settings) | reject(name => supported contains name) {
-            // Defaults that a route's kind cannot use are meant for other routes.
-            origin := a.sources[setting]
-            isDefault := origin.layer == "extraContext.routeDefaults" or origin.layer and not origin.security
-            if origin.setting == setting and a.settings[setting] and not isDefault {
-              problem := "the annotation is not supported on " + object.kind + "s. Remove it"
-              Report(a, origin, "UnsupportedAnnotation", problem, not origin.security)
+          if origin.setting != setting {
+            // A hook has derived the setting. If a bundled one did, its own annotation is reported.
+            if origin.feature {
+              return
+            }
+            isSecurity := origin.security or extraContext.annotationSettings[setting].security
+            origin = merge(origin, map[string]any{"key": fallback(origin.key, "A hook"), "security": isSecurity})
+            problem = "it sets " + setting + ", which is not supported on " + a.kind + "s"
+          }
+          Report(a, origin, "UnsupportedAnnotation", problem, not origin.security)
+        }
+
+        // The context of a route, without the settings that its kind cannot take.
+        var ReadRouteAnnotations = func(object any, gateway any) map[string]any {
+          source := "Gateway " + gateway.metadata.namespace + "/" + gateway.metadata.name
+          layer := Layer{source, gateway.metadata.namespace, to_str_map(gateway.metadata.annotations)}
+          a := ReadLayers(object.kind, object, layer)
+          for setting in keys(a.settings) | reject(name => isSupported(a, name)) {
+            if a.settings[setting] {
+              reportUnsupported(a, setting)
             }
             delete(a.settings.(map[string]any), setting)
           }
           if regex_search(tostring(a.settings["auth-url"]), `^[^/]+//\$`) {
             Invalid(a, "auth-url", "on a " + object.kind + ", the URL must name the auth service")
           }
+          return a
         }
 
-        if isNil(options[attachment.Gateway.key]) {
-          source := "Gateway " + gateway.metadata.namespace + "/" + gateway.metadata.name
-          layer := Layer{source, gateway.metadata.namespace, to_str_map(gateway.metadata.annotations)}
-          options[attachment.Gateway.key] = ReadLayers(object.kind, object, layer)
-          dropUnsupported(options[attachment.Gateway.key])
-        }
-        var a map[string]any = options[attachment.Gateway.key]
-        if route.isChallenge {
-          a = ChallengeContext(a, IsSolverRoute(object))
-        }
         // The settings of policies replace those of annotations.
-        if route.settings {
+        var WithPolicySettings = func(a map[string]any, settings any, sources any) map[string]any {
           // A route's author knows which responses must not be shared, so a policy only adds to that.
-          overrides := merge(route.settings, nil)
+          overrides := merge(settings, nil)
           for name in []string{"cache-key", "cache-exclude-paths", "cache-exclude-content-types"} {
             if overrides[name] and a.settings[name] {
               overrides[name] = append(toStringSlice(overrides[name]), toStringSlice(a.settings[name])...)
@@ -113,13 +86,93 @@ templateSnippets:
             delete(overrides, "cache-enable")
           }
           a = merge(a, nil)
-          a["settings"], a["sources"] = merge(a.settings, overrides), merge(a.sources, route.sources)
+          a["settings"], a["sources"] = merge(a.settings, overrides), merge(a.sources, sources)
+          return a
+        }
+      %%}
+
+  # Gives the annotation-policy-* snippets the variables that they have for an Ingress.
+  annotation-gateway-route:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-acme" for IsSolverRoute -%}
+      {%- import "util-annotation-challenges" for ChallengeContext -%}
+      {%- import "util-gateway-annotations" for ReadRouteAnnotations, WithPolicySettings -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-route-draft" for ReadView, WriteRuleView -%}
+      {%- import "util-route-features" for HasGuardThat, UserSettings -%}
+      {%- import "util-route-guards" for Guard, RulePolicies -%}
+      {%%-
+        if isNil(options[attachment.Gateway.key]) {
+          options[attachment.Gateway.key] = ReadRouteAnnotations(object, gateway)
+        }
+        var a map[string]any = options[attachment.Gateway.key]
+        current, rulePolicies := ReadView(route), &RulePolicies{}
+        rulePolicies.Authenticates = current.FilterGuards != ""
+        if current.IsChallenge {
+          // The Gateway's policies would keep a certificate authority from its challenge.
+          a = ChallengeContext(a, IsSolverRoute(object))
+        } else if hasPolicies {
+          draft, annotations := &current, a.settings
+          _ = render_glob "route-policy-rule-*" inherit_context
+        }
+        if rulePolicies.Settings {
+          a = WithPolicySettings(a, rulePolicies.Settings, rulePolicies.Sources)
         }
         var s, settings map[string]any = a.settings, a.settings
+        if UserSettings(a) {
+          current.BackendSettings = merge(current.BackendSettings, map[string]any{"annotations": a})
+        }
+        current.Steps += rulePolicies.Guards + rulePolicies.ConsumerLimits
+        WriteRuleView(route, current)
+
         var ingress, path, canary any = object, nil, nil
         rank, canaryKey := AgeRank(object), ""
-        if s or route.wafs {
+        routeGuard := Guard{Settings: s, Context: a, Namespace: object.metadata.namespace, Rank: rank}
+        routeGuard.HasConsumer = rulePolicies.HasConsumer or HasGuardThat(s, "identifiesConsumer")
+        if s or rulePolicies.WAFs {
           route["policy"] = render_glob "annotation-policy-*" inherit_context
+          route["filterGuards"] = ""
+        }
+        if route.policy contains "basic_auth," and route.policy contains "jwt," {
+          _ = render "route-authorization-conflict" inherit_context
         }
         route["closed"] = route.closed or a.closed
+      -%%}
+
+  # Runs the annotation-backend-* snippets for a user's own annotations, with the variables that they have for an
+  # Ingress. The bundled settings reach a backend through policies instead.
+  gateway-backend-600-annotations:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%%-
+        if settings.annotations and (hop == "" or hop == "http") {
+          context := settings.annotations
+          _ = render "annotation-gateway-backend" inherit_context
+        }
+      -%%}
+
+  annotation-gateway-backend:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-route-features" for UserSettings -%}
+      {%%-
+        s := UserSettings(context)
+        settings, sources, options := s, merge(context.sources, nil), map[string]any{}
+        a := map[string]any{"object": object, "settings": s, "sources": sources}
+        ref := append(toSlice(rule.backendRefs) | filter(each => each.name == svcName), nil)[0]
+        service := resources.services.GetSingle(fallback(ref.namespace, object.metadata.namespace), svcName)
+        var ingress, path any = object, nil
+        port, portName, owner := toint(ref.port), "", serverOpts.owner
+        add := func(option string, text string) {
+          serverOpts[option] = append(toSlice(serverOpts[option]), text)
+        }
+        _ = render_glob "annotation-backend-*" inherit_context
+        // Only a policy's timeouts give the backend an owner.
+        serverOpts["owner"] = owner
+        if a.closed and serverOpts.mode == "tcp" {
+          add("body", "tcp-request content reject")
+        } else if a.closed {
+          add("body", "http-request deny deny_status 503")
+        }
       -%%}

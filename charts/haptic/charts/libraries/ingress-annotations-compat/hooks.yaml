@@ -161,13 +161,21 @@ templateSnippets:
   annotation-route:
     template: |
       {%- import "util-route-backends" for RespondStep, Response -%}
+      {%- import "util-route-features" for HasGuardThat -%}
+      {%- import "util-route-guards" for Guard, RulePolicies -%}
       {%- import "util-route-paths" for ServiceStep -%}
       {%%-
         empty := map[string]any{"object": ingress, "settings": map[string]any{}}
         var a map[string]any = fallback(options.annotations, empty)
         var s, settings map[string]any = a.settings, a.settings
+        rulePolicies := &RulePolicies{}
+        routeGuard := Guard{Settings: s, Context: a, Namespace: ingress.metadata.namespace, Rank: rank}
+        routeGuard.HasConsumer = HasGuardThat(s, "identifiesConsumer")
         route["closed"] = route.closed or options.backendClosed
         route["policy"] = render_glob "annotation-policy-*" inherit_context
+        if s["auth-secret"] and s["jwt-secret"] {
+          _ = render "route-authorization-conflict" inherit_context
+        }
         if route.policy contains "service_" {
           port := coalesce(dig(path, "backend", "service", "port", "name"), path.backend.service.port.number)
           route["policy"] = ServiceStep(path.backend.service.name, tostring(port)) + route.policy

@@ -4,9 +4,6 @@ templateSnippets:
     template: |
       {%- import "util-annotation-values" for ParseValue -%}
       {%%
-        // These describe one object's own hosts and paths, so no other object inherits them.
-        const OwnSettings = `^(canary.*|host-(alias.*|defaults)|ssl-passthrough.*|redirect-from.*|apex-www-redirect)$`
-
         var looksProtective = func(name string) bool {
           return regex_search(toLower(name), extraContext.annotations.securityPattern)
         }

@@ -1,9 +1,10 @@
 templateSnippets:
   util-read-annotations:
     template: |
-      {%- import "util-annotation-entries" for AnnotationEntry, DefaultEntry, OwnSettings -%}
+      {%- import "util-annotation-entries" for AnnotationEntry, DefaultEntry -%}
       {%- import "util-annotation-values" for ParseValue -%}
       {%- import "util-annotations" for Derive, Invalid, Report -%}
+      {%- import "util-route-features" for IsInherited -%}
       {%- import "util-route-layers" for ClusterLayer, Layer -%}
       {%%
         // Returns the reference as NAMESPACE/NAME, and the option that it needs.
@@ -117,7 +118,7 @@ templateSnippets:
             }
             // Only the claims of a rejected object are needed, and a large value may be why it was rejected.
             isSkipped := renderSubject.rejected and len(text) > 4096
-            if entry and not isSkipped and not (layer.Source and regex_search(tostring(entry.setting), OwnSettings)) {
+            if entry and not isSkipped and (layer.Source == "" or IsInherited(entry)) {
               entry["text"], entry["layer"], entry["namespace"] = strip(text), layer.Source, layer.Namespace
               entries = append(entries, entry)
             }
@@ -172,15 +173,16 @@ templateSnippets:
 
   features-030-check-route-defaults:
     template: |
-      {%- import "util-annotation-entries" for DefaultEntry, OwnSettings -%}
+      {%- import "util-annotation-entries" for DefaultEntry -%}
       {%- import "util-annotation-values" for ParseValue -%}
+      {%- import "util-route-features" for IsInherited -%}
       {%%-
         for name, value := range extraContext.routeDefaults {
           entry, subject := DefaultEntry(name), "extraContext.routeDefaults." + name
           if entry.status == "unknown" or entry.status == "unsupported" {
             fail(subject + " is not a supported annotation. Use a name from haproxy-haptic.org/, without the prefix.")
           }
-          if regex_search(tostring(entry.setting), OwnSettings) or hasPrefix(name, "auth-tls-") {
+          if not IsInherited(entry) or hasPrefix(name, "auth-tls-") {
             fail(subject + " cannot be a default. Set it on the Ingress.")
           }
           if regex_search(toJSON(value), `^[\[{n]`) {

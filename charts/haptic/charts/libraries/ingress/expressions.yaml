@@ -9,11 +9,14 @@ templateSnippets:
       {%- import "util-route-owner" for OwnerID -%}
       {%%-
         // Longer expressions are tried first. Without a length, one wins over every prefix of its namespace.
-        pattern, length := tostring(route.path), toint(route.length | fallback(9999))
-        precedence, onHost := sprintf("1 %04d", 9999 - toint(route.length | fallback(len(pattern)))), ""
-        if route.hostPattern {
-          onHost, length = UnclaimedHostCondition(route.hostPattern), 9999
-          switch tostring(route.match) {
+        pattern, length, weight := route.Path, route.Length, route.Length
+        if route.Length == 0 {
+          length, weight = 9999, len(pattern)
+        }
+        precedence, onHost := sprintf("1 %04d", 9999 - weight), ""
+        if route.HostPattern {
+          onHost, length = UnclaimedHostCondition(route.HostPattern), 9999
+          switch route.Match {
           case "exact":
             pattern, precedence = sanitize_regex(path) + "$", "0"
           case "prefix", "default":
@@ -21,14 +24,14 @@ templateSnippets:
           case "string-prefix":
             pattern = sanitize_regex(path)
           }
-          precedence = "0" + precedence + " " + tostring(route.match == "default")
+          precedence = "0" + precedence + " " + tostring(route.Match == "default")
         }
         owner := OwnerID("ingress", ingress)
         details := map[string]any{
           "namespace": ingress.metadata.namespace,
           "age": rank,
           "prefix": hostKey + trimSuffix(LiteralStart(pattern), "/") + "/",
-          "path": route.path,
+          "path": route.Path,
         }
         shared.Publish("ingress-expressions/" + owner, hostKey + pattern, details)
         PublishCandidate(Candidate{

@@ -5,6 +5,7 @@ templateSnippets:
       {%- import "util-names" for IsPath, NormalizePath -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-route" for EncodeRoute, GuardedSpelling, Route -%}
+      {%- import "util-route-draft" for ReadView -%}
       {%%
         var checkPath = func(ingress resources.ingresses.T, path string) bool {
           subject := "The path " + toJSON(abbreviate(path, 200))
@@ -32,32 +33,32 @@ templateSnippets:
 
         // Publishes the route's map entries, and returns its claim if it is valid. A snippet that sets match to
         // "regex", or sets hostPattern, must have validated the expression.
-        var PublishRoute = func(ingress resources.ingresses.T, route map[string]any, rank string) []any {
-          hostKey, path := trimPrefix(route.host, "*"), NormalizePath(route.path)
-          if route.match != "regex" and not checkPath(ingress, path) or IsReserved(ingress, route.host) {
+        var PublishRoute = func(ingress resources.ingresses.T, view map[string]any, rank string) []any {
+          route := ReadView(view)
+          hostKey, path := trimPrefix(route.Host, "*"), NormalizePath(route.Path)
+          if route.Match != "regex" and not checkPath(ingress, path) or IsReserved(ingress, route.Host) {
             return []any{}
           }
-          value := EncodeRoute(Route{route.id, route.backend, toStringSlice(route.flags), route.policy})
+          value := EncodeRoute(Route{route.ID, route.Backend, route.Flags, route.Steps})
           if hostKey != "" {
             MapEntry("host.map", hostKey, hostKey, rank)
           }
-          cell, key := "path-prefix.map", hostKey + pathKey(route.match, path)
-          if route.match == "exact" {
+          cell, key := "path-prefix.map", hostKey + pathKey(route.Match, path)
+          if route.Match == "exact" {
             cell = "path-exact.map"
-          } else if route.match == "default" {
+          } else if route.Match == "default" {
             // A rule for / wins over a default backend of any age.
             rank = "~" + rank
           }
-          if route.match == "regex" or route.hostPattern {
-            cell, key = "expression-claims", replace(tostring(route.hostPattern) + hostKey + route.path, " ", `\x20`)
+          if route.Match == "regex" or route.HostPattern {
+            cell, key = "expression-claims", replace(route.HostPattern + hostKey + route.Path, " ", `\x20`)
             _ = render "ingress-publish-expression" inherit_context
           } else if decoded := GuardedSpelling(path, value); decoded != "" {
-            MapEntry(cell, hostKey + pathKey(route.match, decoded), value, "~~" + rank)
+            MapEntry(cell, hostKey + pathKey(route.Match, decoded), value, "~~" + rank)
           }
           MapEntry(cell, key, value, rank)
-          // A path that matches more than its segments still competes for them by age.
-          if route.prefixClaim and not route.hostPattern {
-            cell, key = "path-prefix.map", hostKey + pathKey("prefix", NormalizePath(route.prefixClaim))
+          if route.PrefixClaim and not route.HostPattern {
+            cell, key = "path-prefix.map", hostKey + pathKey("prefix", NormalizePath(route.PrefixClaim))
             MapEntry(cell, key, value, rank)
           }
           return []any{map[string]any{"cell": cell, "key": key, "line": key + " " + value + "\n"}}

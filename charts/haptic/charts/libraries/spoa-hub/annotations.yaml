@@ -47,12 +47,12 @@ templatingSettings:
 
 templateSnippets:
   # The policy is part of the route's map entry, so both change in one operation. A request is inspected once: by the
-  # first policy that is enforced, of those in `route.wafs` and then the annotations'.
+  # first policy that is enforced, of those in `rulePolicies` and then the annotations'.
   annotation-policy-015-waf:
     template: |
       {%- import "util-annotations" for Flag, Invalid -%}
       {%%-
-        requested := toSlice(route.wafs)
+        requested := append([]any{}, rulePolicies.WAFs...)
         implied := s["waf-engine"] or s["waf-core-rules"] or s["waf-mode"]
         if s["waf-policy"] or fallback(s.waf, implied) {
           policy := tostring(s["waf-policy"] | fallback(extraContext.spoaHub.defaultPolicy))

@@ -15,33 +15,39 @@ templateSnippets:
       {%- import "util-names" for AgeRank -%}
       {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
       {%- import "util-route" for EncodeRoute, Route -%}
+      {%- import "util-route-draft" for ReadView, RouteDraft, WriteRuleView -%}
       {%%
         const maxParents = 32
         const maxEncodedLength = 200000
         const tooLarge = "its matches, filters and backends exceed 200 kB when encoded"
 
-        // Each gateway-route-* snippet sees the route's `object`, its `attachment` and the scratch map `options`, and
-        // changes `route`: it may add flags, set policy to steps that run before the filters, or set closed.
-        // firstSteps run before CORS, and lastSteps after the filters. documents are further exact paths, which the
-        // steps answer themselves. backendSettings go to the gateway-backend-* snippets. The rule stays invalid until
-        // a snippet has found the policy that policyName names. isChallenge marks a rule for ACME challenges.
-        var policyOf = func(attachment Attachment, id string, rule any, options map[string]any) map[string]any {
+        var isGuard = func(routeFilter any) bool {
+          return routeFilter["type"] == "ExternalAuth"
+        }
+
+        // Each gateway-route-* snippet sees the route's `object`, its `attachment`, the `rule` and the scratch map
+        // `options`, and changes `route`, which base/route/draft.yaml describes.
+        var draftOf = func(attachment Attachment, id string, rule any, options map[string]any) RouteDraft {
           name, invalid := PolicyReference(rule)
-          object := attachment.Route
-          route := map[string]any{"id": id, "flags": []string{}, "policyName": name, "invalid": invalid}
-          route["isChallenge"] = IsChallengeRule(rule)
+          initial := RouteDraft{ID: id, PolicyName: name, Invalid: invalid, IsChallenge: IsChallengeRule(rule)}
           if name != "" {
-            route["invalid"] = "the HAProxyRoutePolicy " + toJSON(name) + " does not exist"
-            route["unresolved"] = Problem("PolicyNotFound", route.invalid)
+            initial.Invalid = "the HAProxyRoutePolicy " + toJSON(name) + " does not exist"
+            initial.Unresolved = Problem("PolicyNotFound", initial.Invalid)
           }
+          if guards := toSlice(rule.filters) | filter(each => isGuard(each)); guards and RuleError(rule) == "" {
+            initial.FilterGuards = RuleAction(attachment, map[string]any{"filters": guards}, "").Steps
+          }
+          object, route := attachment.Route, map[string]any{}
+          WriteRuleView(route, initial)
           _ = render_glob "gateway-route-*" inherit_context
-          if route.closed {
+          result := ReadView(route)
+          if result.Closed {
             options["closed"] = true
           }
-          if route.unresolved {
-            options["unresolved"] = route.unresolved
+          if result.Unresolved {
+            options["unresolved"] = result.Unresolved
           }
-          return route
+          return result
         }
 
         var withSession = func(route any, position int, rule map[string]any) any {
@@ -63,36 +69,41 @@ templateSnippets:
           invalid, missing := RuleError(rule), ""
           id := toLower(ObjectKey(route)) + "/" + position
           for _, attachment := range attachments {
-            policy := map[string]any{"closed": true}
+            draft := RouteDraft{Closed: true}
             if not renderSubject.rejected {
-              policy = policyOf(attachment, id, rule, options)
+              draft = draftOf(attachment, id, rule, options)
             }
-            if policy.unresolved.reason == "PolicyNotFound" {
-              missing = policy.invalid
-            } else if policy.invalid {
-              invalid = policy.invalid
+            if draft.Unresolved.reason == "PolicyNotFound" {
+              missing = draft.Invalid
+            } else if draft.Invalid {
+              invalid = draft.Invalid
             }
             configured := rule
-            if policy.backendSettings {
-              configured = merge(rule, map[string]any{"backendSettings": policy.backendSettings})
+            if draft.BackendSettings {
+              configured = merge(rule, map[string]any{"backendSettings": draft.BackendSettings})
+            }
+            if toSlice(rule.filters) | filter(each => isGuard(each)) {
+              // The draft has their steps.
+              others := toSlice(rule.filters) | reject(each => isGuard(each))
+              configured = merge(configured, map[string]any{"filters": others})
             }
             for _, match := range matches {
               translated := Route{ID: id, Backend: ErrorBackend(route)}
-              if policy.closed or policy.invalid {
+              if draft.Closed or draft.Invalid {
                 translated.Backend = "service_unavailable"
               } else if invalid == "" {
                 action := RuleAction(attachment, configured, match.Path)
-                if len(action.Steps) + len(match.Conditions) > maxEncodedLength {
+                if len(draft.FilterGuards) + len(action.Steps) + len(match.Conditions) > maxEncodedLength {
                   invalid = tooLarge
                 } else {
-                  steps := tostring(policy.firstSteps) + action.CORS + tostring(policy.policy) + action.Steps
-                  steps += tostring(policy.lastSteps)
-                  translated = Route{id, action.Backend, toStringSlice(policy.flags), steps}
+                  steps := draft.FirstSteps + action.CORS + draft.Steps + draft.FilterGuards
+                  steps += action.Steps + draft.LastSteps
+                  translated = Route{id, action.Backend, draft.Flags, steps}
                 }
               }
               if not IsStreamRoute(route) {
                 PublishMatch(attachment, position, match, EncodeRoute(translated))
-                for path in toStringSlice(policy.documents) {
+                for path in draft.Documents {
                   translated.Backend = "service_unavailable"
                   PublishMatch(attachment, position, &Match{Marker: "=", Path: path}, EncodeRoute(translated))
                 }

@@ -8,6 +8,28 @@ templateSnippets:
           return extraContext.routeFeatures[tostring(entry.feature)]
         }
 
+        // Some settings describe one object's own hosts and paths, so no other object inherits them.
+        var IsInherited = func(entry any) bool {
+          return fallback(FeatureOf(entry).inherited, true)
+        }
+
+        // A user's own annotation without a feature applies wherever its hooks run.
+        var AppliesTo = func(entry any, kind string) bool {
+          kinds := coalesce(entry.kinds, FeatureOf(entry).kinds)
+          return toStringSlice(kinds | fallback([]string{"Ingress", "HTTPRoute", "GRPCRoute"})) contains kind
+        }
+
+        // The settings of a context that belong to no feature.
+        var UserSettings = func(a any) map[string]any {
+          own := map[string]any{}
+          for name in keys(a.settings) {
+            if entry := coalesce(extraContext.annotationSettings[name], a.sources[name]); not entry.feature {
+              own[name] = a.settings[name]
+            }
+          }
+          return own
+        }
+
         // The settings in `s` that turn a guard on.
         var ActiveGuards = func(s any) []string {
           return keys(s) | filter(name => s[name] and extraContext.annotationSettings[name].guard)

@@ -1,93 +1,90 @@
 # Each annotation-policy-* snippet prints steps of the route model, which run in this order. It sees the context `a`,
 # its settings `s`, and `route`, `rank` and `ingress`, which may also be a Gateway API route. Only an Ingress has a
-# `path`.
+# `path`. The bundled ones also use `routeGuard` and `rulePolicies`, whose types are in guards.yaml.
 templateSnippets:
-  annotation-policy-200-access:
+  # An option such as auth-realm suggests that the route is protected. A default is meant for the routes that are.
+  annotation-policy-010-guard-options:
     template: |
-      {%- import "util-annotations" for Networks -%}
-      {%- import "util-route-access" for AllowStep, ClientHeaderStep, DenyStep, RequestShape, RequestShapeSteps -%}
+      {%- import "util-annotations" for Report -%}
+      {%- import "util-route-features" for FeatureOf -%}
       {%%-
-        if s["src-ip-header"] {
-          show ClientHeaderStep(s["src-ip-header"])
+        catalog := extraContext.annotationSettings
+        guardsOf := func(feature any, among any) []string {
+          return keys(among) | filter(name => catalog[name].guard and catalog[name].feature == feature)
         }
-        if s["denylist-source-range"] {
-          show DenyStep(Networks(a, "denylist-source-range"))
-        }
-        show RequestShapeSteps(RequestShape{
-          MaxBodySize: s["max-request-body-size"],
-          Methods: toStringSlice(s["allowed-methods"]),
-          RequiredHeaders: toStringSlice(s["require-headers"]),
-          ContentTypes: toStringSlice(s["require-content-type"]),
-        })
-        if s["allowlist-source-range"] {
-          show AllowStep(Networks(a, "allowlist-source-range"))
+        for name in keys(s) | filter(name => s[name] and FeatureOf(catalog[name]).authenticates) {
+          origin, feature := a.sources[name], catalog[name].feature
+          isDefault := origin.layer or s["host-defaults"]
+          if origin.setting == name and not isDefault and not a.closed and not guardsOf(feature, a.sources) {
+            problem := "it needs a valid annotation for " + join(guardsOf(feature, catalog), " or ")
+            isProtected := rulePolicies.Authenticates
+            origin = merge(origin, map[string]any{"security": not isProtected})
+            Report(a, origin, "InvalidAnnotationValue", problem, isProtected)
+          }
         }
       -%%}
+
+  annotation-policy-200-access:
+    template: |
+      {%- import "util-route-guards" for RequestGuards -%}
+      {{- RequestGuards(routeGuard) -}}
 
   annotation-policy-300-rate-limits:
     template: |
+      {%- import "util-route-guards" for CountsConsumers, LimitGuards -%}
       {%%-
-        if s["rate-limit-key"] != "consumer" {
-          show render "annotation-rate-limits" inherit_context
+        if not CountsConsumers(routeGuard) {
+          show LimitGuards(routeGuard)
         }
       -%%}
 
+  # The annotation-auth-* snippets are the ways to authenticate that only annotations have.
   annotation-policy-400-authorize:
     template: |
       {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}
-      {%- import "util-route-access" for AuthorizeStep -%}
+      {%- import "util-route-authorization" for Authorize -%}
+      {%- import "util-route-guards" for AuthenticationChecks -%}
       {%%-
         checks := ""
         if not ServesOnlyChallenges(path, s) {
-          checks = render_glob "annotation-auth-*" inherit_context
+          checks = AuthenticationChecks(routeGuard) + (render_glob "annotation-auth-*" inherit_context)
         }
-        if checks != "" or s["allowlist-source-range"] {
-          show checks, AuthorizeStep(s.satisfy | fallback("all"))
-        }
+        show Authorize(s, checks)
       -%%}
 
   # The consumer is known only after authentication.
   annotation-policy-420-consumer-limits:
     template: |
+      {%- import "util-route-guards" for CountsConsumers, LimitGuards -%}
       {%%-
-        if s["rate-limit-key"] == "consumer" {
-          show render "annotation-rate-limits" inherit_context
+        show rulePolicies.ConsumerLimits
+        if CountsConsumers(routeGuard) {
+          show LimitGuards(routeGuard)
         }
       -%%}
 
-  # `a.limitScope`, as NAMESPACE/NAME, names an object whose budget all its routes share.
-  annotation-rate-limits:
+  # A rule's ExternalAuth filter, before a redirect or a fixed response can answer.
+  annotation-policy-430-filter-guards:
+    template: '{{- route.filterGuards -}}'
+
+  route-authorization-conflict:
     template: |
-      {%- import "util-annotations" for Invalid, Networks -%}
-      {%- import "util-route-limits" for Limit, LimitStep -%}
       {%%-
-        key, scope := tostring(s["rate-limit-key"]), tostring(a.limitScope)
-        hasConsumers := s["auth-secret"] or s["api-key-secret"] or s["jwt-secret"]
-        if key == "consumer" and (not hasConsumers or s["rate-limit-connections"]) {
-          problem := "consumer needs basic authentication, API keys or JWT, and cannot limit concurrent requests"
-          Invalid(a, "rate-limit-key", problem)
-        } else if key != "" and not regex_search(key, `\$|^(ip|consumer)$`) {
-          Invalid(a, "rate-limit-key", "all clients would share one limit. Use ip or a variable such as $http_x_tenant")
-        }
-        periods := map[string]int{"rps": 1000, "rpm": 60000, "requests": toint(s["rate-limit-period"])}
-        for name in []string{"connections", "rps", "rpm", "requests"} | filter(each => s["rate-limit-" + each]) {
-          burst := 1
-          if name != "connections" {
-            burst = max(1, toint(s["rate-limit-burst-multiplier"]))
+        // An authorize step requires all the checks since the previous one, or with "any" one of them.
+        required, checks := []string{}, []string{}
+        for step in split(route.policy, "!") {
+          if name := split(step, ",")[0]; regex_search(name, `^(allow|api_key|jwt|\w+_auth|nginx_allow)$`) {
+            checks = append(checks, name)
+          } else if name == "authorize" {
+            if step != "authorize,any" or len(checks) == 1 {
+              required = append(required, checks...)
+            }
+            checks = []string{}
           }
-          show LimitStep(Limit{
-            Name: name,
-            Namespace: split(fallback(a.limitScope, ingress.metadata.namespace), "/")[0],
-            Requests: toint(s["rate-limit-" + name]) * burst,
-            Period: periods[name] * burst,
-            Key: fallback(map[string]any{"ip": "", "consumer": "$consumer"}[key], key),
-            Exempt: Networks(a, "rate-limit-allowlist"),
-            Status: s["rate-limit-status-code"] | fallback(429),
-            Clients: s["rate-limit-size"],
-            Scope: scope,
-            Shared: tostring(s["rate-limit-algorithm"]) != "" or toint(s["rate-limit-burst"]) > 0,
-            Algorithm: tostring(s["rate-limit-algorithm"]),
-            Burst: toint(s["rate-limit-burst"]),
-          })
+        }
+        if required contains "basic_auth" and required contains "jwt" {
+          problem := "Basic authentication and JWT both read the Authorization header, so no request can pass both."
+          advice := " Remove one, or set both in one place with satisfy: any."
+          recordEvent(a.object, "AuthenticationConflict", problem + advice)
         }
       -%%}

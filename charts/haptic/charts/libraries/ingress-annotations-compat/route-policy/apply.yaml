@@ -9,27 +9,24 @@ templateSnippets:
           narrow := targets | filter(each => listener != "" and each.listener == listener)
           return toStringSlice(map_extract(wide, "id")), toStringSlice(map_extract(narrow, "id"))
         }
+
+        // The policy's status names the routes that it closes.
+        var ReportClosed = func(policy string, object any, cause string) {
+          name := object.kind + " " + object.metadata.namespace + "/" + object.metadata.name
+          shared.Publish("route-policy-closed/" + policy, name, name + " (" + cause + ")")
+        }
       %%}
 
-  gateway-route-400-policies:
+  # Applies the policies of a rule to `draft` and `rulePolicies`. `annotations` has the rule's settings from those.
+  route-policy-rule-500-apply:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
-      {%%-
-        // The Gateway's policies would keep a certificate authority from its challenge.
-        if route.isChallenge {
-          return
-        }
-        if route.policyName or shared.SelectValues("route-inputs", "route-policies-of/" + attachment.Gateway.key) {
-          _ = render "route-policy-rule" inherit_context
-        }
-      -%%}
-
-  route-policy-rule:
-    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
-    template: |
+      {%- import "util-error-page-steps" for ErrorPageSteps -%}
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
-      {%- import "util-route-policy-targets" for TargetingPolicies -%}
+      {%- import "util-route-features" for ActiveGuards, AppliesTo, FeatureOf, HasGuardThat -%}
+      {%- import "util-route-policy-guards" for BuildPolicyGuards, PolicyGuards -%}
+      {%- import "util-route-policy-targets" for ReportClosed, TargetingPolicies -%}
       {%%-
         // sectionName refers to the Gateway's own listeners, not to those of its ListenerSets.
         listener := ""
@@ -38,94 +35,116 @@ templateSnippets:
         }
         wide, narrow := TargetingPolicies(attachment.Gateway.key, listener)
         own := []string{}
-        if route.policyName {
-          own = []string{object.metadata.namespace + "/" + route.policyName}
+        if draft.PolicyName != "" {
+          own = []string{object.metadata.namespace + "/" + draft.PolicyName}
           shared.Publish("route-policy-users/" + own[0], attachment.Gateway.key, attachment.Gateway.key)
         }
+        policies := []map[string]any{}
+        hasConsumer := HasGuardThat(annotations, "identifiesConsumer")
+        for id in unique(append(append(append([]string{}, wide...), narrow...), own...)) {
+          if found, exists := shared.Select("route-inputs", "route-policies", id); exists {
+            policies = append(policies, merge(found, nil))
+            hasConsumer = hasConsumer or HasGuardThat(found.guards, "identifiesConsumer")
+          }
+        }
 
-        // TLS and TCP routes take only the address lists. Returns why the route cannot have this policy, or "".
-        restrictToKind := func(policy map[string]any) string {
-          if object.kind == "GRPCRoute" and policy.sections.cache["cache-enable"] and own contains policy.id {
-            return "cache cannot be used on a GRPCRoute"
+        // Keeps what a TLS or TCP route can take. Returns why it cannot have this policy, or "".
+        restrictToStream := func(policy map[string]any) string {
+          usable, missing := map[string]any{}, []string{}
+          for name in ActiveGuards(policy.guards) {
+            if entry := extraContext.annotationSettings[name]; AppliesTo(entry, object.kind) {
+              usable[name] = policy.guards[name]
+            } else if not FeatureOf(entry).skipsStreams {
+              missing = append(missing, split(entry.field, ".")[0])
+            }
           }
-          if not IsStreamRoute(object) {
-            return ""
+          if policy.waf {
+            missing = append(missing, "waf")
           }
-          names, lists := keys(policy.guards), map[string]any{}
-          if policy.waf or names | filter(name => regex_search(name, `-secret$|^rate-limit-`)) {
-            return "authentication, rateLimit and waf cannot be enforced on a " + object.kind
+          if missing {
+            return join(unique(missing), " and ") + " cannot be enforced on a " + object.kind
           }
-          for name in names | filter(each => hasSuffix(each, "-source-range")) {
-            lists[name] = policy.guards[name]
-          }
-          policy["guards"], policy["sections"] = lists, nil
+          policy["guards"], policy["sections"] = usable, nil
           return ""
         }
 
-        addGuards := func(policy map[string]any, isInherited bool) {
+        // Why the rule cannot have this policy, or "".
+        conflictOf := func(policy map[string]any) string {
+          s := policy.guards
+          switch {
+          case IsStreamRoute(object):
+            return restrictToStream(policy)
+          case object.kind == "GRPCRoute" and policy.sections.cache["cache-enable"] and own contains policy.id:
+            return "cache cannot be used on a GRPCRoute"
+          case s["rate-limit-key"] == "consumer" and not hasConsumer:
+            return "spec.rateLimit.key is consumer, but no guard of the rule identifies one. Add spec.authentication"
+          case s["rate-limit-connections"] and rulePolicies.ConcurrencyLimits > 0:
+            return "another policy of this rule already limits concurrent requests"
+          }
+          return ""
+        }
+
+        addGuards := func(policy map[string]any) {
           // All rules of the route share the steps.
           if isNil(options["policy " + policy.id]) {
-            a := map[string]any{}
-            _ = render "route-policy-guards" inherit_context
-            options["policy " + policy.id] = a
+            options["policy " + policy.id] = []PolicyGuards{BuildPolicyGuards(policy, object)}
           }
-          built := options["policy " + policy.id]
-          route["firstSteps"] = tostring(route.firstSteps) + built.addresses
-          route["guards"] = tostring(route.guards) + built.steps
-          route["closed"] = route.closed or built.closed
-          route["inheritsGuards"] = route.inheritsGuards or isInherited and (policy.guards or policy.waf)
-          route["limitsConcurrency"] = route.limitsConcurrency or policy.guards["rate-limit-connections"]
+          built := options["policy " + policy.id].([]PolicyGuards)[0]
+          draft.FirstSteps += built.Addresses
+          draft.Closed = draft.Closed or built.Closed
+          rulePolicies.Guards += built.Steps
+          rulePolicies.ConsumerLimits += built.ConsumerLimits
+          rulePolicies.Authenticates = rulePolicies.Authenticates or HasGuardThat(policy.guards, "authenticates")
+          rulePolicies.HasConsumer = hasConsumer
+          if (wide contains policy.id or narrow contains policy.id) and (policy.guards or policy.waf) {
+            rulePolicies.Inherited = append(rulePolicies.Inherited, policy.id)
+          }
+          if policy.guards["rate-limit-connections"] {
+            rulePolicies.ConcurrencyLimits++
+          }
           if path := policy.document.path; path {
-            route["documents"] = append(toStringSlice(route.documents), path)
+            draft.Documents = append(draft.Documents, path)
           }
           if policy.waf {
-            route["wafs"] = append(toSlice(route.wafs), policy.waf)
+            rulePolicies.WAFs = append(rulePolicies.WAFs, policy.waf)
           }
         }
 
-        // Returns false if the policy closes the rule.
-        apply := func(policy map[string]any) bool {
-          problem := tostring(policy.problem.message)
+        applied := map[string]any{}
+        for policy in policies {
+          problem, isOwn := tostring(policy.problem.message), own contains policy.id
           if problem == "" {
-            problem = restrictToKind(policy)
-          }
-          if problem == "" and route.limitsConcurrency and policy.guards["rate-limit-connections"] {
-            problem = "another policy of this rule already limits concurrent requests"
+            problem = conflictOf(policy)
           }
           if problem == "" {
-            addGuards(policy, wide contains policy.id or narrow contains policy.id)
-          } else {
+            addGuards(policy)
+            applied[policy.id] = policy
+          } else if not policy.problem {
+            ReportClosed(policy.id, object, problem)
+          }
+          if problem != "" {
             problem = "HAProxyRoutePolicy " + policy.id + ": " + problem
-            // Admission then denies the policy. Routes of other tenants must not block a Gateway's.
-            if not policy.problem and own contains policy.id {
-              shared.Publish("route-policy-conflicts/" + policy.id, ObjectKey(object), problem)
-            }
           }
-          if own contains policy.id {
-            route["invalid"], route["unresolved"] = problem, policy.unresolved
+          // Admission then denies the policy. Routes of other tenants must not block a Gateway's.
+          if problem != "" and isOwn and not policy.problem {
+            shared.Publish("route-policy-conflicts/" + policy.id, ObjectKey(object), problem)
+          }
+          if isOwn {
+            draft.Invalid, draft.Unresolved = problem, policy.unresolved
           } else if problem != "" {
-            route["closed"] = true
+            draft.Closed = true
             recordEvent(object, "InvalidRoutePolicy", problem + ". The route returns 503.")
           }
-          return problem == ""
         }
 
         // The policy that provides each section. Within a level, the oldest wins.
-        providers, applied, ids := map[string]any{}, map[string]any{}, []string{}
+        providers := map[string]any{}
         for _, level := range [][]string{wide, narrow, own} {
-          levelProviders := map[string]any{}
-          for _, id := range level {
-            if found, exists := shared.Select("route-inputs", "route-policies", id); exists and ids not contains id {
-              if policy := merge(found, nil); apply(policy) {
-                applied[id] = policy
-              }
-            }
-            ids = append(ids, id)
+          for id in reverse(append([]string{}, level...)) {
             for section in keys(applied[id].sections) {
-              levelProviders[section] = fallback(levelProviders[section], id)
+              providers[section] = id
             }
           }
-          providers = merge(providers, levelProviders)
         }
 
         // The rule's own fields take precedence. A Gateway's cache and HSTS settings skip what they cannot apply to.
@@ -135,40 +154,23 @@ templateSnippets:
           "cache": object.kind != "HTTPRoute",
           "hsts": attachment.Listener.mode != "HTTPS",
         }
-        route["policy"] = route.guards
         for section, id := range providers {
-          settings := applied[id].sections[section]
+          settings, sources := merge(applied[id].sections[section], nil), map[string]any{}
+          for setting in keys(settings) {
+            sources[setting] = map[string]any{"key": "spec." + section, "layer": "HAProxyRoutePolicy " + id}
+          }
           if section == "errorPages" {
-            route["errorPages"] = map[string]any{"policy": id, "settings": settings}
+            // These steps follow the choice among backendRefs. The Service is in the policy's namespace.
+            a := map[string]any{"object": object, "settings": settings, "sources": sources}
+            service := append(toSlice(rule.backendRefs), nil)[0].name
+            draft.LastSteps = ErrorPageSteps(a, split(id, "/")[0], service)
           } else if not isSkipped[section] {
-            route["settings"] = merge(route.settings, settings)
-            for setting in keys(settings) {
-              source := map[string]any{"key": "spec." + section, "layer": "HAProxyRoutePolicy " + id}
-              route["sources"] = merge(route.sources, map[string]any{setting: source})
-            }
+            rulePolicies.Settings = merge(rulePolicies.Settings, settings)
+            rulePolicies.Sources = merge(rulePolicies.Sources, sources)
             if hasPrefix(section, "backend.") {
-              owner := map[string]any{"timeoutPolicy": providers["backend.timeouts"], "ruleID": route.id}
-              route["backendSettings"] = route.backendSettings | merge(settings) | merge(owner)
+              owner := map[string]any{"timeoutPolicy": providers["backend.timeouts"], "ruleID": draft.ID}
+              draft.BackendSettings = draft.BackendSettings | merge(settings) | merge(owner)
             }
           }
         }
-      -%%}
-
-  # These steps follow the choice among backendRefs. The Service is in the policy's namespace.
-  gateway-route-600-policy-error-pages:
-    template: |
-      {%%-
-        if not route.errorPages {
-          return
-        }
-        s, id := merge(route.errorPages.settings, nil), tostring(route.errorPages.policy)
-        source := map[string]any{"key": "spec.errorPages", "layer": "HAProxyRoutePolicy " + id}
-        sources := map[string]any{"default-backend": source, "custom-errors": source}
-        a := map[string]any{"object": object, "settings": s, "sources": sources}
-        var ingress any = map[string]any{"metadata": map[string]any{"namespace": split(id, "/")[0]}}
-        var path any
-        if refs := toSlice(rule.backendRefs); refs {
-          path = map[string]any{"backend": map[string]any{"service": refs[0]}}
-        }
-        route["lastSteps"] = render "annotation-policy-560-default-backend" inherit_context
       -%%}

@@ -93,6 +93,7 @@ templateSnippets:
       {%- import "util-api-keys" for ParseAPIKeys -%}
       {%- import "util-gateway" for Problem -%}
       {%- import "util-route-credentials" for VerificationKeys -%}
+      {%- import "util-route-policy-guards" for BuildPolicyGuards -%}
       {%%-
         isWeak := func(pem string) bool {
           key, _ := public_key_info(pem)
@@ -107,7 +108,7 @@ templateSnippets:
           }
           a := map[string]any{"settings": policy.guards}
           if method == "apiKey" {
-            if _, isAmbiguous := ParseAPIKeys(SecretData(a, "api-key-secret")["keys"]); isAmbiguous {
+            if ParseAPIKeys(SecretData(a, "api-key-secret")["keys"]).IsAmbiguous {
               return "has a key with two consumers. Give each consumer its own"
             }
           } else if method == "jwt" {
@@ -137,9 +138,7 @@ templateSnippets:
           return
         }
         // Only building the guards shows whether the credentials are usable. Routes build their own.
-        a := map[string]any{}
-        _ = render "route-policy-guards" inherit_context
-        if a.closed {
+        if BuildPolicyGuards(policy, object).Closed {
           message := "spec.authentication: a Secret is unusable. " + join(needs, ", and ")
           policy["unresolved"] = Problem("InvalidCredentialRef", message)
         }

@@ -1,80 +1,113 @@
 templateSnippets:
-  # Builds the guards of `policy` for `object`. It sets `a.addresses` to the steps that run first and `a.steps` to the
-  # others, and `a.closed` if one of them cannot be enforced.
-  route-policy-guards:
+  util-route-policy-guards:
     template: |
       {%- import "util-address-lists" for AddressList -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-route-authorization" for Authorize -%}
       {%- import "util-route-backends" for DocumentStep -%}
-      {%%-
-        guards, sources, cache := merge(policy.guards, nil), map[string]any{}, map[string]any{}
-        source := "HAProxyRoutePolicy " + policy.id
-        for setting in keys(guards) {
-          sources[setting] = map[string]any{"key": "spec.authentication", "layer": source, "security": true}
-          // All routes share the policy's address lists.
-          if extraContext.annotationSettings[setting]["type"] == "networks" {
-            cache[setting] = AddressList(setting + " " + source, toStringSlice(guards[setting]))
-          }
-        }
-        a["object"], a["kind"], a["sources"], a["cache"] = object, object.kind, sources, cache
-        a["limitScope"] = policy.id
-        if guards["rate-limit-requests"] {
-          // An algorithm makes the limit a shared one.
-          guards["rate-limit-algorithm"] = fallback(guards["rate-limit-algorithm"], "token-bucket")
+      {%- import "util-route-features" for HasGuardThat -%}
+      {%- import "util-route-guards" for AuthenticationChecks, CountsConsumers, Guard, LimitGuards, RequestGuards -%}
+      {%%
+        type PolicyGuards struct {
+          // The address lists, which run before CORS, and the other guards.
+          Addresses, Steps string
+          // Limits by a consumer that another policy or an annotation must identify.
+          ConsumerLimits string
+          // One of the guards cannot be enforced.
+          Closed bool
         }
 
-        stepsOf := func(s map[string]any) string {
-          var ingress, path any = object, nil
-          settings, rank, route := s, AgeRank(object), map[string]any{}
-          a["settings"] = s
-          access := render "annotation-policy-200-access" inherit_context
-          limits := render "annotation-policy-300-rate-limits" inherit_context
-          authorization := render "annotation-policy-400-authorize" inherit_context
-          consumerLimits := render "annotation-policy-420-consumer-limits" inherit_context
-          return access + limits + authorization + consumerLimits
+        var contextOf = func(policy map[string]any, object any, s map[string]any) map[string]any {
+          source, sources, cache := "HAProxyRoutePolicy " + policy.id, map[string]any{}, map[string]any{}
+          for setting in keys(s) {
+            entry := extraContext.annotationSettings[setting]
+            sources[setting] = map[string]any{"key": "spec." + entry.field, "layer": source, "security": true}
+            // All routes share the policy's address lists.
+            if entry["type"] == "networks" {
+              cache[setting] = AddressList(setting + " " + source, toStringSlice(s[setting]))
+            }
+          }
+          a := map[string]any{"object": object, "kind": object.kind}
+          return merge(a, map[string]any{"settings": s, "sources": sources, "cache": cache})
         }
 
-        // With satisfy: any, the allow list is one of the ways to authenticate.
-        lists := map[string]any{}
-        for setting in keys(guards) | filter(each => hasSuffix(each, "-source-range")) {
-          if guards.satisfy != "any" or setting == "denylist-source-range" {
-            lists[setting] = guards[setting]
-            delete(guards, setting)
+        // `object` gets the Events, and owns the credentials that the guards publish.
+        var BuildPolicyGuards = func(policy map[string]any, object any) PolicyGuards {
+          s, built := merge(policy.guards, nil), PolicyGuards{}
+          if s["rate-limit-requests"] {
+            // An algorithm makes the limit a shared one.
+            s["rate-limit-algorithm"] = fallback(s["rate-limit-algorithm"], "token-bucket")
           }
+          guard := Guard{
+            Context: contextOf(policy, object, merge(s, nil)),
+            Namespace: split(policy.id, "/")[0],
+            Rank: AgeRank(object),
+            Scope: policy.id,
+            MetadataPath: policy.document.path,
+            // apply.yaml checks this for each rule.
+            HasConsumer: true,
+          }
+
+          // With satisfy: any, the allow list is one of the ways to authenticate.
+          guard.Settings = map[string]any{}
+          for setting in keys(s) | filter(each => hasSuffix(each, "-source-range")) {
+            if s.satisfy != "any" or setting == "denylist-source-range" {
+              guard.Settings[setting] = s[setting]
+              delete(s, setting)
+            }
+          }
+          if guard.Settings {
+            built.Addresses = RequestGuards(guard) + Authorize(guard.Settings, "")
+          }
+          if document := policy.document; document {
+            built.Steps = DocumentStep(document.path, document.body, "application/json")
+          }
+          if s {
+            guard.Settings = s
+            request, limits := RequestGuards(guard), LimitGuards(guard)
+            authorization := Authorize(s, AuthenticationChecks(guard))
+            switch {
+            case not CountsConsumers(guard):
+              built.Steps += request + limits + authorization
+            case HasGuardThat(s, "identifiesConsumer"):
+              built.Steps += request + authorization + limits
+            default:
+              built.Steps, built.ConsumerLimits = built.Steps + request + authorization, limits
+            }
+          }
+          built.Closed = guard.Context.closed
+          return built
         }
-        a["addresses"], a["steps"] = "", ""
-        if lists {
-          a["addresses"] = stepsOf(lists)
-        }
-        if document := policy.document; document {
-          a["metadataPath"], a["steps"] = document.path, DocumentStep(document.path, document.body, "application/json")
-        }
-        if guards {
-          a["steps"] = tostring(a.steps) + stepsOf(guards)
-        }
-      -%%}
+      %%}
 
   # After CORS, and before the first annotation that could answer another request.
   annotation-policy-190-route-policies:
     template: |
       {%%-
-        if route.inheritsGuards or route.limitsConcurrency {
+        if rulePolicies.Inherited or rulePolicies.ConcurrencyLimits > 0 {
           _ = render "route-policy-reject-annotations" inherit_context
         }
-        show tostring(route.guards)
+        show rulePolicies.Guards
       -%%}
 
   # A route could bypass the guards of a policy with these annotations.
   route-policy-reject-annotations:
     template: |
       {%- import "util-annotations" for Invalid -%}
+      {%- import "util-route-policy-targets" for ReportClosed -%}
       {%%-
+        closeFor := func(setting string, problem string) {
+          for id in rulePolicies.Inherited {
+            ReportClosed(id, a.object, "it has the annotation " + a.sources[setting].key)
+          }
+          Invalid(a, setting, problem)
+        }
         // The header replaces the client's address for all steps.
-        if route.inheritsGuards and s["src-ip-header"] and not a.sources["src-ip-header"].layer {
-          Invalid(a, "src-ip-header", "an HAProxyRoutePolicy guards the Gateway. Set it on the Gateway instead")
+        if rulePolicies.Inherited and s["src-ip-header"] and not a.sources["src-ip-header"].layer {
+          closeFor("src-ip-header", "an HAProxyRoutePolicy guards the Gateway. Set it on the Gateway instead")
         }
         // A request has one counter for this.
-        if route.limitsConcurrency and s["rate-limit-connections"] {
-          Invalid(a, "rate-limit-connections", "an HAProxyRoutePolicy already limits concurrent requests. Remove one")
+        if rulePolicies.ConcurrencyLimits > 0 and s["rate-limit-connections"] {
+          closeFor("rate-limit-connections", "an HAProxyRoutePolicy already limits concurrent requests. Remove one")
         }
       -%%}

@@ -20,6 +20,12 @@ templateSnippets:
           fail(conflicts[0] + ". A route that uses the policy would return 503.")
         }
 
+        closes := ""
+        if closed := shared.SelectValues("routes", "route-policy-closed/" + id); closed {
+          closes = "It closes " + abbreviate(join(sort_strings(closed), ", "), 700) + ". "
+          recordEvent(object, "RoutesClosed", strip(closes))
+        }
+
         entries := map[string]any{}
         addEntry := func(gateway string, listener string, problem any, precedence []string) {
           parts := split(gateway, "/")
@@ -27,7 +33,8 @@ templateSnippets:
           if listener != "" {
             ref["sectionName"] = listener
           }
-          message := "The guards of all policies apply. Precedence of other settings: " + join(precedence, ", ")
+          message := closes + "The guards of all policies apply. Precedence of other settings: "
+          message += join(precedence, ", ")
           accepted := TrueCondition(object, "Accepted", "Accepted", abbreviate(message, 1024))
           if problem {
             accepted = Condition(object, "Accepted", problem)

@@ -50,6 +50,30 @@ _policySchema:
     description: "Whether this policy's allow list and methods must all pass, which is the default, or just one."
 
 templateSnippets:
+  route-guard-request-100-deny-list:
+    template: |
+      {%- import "util-annotations" for Networks -%}
+      {%- import "util-route-access" for ClientHeaderStep, DenyStep -%}
+      {%%-
+        if s["src-ip-header"] {
+          show ClientHeaderStep(s["src-ip-header"])
+        }
+        if s["denylist-source-range"] {
+          show DenyStep(Networks(guard.Context, "denylist-source-range"))
+        }
+      -%%}
+
+  # It is evaluated together with authentication.
+  route-guard-request-900-allow-list:
+    template: |
+      {%- import "util-annotations" for Networks -%}
+      {%- import "util-route-access" for AllowStep -%}
+      {%%-
+        if s["allowlist-source-range"] {
+          show AllowStep(Networks(guard.Context, "allowlist-source-range"))
+        }
+      -%%}
+
   route-policy-check-100-address-lists:
     template: |
       {%%-

@@ -44,3 +44,68 @@ _policySchema:
     required: [name]
   authentication.apiKey.consumerHeader:
     description: Sends the consumer's name to pods in place of the client's header.
+
+templateSnippets:
+  util-api-keys:
+    template: |
+      {%%
+        type APIKeys struct {
+          // By key. A key's first consumer counts.
+          Consumers map[string]string
+          // A key has several consumers.
+          IsAmbiguous bool
+          // The numbers of the lines that are neither a key, a comment nor empty.
+          Skipped []int
+        }
+
+        var ParseAPIKeys = func(text string) APIKeys {
+          parsed := APIKeys{Consumers: map[string]string{}}
+          format := regexp(`^[ \t]*([^#:\s][^:\s]*)(?::([ -~]{0,256}))?\s*$`)
+          for position, line := range split(text, "\n") {
+            parts := format.FindSubmatch(line)
+            if not parts {
+              if strip(line) != "" and not hasPrefix(strip(line), "#") {
+                parsed.Skipped = append(parsed.Skipped, position + 1)
+              }
+              continue
+            }
+            key, consumer := parts[1], strip(parts[2])
+            if parsed.Consumers not contains key {
+              parsed.Consumers[key] = consumer
+            }
+            parsed.IsAmbiguous = parsed.IsAmbiguous or parsed.Consumers[key] != consumer
+          }
+          return parsed
+        }
+      %%}
+
+  route-guard-auth-200-api-key:
+    template: |
+      {%- import "util-annotation-references" for CredentialsOf, SecretData, UnusableSecret -%}
+      {%- import "util-annotations" for Once -%}
+      {%- import "util-api-keys" for ParseAPIKeys -%}
+      {%- import "util-route-credentials" for APIKey, APIKeyList, APIKeyStep -%}
+      {%%-
+        if not s["api-key-secret"] {
+          return
+        }
+        a := guard.Context
+        list := Once(a, "api-key-secret", func() string {
+          parsed := ParseAPIKeys(SecretData(a, "api-key-secret")["keys"])
+          if not parsed.Consumers {
+            UnusableSecret(a, "api-key-secret", "keys")
+          } else if parsed.Skipped {
+            lines := abbreviate(join(parsed.Skipped, ", "), 100)
+            problem := "Secret " + s["api-key-secret"] + " has unusable API keys in these lines: " + lines + ". "
+            format := "Use KEY or KEY:CONSUMER, with no space in the key and up to 256 ASCII characters as consumer."
+            recordEvent(a.object, "UnsupportedAPIKey", problem + format)
+          }
+          return APIKeyList(CredentialsOf(a, "api-key-secret", guard.Rank), parsed.Consumers)
+        })
+        show APIKeyStep(APIKey{
+          List: list,
+          Header: s["api-key-header"] | fallback("X-API-Key"),
+          QueryParameter: s["api-key-query"],
+          ConsumerHeader: s["api-key-consumer-header"],
+        })
+      -%%}

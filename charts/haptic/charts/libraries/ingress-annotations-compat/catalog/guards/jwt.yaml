@@ -92,6 +92,33 @@ _policySchema:
       path: {type: string, description: The default is /.well-known/oauth-protected-resource., maxLength: 256}
 
 templateSnippets:
+  route-guard-auth-300-jwt:
+    template: |
+      {%- import "util-annotation-references" for SecretData, UnusableSecret -%}
+      {%- import "util-route-credentials" for JWT, JWTStep, VerificationKeys -%}
+      {%%-
+        if not s["jwt-secret"] {
+          return
+        }
+        a := guard.Context
+        publicKeys := VerificationKeys(SecretData(a, "jwt-secret")["pubkey.pem"], s["jwt-algorithm"])
+        if not publicKeys {
+          UnusableSecret(a, "jwt-secret", "pubkey.pem for " + s["jwt-algorithm"])
+          return
+        }
+        show JWTStep(JWT{
+          Algorithm: s["jwt-algorithm"],
+          Keys: publicKeys,
+          Issuer: s["jwt-issuer"],
+          Audience: s["jwt-audience"],
+          RequiredClaims: toStringSlice(s["jwt-required-claims"]),
+          ForwardedClaims: toStringSlice(s["jwt-forward-claims"]),
+          Groups: toStringSlice(s["jwt-allowed-groups"]),
+          GroupsClaim: s["jwt-groups-claim"] | fallback("groups"),
+          MetadataPath: guard.MetadataPath,
+        })
+      -%%}
+
   route-policy-check-300-jwt:
     template: |
       {%%-

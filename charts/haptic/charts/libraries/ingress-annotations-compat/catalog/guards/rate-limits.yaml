@@ -90,6 +90,41 @@ _policySchema:
     maximum: 1048576
 
 templateSnippets:
+  route-guard-limit-500-rates:
+    template: |
+      {%- import "util-annotations" for Invalid, Networks -%}
+      {%- import "util-route-limits" for Limit, LimitStep -%}
+      {%%-
+        a, key := guard.Context, tostring(s["rate-limit-key"])
+        if key == "consumer" and (not guard.HasConsumer or s["rate-limit-connections"]) {
+          problem := "consumer needs basic authentication, API keys or JWT, and cannot limit concurrent requests"
+          Invalid(a, "rate-limit-key", problem)
+        } else if key != "" and not regex_search(key, `\$|^(ip|consumer)$`) {
+          Invalid(a, "rate-limit-key", "all clients would share one limit. Use ip or a variable such as $http_x_tenant")
+        }
+        periods := map[string]int{"rps": 1000, "rpm": 60000, "requests": toint(s["rate-limit-period"])}
+        for name in []string{"connections", "rps", "rpm", "requests"} | filter(each => s["rate-limit-" + each]) {
+          burst := 1
+          if name != "connections" {
+            burst = max(1, toint(s["rate-limit-burst-multiplier"]))
+          }
+          show LimitStep(Limit{
+            Name: name,
+            Namespace: guard.Namespace,
+            Requests: toint(s["rate-limit-" + name]) * burst,
+            Period: periods[name] * burst,
+            Key: fallback(map[string]any{"ip": "", "consumer": "$consumer"}[key], key),
+            Exempt: Networks(a, "rate-limit-allowlist"),
+            Status: s["rate-limit-status-code"] | fallback(429),
+            Clients: s["rate-limit-size"],
+            Scope: guard.Scope,
+            Shared: tostring(s["rate-limit-algorithm"]) != "" or toint(s["rate-limit-burst"]) > 0,
+            Algorithm: tostring(s["rate-limit-algorithm"]),
+            Burst: toint(s["rate-limit-burst"]),
+          })
+        }
+      -%%}
+
   route-policy-check-400-rate-limits:
     template: |
       {%%-
@@ -102,8 +137,6 @@ templateSnippets:
           report("spec.rateLimit needs requests")
         case key != "" and not regex_search(key, `\$|^(ip|consumer)$`):
           report("spec.rateLimit.key is invalid. Use ip, consumer or a variable such as $http_x_tenant")
-        case key == "consumer" and not spec.authentication:
-          report("spec.rateLimit.key is consumer. Add spec.authentication")
         case key == "consumer" and limit.concurrentRequests:
           report("spec.rateLimit.concurrentRequests cannot be counted by consumer. Use another key")
         case limit.burst and refill > tofloat(toint(limit.requests) * hour):

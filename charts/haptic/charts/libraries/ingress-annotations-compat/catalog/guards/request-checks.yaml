@@ -37,3 +37,22 @@ templatingSettings:
 _policySchema:
   request: {description: What a request must look like., minProperties: 1}
   request.maxBodySize: {description: Such as 10m. A larger Content-Length gets 413.}
+
+templateSnippets:
+  route-guard-request-500-checks:
+    template: |
+      {%- import "util-route-filters" for Filter -%}
+      {%%-
+        if size := s["max-request-body-size"]; size {
+          show Filter("body_size", size)
+        }
+        if methods := s["allowed-methods"]; methods {
+          show Filter("allowed_methods", toUpper(join(methods, " ")))
+        }
+        if names := s["require-headers"]; names {
+          show Filter("require_headers", toLower(join(names, " ")))
+        }
+        if types := s["require-content-type"]; types {
+          show Filter("require_content_type", toLower(join(types, " ")))
+        }
+      -%%}

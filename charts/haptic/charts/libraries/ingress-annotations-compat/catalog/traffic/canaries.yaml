@@ -22,3 +22,14 @@ templatingSettings:
         feature: canaries
         type: bool
         doc: "With affinity, a cookie keeps each client on its side of the split, unless this is false."
+
+templateSnippets:
+  annotation-input-110-canary-weight:
+    template: |
+      {%%-
+        weight, total := toint(s["canary-weight"]), toint(s["canary-weight-total"] | fallback(100))
+        if s.canary and weight > total {
+          problem := sprintf("%s: %d exceeds the total weight of %d", a.sources["canary-weight"].key, weight, total)
+          recordEvent(item, "CanaryWeightExceeded", problem + ", so the canary gets all requests. Lower it.")
+        }
+      -%%}

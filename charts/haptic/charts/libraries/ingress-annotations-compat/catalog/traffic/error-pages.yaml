@@ -31,3 +31,62 @@ _policySchema:
   errorPages.statusCodes:
     description: "The responses to replace. Without a Service, they get a plain page."
     items: {type: integer, minimum: 400, maximum: 599}
+
+templateSnippets:
+  util-error-page-steps:
+    template: |
+      {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-route-backends" for ErrorPages, ErrorPagesSteps, FallbackStep -%}
+      {%- import "util-service-backend" for UseService -%}
+      {%%
+        // `serviceName` is the route's own Service, which the pages are told.
+        var ErrorPageSteps = func(a map[string]any, ownNamespace string, serviceName string) string {
+          s := a.settings
+          // The reference is NAME[:PORT]. The port defaults to the Service's first.
+          use := func(setting string, namespace string, reference string) string {
+            target := split(reference, ":")
+            service := resources.services.GetSingle(namespace, target[0])
+            for _, port := range toSlice(dig(service, "spec", "ports")) {
+              target = append(target, tostring(port.port))
+            }
+            backend := UseService(namespace, target[0], append(target, "80")[1], nil)
+            if backend.Reason != "" {
+              Unresolved(a, setting, backend.Message)
+              return ""
+            }
+            return backend.Name
+          }
+          backend, steps, statuses := "", "", toStringSlice(s["custom-errors"])
+          standard := split(tostring(extraContext.annotations.defaultBackendService), "/")
+          if s["default-backend"] {
+            backend = use("default-backend", ownNamespace, s["default-backend"])
+          } else if len(standard) == 2 {
+            backend = use("custom-errors", standard[0], standard[1])
+          }
+          if statuses {
+            steps += ErrorPagesSteps(ErrorPages{Backend: backend, Statuses: statuses, Service: serviceName})
+          }
+          if s["default-backend"] and backend != "" and statuses not contains "503" {
+            steps += FallbackStep(backend)
+          }
+          return steps
+        }
+      %%}
+
+  annotation-policy-560-default-backend:
+    template: |
+      {%- import "util-error-page-steps" for ErrorPageSteps -%}
+      {%%-
+        if s["default-backend"] or s["custom-errors"] {
+          show ErrorPageSteps(a, ingress.metadata.namespace, path.backend.service.name)
+        }
+      -%%}
+
+  features-030-check-default-backend-service:
+    template: |
+      {%%-
+        service := tostring(extraContext.annotations.defaultBackendService)
+        if not regex_search(service, `^([-a-z\d]+/[-a-z\d]+(:[-a-z\d]+)?)?$`) {
+          fail("extraContext.annotations.defaultBackendService is " + toJSON(service) + ". Use NAMESPACE/NAME[:PORT].")
+        }
+      -%%}

@@ -1,0 +1,70 @@
+# Builds guards from settings, whether annotations or a policy gave them. A feature prints its steps in a snippet of one
+# of these stages, which sees `guard` and its settings `s`:
+#   route-guard-request-*  checks of the client's address and of the request's shape
+#   route-guard-limit-*    limits; they run before authentication, unless they count by consumer
+#   route-guard-auth-*     ways to authenticate, of which all or one must pass
+templateSnippets:
+  util-route-guards:
+    template: |
+      {%%
+        type Guard struct {
+          Settings map[string]any
+          // For the helpers that report problems and read Secrets. context.yaml describes it.
+          Context map[string]any
+          // The namespace whose budgets the guards use, and the AgeRank of the route's object.
+          Namespace, Rank string
+          // NAMESPACE/NAME of a policy, whose routes share its limits.
+          Scope string
+          // The path of the OAuth resource metadata.
+          MetadataPath string
+          // A guard of the route identifies the consumer.
+          HasConsumer bool
+        }
+
+        var RequestGuards = func(guard Guard) string {
+          s := guard.Settings
+          return render_glob "route-guard-request-*" inherit_context
+        }
+
+        var LimitGuards = func(guard Guard) string {
+          s := guard.Settings
+          return render_glob "route-guard-limit-*" inherit_context
+        }
+
+        var AuthenticationChecks = func(guard Guard) string {
+          s := guard.Settings
+          return render_glob "route-guard-auth-*" inherit_context
+        }
+
+        var CountsConsumers = func(guard Guard) bool {
+          s := guard.Settings
+          return s["rate-limit-key"] == "consumer"
+        }
+
+        // What the HAProxyRoutePolicies of a rule add to its annotations.
+        type RulePolicies struct {
+          Guards string
+          // Limits by consumer, which follow the last authentication.
+          ConsumerLimits string
+          Authenticates, HasConsumer bool
+          ConcurrencyLimits int
+          // The ids of the policies that guard the whole Gateway or listener.
+          Inherited []string
+          WAFs []any
+          // They replace those of annotations.
+          Settings, Sources map[string]any
+        }
+      %%}
+
+  util-route-authorization:
+    template: |
+      {%- import "util-route-access" for AuthorizeStep -%}
+      {%%
+        // Combines the checks with the allow list.
+        var Authorize = func(s map[string]any, checks string) string {
+          if checks == "" and not s["allowlist-source-range"] {
+            return ""
+          }
+          return checks + AuthorizeStep(s.satisfy | fallback("all"))
+        }
+      %%}

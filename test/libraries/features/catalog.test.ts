@@ -1,0 +1,198 @@
+/** What the catalog of route features promises for bundled features and for a user's own. */
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { client, native, opaque, repeat, site as ingressSite } from "../annotations/fixtures.ts";
+import { backendRef, filter, gateway, listener, route, routeProblems, statusOf } from "../gateway/objects.ts";
+import { ingress, reasons, trafficSuite } from "../harness/index.ts";
+import {
+  bearer,
+  clientOf,
+  guarded,
+  immutable,
+  issuer,
+  KIND,
+  on,
+  policy,
+  serviceOf,
+  site,
+  startPod,
+  target,
+} from "../policies/fixtures.ts";
+import { annotated, BCRYPT, onBothApis, site as bothApis, withEdge } from "../routes/site.ts";
+
+const jwt = (more) => ({ authentication: { jwt: { secretRef: { name: "issuer" }, algorithm: "ES256", ...more } } });
+const byConsumer = { rateLimit: { requests: 1, period: "1d", key: "consumer" } };
+const httpGateway = (name) => gateway(name, [listener("http", "HTTP", 80)]);
+const withAnnotations = (objects, annotations) =>
+  objects.map((each) => annotated(each, { ...each.metadata.annotations, ...annotations }));
+const withoutPolicy = (name, annotations, via) =>
+  withAnnotations(site(name, "web", { filters: [] }, via), native(annotations));
+const TENANT = "https://shop.example.com/tenant";
+
+const company = {
+  detect: { annotationPrefixes: ["example.com/"] },
+  annotations: {
+    badge: { type: "header", security: true },
+    team: { type: "token" },
+    mutual: { type: "bool", security: true },
+    legacy: { type: "bool", kinds: ["Ingress"] },
+  },
+};
+const snippets = {
+  "annotation-policy-250-badge": `{%- import "util-route-filters" for Filter -%}
+    {%- if s.badge %}{{ Filter("require_headers", s.badge) }}{% end -%}`,
+  "annotation-backend-700-team": `{%% if s.team { add("body", "http-request set-header X-Team " + s.team + port) } %%}`,
+  "annotation-dialect-500-mutual": `{%% if s.mutual { s["auth-tls-secret"] = "default/ca" } %%}`,
+};
+const own = (name, annotations) =>
+  withAnnotations(
+    bothApis(name),
+    Object.fromEntries(Object.entries(annotations).map(([key, value]) => [`example.com/${key}`, value])),
+  );
+
+const askAuth = [filter("ExternalAuth", { protocol: "HTTP", backendRef: backendRef("missing"), http: {} })];
+const objects = [
+  serviceOf("web", await startPod("web")),
+  issuer,
+  opaque("users", { auth: `ann:${BCRYPT}` }),
+  immutable("keys", { keys: "# keys\nkey1:ann\nkey2:Jürgen\n\nkey4 :dave\r\nkey5\r\n" }),
+
+  guarded(
+    "claims",
+    jwt({ requiredClaims: ["custom:tenant", TENANT], forwardClaims: [{ claim: TENANT, header: "X-T" }] }),
+  ),
+  bothApis("cognito", {
+    "jwt-secret": "issuer",
+    "jwt-algorithm": "ES256",
+    "jwt-forward-claims": "cognito:username:X-User",
+  }),
+
+  httpGateway("platform"),
+  policy("platform", { ...target("platform"), ...jwt() }),
+  guarded("team", byConsumer, "web", {}, "platform"),
+  withoutPolicy("annotated-team", { "rate-limit-rpm": 1, "rate-limit-key": "consumer" }, "platform"),
+  policy("own-token", byConsumer),
+  withAnnotations(site("own-token"), native({ "jwt-secret": "issuer", "jwt-algorithm": "ES256" })),
+  guarded("anonymous", byConsumer),
+  withoutPolicy("realm-below-policy", { "auth-realm": "Staff" }, "platform"),
+  withoutPolicy("two-schemes", { "auth-secret": "users" }, "platform"),
+  withoutPolicy("forged", { "src-ip-header": "X-Client" }, "platform"),
+
+  bothApis("keys", { "api-key-secret": "keys" }),
+  guarded("policy-keys", { authentication: { apiKey: { secretRef: { name: "keys" } } } }),
+  bothApis("realm", { "auth-realm": "Staff" }),
+  bothApis("signin", { "auth-signin": "https://sso.test/" }),
+  ingress("holder", { "shared.test/holder": "web" }, {}, native({ "host-defaults": true, "auth-secret": "users" })),
+  ingress("heir", { "shared.test/heir": "web" }, {}, native({ "auth-realm": "Heir" })),
+  ingressSite("main", {}),
+  ingress("canary", { "main.test/": "other" }, {}, native({ canary: true, "canary-weight": 110 })),
+  annotated(
+    route("filtered", [{ filters: askAuth, backendRefs: [backendRef("web")] }], on("edge", "filtered")),
+    native({ "permanent-redirect": "https://secret.test/" }),
+  ),
+
+  own("badge", { badge: "X-Badge" }),
+  own("labelled", { team: "payments" }),
+  own("mutual", { mutual: "true" })[1],
+  own("legacy", { legacy: "true" })[1],
+];
+const build = (version) =>
+  withEdge({
+    version,
+    snippets,
+    extraContext: { migrationCoverage: { company }, routeDefaults: { "auth-method": "POST" } },
+  }).put(...objects);
+
+trafficSuite("the catalog of route features", build, (suite) => {
+  const both = onBothApis(suite);
+  const token = (claims, via) => ({ via, headers: { authorization: bearer(claims) } });
+
+  suite("a policy takes claim names with colons and slashes", async (context) => {
+    const get = clientOf(context);
+    const { echo } = await get("claims", token({ "custom:tenant": "a", [TENANT]: "b" }));
+    assert.is(echo.headers["x-t"], "b");
+    assert.is((await get("claims", token({ [TENANT]: "b" }))).outcome, 401);
+  });
+
+  both("an annotation takes a claim name with a colon", async (get) => {
+    assert.is((await get("cognito", token({ "cognito:username": "ann" }))).echo.headers["x-user"], "ann");
+  });
+
+  suite("a limit counts the consumer that another layer has identified", async (context) => {
+    const get = clientOf(context);
+    for (const [name, via] of [["team", "platform"], ["annotated-team", "platform"], ["own-token"]]) {
+      const outcomes = await repeat(3, (i) => get(name, token({ sub: i < 2 ? "ann" : "bob" }, via)));
+      assert.equal([name, outcomes], [name, ["web", 429, "web"]]);
+    }
+    assert.is((await get("anonymous")).outcome, 503);
+    assert.match(statusOf(context.rendered, "HTTPRoute", "anonymous").parents[0].conditions[0].message, "consumer");
+  });
+
+  suite("a policy's status names the routes that it closes", ({ rendered }) => {
+    assert.match(statusOf(rendered, KIND, "platform").ancestors[0].conditions[0].message, "HTTPRoute default/forged");
+    assert.equal(reasons(rendered, `${KIND} default/platform`), ["RoutesClosed"]);
+  });
+
+  both("skipped API keys are reported by their line, and the others work", async (get, { rendered, api }) => {
+    const outcomes = await repeat(3, (i) => get("keys", { headers: { "x-api-key": ["key1", "key2", "key5"][i] } }));
+    assert.equal(outcomes, ["web", 401, "web"]);
+    for (const object of [`${api} default/keys`, `${KIND} default/policy-keys`]) {
+      const [event] = rendered.events.filter((each) => each.includes(` ${object}: `));
+      assert.match(event, /^UnsupportedAPIKey .* lines: 3, 5\. /);
+      assert.not.match(event, /key2|dave/);
+    }
+  });
+
+  both("an option of an authentication that is off closes the route", async (get, { rendered, api }) => {
+    for (const name of ["realm", "signin"]) {
+      assert.is((await get(name)).outcome, 503);
+      assert.equal(reasons(rendered, `${api} default/${name}`), ["InvalidAnnotationValue"]);
+    }
+  });
+
+  suite("such an option leaves a route open that another layer protects", async (context) => {
+    assert.match((await client(context.proxy)("shared/heir")).headers["www-authenticate"], "Heir");
+    assert.is((await clientOf(context)("realm-below-policy", token({}, "platform"))).outcome, "web");
+  });
+
+  suite("an ExternalAuth filter runs before an annotation's redirect", async (context) => {
+    assert.is((await clientOf(context)("filtered")).outcome, 500);
+  });
+
+  suite("settings that are probably mistakes get an Event", ({ rendered }) => {
+    assert.ok(reasons(rendered, "Ingress default/canary").includes("CanaryWeightExceeded"));
+    assert.equal(reasons(rendered, "HTTPRoute default/two-schemes"), ["AuthenticationConflict"]);
+  });
+
+  both("a user's annotations add steps and change the backend", async (get, { rendered, api }) => {
+    assert.is((await get("badge")).outcome, 400);
+    assert.is((await get("badge", { headers: { "x-badge": "1" } })).outcome, "web");
+    assert.is((await get("labelled")).echo.headers["x-team"], "payments80");
+    assert.equal(reasons(rendered, `${api} default/labelled`), []);
+  });
+
+  suite("a user's annotation that an HTTPRoute cannot take is reported", async (context) => {
+    const { rendered } = context;
+    assert.is(routeProblems(rendered, "mutual"), "Accepted=False/UnsupportedValue");
+    assert.is((await clientOf(context)("mutual")).outcome, 503);
+    assert.is((await clientOf(context)("legacy")).outcome, "web");
+    assert.equal(reasons(rendered, "HTTPRoute default/legacy"), ["UnsupportedAnnotation"]);
+  });
+});
+
+test("admission denies an option without its authentication, and admits a limit for a later consumer", async () => {
+  const live = build().put(policy("unused", byConsumer));
+  const verdict = (alias, name) => live.render({ alias, id: `default/${name}` }).then(() => "admitted", String);
+  assert.match(await verdict("ingresses", "realm"), "auth-realm: it needs a valid annotation for auth-secret");
+  assert.match(await verdict("httpRoutes", "signin"), "for auth-url or oauth");
+  assert.match(await verdict("httpRoutes", "anonymous"), "Add spec.authentication");
+  for (const [alias, name] of [
+    ["ingresses", "heir"],
+    ["ingresses", "canary"],
+    ["routePolicies", "team"],
+    ["routePolicies", "unused"],
+  ])
+    assert.is(await verdict(alias, name), "admitted");
+});
+
+test.run();
