@@ -10,6 +10,11 @@ export interface Task {
 /** Each of these scripts writes its files, or with `--check` fails if they are out of date. */
 export const GENERATORS: readonly Task[] = [
   {
+    name: "catalog",
+    summary: "the policy CRD's fields and the native annotation names, from the catalog of route features",
+    commands: ["node tools/generate/route-catalog.ts"],
+  },
+  {
     name: "crds",
     summary: "types and the validator, from crds/",
     commands: ["node tools/generate/crd-types.ts", "node tools/generate/crd-validator.ts"],
