@@ -14,6 +14,7 @@ import { capabilitiesOf } from "../../../src/haproxy/index.ts";
 import { joinBlocks } from "../../../src/plan/index.ts";
 import { createRenderService, type RenderResult, type RenderService } from "../../../src/render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore } from "../../../src/stores/index.ts";
+import { CompileCache } from "../../../src/templating/index.ts";
 import type { HaproxyVersion } from "../../support/parts.ts";
 
 interface Options {
@@ -46,6 +47,8 @@ export interface Rendered {
 }
 
 const { schemas } = loadOfflineApi({});
+/** Compiling the libraries takes a second, and most files set them up several times. The key stands for the schemas. */
+const caches = new Map<string, CompileCache>();
 
 const pluralOf = (kind: string) => `${kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
 
@@ -88,11 +91,14 @@ export class Libraries {
       this.#stores.attach(watch.alias, store);
       this.#watches.push({ resource: watch.target.resource, labelSelector: watch.labelSelector, store });
     }
+    const schemaKey = JSON.stringify([typed, assembled.spec.watchedResources]);
+    if (!caches.has(schemaKey)) caches.set(schemaKey, new CompileCache());
     const { service, problems } = createRenderService({
       spec: assembled.spec,
       sources: toTemplateSources(assembled, bundled.libraries),
       wallClock,
       schemas: typed ? schemas : undefined,
+      cache: caches.get(schemaKey),
       dataplane: dataplaneOf(assembled.spec),
     });
     if (problems.length > 0) throw new Error(problems.map(({ text }) => text).join("\n"));
