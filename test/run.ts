@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
-import { Command, Option } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import { cacheFolder } from "../src/haproxy/binary/locate.ts";
 import { findAffected } from "./support/runner/affected.ts";
 import { listChanged, watchFiles } from "./support/runner/changes.ts";
@@ -18,13 +18,19 @@ interface Options {
   readonly since?: string;
   readonly watch?: boolean;
   readonly list?: boolean;
-  readonly limit?: string;
+  readonly jobs?: number;
+  readonly limit?: number;
   readonly json?: string;
   readonly strict?: boolean;
   readonly allowMissing?: readonly string[];
 }
 
 const root = resolve(import.meta.dirname, "..");
+
+function parseCount(text: string): number {
+  if (!/^[1-9]\d*$/.test(text)) throw new InvalidArgumentError("Expected a whole number above 0.");
+  return Number(text);
+}
 
 async function runInParallel(
   tests: readonly TestFile[],
@@ -48,7 +54,7 @@ async function runInParallel(
 /** Runs the files and prints the summary. Returns whether all passed. */
 async function runTests(
   tests: readonly TestFile[],
-  { tier, json, strict, allowMissing = [] }: Options,
+  { tier, jobs, json, strict, allowMissing = [] }: Options,
 ): Promise<boolean> {
   const needed = new Set(tests.flatMap((test) => [...test.needs, ...(tier === "full" ? test.fullNeeds : [])]));
   if (needed.size > 0) await (await import("./support/runner/provide.ts")).provideParts(needed, tier);
@@ -63,10 +69,9 @@ async function runTests(
     console.log(`HAPTIC_SEED=${env["HAPTIC_SEED"]}`);
   }
   const { parallel = [], alone = [] } = Object.groupBy(tests, (test) => (test.alone ? "alone" : "parallel"));
-  const results = [
-    ...(await runInParallel(parallel, availableParallelism(), env)),
-    ...(await runInParallel(alone, 1, env)),
-  ];
+  // Most files spend part of their time waiting for servers. The full tier also measures, so it keeps a core for each.
+  const workers = jobs ?? Math.ceil(availableParallelism() * (tier === "full" ? 1 : 1.5));
+  const results = [...(await runInParallel(parallel, workers, env)), ...(await runInParallel(alone, 1, env))];
 
   const rows = results.flatMap((result) => result.rows);
   if (rows.length > 0) printRows(rows);
@@ -98,9 +103,7 @@ async function runSelection(selectors: string[], options: Options, changed?: rea
     if (!options.list) console.log(message);
   }
   if (taken.length === 0) return true;
-  tests = taken.map((test) =>
-    options.limit === undefined ? test : { ...test, limitMs: Number(options.limit) * 1_000 },
-  );
+  tests = taken.map((test) => (options.limit === undefined ? test : { ...test, limitMs: options.limit * 1_000 }));
   if (!options.list) return runTests(tests, options);
   for (const test of tests) console.log([test.tier.padEnd(4), test.file, ...new Set(test.needs)].join(" "));
   return true;
@@ -132,7 +135,8 @@ await new Command("npm test --")
   .option("--since <revision>", "like --changed, for everything since the branch left this revision")
   .option("--watch", "run the affected files again whenever a file is saved")
   .option("--list", "list the files with their tiers and parts")
-  .option("--limit <seconds>", "replace each file's time limit")
+  .option("--jobs <count>", "how many files run at a time", parseCount)
+  .option("--limit <seconds>", "replace each file's time limit", parseCount)
   .option("--json <file>", "save the rows of benchmarks")
   .option("--strict", "fail every test that would be skipped, also for lack of root")
   .option(

@@ -67,7 +67,7 @@ export function readDirectives(file: string, root: string): TestFile {
     tier: "fast",
     alone: false,
     openRealm: false,
-    limitMs: 120_000,
+    limitMs: 180_000,
     needs: [],
     fullNeeds: [],
     areas: [],
