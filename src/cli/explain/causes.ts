@@ -27,9 +27,10 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
   jwt: ["The route requires a valid token.", SEND_CREDENTIALS],
   client_certificate: ["The route requires a client certificate.", "Connect with a certificate from the route's CA."],
   ambiguous_path: [
-    "An application could read this path as one that belongs to a guarded route.",
-    "Remove encoded slashes, backslashes and semicolons from the path.",
+    "An application could read this path as that of another route, and no guard can decide about it.",
+    "Remove dot segments, encoded slashes, backslashes and semicolons from the path.",
   ],
+  dot_segment: ["The route rewrites paths, and dot segments could climb out of the result.", "Remove them."],
   respond: [
     "The route has a fixed response, or is closed because one of its guards cannot be enforced.",
     "If that is not intended, correct what the Events below report.",
@@ -104,7 +105,7 @@ export function findCause(
     };
   if (log.reason !== undefined) return cause(log.reason, BY_REASON[log.reason] ?? describeReason(log.reason));
   if (status === 400 && log.path === undefined)
-    return cause("invalid_request", ["The request is malformed, or its path has dot segments.", "Correct the URL."]);
+    return cause("invalid_request", ["The request is malformed.", "Correct the URL."]);
   if (status === 404 && log.path !== undefined && log.route_id === undefined) return withoutRoute(observed, hasRules);
   if ([log.backend, log.backend_name].some((name) => name === "service_unavailable" || name === "internal_error"))
     return cause("invalid_backend", ["The rule's backend cannot be used, or its object was rejected.", SEE_EVENTS]);

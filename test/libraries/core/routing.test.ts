@@ -120,12 +120,13 @@ explainedSuite(
       assert.is((await proxy.request({ host: "site.test/staff" })).echo, undefined);
     });
 
-    test("equivalent spellings of a path take the same route, and .. segments are rejected", ({ proxy }) =>
+    test("equivalent spellings of a path take the same route, and dot segments cannot leave it", ({ proxy }) =>
       assertRoutes(proxy, {
         "site.test/docs/../staff": 400,
         "site.test/docs/%2e%2E/staff": 400,
         "site.test/docs/..%2fstaff": 400,
         "site.test/docs/..;/staff": 400,
+        "site.test/docs/a/../b": "docs",
         "site.test/./staff": "staff",
         "site.test/%2e/staff": 400,
         "site.test/st%61ff": "staff",

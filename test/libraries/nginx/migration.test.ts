@@ -119,8 +119,8 @@ trafficSuite(
 
     test("a guard covers every path that its NGINX location matches", (get) =>
       expect(get, {
-        "prefix/admin%2Fusers": 400,
-        "prefix/%2Fadmin/users": 400,
+        "prefix/admin%2Fusers": 403,
+        "prefix/%2Fadmin/users": 403,
         "prefix/./admin": 403,
         "prefix/admin.php": "web",
         "string/admin.php": 403,

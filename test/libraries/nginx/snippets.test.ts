@@ -97,11 +97,11 @@ oracleSuite(
       assert.is((await same("rerouted.test/go/admin/users", { from: "127.0.0.9" })).echo.url, "/admin/users");
     });
 
-    test("a rewritten path that is ambiguous is rejected", ({ proxy }) =>
+    test("a rewritten path that is ambiguous avoids no guard", ({ proxy }) =>
       assertRoutes(proxy, {
         "metrics.test/api%2Fmetrics": 400,
-        "rerouted.test/go/admin;a/users": 400,
-        "rerouted.test/go/admin%252Fusers": 400,
+        "rerouted.test/go/admin;a/users": 403,
+        "rerouted.test/go/admin%252Fusers": 403,
       }));
 
     test("with satisfy any, an address or a session suffices", async ({ same }) => {

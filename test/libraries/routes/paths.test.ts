@@ -84,17 +84,17 @@ explainedSuite(
     const assertIngress = async (context, expected, read) =>
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected, {}, read), expected);
 
-    both("a path that could be read as a guarded one is rejected", async (get, { proxy }) => {
+    both("a path that could be read as a guarded one meets that guard", async (get, { proxy }) => {
       const expected = {
         "shop/admin/users": 403,
-        "shop/admin%2Fusers": 400,
-        "shop/%2Fadmin/users": 400,
-        "shop/admin%252Fusers": 400,
-        "shop/admin;a=1/users": 400,
-        "shop/;/admin": 400,
-        "shop/admin%3F": 400,
-        "shop/admin\\users": 400,
-        "shop/%40team": 400,
+        "shop/admin%2Fusers": 403,
+        "shop/%2Fadmin/users": 403,
+        "shop/admin%252Fusers": 403,
+        "shop/admin;a=1/users": 403,
+        "shop/;/admin": 403,
+        "shop/admin%3F": 403,
+        "shop/admin\\users": 403,
+        "shop/%40team": 403,
         "shop/:id": 403,
         "shop/caf%c3%a9": 403,
         "shop/admin/a%2Fb": 403,
@@ -102,7 +102,7 @@ explainedSuite(
         "shop/docs%2Fa": "web",
       };
       assert.equal(await outcomes(get, expected), expected);
-      assert.is(JSON.parse(await proxy.logLine("/admin%2Fusers")).reason, "ambiguous_path");
+      assert.is(JSON.parse(await proxy.logLine("/admin%2Fusers")).reason, "address_denied");
     });
 
     test("raw bytes in an HTTP/2 path do not avoid a guard", async ({ proxy }) => {
@@ -112,7 +112,7 @@ explainedSuite(
         stream.on("response", (h) => done(h[":status"])).on("error", () => done(400)),
       );
       session.destroy();
-      assert.is(status, 400);
+      assert.ok([400, 403].includes(status), `status ${status}`);
     });
 
     test("an expression does not take an older namespace's requests", async (context) => {

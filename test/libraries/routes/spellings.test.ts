@@ -5,7 +5,7 @@ import fc from "fast-check";
 import * as assert from "uvu/assert";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { native } from "../annotations/fixtures.ts";
-import { rule } from "../gateway/objects.ts";
+import { filter, rule } from "../gateway/objects.ts";
 import { ingress, startBackend, explainedSuite, workload } from "../harness/index.ts";
 import { httpRoute, onBothApis, site, withEdge } from "./site.ts";
 
@@ -47,6 +47,9 @@ const separator = rarely(
   "%3Bx/",
   "/./",
   "/x/../",
+  "/public/../",
+  "/public/..%2f",
+  "/x//%2e%2E/",
   "/%2F",
 );
 const spell = (text) =>
@@ -89,6 +92,21 @@ function readings(target) {
   return new Set([...all, decoded.replaceAll("\\", "/")].map((each) => posix.normalize(each)));
 }
 
+/** Paths below a prefix that move up and down, in the spellings that some application resolves. */
+const climbs = fc
+  .array(fc.tuple(separator, fc.constantFrom("a", "admin", "..", "..", ".%2e", "%2E%2e", "%252e%252e", "..;", "%2e")), {
+    minLength: 1,
+    maxLength: 4,
+  })
+  .map((parts) => parts.flat().join(""));
+const toStatic = filter("URLRewrite", { path: { type: "ReplacePrefixMatch", replacePrefixMatch: "/static" } });
+const published = [
+  site("public", {}, "public.test/public"),
+  site("root", {}, "rewritten.test/"),
+  ingress("rewritten", { "rewritten.test/img": "web" }, {}, native({ "prefix-rewrite": "/static" })),
+  httpRoute("rewritten", "rewritten.test", [rule("/img", "web", { filters: [toStatic] })]),
+];
+
 const web = await startBackend("web");
 
 explainedSuite(
@@ -96,6 +114,7 @@ explainedSuite(
   (version) =>
     withEdge({ version }).put(
       workload(web),
+      published,
       ...hosts.map((each, number) => [
         site(`h${number}`),
         ...each.map((one, index) => objectsOf(one, `h${number}.test`, `h${number}-${index}`)),
@@ -114,6 +133,21 @@ explainedSuite(
       });
       await fc.assert(property, { numRuns: isFullTier ? 10_000 : 400 });
       assert.ok(Math.min(...Object.values(counts)) > 10, JSON.stringify(counts));
+    });
+
+    onBothApis(test)("no path climbs out of a published or a rewritten prefix", async (get) => {
+      for (const [start, prefix] of Object.entries({ "public/public": "/public/", "rewritten/img": "/static/" })) {
+        assert.is((await get(`${start}/../admin`)).status, 400);
+        let served = 0;
+        const property = fc.asyncProperty(climbs, async (rest) => {
+          const { echo, status } = await get(`${start}/${rest}`);
+          assert.ok([200, 400].includes(status), `status ${status}`);
+          if (echo) served++;
+          for (const reading of echo ? readings(echo.url) : []) assert.ok(`${reading}/`.startsWith(prefix), reading);
+        });
+        await fc.assert(property, { numRuns: isFullTier ? 2000 : 150 });
+        assert.ok(served > 5, `${served} served`);
+      }
     });
 
     onBothApis(test)("the plain spelling of each guarded route is rejected", async (get) => {

@@ -86,6 +86,9 @@ templateSnippets:
           {% condition := "{ " + lookup("request-buffering") + " -m str on } { req.hdr(content-length) -m found }" %}
           http-request wait-for-body time {{ extraContext.timeouts.httpRequest }} if {{ condition }}
       {% end %}
+      {% if HasSnippets("map-path-rewrite-*") %}
+      {{ Refuse(400, "{ var(txn.dot_segments) -m found } { " + lookup("path-rewrite") + " -m found }") }}
+      {% end %}
       {% for name, action := range actions %}
           {% if HasSnippets("map-" + name + "-*") %}
           http-request {{ action }} %[{{ lookup(name) }},url_dec(1)] if { {{ lookup(name) }} -m found }

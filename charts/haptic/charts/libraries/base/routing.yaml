@@ -27,9 +27,16 @@ maps:
       {{ incremental_ranked_text_fragment("routes", "path-prefix.map") }}
 
 templateSnippets:
+  util-dot-segments:
+    template: |
+      {%%
+        // For a proxy with rules that test or change the path. It would take /a/../b for a path below /a.
+        const RejectDotSegments = `http-request deny deny_status 400 if { path_reg -i '/%2e(/|$)' ` +
+          `'(/|\\|%2f|%5c)(\.|%2e){2}(/|\\|%2f|%5c|;|$)' }`
+      %%}
+
   # Routes match the normal form of the path (RFC 3986, section 6.2.2), without repeated slashes and "." segments. The
-  # backend gets the original, so signed URLs stay valid. Other dot segments are rejected, because applications resolve
-  # them in different ways.
+  # backend gets the original, so signed URLs stay valid.
   frontend-normalize-path:
     template: |
       {%%
@@ -43,10 +50,9 @@ templateSnippets:
       %%}
           acl path_is_normal var(txn.path) -m found
           acl path_is_unusual var(txn.ambiguous_path) -m found
-          acl dot_segment path_reg -i '/%2e(/|$)' '(/|\\|%2f|%5c)(\.|%2e){2}(/|\\|%2f|%5c|;|$)'
           http-request set-var(txn.ambiguous_path) int(1) if { path_reg '[^!-$&-:<-\[\]-~]|/[./]|\.\.' }
           http-request set-var(txn.path) path unless path_is_unusual
-          http-request set-var(txn.path) "path,{{ converters }}" if path_is_unusual !dot_segment
+          http-request set-var(txn.path) "path,{{ converters }}" if path_is_unusual
           http-request return status 400 if !path_is_normal grpc
           http-request deny deny_status 400 unless path_is_normal
 
@@ -54,7 +60,8 @@ templateSnippets:
   frontend-check-path:
     template: |
       {# Lua removes the variable if the path is safe. #}
-          acl path_has_readings var(txn.path) -m reg '[;\\]|%(?!20|[89A-F])|[^!-~]'
+          acl path_has_readings var(txn.path) -m reg '[;\\]|%(?!20|[89A-F])|[^!-~]|/\.\.(/|$)'
+          acl path_has_readings path_reg -i '/%2e(/|$)'
           http-request lua.route_check_path if path_is_unusual path_has_readings
           http-request set-var(txn.reason) str(ambiguous_path) if path_is_unusual path_has_readings
           http-request return status 400 if path_is_unusual path_has_readings grpc

@@ -13,7 +13,7 @@ templateSnippets:
       {% redirect := "location https://%[var(txn.host)]" + port + "%[pathq] code " + extraContext.sslRedirect.code %}
           acl redirects var(txn.route_flags) -m sub ,https-redirect,
           acl secure var(txn.scheme) -m str https
-          http-request redirect {{ redirect }} if redirects !secure !{ path_beg {{ AcmeChallengePath }} }
+          http-request redirect {{ redirect }} if redirects !secure !{ var(txn.path) -m beg {{ AcmeChallengePath }} }
 
   # A route with the flag hsts takes its value from the map. Without an entry it sends no header.
   frontend-filters-110-hsts:

@@ -1,71 +1,219 @@
--- Applications read a path in different ways: they decode it, drop ";parameters" or treat "\" as "/". A request is
--- rejected if any such reading belongs to a route with a guard that the request's own route lacks. Rules that
--- guard routes by their id are invisible here, so they set txn.all_routes_guarded.
+-- Decides about a path that applications read in different ways: they decode it, drop ";parameters", treat "\" as "/"
+-- or resolve dot segments. The pod gets the path as the client sent it, so every reading must be harmless.
+--   With dot segments, all readings must select the request's own route, which must not rewrite the path.
+--   Otherwise, the request must also pass the guards of the routes that its other readings select.
+-- Rules that guard routes by their id or path are invisible here, so they set txn.all_routes_guarded.
 
 local R = Routes
 local MAX_READINGS, MAX_DECODINGS = 24, 2
-local UNGUARDING_FLAGS = { hsts = true, nginx = true, silent = true, ["waf-detect"] = true, ["waf-no-body"] = true }
 local CLOSED_BACKENDS = { internal_error = true, service_unavailable = true }
+-- Any other flag may select a guard in a user's snippet. The flags of a WAF count together.
+local UNGUARDING_FLAGS = { hsts = true, nginx = true, silent = true, ["external-auth"] = true }
+local WAF_EXEMPTIONS = { "waf-detect", "waf-no-body" }
 
 local function drop_parameters(path) return (path:gsub(";[^/]*", "")) end
 local function truncate(path) return path:match("^[^;?#\0]*") end
 local function convert_backslashes(path) return (path:gsub("\\", "/")) end
-local READERS = { R.decode, drop_parameters, truncate, convert_backslashes }
+local function merge_slashes(path) return (path:gsub("//+", "/")) end
 
--- The form of map keys: no empty or dot segments, and only printable ASCII.
-local function normalize(path)
-  local segments = {}
-  for segment in path:gmatch("[^/]+") do
-    if segment == ".." then table.remove(segments) elseif segment ~= "." then segments[#segments + 1] = segment end
+-- RFC 3986, section 5.2.4. Also returns whether the path climbs above the root.
+local function resolve(path)
+  local segments, climbs = {}, false
+  for segment in path:gmatch("/([^/]*)") do
+    if segment == ".." then
+      climbs = not table.remove(segments) or climbs
+    elseif segment ~= "." then
+      segments[#segments + 1] = segment
+    end
   end
-  if path:find("/%.?%.?$") then segments[#segments + 1] = "" end
-  return R.encode("/" .. table.concat(segments, "/"), "[^!-~]")
+  if path:find("/%.%.?$") then segments[#segments + 1] = "" end
+  return "/" .. table.concat(segments, "/"), climbs
 end
 
--- Returns the set of readings, or nil if there are too many.
-local function readings_of(path)
-  local queue, decodings, readings = { path }, { [path] = 0 }, {}
-  for _, current in ipairs(queue) do
-    if #queue > MAX_READINGS then return nil end
-    readings[normalize(current)] = true
-    for _, read in ipairs(READERS) do
+local READERS = { R.decode, drop_parameters, truncate, convert_backslashes }
+local DOT_READERS = { merge_slashes, resolve, table.unpack(READERS) }
+
+-- The form of map keys has no empty segments, and only printable ASCII.
+local function map_key(path) return R.encode(merge_slashes(path), "[^!-~]") end
+
+-- Returns what any sequence of the readers makes of the path, starting with the path itself.
+local function readings_of(path, readers)
+  local readings, decodings = { path }, { [path] = 0 }
+  for _, current in ipairs(readings) do
+    if #readings > MAX_READINGS then R.fail("ambiguous_path", 400) end
+    for _, read in ipairs(readers) do
       local reading, count = read(current), decodings[current] + (read == R.decode and 1 or 0)
       if not decodings[reading] and count <= MAX_DECODINGS then
-        queue[#queue + 1], decodings[reading] = reading, count
+        readings[#readings + 1], decodings[reading] = reading, count
       end
     end
   end
-  readings[path] = nil
   return readings
 end
 
--- A flag that the libraries do not know may select a guard in a user's snippet.
-local guards_of = R.memoize(function(value)
-  local route, guards = R.decode_route(value), {}
-  if CLOSED_BACKENDS[route.backend] then guards[route.id] = true end
-  for flag in route.flags:gmatch("[^,]+") do guards[flag] = not UNGUARDING_FLAGS[flag] or nil end
-  for _, step in ipairs(R.decode_chain(route.steps)) do guards[step.text] = step.guard or nil end
-  return guards
+-- A literal "." does not count, because routing and rewriting both skip it.
+function R.has_dot_segments(txn)
+  if (txn.sf:path() .. "/"):find("/%%2[eE]/") then return true end
+  for _, reading in ipairs(readings_of(txn:get_var("txn.path"), READERS)) do
+    if (reading .. "/"):find("/../", 1, true) then return true end
+  end
+  return false
+end
+
+-- txn.path becomes the path that the segments lead to, for the rules and steps that test it.
+local function admit_dot_segments(txn, route_of, own)
+  if own == "" or CLOSED_BACKENDS[R.decode_route(own).backend] or txn:get_var("txn.all_routes_guarded") then
+    return false
+  end
+  for _, reading in ipairs(readings_of(txn.sf:path(), DOT_READERS)) do
+    local _, climbs = resolve(reading)
+    if climbs or route_of(map_key(reading)) ~= own then return false end
+  end
+  local resolved = resolve(merge_slashes(convert_backslashes(drop_parameters(R.decode(txn.sf:path())))))
+  R.set_var(txn, "txn.path", map_key(R.encode(resolved, "[%%?#]")))
+  R.set_var(txn, "txn.dot_segments", 1)
+  return true
+end
+
+-- Describes what protects a route. `guards` is a set of texts. The access checks before an authorize step are one
+-- guard, because that step decides whether one of them suffices.
+local protection_of = R.memoize(function(value)
+  local route = R.decode_route(value)
+  route.chain, route.guards, route.flag_set, route.waf = R.decode_chain(route.steps), {}, {}, ""
+  for flag in route.flags:gmatch("[^,]+") do
+    route.flag_set[flag] = true
+    if flag:find("^waf[=-]") then route.waf = route.waf .. flag .. "," end
+  end
+  local checks = ""
+  for _, step in ipairs(route.chain) do
+    if R.check[step.step] then
+      checks = checks .. step.text .. "!"
+    elseif step.step == "authorize" then
+      if checks ~= "" then route.guards[checks .. step.text] = step end
+      checks = ""
+    elseif step.guard then
+      route.guards[step.text] = step
+    end
+  end
+  route.client_header = (route.chain.named.client_header or {}).text
+  return route
 end)
 
-local function is_safe(txn)
-  local query = R.new_query(txn)
-  local match = R.matchers[txn:get_var("txn.matcher") or "paths"]
-  local route = txn:get_var("txn.path_match") or ""
-  local own, readings = guards_of(route), readings_of(query.path)
-  if not readings then return false end
-  for reading in pairs(readings) do
-    query.path = reading
-    local other = match(query) or ""
-    if other ~= "" and other ~= route and txn:get_var("txn.all_routes_guarded") then return false end
-    for guard in pairs(guards_of(other)) do
-      if not own[guard] then return false end
+-- Whether a guard works on a request of another route. The state of NGINX snippets and the connection counter exist
+-- once for each request.
+local function is_portable(step, own)
+  if step.step == "connection_limit" then return not own.chain.named.connection_limit end
+  return not R.has_prefix(step.step, "nginx_")
+end
+
+local function has_waf_of(own, other)
+  for _, flag in ipairs(WAF_EXEMPTIONS) do
+    if own.flag_set[flag] and not other.flag_set[flag] then return false end
+  end
+  return own.waf:match("waf=[^,]*") == other.waf:match("waf=[^,]*")
+end
+
+-- Returns the flags that the own route needs from the other one, and whether it needs that one's steps. Returns nil if
+-- the other route's protection cannot be applied.
+local function missing_protection(own, other)
+  if CLOSED_BACKENDS[other.backend] then return nil end
+  local flags, needs_steps = "", false
+  for flag in pairs(other.flag_set) do
+    if not (own.flag_set[flag] or UNGUARDING_FLAGS[flag] or flag:find("^waf[=-]")) then
+      if flag ~= "https-redirect" then return nil end
+      flags = flag .. ","
+    end
+  end
+  if other.waf ~= "" and not has_waf_of(own, other) then
+    if own.waf ~= "" then return nil end
+    flags = flags .. other.waf
+  end
+  for text, step in pairs(other.guards) do
+    if not own.guards[text] and not is_portable(step, own) then return nil end
+    needs_steps = needs_steps or not own.guards[text]
+  end
+  -- The guards of both routes must agree on the client's address.
+  if next(other.guards) and own.client_header ~= other.client_header then return nil end
+  return flags, needs_steps
+end
+
+-- Each line of txn.other_routes has a reading and its route. The own route then runs all its phases in Lua.
+local function admit_with_guards(txn, route_of, value)
+  local seen, counts_connections = { [""] = true, [value] = true }, false
+  for _, reading in ipairs(readings_of(txn:get_var("txn.path"), READERS)) do
+    local path = map_key((resolve(reading)))
+    local other_value = route_of(path)
+    if not seen[other_value] then
+      seen[other_value] = true
+      local own, other = protection_of(value), protection_of(other_value)
+      local flags, needs_steps = missing_protection(own, other)
+      if not flags or txn:get_var("txn.all_routes_guarded") then return false end
+      if flags ~= "" or needs_steps then
+        local namespace = R.namespace_of(own.id)
+        if namespace == "" or namespace ~= R.namespace_of(other.id) then return false end
+        if CLOSED_BACKENDS[own.backend] then return false end
+        if other.chain.named.connection_limit and counts_connections then return false end
+        counts_connections = counts_connections or other.chain.named.connection_limit ~= nil
+        if needs_steps then R.append_line(txn, "txn.other_routes", path .. " " .. other_value) end
+        flags = (own.flags ~= "" and own.flags or ",") .. flags
+        value = ("BACKEND:%s:%s:%s:%s:paf"):format(own.backend, own.id, flags, own.steps ~= "" and own.steps or "!")
+        R.set_var(txn, "txn.path_match", value)
+      end
     end
   end
   return true
 end
 
+local function admit(txn)
+  local query, match = R.new_query(txn), R.matchers[txn:get_var("txn.matcher") or "paths"]
+  local own = txn:get_var("txn.path_match") or ""
+  local routes = { [query.path] = own }
+  local function route_of(path)
+    query.path = path
+    routes[path] = routes[path] or match(query) or ""
+    return routes[path]
+  end
+  return (R.has_dot_segments(txn) and admit_dot_segments or admit_with_guards)(txn, route_of, own)
+end
+
 -- A native rule rejects the request if txn.ambiguous_path is still set.
 core.register_action("route_check_path", { "http-req" }, function(txn)
-  if R.catch(is_safe, txn) == true then txn:unset_var("txn.ambiguous_path") end
+  if R.catch(admit, txn) == true then txn:unset_var("txn.ambiguous_path") end
 end)
+
+-- CORS answers a preflight request before a guard would ask for credentials.
+local GUARD_COMPANIONS = { cors = true, static_cors = true, client_header = true }
+
+-- The other route's guards, without the limits that the own route counts anyway.
+local function steps_to_run(own, other)
+  local steps = {}
+  for i = 1, other.chain.last_guard do
+    local step = other.chain[i]
+    if step.guard and not own.guards[step.text] or GUARD_COMPANIONS[step.step] then steps[#steps + 1] = step end
+  end
+  return steps
+end
+
+local function enter(txn, path, id)
+  R.set_var(txn, "txn.path", path)
+  R.set_var(txn, "txn.route_id", id)
+  R.set_var(txn, "txn.resource_name", id:match("^[^/]*/[^/]*/([^/]*)") or "")
+end
+
+-- Runs a phase of the guards in txn.other_routes, each as part of its own route. They come before the request's own
+-- steps, so they see what the client sent.
+function R.run_other_guards(handlers, context)
+  local txn = context.txn
+  local lines = txn:get_var("txn.other_routes")
+  if not lines then return nil end
+  local own = protection_of(txn:get_var("txn.path_match"))
+  local own_path, own_id = txn:get_var("txn.path"), txn:get_var("txn.route_id")
+  for path, value in lines:gmatch("(%S+) ([^\n]+)") do
+    local other = protection_of(value)
+    enter(txn, path, other.id)
+    local other_context = { txn = txn, counts = context.counts, chain = other.chain }
+    local reply = R.catch(R.run, handlers, other_context, steps_to_run(own, other))
+    enter(txn, own_path, own_id)
+    if reply then return reply end
+  end
+end

@@ -8,7 +8,13 @@ local function keep_request_uri(txn)
   if not txn:get_var("txn.request_uri") then R.set_var(txn, "txn.request_uri", txn.sf:pathq()) end
 end
 
+-- Dot segments could climb out of the new path.
+local function reject_dot_segments(txn)
+  if txn:get_var("txn.dot_segments") then R.fail("dot_segment", 400) end
+end
+
 function request.set_path(context, step)
+  reject_dot_segments(context.txn)
   local path = R.encode(step.path, '[%c "#?\\\128-\255]')
   keep_request_uri(context.txn)
   if not context.txn.http:req_set_path(path:sub(1, 1) == "/" and path or "/" .. path) then R.fail("uri_too_long") end
@@ -26,6 +32,7 @@ end
 -- A query in the target comes before the client's. A final "?" drops the client's.
 function request.rewrite(context, step)
   local txn = context.txn
+  reject_dot_segments(txn)
   local pattern = step.keep_rest and step.pattern or R.anywhere(step.pattern)
   local groups, path
   if context.rewritten then

@@ -83,10 +83,12 @@ local function register(name, letters, run)
   end)
 end
 
-register("route_prepare", "^p", function(context, chain) return R.run(R.prepare, context, chain) end)
+register("route_prepare", "^p", function(context, chain)
+  return R.run_other_guards(R.prepare, context) or R.run(R.prepare, context, chain)
+end)
 
 register("route_access", "^a", function(context, chain)
-  return R.run(R.request, context, chain, 1, chain.last_guard)
+  return R.run_other_guards(R.request, context) or R.run(R.request, context, chain, 1, chain.last_guard)
 end)
 
 register("route_filters", "^f?u?", function(context, chain)

@@ -108,6 +108,8 @@ core.register_action("route_cache", { "http-req" }, function(txn)
   local key = parse_key(step.key)
   if not is_plain_read(txn, headers) or not fits(txn) then return end
   if is_excluded(txn, step.paths) or is_personal(headers, key) then return end
+  -- The key and the excluded paths describe only one reading of a path.
+  if txn:get_var("txn.other_routes") or txn:get_var("txn.dot_segments") then return end
   -- A pod that is about to stop will close the listeners of the hops.
   if R.is_true(txn:get_var("proc.haptic.closing")) then return end
   if not R.has_endpoints(txn, "cache_shards") then

@@ -9,7 +9,8 @@ function R.request.count_body(context, step)
   local is_chunked = txn.f:req_fhdr("transfer-encoding")
   -- HTTP/2 and HTTP/3 can send a body without any header that announces it. An upgrade has none.
   if not is_chunked and (txn.f:fc_http_major() < 2 or txn.f:req_fhdr("upgrade")) then return end
-  R.set_var(txn, "txn.body_limit", step.limit)
+  -- A path with several readings must keep the limits of all their routes.
+  R.set_var(txn, "txn.body_limit", math.min(step.limit, txn:get_var("txn.body_limit") or step.limit))
   if is_chunked or R.has_word("POST PUT PATCH", txn.sf:method()) then R.set_var(txn, "txn.body_expected", 1) end
 end
 

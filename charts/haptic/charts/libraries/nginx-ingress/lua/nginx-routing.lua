@@ -110,8 +110,10 @@ local function run_round(context, state, steps)
   end
 end
 
+-- Dot segments could avoid a snippet's location, or climb out of its rewrite.
 local function run_phases(context, state)
   enter(context, state, state.value)
+  if context.txn:get_var("txn.ambiguous_path") and R.has_dot_segments(context.txn) then R.fail("dot_segment", 400) end
   for _ = 1, MAX_ROUNDS do
     state.location, state.needs_routing, state.matched_uri = nil, false, state.uri
     if not context.chain.named.nginx_server then return end
