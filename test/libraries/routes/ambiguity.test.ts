@@ -89,7 +89,9 @@ trafficSuite(
 
     both("an auth service decides, and only it names the user", async (get) => {
       assert.is((await get("external/@acme%2flib")).status, 401);
-      const { echo } = await get("external/@acme%2flib", { headers: { authorization: "Bearer good", "x-user": "root" } });
+      const { echo } = await get("external/@acme%2flib", {
+        headers: { authorization: "Bearer good", "x-user": "root" },
+      });
       assert.is(echo.headers["x-user"], "ann");
     });
 
@@ -99,10 +101,12 @@ trafficSuite(
     });
 
     both("a path with too many readings gets 400", (get) =>
-      expect(get, { "s3/a;b\\c%3Bd%5Ce%253Bf%255Cg/h;i%3Fj/k%253Fl": 400 }));
+      expect(get, { "s3/a;b\\c%3Bd%5Ce%253Bf%255Cg/h;i%3Fj/k%253Fl": 400 }),
+    );
 
     both("one route's client address header does not satisfy another's allow list", (get) =>
-      expect(get, { "header/@acme%2flib": 400 }, { headers: { "x-client": "127.0.0.9" } }));
+      expect(get, { "header/@acme%2flib": 400 }, { headers: { "x-client": "127.0.0.9" } }),
+    );
 
     test("the own route's filters do not satisfy another's guard, and a redirect to HTTPS applies", (context) =>
       expect(clientOf(context, "Ingress"), { "injects/@acme%2flib": 400, "insecure/@acme%2flib": 308 }));
@@ -125,10 +129,12 @@ trafficSuite(
         "npm/@acme/../open": 400,
         "s3/../etc": 400,
         "s3/a/..%2f..%2fetc": 400,
-      }));
+      }),
+    );
 
     both("a route that rewrites paths takes no dot segments", (get) =>
-      expect(get, { "rewritten/a/b": "/static/a/b", "rewritten/a/../b": 400, "rewritten/a/%2e/b": 400 }));
+      expect(get, { "rewritten/a/b": "/static/a/b", "rewritten/a/../b": 400, "rewritten/a/%2e/b": 400 }),
+    );
 
     test("dot segments avoid no snippet's rule and no redirect to HTTPS", (context) =>
       expect(clientOf(context, "Ingress"), {

@@ -21,6 +21,8 @@ const [web, large, h2c] = [
   await startBackend("large", { handle: sendsPage }),
   await startBackend("h2c", { h2c: true, handle: sendsPage }),
 ];
+const SESSION = [0, 1, 2].map((i) => `session_${i}=${"s".repeat(3900)}`);
+const refreshing = await startBackend("refreshing", { handle: (_, reply) => reply.setHeader("set-cookie", SESSION) });
 const refusing = await startBackend("refusing");
 refusing.server.close();
 
@@ -33,7 +35,7 @@ const numbered = (count, side) =>
   Array.from({ length: count }, (_, i) => `X-${side}-${i}: ${"v".repeat(5000)}`).join("\n");
 
 const objects = [
-  [web, large, refusing, { ...web, name: "tenant/web" }].map((backend) => workload(backend)),
+  [web, large, refreshing, refusing, { ...web, name: "tenant/web" }].map((backend) => workload(backend)),
   workload(h2c, { appProtocol: "kubernetes.io/h2c" }),
   service("empty"),
   site("plain"),
@@ -53,6 +55,9 @@ const objects = [
   ),
   site("overflow-out", { "response-set-header": numbered(4, "Out") }, undefined, "large"),
   site("overflow-in", { "request-set-header": numbered(4, "In") }),
+  ...["web", "large"].map((name) =>
+    site(`refresh-${name}`, { "auth-url": "http://refreshing.default.svc/" }, undefined, name),
+  ),
   site("empty", {}, undefined, "empty"),
   site("refusing", {}, undefined, "refusing"),
   site("denied", { "allowlist-source-range": "10.0.0.0/8" }),
@@ -109,6 +114,21 @@ trafficSuite(
       assert.is(await reasonFor(proxy, `/${api}-in`), "request_headers_too_large");
     });
 
+    both(
+      "an auth service's cookies beyond the reserve fit a small page, or fail with a reason",
+      async (get, context) => {
+        assert.equal((await get("refresh-web")).headers["set-cookie"], SESSION);
+        const { status, headers } = await get(`refresh-large/${context.api}-refresh`);
+        // They also fit if the headers of a large page arrive before its body.
+        if (status === 200) assert.equal(headers["set-cookie"].slice(1), SESSION);
+        else
+          assert.equal(
+            [status, await reasonFor(context.proxy, `/${context.api}-refresh`)],
+            [500, "response_headers_too_large"],
+          );
+      },
+    );
+
     both("the proxy's own answers to a gRPC call carry a gRPC status", async (get, context) => {
       const expected = { empty: "14", refusing: "14", unknown: "12", denied: "7", basic: "16", fixed: "2" };
       for (const [name, status] of Object.entries(expected))
@@ -116,12 +136,7 @@ trafficSuite(
           [name, await grpcCall(context, context.api, `${name}.test`)],
           [name, [200, "application/grpc", status, true]],
         );
-      assert.equal(await grpcCall(context, context.api, "plain.test", "/a/../b"), [
-        200,
-        "application/grpc",
-        "13",
-        true,
-      ]);
+      assert.equal(await grpcCall(context, context.api, "plain.test", "/../b"), [200, "application/grpc", "13", true]);
       assert.match((await get("empty")).body, "The service is unavailable");
     });
 

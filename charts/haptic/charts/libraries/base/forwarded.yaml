@@ -12,9 +12,22 @@ templateSnippets:
           http-request del-header {{ prefix }} -m beg
       {% end %}
 
+  util-forwarded-address:
+    template: |
+      {%- import "util-escape" for Quote -%}
+      {%%
+        // The sample of an address in a header, counted from its end. Some load balancers append the client's port,
+        // as in [2001:db8::7]:4711.
+        var ForwardedAddress = func(header string, position int) string {
+          const withoutPort = `regsub('^(?|\[(.*)\]|([0-9.]+))(:[0-9]+)?$','\1')`
+          return Quote(sprintf("req.hdr(%s,-%d),%s,ipmask(32,128)", header, position, withoutPort))
+        }
+      %%}
+
   # The client is the last address in X-Forwarded-For that is not a trusted proxy. Up to four hops are followed.
   frontend-client-address:
     template: |
+      {% import "util-forwarded-address" for ForwardedAddress %}
       {% if extraContext.trustedProxies %}
           {% for network in extraContext.trustedProxies %}
           acl trusted_source src {{ network }}
@@ -25,44 +38,51 @@ templateSnippets:
           http-request set-var(txn.scheme) req.hdr(x-forwarded-proto,-1),lower if via_proxy valid_proto
           {% condition := "trusted_source" %}
           {% for hop := 1; hop <= 4; hop++ %}
-          {% condition += " { req.hdr_ip(x-forwarded-for,-" + hop + ") -m found }" %}
-          http-request set-src req.hdr_ip(x-forwarded-for,-{{ hop }}) if {{ condition }}
+          {% address := ForwardedAddress("x-forwarded-for", hop) %}
+          http-request set-src {{ address }} if {{ condition }}
+          {% condition += " { " + address + " -m found }" %}
           {% end %}
       {% end %}
 
   frontend-forwarded-headers:
     template: |
       {% modes := render_glob "forwarded-for-mode-*" %}
+      {% const noGuard = " # haptic:no-guard" %}
       {% proxied := len(extraContext.trustedProxies) > 0 %}
       {% if proxied or strip(modes) != "" %}
           {% if proxied %}
           http-request set-var(txn.xff_mode) str(append) if via_proxy
           {% end %}
       {{ modes }}
-          acl keep_xff var(txn.xff_mode) -m str append ifmissing ignore
-          http-request del-header X-Forwarded-For unless keep_xff
-          http-request set-var(req.peer) var(txn.proxy_address)
-          http-request set-var(req.peer,ifnotset) src
-          acl ignore_xff var(txn.xff_mode) -m str ignore
-          acl xff_if_missing var(txn.xff_mode) -m str ifmissing
-          acl has_xff req.fhdr_cnt(x-forwarded-for) gt 0
-          http-request add-header X-Forwarded-For %[var(req.peer)] unless ignore_xff || xff_if_missing has_xff
+          acl keep_xff var(txn.xff_mode) -m str append ifmissing ignore{{ noGuard }}
+          http-request del-header X-Forwarded-For unless keep_xff{{ noGuard }}
+          http-request set-var(req.peer) var(txn.proxy_address){{ noGuard }}
+          http-request set-var(req.peer,ifnotset) src{{ noGuard }}
+          acl ignore_xff var(txn.xff_mode) -m str ignore{{ noGuard }}
+          acl xff_if_missing var(txn.xff_mode) -m str ifmissing{{ noGuard }}
+          acl has_xff req.fhdr_cnt(x-forwarded-for) gt 0{{ noGuard }}
+          {% const skipsPeer = "ignore_xff || xff_if_missing has_xff" %}
+          http-request add-header X-Forwarded-For %[var(req.peer)] unless {{ skipsPeer }}{{ noGuard }}
           # Many applications read only one header line.
           {% joined := `"%[req.fhdr(x-forwarded-for,1)], %[req.fhdr(x-forwarded-for,2)]"` %}
-          http-request set-header X-Forwarded-For {{ joined }} if { req.fhdr_cnt(x-forwarded-for) eq 2 }
+          http-request set-header X-Forwarded-For {{ joined }} if { req.fhdr_cnt(x-forwarded-for) eq 2 }{{ noGuard }}
       {% else %}
-          http-request set-header X-Forwarded-For %[src]
+          http-request set-header X-Forwarded-For %[src]{{ noGuard }}
       {% end %}
           http-request set-header X-Real-IP %[src]
           http-request set-header X-Forwarded-Proto %[var(txn.scheme)]
+          # Behind a node port, only the Host header has the port that the client used.
+          acl host_has_port req.fhdr(host),port_only -m int 1:65535
       {% if proxied %}
           acl has_forwarded_host req.fhdr(x-forwarded-host) -m found
           http-request set-header X-Forwarded-Host %[req.fhdr(host)] unless via_proxy has_forwarded_host
           # Only the proxy knows which port the client used.
           http-request set-header X-Forwarded-Port %[var(txn.listener_port)] unless via_proxy
+          http-request set-header X-Forwarded-Port %[req.fhdr(host),port_only] if !via_proxy host_has_port
           http-request del-header Forwarded unless via_proxy
       {% else %}
           http-request set-header X-Forwarded-Host %[req.fhdr(host)]
           http-request set-header X-Forwarded-Port %[var(txn.listener_port)]
+          http-request set-header X-Forwarded-Port %[req.fhdr(host),port_only] if host_has_port
           http-request del-header Forwarded
       {% end %}

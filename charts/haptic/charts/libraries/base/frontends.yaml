@@ -55,10 +55,14 @@ templateSnippets:
   frontend-request:
     template: |
       {# Sets the variables that routing and filters read. #}
+          # HTTP/1.0 may name the host only in the URI (RFC 9112, section 3.2.2).
+          acl names_host url_reg -i '^https?://[-.:\w\[\]]+([/?]|$)'
+          http-request set-header Host %[url,field(3,/?)] if !{ req.fhdr(host) -m found } names_host
           http-request set-var(txn.host) req.fhdr(host),host_only,rtrim(.)
           http-request set-var(txn.scheme) ssl_fc,iif(https,http)
           acl grpc var(txn.grpc) -m found
           http-request set-var(txn.grpc) int(1) if { req.fhdr(content-type) -m beg application/grpc }
+          http-request set-var(txn.expects_continue) int(1) if { req.fhdr(expect) -m found } { fc_http_major 1 }
       {{ render "frontend-reserved-headers" }}
       {{- on_own_lines(render_glob "frontend-routing-listener-port-*") }}
       {{ render "frontend-client-address" }}

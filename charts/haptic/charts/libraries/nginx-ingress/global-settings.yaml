@@ -42,9 +42,9 @@ templateSnippets:
   # Without the header, the client is the proxy itself: X-Forwarded-For must not count instead.
   frontend-extra-010-nginx-client-address:
     template: |
-      {% import "util-escape" for Quote %}
+      {% import "util-forwarded-address" for ForwardedAddress %}
       {% if extraContext.nginxIngress.forwardedForHeader and extraContext.trustedProxies %}
-          {% address := Quote("req.hdr_ip(" + extraContext.nginxIngress.forwardedForHeader + ",-1)") %}
+          {% address := ForwardedAddress(extraContext.nginxIngress.forwardedForHeader, 1) %}
           http-request set-src var(txn.proxy_address) if via_proxy
           http-request set-src {{ address }} if via_proxy { {{ address }} -m found }
       {% end %}
