@@ -88,7 +88,7 @@ async function reissue(secret, host, daysAgo) {
 }
 
 function fault(title, inject, codes, pattern) {
-  test(title, async () => {
+  test(`doctor reports ${title}`, async () => {
     const repair = await inject();
     try {
       assert.match(await expectCodes(codes), pattern);

@@ -30,7 +30,7 @@ const { status } = spawnSync(process.execPath, [runner, join(import.meta.dirname
     HAPTIC_CHANGES: String(changes),
     HAPTIC_SEED: values.seed,
     HAPTIC_REPORT: report,
-    ...(values.version !== undefined && { HAPTIC_VERSION: values.version }),
+    ...(values.version !== undefined && { HAPTIC_TEST_HAPROXY: values.version }),
   },
 });
 process.stdout.write(readFileSync(report));

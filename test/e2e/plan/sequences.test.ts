@@ -13,7 +13,7 @@ import { testSeed } from "../../support/tier.ts";
 
 const CHANGES = Number(process.env["HAPTIC_CHANGES"] ?? 80);
 const SEED = testSeed(20_261_130);
-const ONLY = process.env["HAPTIC_VERSION"];
+const ONLY = process.env["HAPTIC_TEST_HAPROXY"];
 /** Compare with a freshly started HAProxy every 50 changes, and at least twice. */
 const COMPARISONS = Math.max(2, Math.ceil(CHANGES / 50));
 /** A file for progress messages, because the test runner shows only the output of failed tests. */

@@ -23,7 +23,7 @@ const parts: Parts = {
 const listening = await startTargets(parts.targets.addresses, parts.targets.ports);
 const rigs: Rig[] = [];
 /** The only HAProxy version to test. By default, all three run. */
-const ONLY = process.env["HAPTIC_VERSION"];
+const ONLY = process.env["HAPTIC_TEST_HAPROXY"];
 
 const beginning = () => {
   const model = startModel(parts.material, parts.targets);
