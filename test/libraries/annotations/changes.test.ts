@@ -71,6 +71,7 @@ test("options allow references, ignore annotations and add a dialect", async () 
 for (const version of ["3.0", "3.4"]) {
   test(`values and pods change without a reload on HAProxy ${version}`, async () => {
     const live = allDialects({ version }).put(service("web"), pods(1), site("plain", {}), site("a", {}));
+    live.put(service("next"), site("next", {}, "next"));
     live.put(site("tuned", nginx({ "proxy-read-timeout": 5, "limit-rps": 1 })));
     live.put(
       site(
@@ -98,7 +99,7 @@ for (const version of ["3.0", "3.4"]) {
       annotate({ "auth-secret": "users", "limit-rps": 7, "auth-url": "http://$host/auth" }),
       opaque("users", { auth: "user:{PLAIN}first" }),
       opaque("users", { auth: "user:{PLAIN}second" }),
-      ingress("canary", { "a.test/": "web" }, {}, nginx({ canary: true, "canary-weight": 5 })),
+      ingress("canary", { "a.test/": "next" }, {}, nginx({ canary: true, "canary-weight": 5 })),
       site("tuned", nginx({ "proxy-read-timeout": 9, "limit-rps": 2 })),
       pods(2, 3),
       annotate({}),
