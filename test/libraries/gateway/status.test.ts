@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
-import { endpointSlice, issue, secret, service } from "../harness/index.ts";
+import { endpointSlice, issue, reasons, secret, service } from "../harness/index.ts";
 import {
   backendRef,
   certificates,
@@ -89,6 +89,52 @@ test("an unknown section and a missing port are reported", async () => {
   const rendered = await renderWith(edge, route("web", [{ backendRefs: [{ name: "web" }] }], { parentRefs }));
   assert.match(rendered.events.join("\n"), "NoMatchingParent HTTPRoute default/web: Not attached to Gateway edge");
   assert.match(statusOf(rendered, "HTTPRoute", "web").parents[0].conditions[1].message, "needs a port");
+});
+
+test("a route that an older one displaces on all its listeners gets an Event", async () => {
+  const two = gateway("edge", [
+    http,
+    listener("other", "HTTP", 81),
+    listener("tcp", "TCP", 82),
+    listener("tls", "TLS", 83, { tls: { mode: "Passthrough" } }),
+  ]);
+  const headers = ["a", "b"].map((name) => ({ name, value: "1" }));
+  const plain = [{ backendRefs: [backendRef("web")] }];
+  const routes = [
+    route("redirect", [rule("/partly", "web")], { parentRefs: [{ name: "edge", sectionName: "http" }] }),
+    route("older", [rule("/", "web"), rule("/", "web"), rule({ headers }, "web"), rule("/partly", "web")]),
+    route("same", [rule("/", "web")]),
+    route("reordered", [rule({ headers: headers.toReversed() }, "web")]),
+    route("narrower", [rule({ method: "GET" }, "web")]),
+    route("elsewhere", [rule("/", "web")], { hostnames: ["other.test"] }),
+    ...["GRPCRoute", "TLSRoute", "TCPRoute"].flatMap((kind) => ["a", "b"].map((name) => route(name, plain, {}, kind))),
+  ];
+  const rendered = await renderWith(two, routes);
+  assert.equal(
+    routes
+      .map(({ kind, metadata }) => `${kind} default/${metadata.name}`)
+      .filter((object) => reasons(rendered, object).includes("RouteConflict")),
+    [
+      "HTTPRoute default/same",
+      "HTTPRoute default/reordered",
+      "GRPCRoute default/b",
+      "TLSRoute default/b",
+      "TCPRoute default/b",
+    ],
+  );
+  assert.match(rendered.events.join("\n"), "default/same: spec.rules[0]: HTTPRoute/default/older has the same");
+});
+
+test("a BackendTLSPolicy for a port that its Service lacks is not accepted", async () => {
+  const policy = resource("BackendTLSPolicy", "typo", {
+    targetRefs: [{ group: "", kind: "Service", name: "web", sectionName: "htps" }],
+    validation: { hostname: "web.test", wellKnownCACertificates: "System" },
+  });
+  const rendered = await renderWith(edge, route("web", [rule("/", "web")]), policy);
+  assert.equal(reasons(rendered, "BackendTLSPolicy default/typo"), ["TargetNotFound"]);
+  assert.equal(statusOf(rendered, "BackendTLSPolicy", "typo").ancestors.map(problems), [
+    "Accepted=False/TargetNotFound ResolvedRefs=False/TargetNotFound",
+  ]);
 });
 
 test("a route's status stays within the CRD's limits", async () => {

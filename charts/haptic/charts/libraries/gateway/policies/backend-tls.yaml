@@ -61,21 +61,41 @@ templateSnippets:
         shared.Publish("policies", ObjectKey(object), policy)
         for _, target := range targets {
           shared.PublishRanked("targets", target, AgeRank(object), policy)
+          shared.Publish("targeted-services", join(split(target, "/")[:2], "/"), true)
         }
       -%%}
 
   status-patches-530-gateway-backend-tls:
     requires: [gatewayClasses, gateways, referenceGrants, backendTLSPolicies]
-    incremental: {source: backendTLSPolicies, consumes: [gateway-backend-tls, routes], effects: [statusPatch]}
+    incremental:
+      source: backendTLSPolicies
+      consumes: [gateway-backend-tls, routes]
+      effects: [recordEvent, statusPatch]
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%%-
         const maxAncestors = 16
         policy, _ := shared.Select("gateway-backend-tls", "policies", ObjectKey(item))
-        rejected := policy.rejected
-        users := map[string]bool{}
+        rejected, unresolved := policy.rejected, policy.unresolved
+        users, missing := map[string]bool{}, 0
         for _, target := range policy.targets {
+          parts := split(target, "/")
+          var service any = resources.services.GetSingle(parts[0], parts[1])
+          if service and parts[2] != "" and map_extract(toSlice(service.spec.ports), "name") not contains parts[2] {
+            message := "The Service " + parts[1] + " has no port named " + toJSON(parts[2])
+            recordEvent(item, "TargetNotFound", message + ", so this policy does not apply to it. Check sectionName.")
+            unresolved = fallback(unresolved, Problem("TargetNotFound", message))
+            missing++
+            if missing == len(policy.targets) {
+              rejected = fallback(rejected, Problem("TargetNotFound", message))
+            }
+            // Every Gateway that uses the Service may have been meant.
+            for _, gateway := range shared.SelectValues("routes", "gateway-users/" + parts[0] + "/" + parts[1] + "/") {
+              users[gateway] = true
+            }
+            continue
+          }
           if winner, _ := shared.Select("gateway-backend-tls", "targets", target); winner.key != policy.key {
             rejected = Problem("Conflicted", "The older " + winner.key + " has the same target")
           }
@@ -93,7 +113,7 @@ templateSnippets:
             "controllerName": controllerName,
             "conditions": []any{
               Condition(item, "Accepted", rejected),
-              Condition(item, "ResolvedRefs", policy.unresolved),
+              Condition(item, "ResolvedRefs", unresolved),
             },
           })
         }

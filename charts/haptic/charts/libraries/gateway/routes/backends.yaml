@@ -91,12 +91,16 @@ templateSnippets:
 
         // A policy for the port overrides one for the whole Service.
         var tlsPolicy = func(attachment Attachment, target Reference, portName string) any {
+          service := target.Namespace + "/" + target.Name
+          _, isTargeted := shared.Select("gateway-backend-tls", "targeted-services", service)
+          if not isTargeted or attachment.Listener.mode == "Passthrough" {
+            return nil
+          }
           var policy any
           for _, section := range []string{"", portName} {
-            key := target.Namespace + "/" + target.Name + "/" + section
-            candidate, found := shared.Select("gateway-backend-tls", "targets", key)
-            if found and attachment.Listener.mode != "Passthrough" {
-              shared.Publish("gateway-users/" + key, attachment.Gateway.key, attachment.Gateway.key)
+            key := service + "/" + section
+            shared.Publish("gateway-users/" + key, attachment.Gateway.key, attachment.Gateway.key)
+            if candidate, found := shared.Select("gateway-backend-tls", "targets", key); found {
               policy = candidate
             }
           }

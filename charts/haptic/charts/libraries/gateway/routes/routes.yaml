@@ -6,6 +6,7 @@ templateSnippets:
       {%- import "util-gateway" -%}
       {%- import "util-gateway-attach" -%}
       {%- import "util-gateway-backends" for ErrorBackend, IsStreamRoute -%}
+      {%- import "util-gateway-claims" for ClaimMatches -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
       {%- import "util-gateway-filters" for RuleAction -%}
       {%- import "util-gateway-hostnames" for HostEntry -%}
@@ -66,6 +67,7 @@ templateSnippets:
               return match.Error, false
             }
           }
+          ClaimMatches(route, attachments, position, matches)
           invalid, missing := RuleError(rule), ""
           id := toLower(ObjectKey(route)) + "/" + position
           for _, attachment := range attachments {

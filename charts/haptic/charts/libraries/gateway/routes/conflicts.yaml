@@ -1,0 +1,75 @@
+# The oldest route serves a match that several routes have. Gateway API has no condition for the others, so they get
+# an Event.
+templateSnippets:
+  util-gateway-claims:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-attach" for Attachment -%}
+      {%- import "util-gateway-matches" for Match -%}
+      {%- import "util-names" for AgeRank -%}
+      {%%
+        // Claims the matches of a route's rule for each hostname, on all listeners that serve it.
+        var ClaimMatches = func(route any, attachments []Attachment, position int, matches []*Match) {
+          claims := map[string][]string{}
+          for _, match := range matches {
+            conditions := join(sort_strings(split(match.Conditions, "!")), "!")
+            for _, attachment := range attachments {
+              for _, hostname := range attachment.Hostnames {
+                subject := join([]string{route.kind, hostname, match.Marker + match.Path, conditions}, " ")
+                key := sha256(attachment.Listener.id + subject)[:24]
+                shared.PublishRanked("gateway-matches", key, AgeRank(route), ObjectKey(route))
+                claims[subject] = append(claims[subject], key)
+              }
+            }
+          }
+          record := map[string]any{"position": position, "claims": keys(claims) | map(subject => claims[subject])}
+          shared.Publish("gateway-claims/" + ObjectKey(route), tostring(position), record)
+        }
+      %%}
+
+  status-patches-520-gateway-http-conflicts:
+    requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
+    incremental: {source: httpRoutes, consumes: [routes], effects: [recordEvent]}
+    # A redirect on the HTTP listener may leave a route only the HTTPS one, so a match must be lost on all listeners.
+    template: &report |
+      {%%-
+        var route any = item
+        prefix := route.kind + "/" + route.metadata.namespace + "/"
+        own := prefix + route.metadata.name
+        winnerOf := func(key string) string {
+          winner, _ := shared.Select("routes", "gateway-matches", key)
+          return tostring(winner)
+        }
+        for _, rule := range shared.SelectValues("routes", "gateway-claims/" + own) {
+          for _, claim := range rule.claims {
+            winners := toStringSlice(claim) | map(key => winnerOf(key))
+            if winners contains own {
+              continue
+            }
+            // A dry run must not reveal the objects of other namespaces.
+            other := "another route"
+            if renderMode != "admission" or hasPrefix(winners[0], prefix) {
+              other = winners[0]
+            }
+            message := "spec.rules[%v]: %s has the same host and match, and the oldest route wins. Remove one."
+            recordEvent(route, "RouteConflict", sprintf(message, rule.position, other))
+            break
+          }
+        }
+      -%%}
+
+  status-patches-521-gateway-grpc-conflicts:
+    requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes]
+    incremental: {source: grpcRoutes, consumes: [routes], effects: [recordEvent]}
+    template: *report
+
+  status-patches-522-gateway-tls-conflicts:
+    requires: [gatewayClasses, gateways, referenceGrants, tlsRoutes]
+    incremental: {source: tlsRoutes, consumes: [routes], effects: [recordEvent]}
+    template: *report
+
+  status-patches-523-gateway-tcp-conflicts:
+    requires: [gatewayClasses, gateways, referenceGrants, tcpRoutes]
+    incremental: {source: tcpRoutes, consumes: [routes], effects: [recordEvent]}
+    template: *report
