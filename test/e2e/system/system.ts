@@ -120,7 +120,10 @@ export class System {
   submit(object): Promise<string> {
     const resource = `${object.kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
     const target = { apiVersion: object.apiVersion, resource, namespace: object.metadata.namespace };
-    return this.client.apply(target, object, { fieldManager: "tenant", force: true }).then(() => "admitted", String);
+    // The field manager is that of `put`, so that a field which the object no longer has is removed.
+    return this.client
+      .apply(target, object, { fieldManager: "haptic-dev", force: true })
+      .then(() => "admitted", String);
   }
 
   async addPod(): Promise<void> {
@@ -197,8 +200,8 @@ export class System {
     await Promise.all([this.startReplica("a"), this.startReplica("b")]);
   }
 
-  /** Blocks the controllers' `haproxy -c` while `work` runs: all checks, or those of the full configuration. */
-  async withChecksHeld(work: () => Promise<unknown>, which: "all" | "full" = "all"): Promise<void> {
+  /** Blocks the controllers' `haproxy -c` while `work` runs, except admission's. A search uses reduced checks. */
+  async withChecksHeld(work: () => Promise<unknown>, which: "all" | "full" | "reduced" = "all"): Promise<void> {
     const file = join(this.root, `hold-${which}`);
     writeFileSync(file, "");
     await work().finally(() => rmSync(file));
@@ -264,9 +267,10 @@ export class System {
   }
 
   #writeCheckWrapper(): void {
-    // A check of the full configuration has a niceness of 19.
-    const isHeld = `[ -e ${this.root}/hold-all ] || { [ -e ${this.root}/hold-full ] && [ "$(nice)" = 19 ]; }`;
-    const wait = `for _ in $(seq 1200); do ${isHeld} || break; sleep 0.1; done`;
+    // A check of the full configuration has a niceness of 19. Admission passes the configuration through a pipe.
+    const kind = `$([ "$(nice)" = 19 ] && echo full || echo reduced)`;
+    const isHeld = `[ -e ${this.root}/hold-all ] || [ -e "${this.root}/hold-${kind}" ]`;
+    const wait = `case "$*" in *.pipe) ;; *) for _ in $(seq 1200); do ${isHeld} || break; sleep 0.1; done ;; esac`;
     writeFileSync(join(this.root, "haproxy"), `#!/bin/sh\n${wait}\nexec ${this.#binary} "$@"\n`, { mode: 0o755 });
   }
 

@@ -1,0 +1,26 @@
+// runner: limit 7200 s
+/**
+ * Tenants make ordinary edits while a reload is pending, a search or slow check runs, the leader changes or a pod lags.
+ * Every response must fit the cluster's states since the pods last settled. `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds.
+ */
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { missingHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { haproxyVersions, isFullTier } from "../../support/tier.ts";
+import { runTransitions } from "./transitions/run.ts";
+
+const [first, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? (isFullTier ? "1-40" : "1-2")).split("-").map(Number);
+
+for (const version of haproxyVersions.slice(0, 2)) {
+  const test = needing(base, missingHaproxy(version));
+  for (let seed = first; seed <= last; seed++) {
+    test(`seed ${seed} on HAProxy ${version}: no edit opens a guarded URL or interrupts a served one`, async () => {
+      const { violations, writes, responses } = await runTransitions(seed, version);
+      assert.ok(writes >= 25 && responses > 2_000, `only ${writes} writes and ${responses} responses`);
+      if (violations.length > 0) throw new Error(violations.join("\n"));
+    });
+  }
+}
+
+base.run();

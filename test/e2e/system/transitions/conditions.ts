@@ -1,0 +1,103 @@
+/** What can be under way while tenants edit. Each condition fails if it could not be brought about. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { awaitAnswers } from "../answers.ts";
+import { ingress, secret, tlsSecret, WITH_TLS, workload } from "../objects.ts";
+import { eventually, type System } from "../system.ts";
+import type { Pick } from "./edits.ts";
+import type { Recording } from "./recording.ts";
+import { OFFICE } from "./site.ts";
+
+/** Runs the edits of a round. `before` is called ahead of each edit. */
+export type Edits = (before?: (index: number) => Promise<void>) => Promise<void>;
+type Condition = (recording: Recording, edits: Edits, pick: Pick) => Promise<void>;
+
+/** An edit may be held until a check has finished, so its own site may answer 503. */
+export const HOLDING_CONDITIONS = ["search", "failover", "lateError"];
+
+const CERTIFICATES = ["one", "two"];
+
+let passwords = 0;
+/** HAProxy reads bcrypt hashes only when it reloads. */
+const nextPassword = () => secret("noisy", "users", { auth: `ann:$2y$04$${String(++passwords).padStart(53, "a")}` });
+
+const lateIngress = (settings = {}, spec = {}) => ingress("late", "site", ["/"], settings, spec);
+
+/** The objects of the tenants that bring the conditions about. */
+export const conditionObjects = () => [
+  ...["noisy", "late"].flatMap(workload),
+  nextPassword(),
+  ingress("noisy", "site", ["/"], { "auth-secret": "users" }),
+  ...CERTIFICATES.map((name) =>
+    ingress("noisy", name, ["/"], {}, { host: `${name}.test`, tls: [{ secretName: name }] }),
+  ),
+  lateIngress(),
+];
+
+async function hasPendingReload({ pods }: System): Promise<boolean> {
+  // A lagging pod's agent does not respond.
+  const states = await Promise.allSettled(pods.map(({ client }) => client.state()));
+  return states.some((state) => state.status === "fulfilled" && state.value.reload_pending_at);
+}
+
+export const CONDITIONS: Record<string, Condition> = {
+  pendingReload: ({ system }, edits) =>
+    edits(async () => {
+      await eventually("a reload is pending", async () => {
+        if (await hasPendingReload(system)) return true;
+        system.put(nextPassword());
+        await sleep(100);
+        return false;
+      });
+    }),
+
+  async search({ system }, edits) {
+    // HAProxy reports one bad certificate at a time, so finding the second needs a check.
+    const weak = await Promise.all(CERTIFICATES.map((name) => tlsSecret("noisy", name, { name, isWeak: true })));
+    await system.withChecksHeld(async () => {
+      system.put(...weak);
+      await eventually("the search has started", () => system.isSearching());
+      await edits();
+    }, "reduced");
+    await eventually("the search has ended", async () =>
+      (await system.quarantined()).some((name) => name.startsWith("Secret noisy/")),
+    );
+    for (const object of weak) system.remove(object);
+  },
+
+  slowCheck: ({ system }, edits) => system.withChecksHeld(() => edits(), "full"),
+
+  /** An edit adds a guard, and becomes invalid when its certificate arrives before the slow check has seen it. */
+  lateError: (recording, edits) =>
+    recording.system.withChecksHeld(async () => {
+      const write = { site: "late", cause: "lateError", isDeletion: false };
+      const edited = lateIngress({ "allowlist-source-range": OFFICE.range, "ssl-ciphers": "NOSUCH" }, WITH_TLS);
+      await recording.write({ ...write, object: edited }, 0);
+      await awaitAnswers(recording.system, { "late.test/": 403 });
+      await recording.write({ ...write, object: await tlsSecret("late", "issued"), isBreaking: true }, 0);
+      await edits();
+    }, "full"),
+
+  async failover({ system }, edits, pick) {
+    const { name } = await system.leader();
+    const [at, how] = [pick([1, 3, 5]), pick(["terminate", "terminate", "kill"] as const)];
+    await edits(async (index) => {
+      if (index === at) await system.stopReplica(name, how);
+    });
+    if (system.replicas.has(name)) throw new Error("the leader was not stopped");
+  },
+
+  async lag({ system }, edits, pick) {
+    const pod = pick(system.pods);
+    await pod.agent().close();
+    await edits().finally(() => pod.startAgent());
+  },
+};
+
+/** The conditions of each round. The first of a pair is brought about first, and ends last. */
+export const ROUNDS: readonly (readonly (readonly string[])[])[] = [
+  [["pendingReload"]],
+  [["search"]],
+  [["lateError"], ["slowCheck"], ["slowCheck", "pendingReload"]],
+  [["failover"], ["failover", "pendingReload"], ["search", "failover"], ["slowCheck", "failover"]],
+  [["lag"], ["lag", "pendingReload"], ["search", "lag"]],
+];

@@ -1,0 +1,45 @@
+/** The requests that clients repeat: each path of a site with each combination of credentials. */
+import { send } from "../../../libraries/harness/index.ts";
+import { OFFICE, type Site, TOKENS } from "./site.ts";
+
+export interface Probe {
+  /** `HOST/PATH`. */
+  readonly url: string;
+  readonly name: string;
+  /** The site whose edits can change the answer. */
+  readonly site: string;
+  /** False for credentials that a rotation revokes. */
+  readonly isPermanent: boolean;
+  readonly request: Parameters<typeof send>[1];
+}
+
+/** The name of the backend that responded, else the status or the error. */
+export type Outcome = string | number | Error;
+
+const PATHS = ["/docs", "/admin", "/api/v1", "/api/v2"];
+const ALL = ["office", "apiKey", "jwt"];
+const SUBSETS = Array.from({ length: 8 }, (_, bits) => ALL.filter((_guard, index) => (bits >> index) & 1));
+const CREDENTIALS = [...SUBSETS.map((guards) => [guards, 0]), [ALL, 1], [ALL, 2]] as [string[], number][];
+
+export function probe(site: string, url: string, guards: string[], key: number, port?: number): Probe {
+  const [, host, path] = /^([^/]+)(.*)$/.exec(url)!;
+  const headers = {
+    ...(guards.includes("apiKey") && { "x-api-key": `key-${key}` }),
+    ...(guards.includes("jwt") && { authorization: `Bearer ${TOKENS[key]}` }),
+  };
+  const from = guards.includes("office") ? OFFICE.address : "127.0.0.1";
+  const name = `${url} with ${guards.join("+") || "nothing"}${key === 0 ? "" : ` (key ${key})`}`;
+  return { url, name, site, isPermanent: key === 0, request: { host, path, port, headers, from } };
+}
+
+export const probesOf = ({ name, host, api }: Site, gatewayPort: number): Probe[] =>
+  PATHS.flatMap((path) =>
+    CREDENTIALS.map(([guards, key]) => probe(name, host + path, guards, key, api === "gateway" ? gatewayPort : 8080)),
+  );
+
+/** Uses a new connection. */
+export const outcomeOf = (address: string, { request }: Probe): Promise<Outcome> =>
+  send(address, request).then(
+    ({ outcome }) => outcome,
+    (error: Error) => error,
+  );

@@ -1,0 +1,111 @@
+/** Makes edits on a running system while clients send requests, and records both for the check. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { HaproxyVersion } from "../../../support/parts.ts";
+import { awaitAnswers } from "../answers.ts";
+import { endpoints } from "../objects.ts";
+import { System, type SystemOptions } from "../system.ts";
+import { type Outcome, outcomeOf, type Probe } from "./probes.ts";
+
+/** State N of the cluster is the one after N writes. */
+export interface Write {
+  readonly site: string;
+  /** The edit that made this write. */
+  readonly cause: string;
+  readonly object: object;
+  readonly isDeletion: boolean;
+  /** The write makes an object invalid. */
+  readonly isBreaking?: boolean;
+}
+
+/** Equal responses are counted once. */
+export interface Response {
+  readonly probe: Probe;
+  readonly pod: number;
+  readonly outcome: Outcome;
+  /** The state in which the pods last settled, and the newest state before the response arrived. */
+  readonly from: number;
+  readonly to: number;
+  /** What was under way. */
+  readonly conditions: readonly string[];
+  count: number;
+}
+
+/** A system whose objects are all equally old, so that names decide conflicts in every run alike. */
+export class TestedSystem extends System {
+  #marks = 0;
+
+  constructor(version: HaproxyVersion, options: SystemOptions) {
+    const start = Date.now();
+    super({ version, now: () => start, ...options });
+  }
+
+  /** Waits until the controller has seen all writes so far, by sending another one after them. */
+  async catchUp(): Promise<void> {
+    const color = ++this.#marks % 2 === 0 ? "blue" : "green";
+    this.put(endpoints("marker", color));
+    await awaitAnswers(this, { "marker.test/": color });
+  }
+}
+
+export class Recording {
+  readonly system: TestedSystem;
+  readonly writes: Write[] = [];
+  readonly responses = new Map<string, Response>();
+  conditions: readonly string[] = [];
+  #probes: readonly Probe[] = [];
+  #settled = 0;
+  #clients: Promise<void>[] = [];
+  #isRunning = true;
+
+  constructor(system: TestedSystem) {
+    this.system = system;
+  }
+
+  /** Starts a client for each pod. Every second request goes to the site that was edited last. */
+  startClients(probes: readonly Probe[]): void {
+    this.#probes = probes;
+    const bySite = Map.groupBy(probes, ({ site }) => site);
+    this.#clients = this.system.pods.map(async (_, pod) => {
+      for (let turn = 0; this.#isRunning; turn++) {
+        const recent = bySite.get(this.writes.at(-1)?.site ?? "") ?? probes;
+        await this.#request(pod, probes[turn % probes.length]!);
+        await this.#request(pod, recent[turn % recent.length]!);
+      }
+    });
+  }
+
+  async stopClients(): Promise<void> {
+    this.#isRunning = false;
+    await Promise.all(this.#clients);
+  }
+
+  /** Writes through the webhook, which must admit the object. */
+  async write(write: Write, pauseMs: number): Promise<void> {
+    this.writes.push(write);
+    if (write.isDeletion) this.system.remove(write.object);
+    else {
+      const result = await this.system.submit(write.object);
+      if (result !== "admitted") throw new Error(`${write.cause} of ${write.site}: ${result}`);
+    }
+    await sleep(pauseMs);
+  }
+
+  /** Waits for the system to settle. From then on, no answer of an earlier state is allowed. */
+  async settle(): Promise<void> {
+    await this.system.catchUp();
+    await this.system.settle();
+    [this.#settled, this.conditions] = [this.writes.length, []];
+    for (const probe of this.#probes) await Promise.all(this.system.pods.map((_, pod) => this.#request(pod, probe)));
+  }
+
+  async #request(pod: number, probe: Probe): Promise<void> {
+    const from = this.#settled;
+    const before = this.conditions;
+    const outcome = await outcomeOf(this.system.pods[pod]!.address, probe);
+    const [to, conditions] = [this.writes.length, before.length > 0 ? before : this.conditions];
+    const key = [probe.name, pod, String(outcome), from, to, conditions].join("|");
+    const response = this.responses.get(key) ?? { probe, pod, outcome, from, to, conditions, count: 0 };
+    response.count += 1;
+    this.responses.set(key, response);
+  }
+}

@@ -1,0 +1,103 @@
+/** Runs one seed: rounds of edits under conditions, then the reference, then the check. */
+import type { HaproxyVersion } from "../../../support/parts.ts";
+import { generator, whole } from "../../../support/random.ts";
+import { clusterObjects, gateway, ingress, workload } from "../objects.ts";
+import { describeViolations } from "./check.ts";
+import { conditionObjects, CONDITIONS, type Edits, ROUNDS } from "./conditions.ts";
+import { EDITS, type Pick } from "./edits.ts";
+import { probe, type Probe, probesOf } from "./probes.ts";
+import { Recording, TestedSystem } from "./recording.ts";
+import { replay } from "./reference.ts";
+import { Site } from "./site.ts";
+
+const RELOAD_INTERVAL_MS = 2_000;
+/** Short pauses let changes coalesce, and long ones deploy each alone. */
+const PAUSES_MS = [0, 20, 150, 250];
+
+const keyOf = ({ kind, metadata }): string => `${kind} ${metadata.namespace}/${metadata.name}`;
+
+function shuffle<T>(items: readonly T[], pick: Pick): T[] {
+  const rest = [...items];
+  return items.map(() => rest.splice(pick([...rest.keys()]), 1)[0]!);
+}
+
+/** Runs an edit, and writes the site's changed objects after each of its steps. Deletions come last. */
+async function applyEdit(recording: Recording, site: Site, cause: string, pick: Pick): Promise<void> {
+  const snapshot = () => new Map(site.objects().map((object) => [keyOf(object), JSON.stringify(object)]));
+  let before = snapshot();
+  for (const _ of EDITS[cause]!(site, pick)) {
+    const after = snapshot();
+    const changed = [...after].filter(([key, text]) => before.get(key) !== text);
+    const deleted = [...before].filter(([key]) => !after.has(key)).reverse();
+    for (const [key, text] of [...changed, ...deleted]) {
+      const write = { site: site.name, cause, object: JSON.parse(text), isDeletion: !after.has(key) };
+      await recording.write(write, pick(PAUSES_MS));
+    }
+    before = after;
+  }
+}
+
+/** Makes each kind of edit once, on a random site, under these conditions. */
+async function runRound(recording: Recording, sites: readonly Site[], names: readonly string[], pick: Pick) {
+  const { system } = recording;
+  const withConditions = (index: number, hooks: Parameters<Edits>[0][]): Promise<void> => {
+    if (index < names.length)
+      return CONDITIONS[names[index]!]!(recording, (hook) => withConditions(index + 1, [...hooks, hook]), pick);
+    return runEdits(hooks);
+  };
+  const runEdits = async (hooks: Parameters<Edits>[0][]): Promise<void> => {
+    for (const [index, cause] of shuffle(Object.keys(EDITS), pick).entries()) {
+      for (const hook of hooks) await hook?.(index);
+      await applyEdit(recording, pick(sites), cause, pick);
+    }
+  };
+  recording.conditions = names;
+  await withConditions(0, []);
+  for (const name of ["a", "b"]) if (!system.replicas.has(name)) await system.startReplica(name);
+  await recording.settle();
+}
+
+export interface Result {
+  readonly violations: readonly string[];
+  readonly writes: number;
+  readonly responses: number;
+}
+
+export async function runTransitions(seed: number, version: HaproxyVersion): Promise<Result> {
+  const random = generator(seed);
+  const pick: Pick = (items) => items[whole(random, items.length)]!;
+  const sites = [await Site.start("ann", "ingress"), await Site.start("bob", "gateway")];
+  sites.push(await Site.start("cat", pick(["ingress", "gateway"])));
+  const objects = [
+    ...(await clusterObjects()),
+    gateway(sites.map(({ name }) => name)),
+    ...sites.flatMap((site) => site.objects()),
+    ...conditionObjects(),
+    ...workload("marker"),
+    ingress("marker", "site", ["/"]),
+  ];
+  const rounds = shuffle(ROUNDS, pick).map((choices) => pick(choices));
+
+  const system = new TestedSystem(version, { reloadIntervalMs: RELOAD_INTERVAL_MS });
+  const recording = new Recording(system);
+  let probes: Probe[];
+  try {
+    await system.start(objects);
+    const port = await system.gatewayPort();
+    probes = [...sites.flatMap((site) => probesOf(site, port)), probe("late", "late.test/", [], 0)];
+    await recording.settle();
+    recording.startClients(probes);
+    for (const names of rounds) await runRound(recording, sites, names, pick);
+  } finally {
+    await recording.stopClients();
+    await system.close();
+  }
+
+  const { writes, responses } = recording;
+  const answers = await replay(version, objects, writes, probes);
+  return {
+    violations: describeViolations(responses.values(), answers, writes),
+    writes: writes.length,
+    responses: responses.values().reduce((sum, { count }) => sum + count, 0),
+  };
+}

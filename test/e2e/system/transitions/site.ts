@@ -1,0 +1,154 @@
+/** A tenant's routes on one host, as Ingresses or as HTTPRoutes with policies. It builds objects and predicts no answer. */
+import { generateKeyPairSync, sign } from "node:crypto";
+import { startBackend } from "../../../libraries/harness/index.ts";
+import { httpRoute, ingress, listenerPolicy, routePolicy, secret, service } from "../objects.ts";
+
+export const GUARDS = ["office", "apiKey", "jwt"] as const;
+export type Guard = (typeof GUARDS)[number];
+export type Api = "ingress" | "gateway";
+
+export const OFFICE = { range: "127.0.9.0/24", address: "127.0.9.9" };
+
+/** Credential 0 is always valid. Credentials 1 and 2 replace each other. */
+const keyPairs = [0, 1, 2].map(() => generateKeyPairSync("ec", { namedCurve: "P-256" }));
+export const TOKENS = keyPairs.map(({ privateKey }) => {
+  const text = [{ alg: "ES256" }, { sub: "ann" }].map((part) =>
+    Buffer.from(JSON.stringify(part)).toString("base64url"),
+  );
+  const signature = sign("sha256", Buffer.from(text.join(".")), { key: privateKey, dsaEncoding: "ieee-p1363" });
+  return [...text, signature.toString("base64url")].join(".");
+});
+
+/** Settings that change how a request is served, but not whether it is: annotations, policy fields and rule fields. */
+export const TUNINGS = [
+  [{}, {}],
+  [{ "timeout-server": "41s" }, { backend: { timeouts: { server: "41s" } } }],
+  [{ "timeout-tunnel": "2h" }, { backend: { timeouts: { tunnel: "2h" } } }],
+  [{ "timeout-connect": "7s", "timeout-queue": "9s" }, { backend: { timeouts: { connect: "7s", queue: "9s" } } }],
+  [{ retries: "2" }, {}, { retry: { attempts: 2 }, timeouts: { request: "20s" } }],
+  [{ "request-buffering": "true" }, { backend: { requestBuffering: true } }],
+  [{ "load-balance": "leastconn" }, { backend: { loadBalancing: "leastconn" } }],
+  [{ "rate-limit-rps": "100000" }, { rateLimit: { requests: 100_000, period: "1s" } }],
+] as const;
+
+export interface Route {
+  /** A leading `=` makes a path exact, and `~` a regular expression. Others are prefixes. */
+  paths: string[];
+  guards: Guard[];
+  service: "web" | "next";
+  /** An index into `TUNINGS`. */
+  tuning: number;
+}
+
+const PATH_TYPES = {
+  ingress: { "/": "Prefix", "=": "Exact", "~": "ImplementationSpecific" },
+  gateway: { "/": "PathPrefix", "=": "Exact", "~": "RegularExpression" },
+};
+const withoutMark = (path: string): string => path.replace(/^[=~]/, "");
+
+export class Site {
+  readonly name: string;
+  readonly api: Api;
+  readonly routes: Record<string, Route> = {
+    home: { paths: ["/"], guards: [], service: "web", tuning: 0 },
+    admin: { paths: ["/console", "/admin"], guards: ["apiKey"], service: "web", tuning: 0 },
+    staff: { paths: ["/staff"], guards: ["office"], service: "web", tuning: 0 },
+    api: { paths: ["/api/v1"], guards: ["jwt"], service: "web", tuning: 0 },
+  };
+  /** The guards of all routes: the host's defaults, or the listener's policy. */
+  sharedGuards: Guard[] = [];
+  sharedTuning = 0;
+  readonly rotations = { apiKey: 0, jwt: 0 };
+  /** Which of its two pods each Service has. */
+  readonly pods = { web: [0], next: [0] };
+  readonly #backends;
+
+  /** `name` is also the namespace. A backend's name is `SITE/SERVICE`. */
+  static async start(name: string, api: Api): Promise<Site> {
+    const start = (id) => Promise.all([0, 1].map(() => startBackend(`${name}/${id}`)));
+    return new Site(name, api, { web: await start("web"), next: await start("next") });
+  }
+
+  constructor(name: string, api: Api, backends) {
+    [this.name, this.api, this.#backends] = [name, api, backends];
+  }
+
+  get host(): string {
+    return `${this.name}${this.api === "gateway" ? ".gateway" : ""}.test`;
+  }
+
+  /** All objects, each after those that it refers to. */
+  objects(): object[] {
+    const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: this.name } };
+    const workloads = Object.keys(this.pods).flatMap((id) => [service(this.name, id), ...this.#slices(id)]);
+    return [namespace, ...workloads, ...(this.api === "ingress" ? this.#ingresses() : this.#httpRoutes())];
+  }
+
+  #slices(id: string): object[] {
+    return this.pods[id].map((index) => ({
+      apiVersion: "discovery.k8s.io/v1",
+      kind: "EndpointSlice",
+      metadata: { name: `${id}-${index}`, namespace: this.name, labels: { "kubernetes.io/service-name": id } },
+      addressType: "IPv4",
+      ports: [{ name: "http", port: this.#backends[id][index].port }],
+      endpoints: [{ addresses: ["127.0.0.1"], targetRef: { name: `${id}-${index}` } }],
+    }));
+  }
+
+  /** A policy's Secrets are immutable, so a rotation creates another one. */
+  #secretName(guard: "apiKey" | "jwt"): string {
+    return `${this.name}-${guard.toLowerCase()}${this.api === "gateway" ? `-${this.rotations[guard]}` : ""}`;
+  }
+
+  #secrets(namespace: string): object[] {
+    const valid = (guard) => [0, 1 + (this.rotations[guard] % 2)];
+    const keys = valid("apiKey").map((index) => `key-${index}\n`);
+    const pems = valid("jwt").map((index) => keyPairs[index]!.publicKey.export({ type: "spki", format: "pem" }));
+    return [
+      secret(namespace, this.#secretName("apiKey"), { keys: keys.join("") }),
+      secret(namespace, this.#secretName("jwt"), { "pubkey.pem": pems.join("") }),
+    ].map((object) => Object.assign(object, { immutable: this.api === "gateway" }));
+  }
+
+  #ingresses(): object[] {
+    const annotations = (guards: Guard[], tuning: number) => ({
+      ...(guards.includes("office") && { "allowlist-source-range": OFFICE.range }),
+      ...(guards.includes("apiKey") && { "api-key-secret": this.#secretName("apiKey") }),
+      ...(guards.includes("jwt") && { "jwt-secret": this.#secretName("jwt"), "jwt-algorithm": "ES256" }),
+      ...TUNINGS[tuning]![0],
+    });
+    const defaults = { "host-defaults": "true", ...annotations(this.sharedGuards, this.sharedTuning) };
+    const ingresses = Object.entries(this.routes).map(([name, { paths, guards, tuning, service: id }]) => {
+      const settings = { ...annotations(guards, tuning), "path-type": "regex" };
+      const object = ingress(this.name, name, paths.map(withoutMark), settings, { service: id });
+      object.spec.rules[0]!.http.paths.forEach((each, index) => (each.pathType = PATH_TYPES.ingress[paths[index]![0]]));
+      return object;
+    });
+    return [...this.#secrets(this.name), ingress(this.name, "defaults", ["/defaults"], defaults), ...ingresses];
+  }
+
+  #httpRoutes(): object[] {
+    const spec = (guards: Guard[], tuning: number) => {
+      const reference = (guard) => ({ secretRef: { name: this.#secretName(guard) } });
+      const authentication = {
+        ...(guards.includes("apiKey") && { apiKey: reference("apiKey") }),
+        ...(guards.includes("jwt") && { jwt: { ...reference("jwt"), algorithm: "ES256" } }),
+      };
+      return {
+        request: { allowedMethods: ["GET"] },
+        ...(guards.includes("office") && { sourceAddress: { allow: [OFFICE.range] } }),
+        ...(Object.keys(authentication).length > 0 && { authentication }),
+        ...TUNINGS[tuning]![1],
+      };
+    };
+    const routes = Object.entries(this.routes).flatMap(([name, { paths, guards, tuning, service: id }]) => {
+      const matches = paths.map((path) => ({ type: PATH_TYPES.gateway[path[0]], value: withoutMark(path) }));
+      return [
+        routePolicy(this.name, name, spec(guards, tuning)),
+        httpRoute(this.name, name, matches, { service: id, policy: name, ...TUNINGS[tuning]![2] }),
+      ];
+    });
+    const shared = listenerPolicy(this.name, spec(this.sharedGuards, this.sharedTuning));
+    return [...this.#secrets(this.name), ...this.#secrets("default"), shared, ...routes];
+  }
+}
