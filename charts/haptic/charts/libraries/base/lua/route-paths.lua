@@ -60,12 +60,19 @@ end
 
 function request.redirect_url(context, step) return R.redirect(step.status, R.expand(context, step.location)) end
 
+-- If a trusted proxy has changed the scheme, the listener's port is not the one that the client used.
+local function request_port(txn)
+  local scheme = txn:get_var("txn.scheme")
+  local is_translated = txn:get_var("txn.proxy_address") and (scheme == "https") ~= (txn.sf:ssl_fc() == "1")
+  return is_translated and DEFAULT_PORTS[scheme] or tostring(txn:get_var("txn.listener_port"))
+end
+
 -- An empty field keeps the request's value. A new scheme implies its default port.
 function request.redirect(context, step)
   local txn = context.txn
   local scheme = step.scheme ~= "" and step.scheme or txn:get_var("txn.scheme")
   local host = step.host ~= "" and step.host or txn:get_var("txn.host") or ""
-  local port = step.port ~= "" and step.port or DEFAULT_PORTS[step.scheme] or tostring(txn:get_var("txn.listener_port"))
+  local port = step.port ~= "" and step.port or DEFAULT_PORTS[step.scheme] or request_port(txn)
   local authority = port == DEFAULT_PORTS[scheme] and host or host .. ":" .. port
   return R.redirect(step.status, scheme .. "://" .. authority .. txn.sf:pathq())
 end
