@@ -1,9 +1,11 @@
 // runner: tier fast
 import { once } from "node:events";
+import { request } from "node:http";
 import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
+import { until } from "../../support/poll.ts";
 import { ingress, issue, secret, service, startBackend, explainedSuite, workload } from "../harness/index.ts";
 import {
   backendRef,
@@ -84,6 +86,7 @@ const objects = [
     filtered("/strip", filter("URLRewrite", { hostname: "inner.test", ...prefix("/") })),
     filtered("/literal", filter("URLRewrite", prefix("/%[src] #$1"))),
     filtered("/moved", filter("RequestRedirect", prefix("/new/"))),
+    filtered("/elsewhere", filter("RequestRedirect", { hostname: "new.test" })),
     filtered("/secure", filter("RequestRedirect", { scheme: "https", statusCode: 308 })),
     filtered(
       "/cors",
@@ -144,7 +147,7 @@ async function assertOutcomes(site, expected: Record<string, string | number>, o
 
 explainedSuite(
   "HTTP routes",
-  (version) => withGatewayClass({ version }).put(...objects),
+  (version) => withGatewayClass({ version, extraContext: { trustedProxies: ["127.0.0.9"] } }).put(...objects),
   (test) => {
     test("routes of one host merge: exact path, longest prefix, oldest route", (site) =>
       assertOutcomes(site, {
@@ -235,6 +238,43 @@ explainedSuite(
         ["PATCH small"],
       );
       assert.not.match(routeProblems(site.rendered, "filter.test"), "Accepted");
+    });
+
+    test("a body without a length is mirrored if it is small and ends soon", async ({ proxy, rendered }) => {
+      const [before, port] = [shadow.requests.length, podPort(rendered)];
+      const post = (more = {}) => {
+        const chunked = { host: "filter.test", "transfer-encoding": "chunked", ...more };
+        return request({ host: proxy.address, port, method: "POST", path: "/mirror", headers: chunked, agent: false });
+      };
+      const bodyOf = async (sent) => JSON.parse(await text((await once(sent, "response"))[0])).body;
+
+      const large = "x".repeat(100_000);
+      assert.is(await bodyOf(post().end(large)), large);
+      const open = post();
+      open.write("still ");
+      await once(a.server, "request");
+      assert.is(await bodyOf(open.end("open")), "still open");
+
+      assert.is(await bodyOf(post().end("chunked")), "chunked");
+      const expecting = post({ expect: "100-continue" });
+      assert.is(await bodyOf(expecting.on("continue", () => expecting.end("expected"))), "expected");
+      const session = connect(`http://${proxy.address}:${port}`);
+      const stream = session.request({ ":method": "POST", ":authority": "filter.test", ":path": "/mirror" });
+      await text(stream.end("frames")).finally(() => session.destroy());
+
+      await until("three copies", () => shadow.requests.length >= before + 3);
+      const copies = shadow.requests.slice(before).map(({ body }) => body);
+      assert.equal(copies.sort(), ["chunked", "expected", "frames"]);
+    });
+
+    test("a redirect behind a proxy that ends TLS omits the listener's port", async (site) => {
+      const location = async (from, scheme) => {
+        const options = { from, port: podPort(site.rendered, 8080), headers: { "x-forwarded-proto": scheme } };
+        return (await get(site, "filter.test/elsewhere", options)).headers.location;
+      };
+      assert.is(await location("127.0.0.9", "https"), "https://new.test/elsewhere");
+      assert.is(await location("127.0.0.9", "http"), "http://new.test:8080/elsewhere");
+      assert.is(await location("127.0.0.8", "https"), "http://new.test:8080/elsewhere");
     });
 
     test("filters follow the weighted choice, and an invalid backend keeps its share", async (site) => {

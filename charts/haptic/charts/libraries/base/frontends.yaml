@@ -34,12 +34,12 @@ templateSnippets:
       {{ render "frontend-routing" }}
       {{ render "frontend-dispatch" }}
 
-  # Binds named "quic" or "internal" are not behind the load balancer's PROXY protocol.
+  # Binds whose name starts with "quic" or is "internal" are not behind the load balancer's PROXY protocol.
   frontend-connection:
     template: |
       {{ render "frontend-client-limit" }}
       {% if extraContext.proxyProtocol.enabled %}
-          {% condition := "!{ so_name -m str quic internal }" %}
+          {% condition := "!{ so_name -m beg quic } !{ so_name -m str internal }" %}
           {% if extraContext.proxyProtocol.httpPort or extraContext.proxyProtocol.httpsPort %}
           {% condition = "{ so_name -m str proxied }" %}
           {% end %}

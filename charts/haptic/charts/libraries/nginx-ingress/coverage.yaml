@@ -259,7 +259,7 @@ templatingSettings:
           canary-weight-total: {doc: The default and the minimum are 100.}
           mirror-target:
             status: different
-            note: "Copies the request after rewrites, and only if its body has a known length of up to about 15 KiB."
+            note: "Copies the request after rewrites, and only if its body has up to about 15 KiB."
           mirror-host: {}
 
           stream-snippet: {feature: snippets, status: unsupported, note: Use a TCPRoute.}

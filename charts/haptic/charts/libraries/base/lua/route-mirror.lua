@@ -5,7 +5,8 @@ local R = Routes
 local MAX_IN_FLIGHT = 64
 local TIMEOUT_SECONDS = 5
 local GRPC_WAIT_MS, GRPC_POLL_MS = 20, 2
-local HAS_BODY = { POST = true, PUT = true, PATCH = true }
+-- The request waits with its copy, and its client may in turn be waiting for the pod.
+local STREAM_WAIT_MS, STREAM_POLL_MS = 500, 5
 local NOT_COPIED = {
   ["connection"] = true, ["content-length"] = true, ["expect"] = true, ["upgrade"] = true,
   ["transfer-encoding"] = true, ["x-haptic-mirror"] = true,
@@ -29,15 +30,28 @@ local function first_grpc_message(txn)
   end
 end
 
+-- wait-for-body would answer a stream that stays open with 408, and no other fetch tells whether a body has ended.
+local function streamed_body(txn)
+  local before
+  for _ = 0, STREAM_WAIT_MS, STREAM_POLL_MS do
+    if txn.sf:internal_htx_has_eom() == "1" then return txn.f:req_body() or "" end
+    -- Up to half of the buffer is reserved for headers.
+    local free = txn.f:internal_htx_free()
+    if free == before and free <= txn.f:internal_htx_size() // 2 then return nil end
+    before = free
+    core.msleep(STREAM_POLL_MS)
+  end
+end
+
 -- Returns nil unless the whole body is in HAProxy's buffer.
 local function complete_body(txn)
   if txn:get_var("txn.grpc") then return first_grpc_message(txn) end
-  local body = txn.f:req_body() or ""
   local length = tonumber(txn.sf:req_fhdr("content-length"))
   -- HTTP/2 and HTTP/3 can stream a body without any header that announces it.
-  local streamed = txn.f:req_fhdr("transfer-encoding")
-    or not length and txn.f:fc_http_major() > 1 and HAS_BODY[txn.sf:method()]
-  if not streamed and #body == (length or 0) then return body end
+  local may_stream = not length and txn.f:fc_http_major() > 1 and not txn.f:req_fhdr("upgrade")
+  if may_stream or txn.f:req_fhdr("transfer-encoding") then return streamed_body(txn) end
+  local body = txn.f:req_body() or ""
+  if #body == (length or 0) then return body end
 end
 
 local function send(request)

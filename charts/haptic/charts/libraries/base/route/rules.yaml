@@ -65,6 +65,10 @@ templateSnippets:
           http-request lua.route_filters if { var(txn.route_state) -m beg f u }
           http-request set-header Host %[var(txn.filters_host)] if { var(txn.filters_host) -m found }
           http-request wait-for-body time {{ extraContext.timeouts.client }} if mirrored !pending {{ hasBody }}
+          # This sends "100 Continue", without which the client would not start its chunked body.
+          {% expects := "{ var(txn.expects_continue) -m found }" %}
+          {% wait := "wait-for-body time " + extraContext.timeouts.client + " at-least 1" %}
+          http-request {{ wait }} if mirrored !pending {{ expects }}
           http-request lua.route_mirror if mirrored !pending
           acl edits_response var(txn.route_response) -m found
           http-response lua.route_response if edits_response

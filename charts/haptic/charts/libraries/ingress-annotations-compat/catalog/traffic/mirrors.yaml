@@ -9,7 +9,7 @@ templatingSettings:
       mirror-target:
         feature: mirrors
         type: url
-        doc: Gets a copy of each request whose body has a known length of up to about 23 KiB.
+        doc: Gets a copy of each request whose body has up to about 23 KiB.
       mirror-host: {feature: mirrors, type: host, doc: Host header of the copies.}
 
 templateSnippets:
