@@ -5,7 +5,7 @@
  * Components by lifetime:
  * - the process: configLoader, discovery, leaderElection, and the reference-counted watchers;
  * - an iteration: reconciler;
- * - a leadership term: coordinator, scheduler, deployer, renderGate, driftMonitor, and the features' term components;
+ * - a leadership term: planStore, coordinator, renderGate, scheduler, deployer, driftMonitor and the features' own;
  * - standby, between terms: warmer, which renders only to keep the render cache warm.
  *
  * Reads: CONFIG.LOADED, RESOURCES.CHANGED, HTTP.OFFERED, PODS.CHANGED, PODS.SETTLED, TERM.BEGAN, TERM.ENDED,
@@ -17,18 +17,7 @@
  * the test is repeated after they change.
  */
 import { assign, emit, fromCallback, fromPromise, raise, setup } from "xstate";
-import type {
-  BusEventOf,
-  ConfigLoaderEmitted,
-  ControllerEmitted,
-  ControllerStopping,
-  LeaderElectionEmitted,
-  PodRef,
-  PodsChanged,
-  PodsSettled,
-  RefusalReason,
-  WatcherEmitted,
-} from "./events.ts";
+import type { BusEventOf, ControllerEmitted, PodRef, RefusalReason } from "./events.ts";
 import { configLoaderMachine } from "./configLoader.ts";
 import { coordinatorMachine } from "./leader/coordinator.ts";
 import { deployerMachine } from "./leader/deployer.ts";
@@ -37,7 +26,8 @@ import { driftMonitorMachine } from "./leader/driftMonitor.ts";
 import { leaderElectionMachine } from "./leaderElection.ts";
 import { reconcilerMachine } from "./reconciler.ts";
 import { renderGateMachine } from "./leader/renderGate.ts";
-import type { CheckVerdict } from "./leader/renderGate.ts";
+import { planStoreMachine, type PlanStorePorts } from "./leader/planStore.ts";
+import type { PlanState } from "./plans/state.ts";
 import { schedulerMachine } from "./leader/scheduler.ts";
 import { warmerMachine } from "./warmer.ts";
 
@@ -56,16 +46,6 @@ export type TrialReply =
       readonly dependsOnInputs: boolean;
     };
 
-export type ControllerEvent =
-  | Extract<ConfigLoaderEmitted, { type: "CONFIG.LOADED" }>
-  | Extract<WatcherEmitted, { type: "RESOURCES.CHANGED" }>
-  | PodsChanged
-  | BusEventOf<"HTTP.OFFERED">
-  | PodsSettled
-  | Extract<LeaderElectionEmitted, { type: "TERM.BEGAN" | "TERM.ENDED" }>
-  | ControllerStopping
-  | { readonly type: "ITERATION.INSTALLED" };
-
 export const controllerReads = [
   "CONFIG.LOADED",
   "RESOURCES.CHANGED",
@@ -81,8 +61,8 @@ export interface ControllerInput {
   readonly backoffMs: (attempt: number) => number;
   readonly contestMs: (times: number) => number;
   readonly jitter: (ms: number) => number;
-  readonly verdictOf: (planId: string) => CheckVerdict | undefined;
-  readonly isRisky: (planId: string) => boolean;
+  readonly planStorePorts: PlanStorePorts;
+  readonly planState: () => PlanState;
 }
 
 interface ControllerContext extends ControllerInput {
@@ -106,7 +86,7 @@ const featureComponents = fromCallback(() => {});
 export const controllerMachine = setup({
   types: {
     context: {} as ControllerContext,
-    events: {} as ControllerEvent,
+    events: {} as BusEventOf<(typeof controllerReads)[number]> | { readonly type: "ITERATION.INSTALLED" },
     input: {} as ControllerInput,
     emitted: {} as ControllerEmitted,
   },
@@ -118,6 +98,7 @@ export const controllerMachine = setup({
       Promise.reject(new Error("the trial actor is provided by the wiring")),
     ),
     reconciler: reconcilerMachine,
+    planStore: planStoreMachine,
     coordinator: coordinatorMachine,
     scheduler: schedulerMachine,
     deployer: deployerMachine,
@@ -361,6 +342,13 @@ export const controllerMachine = setup({
         },
         leading: {
           invoke: [
+            // The store starts first, so that it receives each event before the components that read it.
+            {
+              id: "planStore",
+              src: "planStore",
+              input: ({ context }) => ({ ...context.planStorePorts, pods: context.pods }),
+              onError: { target: "failed", actions: { type: "reportCrash", params: failure("planStore") } },
+            },
             {
               id: "coordinator",
               src: "coordinator",
@@ -370,13 +358,13 @@ export const controllerMachine = setup({
             {
               id: "renderGate",
               src: "renderGate",
-              input: ({ context }) => ({ verdictOf: context.verdictOf, isRisky: context.isRisky, maxSuperseded: 8 }),
+              input: { maxCancelled: 8 },
               onError: { target: "failed", actions: { type: "reportCrash", params: failure("renderGate") } },
             },
             {
               id: "scheduler",
               src: "scheduler",
-              input: ({ context }) => ({ pods: context.pods.length }),
+              input: ({ context }) => ({ planState: context.planState }),
               onError: { target: "failed", actions: { type: "reportCrash", params: failure("scheduler") } },
             },
             {

@@ -114,6 +114,9 @@ export type RolloutMonitorEmitted = {
   readonly lagging: readonly string[];
 };
 
+/** The plan that a pod's worker was found to serve after a pending reload. */
+export type PodProbed = { readonly type: "POD.PROBED"; readonly pod: string; readonly planId: string };
+
 export type PublisherEmitted =
   | {
       readonly type: "PUBLICATION.WRITTEN";
@@ -132,23 +135,42 @@ export interface Release {
   readonly reasons: readonly TriggerReason[];
 }
 
+/** The result of `haproxy -c`. */
+export interface Verdict {
+  readonly passed: boolean;
+  /** HAProxy's error output; "" if the check passed. */
+  readonly message: string;
+}
+
+export interface CheckSelection {
+  /** "" if no plan needs a check. */
+  readonly planId: string;
+  /** Plans are not released until they have passed. */
+  readonly isBlocking: boolean;
+}
+
 export type RenderGateEmitted =
+  | { readonly type: "CHECK.STARTED"; readonly planId: string }
+  | ({ readonly type: "CHECK.COMPLETED"; readonly planId: string } & Verdict)
+  | { readonly type: "PLAN.UNPROVEN"; readonly planId: string; readonly message: string };
+
+export type PlanStoreEmitted =
+  | ({ readonly type: "CHECK.SELECTED" } & CheckSelection)
   | ({ readonly type: "PLAN.RELEASED" } & Release)
   | { readonly type: "PLAN.PASSED"; readonly planId: string }
   | { readonly type: "PLAN.REFUSED"; readonly planId: string; readonly iteration: number; readonly message: string }
-  | { readonly type: "PLAN.UNPROVEN"; readonly planId: string; readonly message: string }
   | { readonly type: "GATE.HELD"; readonly planId: string }
   | { readonly type: "GATE.PINNED"; readonly planId: string }
   | { readonly type: "GATE.RECOVERED"; readonly planId: string };
 
-export interface Deployment {
+export interface SchedulerEmitted {
+  readonly type: "DEPLOYMENT.SCHEDULED";
+  readonly deployment: number;
   readonly planId: string;
   readonly seq: number;
   /** Requests a drift check: each agent compares its files with the plan that it has recorded. */
   readonly verify: boolean;
 }
-
-export type SchedulerEmitted = { readonly type: "DEPLOYMENT.SCHEDULED"; readonly deployment: number } & Deployment;
 
 export type StatusWriterEmitted =
   | { readonly type: "STATUS.WRITTEN" }
@@ -194,14 +216,7 @@ export type TriggerReason =
   | "became_leader"
   | "drift_prevention";
 
-/**
- * Requests a render. A `coalescible` trigger may be merged into a newer one; the reason of any other must not be lost.
- */
-export type ReconcilerEmitted = {
-  readonly type: "RECONCILE.TRIGGERED";
-  readonly reason: TriggerReason;
-  readonly coalescible: boolean;
-};
+export type ReconcilerEmitted = { readonly type: "RECONCILE.TRIGGERED"; readonly reason: TriggerReason };
 
 export type WarmerEmitted =
   | { readonly type: "GRAPH.WARMED"; readonly planId: string }
@@ -248,6 +263,8 @@ export interface FastLaneEmitted {
   readonly type: "PLAN.EXPEDITED";
   readonly planId: string;
   readonly seq: number;
+  /** The plan is a complete render, not a partial one that the fast lane built. */
+  readonly isWhole: boolean;
 }
 
 export interface RetainedConfigEmitted {
@@ -281,7 +298,9 @@ export type BusEvent =
   | EventRecorderEmitted
   | PublisherEmitted
   | RolloutMonitorEmitted
+  | PodProbed
   | RenderGateEmitted
+  | PlanStoreEmitted
   | SchedulerEmitted
   | StatusWriterEmitted
   | LeaderElectionEmitted

@@ -11,26 +11,7 @@
  * and the watch of the HAProxy pods, whose relevant changes arrive as PODS.CHANGED.
  */
 import { emit, setup } from "xstate";
-import type {
-  BusEventOf,
-  DriftMonitorEmitted,
-  IsolatorEmitted,
-  LeaderElectionEmitted,
-  PodsChanged,
-  ReconcilerEmitted,
-  TriggerReason,
-  ValidatorMonitorEmitted,
-  WatcherEmitted,
-} from "./events.ts";
-
-export type ReconcilerEvent =
-  | Extract<WatcherEmitted, { type: "RESOURCES.CHANGED" | "WATCH.SYNCED" }>
-  | PodsChanged
-  | BusEventOf<"HTTP.CHANGED">
-  | ValidatorMonitorEmitted
-  | Extract<IsolatorEmitted, { type: "QUARANTINE.CHANGED" }>
-  | Extract<LeaderElectionEmitted, { type: "TERM.BEGAN" }>
-  | DriftMonitorEmitted;
+import type { BusEventOf, ReconcilerEmitted, TriggerReason } from "./events.ts";
 
 export const reconcilerReads = [
   "RESOURCES.CHANGED",
@@ -46,12 +27,12 @@ export const reconcilerReads = [
 export const reconcilerMachine = setup({
   types: {
     context: {} as { readonly iteration: number; readonly watches: readonly string[] },
-    events: {} as ReconcilerEvent,
+    events: {} as BusEventOf<(typeof reconcilerReads)[number]>,
     input: {} as { readonly iteration: number; readonly watches: readonly string[] },
     emitted: {} as ReconcilerEmitted,
   },
   actions: {
-    triggerRender: emit((_, params: { reason: TriggerReason; coalescible: boolean }) => ({
+    triggerRender: emit((_, params: { reason: TriggerReason }) => ({
       type: "RECONCILE.TRIGGERED",
       ...params,
     })),
@@ -65,29 +46,25 @@ export const reconcilerMachine = setup({
   initial: "beginning",
   states: {
     beginning: {
-      entry: { type: "triggerRender", params: { reason: "configuration", coalescible: false } },
+      entry: { type: "triggerRender", params: { reason: "configuration" } },
       always: "watching",
     },
     watching: {
       on: {
         "RESOURCES.CHANGED": {
           guard: { type: "isWatchedByActiveConfig", params: ({ event }) => ({ watch: event.watch }) },
-          actions: { type: "triggerRender", params: { reason: "resource_change", coalescible: true } },
+          actions: { type: "triggerRender", params: { reason: "resource_change" } },
         },
         "WATCH.SYNCED": {
           guard: { type: "isWatchedByActiveConfig", params: ({ event }) => ({ watch: event.watch }) },
-          actions: { type: "triggerRender", params: { reason: "resync", coalescible: true } },
+          actions: { type: "triggerRender", params: { reason: "resync" } },
         },
-        "PODS.CHANGED": { actions: { type: "triggerRender", params: { reason: "pods_changed", coalescible: false } } },
-        "QUARANTINE.CHANGED": {
-          actions: { type: "triggerRender", params: { reason: "resource_change", coalescible: true } },
-        },
-        "VALIDATORS.RECOVERED": { actions: { type: "triggerRender", params: { reason: "resync", coalescible: true } } },
-        "HTTP.CHANGED": { actions: { type: "triggerRender", params: { reason: "http_content", coalescible: true } } },
-        "TERM.BEGAN": { actions: { type: "triggerRender", params: { reason: "became_leader", coalescible: false } } },
-        "DRIFT.FIRED": {
-          actions: { type: "triggerRender", params: { reason: "drift_prevention", coalescible: false } },
-        },
+        "PODS.CHANGED": { actions: { type: "triggerRender", params: { reason: "pods_changed" } } },
+        "QUARANTINE.CHANGED": { actions: { type: "triggerRender", params: { reason: "resource_change" } } },
+        "VALIDATORS.RECOVERED": { actions: { type: "triggerRender", params: { reason: "resync" } } },
+        "HTTP.CHANGED": { actions: { type: "triggerRender", params: { reason: "http_content" } } },
+        "TERM.BEGAN": { actions: { type: "triggerRender", params: { reason: "became_leader" } } },
+        "DRIFT.FIRED": { actions: { type: "triggerRender", params: { reason: "drift_prevention" } } },
       },
     },
   },

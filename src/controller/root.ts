@@ -6,6 +6,7 @@ import { configLoaderMachine } from "../../machines/controller/configLoader.ts";
 import { controllerMachine, controllerReads } from "../../machines/controller/controller.ts";
 import { deployerMachine, deployerReads } from "../../machines/controller/leader/deployer.ts";
 import { driftMonitorMachine, driftMonitorReads } from "../../machines/controller/leader/driftMonitor.ts";
+import { planStoreMachine, planStoreReads } from "../../machines/controller/leader/planStore.ts";
 import { reconcilerMachine, reconcilerReads } from "../../machines/controller/reconciler.ts";
 import { renderGateMachine, renderGateReads } from "../../machines/controller/leader/renderGate.ts";
 import type { CheckVerdict } from "../../machines/controller/leader/renderGate.ts";
@@ -14,7 +15,7 @@ import { onBus } from "./runtime/component.ts";
 import { wireCoordinator } from "./reconcile/coordinator.ts";
 import { wireDiscovery } from "./agents/discovery.ts";
 import { wireLeaderElection } from "./leader/election.ts";
-import { UnclosedQuotes } from "./gate/unclosed-quotes.ts";
+import { planStorePorts } from "./plans/store.ts";
 import { wirePodApply } from "./deploy/pod-apply.ts";
 import { wireWarmer } from "./reconcile/warmer.ts";
 import { supervise } from "./runtime/feature.ts";
@@ -25,7 +26,6 @@ export function createRootActor(services: ControllerServices, components: readon
   const { ports, bus, actors, faults, source, iterations } = services;
   const { plans, planChecker, term, lease, sessions, listPods } = services;
   const { clock, log } = ports;
-  const openQuotes = new UnclosedQuotes();
   const reportFailure = (component: string, message: string): void => {
     faults.state(`component:${component}`, [{ object: component, reason: "ComponentFailed", message }]);
     log.error({ event: "component.failed", component, message }, "Component failed; restarting it");
@@ -56,6 +56,7 @@ export function createRootActor(services: ControllerServices, components: readon
           return reply;
         }),
         reconciler: onBus(reconcilerMachine.provide({}), reconcilerReads, bus, actors),
+        planStore: onBus(planStoreMachine.provide({}), planStoreReads, bus, actors),
         coordinator: wireCoordinator({ ...services, log }, bus, actors),
         scheduler: onBus(schedulerMachine.provide({}), schedulerReads, bus, actors),
         deployer: onBus(
@@ -105,11 +106,8 @@ export function createRootActor(services: ControllerServices, components: readon
       backoffMs: services.backoffMs,
       contestMs: jitteredBackoff(ports.random, 2_000, 120_000),
       jitter: (ms) => ms * (1 + ports.random() / 5),
-      verdictOf: (planId) => planChecker.of(planId),
-      isRisky: (planId) => {
-        const plan = plans.get(planId);
-        return plan !== undefined && openQuotes.of(plan);
-      },
+      planStorePorts: planStorePorts(services),
+      planState: services.planState,
     },
   });
 }

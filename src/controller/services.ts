@@ -1,6 +1,8 @@
 /** State that lives as long as the process and is shared by the controller's components. */
 import { jitteredBackoff } from "../common/backoff.ts";
 import type { PodRef } from "../../machines/controller/events.ts";
+import { plansInUse } from "../../machines/controller/plans/queries.ts";
+import { EMPTY_PLAN_STATE, type PlanState } from "../../machines/controller/plans/state.ts";
 import { capabilitiesOf, lowestVersion } from "../haproxy/index.ts";
 import { FaultRegistry } from "../observe/index.ts";
 import type { HAProxyTemplateConfigSpec } from "../config/index.ts";
@@ -28,7 +30,7 @@ import { Term } from "./leader/term.ts";
 import { PlanChecker } from "./gate/plan-checker.ts";
 import { WatchPool } from "./config/watch-pool.ts";
 import type { Publisher } from "../publish/index.ts";
-import { DeployedStateTracker } from "./reconcile/deployed-state.ts";
+import { DeployedStateSource } from "./reconcile/deployed-state.ts";
 
 export interface ControllerServices {
   readonly ports: ControllerPorts;
@@ -43,6 +45,8 @@ export interface ControllerServices {
   readonly http: HttpSources;
   readonly iterations: IterationManager;
   readonly plans: PlanCache;
+  /** Returns the state of the plan store. It is empty while this replica does not lead. */
+  readonly planState: () => PlanState;
   readonly planChecker: PlanChecker;
   readonly quarantineStore: QuarantineStore;
   readonly term: Term;
@@ -101,6 +105,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   });
   const configWarnings = new ConfigWarnings(log);
   const http = new HttpSources(() => clock.now(), ports.httpAllowList);
+  const planState = (): PlanState => (actors.context("planStore") as PlanState | undefined) ?? EMPTY_PLAN_STATE;
   const plans = new PlanCache();
   const planChecker = new PlanChecker(ports, plans, (planId, { passed, tookMs }) => {
     faultReporter.noteCheck(passed);
@@ -153,7 +158,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
         configWarnings.noteTypings(typings);
       },
       capabilities: () => capabilities,
-      deployed: new DeployedStateTracker(ports, plans, bus),
+      deployed: new DeployedStateSource(ports, plans, planState, term),
       http,
       planChecker,
       plans,
@@ -161,7 +166,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     },
     ports.agentPort,
   );
-  const publishing = createPublisher({ ports, source, iterations, sessions, plans }, bus);
+  const publishing = createPublisher({ ports, source, iterations, sessions, plans, planState }, bus);
   const listPods = (): void => {
     const candidates = iterations.candidates();
     if (candidates !== undefined) bus.publish({ type: "PODS.LISTED", candidates });
@@ -187,6 +192,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
         term,
         lease,
         publishing,
+        planState,
         lastApplies: () => observation.lastApplies,
       }),
     },
@@ -196,12 +202,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   bus.observe("records", (event) => {
     faultReporter.note(event);
   });
-  bus.observe("plans", (event) => {
-    if (event.type === "PLAN.RENDERED") plans.hold("candidate", event.planId);
-    // Keep the plans of the last four deployments, because a slow pod may still need one.
-    if (event.type === "DEPLOYMENT.SCHEDULED") plans.hold(`deployment:${event.deployment % 4}`, event.planId);
-    if (event.type === "PLAN.RELEASED") plans.hold("released", event.planId);
-  });
+  plans.retain(() => plansInUse(planState()));
   bus.observe("pods", (event) => {
     if (event.type !== "PODS.CHANGED") return;
     pods = event.pods;
@@ -227,6 +228,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     iterations,
     http,
     plans,
+    planState,
     planChecker,
     quarantineStore,
     term,

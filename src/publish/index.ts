@@ -1,5 +1,5 @@
 /** Publishes the deployed configuration as Kubernetes objects for users and tools to read. */
-export { Publisher, type PublisherOptions, type PublishUpdate } from "./publisher.ts";
+export { Publisher, type PublisherOptions, type PublishUpdate, type Validation } from "./publisher.ts";
 export { CFG_LABEL, CONFIG_LABEL, PLAN_ANNOTATION } from "./names.ts";
 export { toPublishProblem } from "./publish-error.ts";
 export { readPublished, readPublishedCertificates } from "./read.ts";

@@ -109,16 +109,10 @@ function referencesOf(
 export function factsOf(
   set: PublishedSet,
   namespace: string,
-  plans: { renderedAt(planId: string): string | undefined; readonly accepted: { readonly at: string } },
+  times: { readonly renderedAt: string; readonly validatedAt: string },
 ): Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> {
-  const renderedAt = plans.renderedAt(set.planId);
   return {
     auxiliaryFiles: referencesOf(set, namespace),
-    metadata: {
-      contentSize: set.cfg.size,
-      totalSize: set.totalBytes,
-      ...(renderedAt !== undefined && { renderedAt }),
-      validatedAt: plans.accepted.at,
-    },
+    metadata: { contentSize: set.cfg.size, totalSize: set.totalBytes, ...times },
   };
 }

@@ -3,20 +3,31 @@
  * so. The accepted plan is the newest render output that passed `haproxy -c`. It is published as a HAProxyCfg and
  * objects for its other files.
  */
+import { LRUCache } from "lru-cache";
 import type { HAProxyCfgStatus } from "../config/index.ts";
 import type { PublicationReport } from "../../machines/controller/leader/publisher.ts";
 import { PublishError, toError } from "../common/errors.ts";
 import type { KubeClient } from "../kube/types.ts";
 import type { Pause, PlanFile, RenderPlan } from "../plan/index.ts";
-import { PlanTracker, type PlanUpdate, remember } from "./plans.ts";
 import { PodTracker, type PodApply, type PodUpdate, type PodPlans } from "./pods.ts";
 import { Checksums, describeSet, factsOf, mainFile, type PublishedSet } from "./published-set.ts";
 import { type FileStatus, lackingStatuses } from "./file-status.ts";
-import { sameStatus, statusOf, type PublishProblem } from "./status.ts";
+import { sameStatus, statusOf, type GateUpdate, type PublishProblem } from "./status.ts";
 import { toPublishProblem } from "./publish-error.ts";
 import { type Found, type Owner, PublishedObjects } from "./writes.ts";
 
-export type PublishUpdate = PlanUpdate | PodUpdate | { readonly type: "TERM.BEGAN" | "TERM.ENDED" };
+export type PublishUpdate = PodUpdate | { readonly type: "TERM.BEGAN" | "TERM.ENDED" };
+
+/** This leader's `haproxy -c` results. Times are monotonic milliseconds. */
+export interface Validation {
+  /** The accepted plan. */
+  readonly validated:
+    | { readonly planId: string; readonly renderedAt: number; readonly validatedAt: number }
+    | undefined;
+  /** The newest render waits for its result. */
+  readonly isChecking: boolean;
+  readonly gate: GateUpdate | undefined;
+}
 
 export interface PublisherOptions {
   readonly kube: KubeClient;
@@ -27,6 +38,7 @@ export interface PublisherOptions {
   /** Bytes above which content is compressed. */
   readonly threshold: () => number;
   readonly plan: (planId: string) => RenderPlan | undefined;
+  readonly validation: () => Validation;
   /** Returns the plan ids that the pod last reported. */
   readonly podPlans: (pod: string) => PodPlans;
   /** Wall-clock milliseconds. */
@@ -40,10 +52,9 @@ export class Publisher {
   readonly #deps: PublisherOptions;
   readonly #objects: PublishedObjects;
   readonly #pods: PodTracker;
-  readonly #plans: PlanTracker;
   readonly #checksums = new Checksums();
   /** The checksum of haproxy.cfg, by plan id. */
-  readonly #checksumOf = new Map<string, string>();
+  readonly #checksumOf = new LRUCache<string, string>({ max: 32 });
   #found: Found | undefined;
   /** The id of the published plan; "" if there is none. */
   #published = "";
@@ -55,16 +66,14 @@ export class Publisher {
     this.#deps = deps;
     this.#objects = new PublishedObjects(deps.kube, deps.namespace, deps.configName);
     this.#pods = new PodTracker(() => this.#now());
-    this.#plans = new PlanTracker(deps.now, () => this.#now());
   }
 
-  /** Updates the tracked plans and pods from a bus event. Unrelated events are ignored. */
+  /** Updates the tracked pods from a bus event. Unrelated events are ignored. */
   note(event: PublishUpdate): void {
     switch (event.type) {
       case "TERM.BEGAN":
       case "TERM.ENDED":
         this.#pods.begin();
-        this.#plans.begin();
         this.#found = undefined;
         this.#published = "";
         this.#unpublishable = "";
@@ -78,10 +87,7 @@ export class Publisher {
         return this.#pods.applied(event.pod, event.planId, event.mode);
       case "POD.FAILED":
         return this.#pods.failed(event.pod, event.message);
-      case "POD.REVERTED":
-        return;
       default:
-        this.#plans.note(event);
     }
   }
 
@@ -91,14 +97,16 @@ export class Publisher {
 
   /** The accepted plan while it waits to be published, else "". */
   get waiting(): string {
-    const { planId } = this.#plans.accepted;
+    const planId = this.#deps.validation().validated?.planId ?? "";
     return planId === this.#published || planId === this.#unpublishable ? "" : planId;
   }
 
   /** How long the accepted plan has been waiting to be published, in ms. */
   get lagMs(): number {
-    const { planId, since } = this.#plans.accepted;
-    return planId === this.#published ? 0 : this.#deps.now() - since;
+    const { validated } = this.#deps.validation();
+    return validated === undefined || validated.planId === this.#published
+      ? 0
+      : this.#deps.now() - validated.validatedAt;
   }
 
   /**
@@ -108,7 +116,7 @@ export class Publisher {
     if (this.#found === undefined) return false;
     if (this.waiting !== "") return true;
     const { cfg } = this.#found;
-    if (cfg === undefined || this.#plans.isValidating) return false;
+    if (cfg === undefined || this.#deps.validation().isChecking) return false;
     return !sameStatus(cfg.status, this.#status(undefined)) || this.#lacking(this.#found).size > 0;
   }
 
@@ -127,19 +135,23 @@ export class Publisher {
     const found = this.#found;
     if (found === undefined) throw new PublishError("Outdated", "the published objects have not been read yet");
     const started = this.#deps.now();
-    const planId = this.waiting;
+    const [planId, { validated }] = [this.waiting, this.#deps.validation()];
     let writes = 0;
     let failure: Error | undefined;
     let set: PublishedSet | undefined;
     let setStatus: Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> | undefined;
     try {
       await this.#computeChecksums();
-      if (planId !== "") {
+      if (planId !== "" && validated !== undefined) {
         const before = found.cfg?.status?.auxiliaryFiles?.setID;
         const done = await this.#write(found, await this.#describe(found, planId, signal), signal);
         set = done.set;
         writes += done.writes;
-        if (done.wroteCfg || before !== set.setId) setStatus = factsOf(set, this.#deps.namespace, this.#plans);
+        const times = {
+          renderedAt: this.#timestamp(validated.renderedAt),
+          validatedAt: this.#timestamp(validated.validatedAt),
+        };
+        if (done.wroteCfg || before !== set.setId) setStatus = factsOf(set, this.#deps.namespace, times);
       }
       this.#problem = this.#unpublishable === "" ? undefined : this.#problem;
     } catch (error) {
@@ -184,7 +196,7 @@ export class Publisher {
     const parent = { name: this.#objects.name, uid: found.cfg?.metadata.uid ?? "" };
     this.#checksums.turn();
     const set = await describeSet(plan, parent, this.#checksums, this.#deps.pause);
-    remember(this.#checksumOf, planId, set.checksum);
+    this.#checksumOf.set(planId, set.checksum);
     signal.throwIfAborted();
     return set;
   }
@@ -223,7 +235,7 @@ export class Publisher {
       const file = plan === undefined ? undefined : mainFile(plan);
       // A plan that was read back from a pod has no file contents to hash.
       if (file === undefined || file.blocks.some(({ bytes, size }) => bytes.length !== size)) continue;
-      remember(this.#checksumOf, planId, await this.#checksums.of(file, this.#deps.pause));
+      this.#checksumOf.set(planId, await this.#checksums.of(file, this.#deps.pause));
     }
   }
 
@@ -250,7 +262,7 @@ export class Publisher {
     return statusOf(
       cfg,
       {
-        gate: this.#plans.gate,
+        gate: this.#deps.validation().gate,
         problem: this.#problem,
         planId: this.#published,
         pods: this.#entries(),
@@ -271,13 +283,18 @@ export class Publisher {
     return new Date(this.#deps.wallClock()).toISOString();
   }
 
+  /** Converts a monotonic time to RFC 3339. */
+  #timestamp(at: number): string {
+    return new Date(this.#deps.wallClock() - (this.#deps.now() - at)).toISOString();
+  }
+
   /** A summary for the debug routes, without file content. */
   view(): object {
     const cfg = this.#found?.cfg;
     return {
       name: this.#objects.name,
       planId: this.#published,
-      acceptedPlanId: this.#plans.accepted.planId,
+      acceptedPlanId: this.#deps.validation().validated?.planId ?? "",
       lagMs: Math.round(this.lagMs),
       trouble: this.#problem ?? null,
       checksum: cfg?.spec.checksum ?? null,

@@ -3,11 +3,11 @@ import type { Condition, DeployedToPod, HAProxyCfg, HAProxyCfgStatus } from "../
 import type { PublishFailure } from "../common/errors.ts";
 import { canonicalJson } from "../plan/index.ts";
 
-/** The validation result of the newest render. A field is undefined until this leader has a result. */
+/** The validation result of the newest render. */
 export interface GateUpdate {
   /** HAProxy's error message; "" if it accepted the render. */
-  readonly refusal: string | undefined;
-  readonly isPinned: boolean | undefined;
+  readonly rejection: string;
+  readonly isPinned: boolean;
 }
 
 export interface PublishProblem {
@@ -16,7 +16,8 @@ export interface PublishProblem {
 }
 
 export interface StatusParts {
-  readonly gate: GateUpdate;
+  /** Undefined until this leader has a result. */
+  readonly gate: GateUpdate | undefined;
   /** Why the newest plan (render output) that HAProxy accepted is not published. */
   readonly problem: PublishProblem | undefined;
   /** The plan that is published. */
@@ -45,16 +46,16 @@ type ConditionState = Pick<Condition, "status" | "reason"> & { readonly message:
 const yes = (reason: string, message: string): ConditionState => ({ status: "True", reason, message });
 const no = (reason: string, message: string): ConditionState => ({ status: "False", reason, message });
 
-function validated({ refusal }: GateUpdate): ConditionState | undefined {
-  if (refusal === undefined) return undefined;
-  return refusal === ""
+function validated(gate: GateUpdate | undefined): ConditionState | undefined {
+  if (gate === undefined) return undefined;
+  return gate.rejection === ""
     ? yes("HAProxyAccepted", "HAProxy accepts the newest render")
-    : no("HAProxyRefused", `HAProxy rejected the newest render; the last accepted one stays: ${refusal}`);
+    : no("HAProxyRefused", `HAProxy rejected the newest render; the last accepted one stays: ${gate.rejection}`);
 }
 
-function pinned({ isPinned }: GateUpdate): ConditionState | undefined {
-  if (isPinned === undefined) return undefined;
-  return isPinned
+function pinned(gate: GateUpdate | undefined): ConditionState | undefined {
+  if (gate === undefined) return undefined;
+  return gate.isPinned
     ? yes("RefusedRepeatedly", "HAProxy rejected two renders in a row: nothing new is deployed until it accepts one")
     : no("NotPinned", "new renders are deployed");
 }

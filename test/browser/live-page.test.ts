@@ -255,6 +255,7 @@ test("components and edges light as events pass, and states that last no time ar
     "lit watcher",
     "lit reconciler",
     "lit coordinator",
+    "lit planStore",
     "lit renderGate",
     "lit scheduler",
     "lit deployer",

@@ -1,4 +1,5 @@
 import { controllerMachine } from "../../machines/controller/controller.ts";
+import { EMPTY_PLAN_STATE } from "../../machines/controller/plans/state.ts";
 import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
 const restarted = (state: string) => ({ type: `xstate.after.componentRestart.controller.${state}.failed` });
@@ -16,7 +17,8 @@ const input = {
   backoffMs: (attempt: number) => attempt,
   contestMs: (times: number) => times,
   jitter: (ms: number) => ms,
-  verdictOf: () => undefined,
+  planStorePorts: { listPods: () => [] },
+  planState: () => EMPTY_PLAN_STATE,
 };
 const key = ({
   generation,
@@ -62,8 +64,8 @@ modelTests({
         { type: "TERM.ENDED", epoch: 4, reason: "lost" },
         { type: "PODS.CHANGED", pods: [pod] },
         { type: "PODS.SETTLED" },
-        ...["coordinator", "renderGate", "scheduler", "deployer", "driftMonitor", "termFeatures"].map((id) =>
-          failed(id),
+        ...["planStore", "coordinator", "renderGate", "scheduler", "deployer", "driftMonitor", "termFeatures"].map(
+          (id) => failed(id),
         ),
         restarted("term"),
         failed("warmer"),
@@ -97,6 +99,10 @@ modelTests({
     "a term replaces the warmer with the leader's components": whenever(
       ["on TERM.BEGAN", "from term.following.warming"],
       ["stops warmer", "starts coordinator", "starts renderGate", "starts scheduler", "starts deployer"],
+    ),
+    "the plan store starts before the components that read it": whenever(
+      "starts scheduler",
+      ({ effects }) => effects.find(([verb]) => verb === "starts")[1] === "planStore",
     ),
     "a crash is reported and a restart is scheduled": whenever("failed", ["does reportCrash", "waits"]),
     "a crashed component restarts": whenever(anyOf("after componentRestart", "after trialRetry"), "starts"),

@@ -1,14 +1,14 @@
 import { coordinatorMachine } from "../../machines/controller/leader/coordinator.ts";
 import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
-const trigger = (reason: string, coalescible: boolean) => ({ type: "RECONCILE.TRIGGERED", reason, coalescible });
+const trigger = (reason: string) => ({ type: "RECONCILE.TRIGGERED", reason });
 
 modelTests({
   machine: coordinatorMachine,
   input: { iterationReady: false, podsSettled: false },
   events: [
-    trigger("resource_change", true),
-    trigger("drift_prevention", false),
+    trigger("resource_change"),
+    trigger("drift_prevention"),
     { type: "ITERATION.ACCEPTED", iteration: 1, version: "v", generation: 1, planId: "p", driftIntervalMs: 1 },
     { type: "PODS.SETTLED" },
     done("render", { kind: "rendered", planId: "p1", seq: 5, iteration: 2 }),
@@ -39,11 +39,11 @@ modelTests({
   },
   scenarios: {
     "triggers during a render are merged into one more render": [
-      [trigger("configuration", false), "waiting"],
+      [trigger("configuration"), "waiting"],
       ["ITERATION.ACCEPTED", "waiting"],
       ["PODS.SETTLED", "rendering", "starts render reasons=[configuration]"],
-      trigger("resource_change", true),
-      trigger("drift_prevention", false),
+      trigger("resource_change"),
+      trigger("drift_prevention"),
       [
         done("render", { kind: "rendered", planId: "p1" }),
         "rendering",

@@ -25,18 +25,14 @@ modelTests({
   },
   scenarios: {
     "each cause triggers a render with its reason": [
-      [
-        { type: "RESOURCES.CHANGED", watch: "w1" },
-        "watching",
-        "emits RECONCILE.TRIGGERED reason=resource_change coalescible=true",
-      ],
+      [{ type: "RESOURCES.CHANGED", watch: "w1" }, "watching", "emits RECONCILE.TRIGGERED reason=resource_change"],
       [{ type: "WATCH.SYNCED", watch: "w1" }, "watching", "emits RECONCILE.TRIGGERED reason=resync"],
       ["PODS.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=pods_changed"],
       ["HTTP.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=http_content"],
       ["QUARANTINE.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=resource_change"],
       ["VALIDATORS.RECOVERED", "watching", "emits RECONCILE.TRIGGERED reason=resync"],
       ["TERM.BEGAN", "watching", "emits RECONCILE.TRIGGERED reason=became_leader"],
-      ["DRIFT.FIRED", "watching", "emits RECONCILE.TRIGGERED reason=drift_prevention coalescible=false"],
+      ["DRIFT.FIRED", "watching", "emits RECONCILE.TRIGGERED reason=drift_prevention"],
     ],
   },
 });

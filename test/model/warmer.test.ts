@@ -4,7 +4,7 @@ import { anyOf, done, exactlyWhen, failed, modelTests, whenever } from "./harnes
 modelTests({
   machine: warmerMachine,
   events: [
-    { type: "RECONCILE.TRIGGERED", reason: "resource_change", coalescible: true },
+    { type: "RECONCILE.TRIGGERED", reason: "resource_change" },
     { type: "ITERATION.ACCEPTED", iteration: 2, version: "v2", generation: 2, planId: "p", driftIntervalMs: 60_000 },
     done("render", { planId: "p2", message: "" }),
     done("render", { planId: "", message: "the template failed" }),

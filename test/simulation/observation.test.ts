@@ -60,11 +60,12 @@ test("a change has one id from the watcher to every pod, and its life says how i
     ],
   );
   const types = world.controller.observation.events(100, trace?.id).map(({ type }) => type);
-  assert.equal(types.toReversed().slice(0, 5), [
+  assert.equal(types.toReversed().slice(0, 6), [
     "RESOURCES.CHANGED",
     "RECONCILE.TRIGGERED",
     "PLAN.RENDERED",
     "PLAN.RELEASED",
+    "CHECK.SELECTED",
     "DEPLOYMENT.SCHEDULED",
   ]);
   for (const type of ["POD.APPLIED", "DEPLOYMENT.COMPLETED", "PLAN.PASSED"]) assert.ok(types.includes(type), type);
@@ -82,7 +83,7 @@ test("changes that one render answers go on under its id, whichever of them one 
   const { observation } = world.controller;
   for (let value = 1; value <= 6; value += 1) {
     world.setObject("a", value);
-    world.controller.bus.publish({ type: "RECONCILE.TRIGGERED", reason: "resync", coalescible: true });
+    world.controller.bus.publish({ type: "RECONCILE.TRIGGERED", reason: "resync" });
   }
   await world.advance(1_000);
   const merged = tracesOf(world).find((trace) => trace.merged > 0);

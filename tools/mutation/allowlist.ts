@@ -30,15 +30,6 @@ const explanations: Readonly<Record<string, readonly string[]>> = {
     "publisher.deciding always #1: targets publisher.deciding",
     "publisher.deciding always #1: target removed",
   ],
-  "the rejection that was just stored counts as repeated, so the gate moves to `idle` without an event": [
-    "renderGate.pinned.judged always #3: targets renderGate.pinned.deciding",
-    "renderGate.pinned.judged always #3: targets renderGate.pinned.judged",
-    "renderGate.pinned.judged always #3: target removed",
-    "renderGate.holding: starts in deciding",
-    "renderGate.holding: starts in judged",
-    "renderGate.pinned: starts in deciding",
-    "renderGate.pinned: starts in judged",
-  ],
 };
 
 /** Maps the description of each such mutant to its reason. */

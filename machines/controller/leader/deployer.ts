@@ -11,22 +11,9 @@
  * pods.
  */
 import { assign, emit, enqueueActions, setup } from "xstate";
-import type {
-  DeployerEmitted,
-  IsolatorEmitted,
-  PodRef,
-  PodsChanged,
-  RenderGateEmitted,
-  SchedulerEmitted,
-} from "../events.ts";
+import type { BusEventOf, DeployerEmitted, PodRef } from "../events.ts";
 import { podApplyMachine } from "./podApply.ts";
 import type { PodApplyReport } from "./podApply.ts";
-
-export type DeployerEvent =
-  | SchedulerEmitted
-  | Extract<RenderGateEmitted | IsolatorEmitted, { type: "PLAN.PASSED" | "PLAN.ABANDONED" }>
-  | PodsChanged
-  | PodApplyReport;
 
 export const deployerReads = ["DEPLOYMENT.SCHEDULED", "PLAN.PASSED", "PLAN.ABANDONED", "PODS.CHANGED"] as const;
 
@@ -59,7 +46,7 @@ export interface DeployerInput {
 export const deployerMachine = setup({
   types: {
     context: {} as DeployerContext & DeployerInput,
-    events: {} as DeployerEvent | ChildFailed,
+    events: {} as BusEventOf<(typeof deployerReads)[number]> | PodApplyReport | ChildFailed,
     input: {} as DeployerInput,
     emitted: {} as DeployerEmitted,
   },

@@ -59,6 +59,7 @@ export const fastLaneMachine = setup({
       type: "PLAN.EXPEDITED",
       planId,
       seq: context.seq,
+      isWhole: false,
     })),
     logError: (_args, _params: { error: unknown }) => {},
   },

@@ -13,14 +13,7 @@
  * others.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type {
-  CoordinatorEmitted,
-  DeployerEmitted,
-  PodsChanged,
-  PublisherEmitted,
-  RenderGateEmitted,
-} from "../events.ts";
-import type { DiscoveryEvent } from "../discovery.ts";
+import type { BusEventOf, PublisherEmitted } from "../events.ts";
 
 export interface PublicationReport {
   /** The plan that is published; "" = none. */
@@ -30,13 +23,6 @@ export interface PublicationReport {
   /** Why the newest accepted plan cannot be published as it is; trying again would not help. */
   readonly problem: { readonly reason: string; readonly message: string } | null;
 }
-
-export type PublisherEvent =
-  | Extract<CoordinatorEmitted, { type: "PLAN.RENDERED" }>
-  | Exclude<RenderGateEmitted, { type: "PLAN.RELEASED" | "GATE.HELD" | "GATE.RECOVERED" }>
-  | Extract<DeployerEmitted, { type: "POD.APPLIED" | "POD.FAILED" | "POD.REVERTED" }>
-  | PodsChanged
-  | Extract<DiscoveryEvent, { type: "PODS.LISTED" }>;
 
 export const publisherReads = [
   "PLAN.RENDERED",
@@ -78,7 +64,7 @@ const onEvery = <const T>(transition: T) =>
 export const publisherMachine = setup({
   types: {
     context: {} as PublisherContext,
-    events: {} as PublisherEvent,
+    events: {} as BusEventOf<(typeof publisherReads)[number]>,
     input: {} as PublisherInput,
     emitted: {} as PublisherEmitted,
   },

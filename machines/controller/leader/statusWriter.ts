@@ -7,21 +7,7 @@
  * Emits: STATUS.WRITTEN, STATUS.FAILED.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type {
-  BusEventOf,
-  ConfigLoaderEmitted,
-  ControllerEmitted,
-  CoordinatorEmitted,
-  RenderGateEmitted,
-  StatusWriterEmitted,
-} from "../events.ts";
-
-export type StatusWriterEvent =
-  | Exclude<ConfigLoaderEmitted, { type: "CONFIG.MISSING" }>
-  | ControllerEmitted
-  | CoordinatorEmitted
-  | BusEventOf<"ISOLATION.FAILED">
-  | Extract<RenderGateEmitted, { type: "PLAN.PASSED" | "PLAN.REFUSED" }>;
+import type { BusEventOf, StatusWriterEmitted } from "../events.ts";
 
 export const statusWriterReads = [
   "CONFIG.LOADED",
@@ -45,7 +31,7 @@ export interface StatusWriterInput {
 export const statusWriterMachine = setup({
   types: {
     context: {} as StatusWriterInput & { readonly attempt: number },
-    events: {} as StatusWriterEvent,
+    events: {} as BusEventOf<(typeof statusWriterReads)[number]>,
     input: {} as StatusWriterInput,
     emitted: {} as StatusWriterEmitted,
   },

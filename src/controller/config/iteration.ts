@@ -19,7 +19,7 @@ import type { PlanCache } from "../reconcile/plan-cache.ts";
 import type { ResourceTyping } from "./resource-schemas.ts";
 import type { PlanChecker } from "../gate/plan-checker.ts";
 import type { Acquired, WatchPool } from "./watch-pool.ts";
-import { type DeployedStateTracker, mentionsDeployedState } from "../reconcile/deployed-state.ts";
+import { type DeployedStateSource, mentionsDeployedState } from "../reconcile/deployed-state.ts";
 
 /** The alias of the watch on the HAProxy pods. Templates cannot read it through `resources`. */
 export const PODS_ALIAS = "haproxy-pods";
@@ -54,7 +54,7 @@ export interface IterationDeps {
   /** Called with the schema status of the watched resources, for each tested configuration. */
   readonly onTypings: (typings: readonly ResourceTyping[]) => void;
   readonly capabilities: () => Readonly<Record<string, boolean>>;
-  readonly deployed: DeployedStateTracker;
+  readonly deployed: DeployedStateSource;
   readonly http: HttpSources;
   readonly planChecker: PlanChecker;
   readonly plans: PlanCache;
@@ -75,7 +75,7 @@ export class Iteration {
   readonly #watches: readonly Acquired[];
   readonly #stores: StoreSet;
   readonly #pods: StoreSet;
-  readonly #deployed: DeployedStateTracker | undefined;
+  readonly #deployed: DeployedStateSource | undefined;
   #rendering: Promise<void> | undefined;
   #deployedState: RenderContext["deployed"];
 

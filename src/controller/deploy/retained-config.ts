@@ -90,19 +90,19 @@ function report({ faultReporter }: ControllerServices, { state, message }: Omit<
 }
 
 export function retainedConfigFeature(services: ControllerServices): Feature {
-  const { bus, actors, faultReporter, iterations, plans } = services;
-  let retained: RenderPlan | undefined;
-  bus.observe("retained", (event) => {
-    if (event.type === "PLAN.PASSED") retained = plans.get(event.planId) ?? retained;
-    if (event.type === "RETAINED.CHANGED") report(services, event);
-    if (event.type !== "TERM.ENDED") return;
-    // The next leader may deploy newer plans, so this one becomes outdated.
-    retained = undefined;
+  const { bus, actors, faultReporter, iterations, plans, planState } = services;
+  let published: RenderPlan | undefined;
+  bus.subscribe("retained", ["RETAINED.CHANGED"], (event) => report(services, event));
+  bus.subscribe("retained", ["TERM.ENDED"], () => {
+    // The next leader may publish newer plans.
+    published = undefined;
     report(services, { state: "inactive", message: "" });
   });
   const restore = async (signal: AbortSignal): Promise<number> => {
     let loading: Promise<RenderPlan> | undefined;
-    const load = async (): Promise<RenderPlan> => (retained ??= await (loading ??= loadPublished(services, signal)));
+    const load = async (): Promise<RenderPlan> =>
+      plans.get(planState().validated?.planId ?? "") ??
+      (published ??= await (loading ??= loadPublished(services, signal)));
     const addresses = await listAgents(services);
     const results = await Promise.allSettled(addresses.map((address) => restorePod(services, address, load, signal)));
     for (const result of results) if (result.status === "rejected") throw result.reason;

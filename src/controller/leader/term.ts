@@ -1,8 +1,9 @@
-import type { RenderEffects } from "../../render/types.ts";
+import type { RenderContext, RenderEffects } from "../../render/types.ts";
 
 export interface TermRender {
   readonly seq: number;
   readonly planId: string;
+  readonly inputs: RenderContext | undefined;
   readonly effects: RenderEffects;
   /** False if a rejected object was left out of the render, so that its status patches and resources may be missing. */
   readonly isComplete: boolean;

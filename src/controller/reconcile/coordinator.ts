@@ -56,6 +56,7 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
     return { kind: "failed", iteration: count, message: problems.map((problem) => problem.text).join("\n") };
   }
   const { plan, cacheState, stats } = result;
+  const inputs = serving.inputs.attempted;
   // Run the validator sidecars before announcing the plan, because it may then be deployed before `haproxy -c` has
   // finished.
   if (!serving.validators.isEmpty) {
@@ -73,10 +74,12 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   term.lastRender = {
     seq,
     planId: plan.id,
+    inputs,
     effects: result.effects,
     isComplete: serving.inputs.quarantine.size === 0,
   };
   plans.put(plan);
+  faultReporter.objects.setEvents(result.effects.events);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });
   log.debug({ event: "render.completed", plan: plan.id.slice(0, 12), seq, cacheState, ...stats }, "Rendered");
   return { kind: "rendered", planId: plan.id, seq, iteration: count };

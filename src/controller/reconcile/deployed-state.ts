@@ -2,12 +2,15 @@
  * Supplies the template globals `currentConfig` and `currentFiles`, which describe the previous deployment: the
  * published files at first, then this leader's own renders.
  */
+import { candidateOf, isRejected } from "../../../machines/controller/plans/queries.ts";
+import type { PlanState, Render } from "../../../machines/controller/plans/state.ts";
 import { KubeError, PublishError } from "../../common/errors.ts";
 import { assemblePlan, ChunkedTree, emptyTrees, fileDigest } from "../../plan/index.ts";
 import { readPublished } from "../../publish/index.ts";
 import { type DeployedState, deployedStateFromPlan } from "../../render/index.ts";
+import type { RenderPlan } from "../../plan/types.ts";
 import type { KubeClient } from "../../kube/types.ts";
-import type { Bus } from "../runtime/bus.ts";
+import type { Term } from "../leader/term.ts";
 import type { PlanCache } from "./plan-cache.ts";
 
 interface Ports {
@@ -24,50 +27,44 @@ interface Ports {
 export const mentionsDeployedState = (spec: object): boolean =>
   /current(?:Config|Files|SensitiveFiles)(?!":)/.test(JSON.stringify(spec));
 
-export class DeployedStateTracker {
+export class DeployedStateSource {
   readonly #ports: Ports;
-  #current: DeployedState | undefined;
-  /** The state to return to when HAProxy rejects a render. */
-  #validated: DeployedState | undefined;
-  #planId = "";
-  /** Set while the published files must be read. A new object invalidates reads in flight. */
-  #stale: object | undefined = {};
+  readonly #plans: Pick<PlanCache, "get">;
+  readonly #planState: () => PlanState;
+  readonly #term: Pick<Term, "epoch">;
+  /** One object for each plan, so that an unchanged plan invalidates no cached output. */
+  readonly #states = new WeakMap<RenderPlan, DeployedState>();
+  /** The state of the last validated plan or of the published files, and the epoch in which it was current. */
+  #fallback: { readonly epoch: number; readonly state: DeployedState | undefined } | undefined;
 
-  constructor(ports: Ports, plans: PlanCache, bus: Pick<Bus, "observe">) {
+  constructor(ports: Ports, plans: Pick<PlanCache, "get">, planState: () => PlanState, term: Pick<Term, "epoch">) {
     this.#ports = ports;
-    const stateOf = (planId: string): DeployedState | undefined => {
-      const plan = plans.get(planId);
-      return plan && deployedStateFromPlan(plan);
-    };
-    bus.observe("deployedState", (event) => {
-      if (event.type === "TERM.BEGAN") {
-        this.#stale = {};
-        this.#planId = "";
-      } else if (event.type === "PLAN.RENDERED" && event.planId !== this.#planId) {
-        // Update before validation finishes, or a second render would generate its random values again.
-        this.#current = stateOf(event.planId) ?? this.#current;
-        this.#planId = event.planId;
-        this.#stale = undefined;
-      } else if (event.type === "PLAN.PASSED") {
-        this.#validated = stateOf(event.planId) ?? this.#validated;
-      } else if (event.type === "PLAN.REFUSED" && event.planId === this.#planId) {
-        this.#current = this.#validated;
-      }
-    });
+    this.#plans = plans;
+    this.#planState = planState;
+    this.#term = term;
   }
 
   /** Undefined before the first deployment. Rejects when the API server cannot be reached. */
   async get(signal: AbortSignal): Promise<DeployedState | undefined> {
     // A render can start in the same tick in which the previous one is announced. Let the bus deliver that event first.
     await Promise.resolve();
-    while (this.#stale !== undefined) {
-      const stale = this.#stale;
-      const published = await this.#readPublished(signal);
-      if (this.#stale !== stale) continue;
-      this.#current = this.#validated = published ?? this.#validated;
-      this.#stale = undefined;
-    }
-    return this.#current;
+    const [{ epoch }, planState] = [this.#term, this.#planState()];
+    const validated = this.#stateOf(planState.validated);
+    if (validated !== undefined) this.#fallback = { epoch, state: validated };
+    // Use a render before its check has finished, or the next one would generate its random values again.
+    const candidate = candidateOf(planState);
+    const current = isRejected(candidate) ? undefined : this.#stateOf(candidate);
+    if (current !== undefined) return current;
+    if (this.#fallback?.epoch === epoch) return this.#fallback.state;
+    const published = await this.#readPublished(signal);
+    if (this.#term.epoch === epoch) this.#fallback = { epoch, state: published ?? this.#fallback?.state };
+    return this.get(signal);
+  }
+
+  #stateOf(render: Render | undefined): DeployedState | undefined {
+    const plan = render && this.#plans.get(render.planId);
+    if (plan !== undefined && !this.#states.has(plan)) this.#states.set(plan, deployedStateFromPlan(plan));
+    return plan && this.#states.get(plan);
   }
 
   async #readPublished(signal: AbortSignal): Promise<DeployedState | undefined> {

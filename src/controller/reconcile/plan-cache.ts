@@ -8,6 +8,7 @@ import type { RenderPlan } from "../../plan/types.ts";
 export class PlanCache {
   readonly #plans = new Map<string, RenderPlan>();
   readonly #held = new Map<string, string>();
+  readonly #retainers: (() => Iterable<string>)[] = [];
   readonly #limit: number;
 
   constructor(limit = 4) {
@@ -18,11 +19,15 @@ export class PlanCache {
     this.#plans.delete(plan.id);
     this.#plans.set(plan.id, plan);
     if (this.#plans.size <= this.#limit) return;
-    const held = new Set(this.#held.values());
+    const held = new Set([...this.#held.values(), ...this.#retainers.flatMap((ids) => [...ids()])]);
     for (const id of this.#plans.keys()) {
       if (this.#plans.size <= this.#limit) return;
       if (!held.has(id) && id !== plan.id) this.#plans.delete(id);
     }
+  }
+
+  has(id: string): boolean {
+    return this.#plans.has(id);
   }
 
   get(id: string): RenderPlan | undefined {
@@ -32,6 +37,11 @@ export class PlanCache {
       this.#plans.set(id, plan);
     }
     return plan;
+  }
+
+  /** Keeps the plans whose ids this query returns. */
+  retain(ids: () => Iterable<string>): void {
+    this.#retainers.push(ids);
   }
 
   /** Pins a plan for `holder` and unpins its previous one. Pass "" to only unpin. */

@@ -42,6 +42,11 @@ export class RunningActors implements ActorRegistry {
     return (this.#actors.get(name)?.getSnapshot() as { value?: unknown } | undefined)?.value;
   }
 
+  /** Returns the context of a running state machine. */
+  context(name: string): unknown {
+    return (this.#actors.get(name)?.getSnapshot() as { context?: unknown } | undefined)?.context;
+  }
+
   /** State values by name, in the order of the names. */
   states(): Record<string, unknown> {
     return Object.fromEntries(

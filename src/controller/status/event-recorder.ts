@@ -17,14 +17,7 @@ const statusOf = (error: unknown): number => (error as { status?: number }).stat
 const BATCH = 100;
 const REPEATS_PER_BATCH = 5;
 
-export function eventRecorderFeature({
-  ports,
-  faultReporter,
-  term,
-  bus,
-  actors,
-  backoffMs,
-}: ControllerServices): Feature {
+export function eventRecorderFeature({ ports, faultReporter, bus, actors, backoffMs }: ControllerServices): Feature {
   const queue = faultReporter.eventQueue;
   const writer = new EventWriter({
     client: ports.kube,
@@ -32,10 +25,6 @@ export function eventRecorderFeature({
     instance: ports.identity,
     now: ports.wallClock,
     random: ports.random,
-  });
-  bus.observe("templateEvents", (event) => {
-    if (event.type === "PLAN.RENDERED" && term.lastRender !== undefined)
-      faultReporter.objects.setEvents(term.lastRender.effects.events);
   });
 
   async function recordBatch(signal: AbortSignal): Promise<Batch> {

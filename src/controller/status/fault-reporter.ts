@@ -61,8 +61,6 @@ const MISSING =
 
 export class FaultReporter {
   readonly eventQueue = new EventQueue();
-  /** Id of the newest render; "" before the first. */
-  renderedPlan = "";
   readonly counters: Counters = {
     applies: 0,
     appliesByMode: {},
@@ -137,7 +135,6 @@ export class FaultReporter {
         return this.#reportRenderFailure();
       case "PLAN.RENDERED":
         this.counters.renders += 1;
-        this.renderedPlan = event.planId;
         faults.state("render", []);
         return this.eventQueue.state("render", []);
       case "PLAN.REFUSED":

@@ -1,6 +1,8 @@
-/** Tracks from bus events which rendered configuration is to be published as a HAProxyCfg. */
+/** Tells the publisher which plan to publish as a HAProxyCfg, and what to report about checks and pods. */
+import { candidateOf, gateOf } from "../../../machines/controller/plans/queries.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import { compressionThresholdOf } from "../../config/index.ts";
-import { Publisher, type PublishUpdate } from "../../publish/index.ts";
+import { Publisher, type PublishUpdate, type Validation } from "../../publish/index.ts";
 import type { Bus } from "../runtime/bus.ts";
 import type { ConfigSource } from "../config/source.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
@@ -14,10 +16,23 @@ export interface PublisherDeps {
   readonly iterations: IterationManager;
   readonly sessions: PodSessions;
   readonly plans: PlanCache;
+  readonly planState: () => PlanState;
+}
+
+export function validationOf(state: PlanState): Validation {
+  const { validated, rejection, hasCheckError } = state;
+  const candidate = candidateOf(state);
+  const hasResult = validated !== undefined || rejection !== undefined;
+  return {
+    validated,
+    isChecking: candidate !== undefined && candidate.verdict === undefined && !hasCheckError,
+    gate: hasResult ? { rejection: rejection?.message ?? "", isPinned: gateOf(state) === "pinned" } : undefined,
+  };
 }
 
 /** Observes the bus, so it is up to date before any state machine sees an event. */
-export function createPublisher({ ports, source, iterations, sessions, plans }: PublisherDeps, bus: Bus): Publisher {
+export function createPublisher(deps: PublisherDeps, bus: Bus): Publisher {
+  const { ports, source, iterations, sessions, plans, planState } = deps;
   const publisher = new Publisher({
     kube: ports.kube,
     namespace: ports.namespace,
@@ -25,16 +40,12 @@ export function createPublisher({ ports, source, iterations, sessions, plans }: 
     configUid: () => source.config?.metadata.uid,
     threshold: () => compressionThresholdOf(iterations.serving?.config.assembled.spec ?? {}),
     plan: (planId) => plans.get(planId),
+    validation: () => validationOf(planState()),
     podPlans: (pod) => sessions.plansOf(pod),
     wallClock: ports.wallClock,
     now: () => ports.clock.now(),
     pause: ports.pause,
   });
-  bus.observe("publishing", (event) => {
-    publisher.note(event as PublishUpdate);
-    // Pin the plan in the cache until it is published, so that later renders cannot evict it.
-    if (event.type === "PLAN.PASSED" || event.type.startsWith("TERM.") || event.type.startsWith("PUBLICATION."))
-      plans.hold("publish", publisher.waiting);
-  });
+  bus.observe("publishing", (event) => publisher.note(event as PublishUpdate));
   return publisher;
 }

@@ -1,4 +1,5 @@
 /** The values behind `/debug/vars`: ids, counts, names and messages, no content of objects or files. */
+import { candidateOf } from "../../../machines/controller/plans/queries.ts";
 import { summarize } from "../../plan/index.ts";
 import type { ControllerServices } from "../services.ts";
 
@@ -46,7 +47,7 @@ export function debugVariables(services: ControllerServices): Readonly<Record<st
     },
     pods: () => sessions.view(),
     rendered: () => {
-      const plan = plans.get(faultReporter.renderedPlan);
+      const plan = plans.get(candidateOf(services.planState())?.planId ?? "");
       return plan === undefined ? null : summarize(plan);
     },
     templates: () => iterations.serving?.profile() ?? null,

@@ -1,6 +1,8 @@
 /**
  * Supplies the live page's panels and the metrics with stores, pods and faults. It exposes only names, counts and ids.
  */
+import { gateOf } from "../../../machines/controller/plans/queries.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import type { FaultRegistry, MetricSources } from "../../observe/index.ts";
 import { verdictOf } from "../status/condition.ts";
 import type { LeaseLock } from "../leader/election.ts";
@@ -21,6 +23,7 @@ export interface PanelSources {
   readonly term: Term;
   readonly lease: LeaseLock;
   readonly publishing: Publisher;
+  readonly planState: () => PlanState;
   readonly lastApplies: () => ReadonlyMap<string, LastApply>;
 }
 
@@ -41,20 +44,10 @@ export function livePanels({
   term,
   lease,
   publishing,
+  planState,
   lastApplies,
 }: PanelSources): Panels {
-  /**
-   * The state of `haproxy -c` validation while this replica leads. `open`: renders are deployed before their check.
-   * `closed`: they must pass first. `holding`: the newest one was rejected. `pinned`: two in a row were.
-   */
-  const gate = (): string => {
-    const value = actors.state("renderGate");
-    return typeof value === "object" && value !== null
-      ? (Object.keys(value)[0] ?? "")
-      : typeof value === "string"
-        ? value
-        : "";
-  };
+  const gate = (): string => (actors.state("planStore") === undefined ? "" : gateOf(planState()));
   const stores = (): readonly { readonly alias: string; readonly objects: number; readonly revision: number }[] => {
     const snapshot = iterations.serving?.snapshot();
     return (snapshot?.aliases() ?? []).map((alias) => {

@@ -43,6 +43,7 @@ const ON_THE_WAY: ReadonlySet<string> = new Set([
   "RECONCILE.TRIGGERED",
   "PLAN.RENDERED",
   "PLAN.RELEASED",
+  "CHECK.SELECTED",
   // If HAProxy has checked the same output before, this event comes before the deployment.
   "PLAN.PASSED",
   "DEPLOYMENT.SCHEDULED",

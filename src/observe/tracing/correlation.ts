@@ -115,6 +115,8 @@ export class Correlator {
         return this.#byDeployment.get(event.deployment);
       case "PLAN.PASSED":
       case "PLAN.REFUSED":
+      case "CHECK.STARTED":
+      case "CHECK.COMPLETED":
       case "PLAN.UNPROVEN":
       case "GATE.HELD":
       case "GATE.PINNED":
@@ -122,6 +124,7 @@ export class Correlator {
         return this.#byPlan.get(event.planId);
       case "POD.APPLIED":
       case "POD.FAILED":
+      case "POD.PROBED":
       case "POD.REVERTED":
         // Prefer the id of the plan's deployment. A later render may have produced the same plan, but has not reached
         // the pods yet.

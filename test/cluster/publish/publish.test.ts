@@ -69,6 +69,8 @@ function contract(test: Test, start: () => Promise<Api>): void {
   let uid = "";
   const plans = new Map<string, RenderPlan>();
   let pods = 2;
+  /** The plan that passed its check, for each publisher. */
+  const passed = new Map<Publisher, string>();
   const open = async (): Promise<Publisher> => {
     const desk = new Publisher({
       kube: api.controller,
@@ -77,6 +79,11 @@ function contract(test: Test, start: () => Promise<Api>): void {
       configUid: () => uid,
       threshold: () => 1_048_576,
       plan: (planId) => plans.get(planId),
+      validation: () => ({
+        validated: passed.has(desk) ? { planId: passed.get(desk), renderedAt: 0, validatedAt: 0 } : undefined,
+        isChecking: false,
+        gate: passed.has(desk) ? { rejection: "", isPinned: false } : undefined,
+      }),
       podPlans: () => ({ applied: "", running: "" }),
       wallClock: Date.now,
       now: () => performance.now(),
@@ -97,7 +104,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
   };
   const publish = (desk: Publisher, accepted: RenderPlan) => {
     plans.set(accepted.id, accepted);
-    desk.note({ type: "PLAN.PASSED", planId: accepted.id });
+    passed.set(desk, accepted.id);
     return desk.publish(signal);
   };
   const cfg = async (): Promise<HAProxyCfg> => (await api.admin.get(CFGS, "main-haproxycfg")) as HAProxyCfg;
@@ -135,7 +142,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is((await published()).length, 5);
     assert.is((await cfg()).spec.content, "global\n");
     const next = await open();
-    next.note({ type: "PLAN.PASSED", planId: first.id });
+    passed.set(next, first.id);
     assert.is(next.differs(), false, "it finds its own");
     const { writes } = await publish(next, whole("global\n", "c d\n"));
     // The writes: create the new map object, update the HAProxyCfg, write both statuses and delete the old map object.

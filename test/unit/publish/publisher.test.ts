@@ -1,6 +1,7 @@
 /** Tests which objects the publisher writes, and when, against a fake API server. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { EMPTY_PLAN_STATE } from "../../../machines/controller/plans/state.ts";
 import { KubeError } from "../../../src/common/errors.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../../src/plan/index.ts";
 import type { FileKind, PlanFile, RenderPlan } from "../../../src/plan/index.ts";
@@ -8,7 +9,9 @@ import { Publisher, readPublished } from "../../../src/publish/index.ts";
 import type { HAProxyCfg, HAProxyMapFile } from "../../../src/config/index.ts";
 import type { KubeObject } from "../../../src/stores/types.ts";
 import { FakeApi, NAMESPACE } from "../../simulation/world.ts";
-import { DeployedStateTracker } from "../../../src/controller/reconcile/deployed-state.ts";
+import { DeployedStateSource } from "../../../src/controller/reconcile/deployed-state.ts";
+import { validationOf } from "../../../src/controller/status/publication.ts";
+import { startPlanStore } from "../controller/plans/store.ts";
 
 const KINDS = ["haproxymapfiles", "haproxygeneralfiles", "haproxycrtlistfiles", "secrets"];
 const planOf = (files: readonly PlanFile[]): RenderPlan =>
@@ -34,6 +37,8 @@ const WHOLE = [
 interface Scene {
   readonly api: FakeApi;
   desk: Publisher;
+  /** The plan store of the term in which `desk` publishes. */
+  store: ReturnType<typeof startPlanStore>;
   readonly plans: Map<string, RenderPlan>;
   threshold: number;
   /** Simulates that HAProxy accepts this plan and a pod runs it. */
@@ -53,6 +58,7 @@ async function scene(): Promise<Scene> {
   let runs = "";
   let time = 1_767_322_800_000;
   const open = (): Publisher => {
+    const store = (made.store = startPlanStore());
     const desk = new Publisher({
       kube: api,
       namespace: NAMESPACE,
@@ -60,6 +66,7 @@ async function scene(): Promise<Scene> {
       configUid: () => "config-uid",
       threshold: () => made.threshold,
       plan: (planId) => plans.get(planId),
+      validation: () => validationOf(store.state()),
       podPlans: () => ({ applied: runs, running: runs }),
       wallClock: () => (time += 1_000),
       now: () => time,
@@ -74,15 +81,15 @@ async function scene(): Promise<Scene> {
   const made: Scene = {
     api,
     desk: undefined as unknown as Publisher,
+    store: startPlanStore(),
     plans,
     threshold: 1_048_576,
     accept: (accepted) => {
       const planId = accepted.id;
       plans.set(planId, accepted);
       runs = planId;
-      made.desk.note({ type: "PLAN.RENDERED", planId, seq: 1, iteration: 1, reasons: [] });
       made.desk.note({ type: "POD.APPLIED", pod: "u1@c1", planId, mode: "noop" });
-      made.desk.note({ type: "PLAN.PASSED", planId });
+      made.store.accept(planId);
     },
     pass: async () => (made.desk.differs() ? (await made.desk.publish(signal)).writes : 0),
     takeOver: async () => {
@@ -110,12 +117,12 @@ const failing = async (work: Promise<unknown>): Promise<unknown> => {
 };
 
 test("nothing is published before HAProxy has accepted something", async () => {
-  const { desk, api, plans } = await scene();
+  const { desk, store, api, plans } = await scene();
   const refused = plan("bad");
   plans.set(refused.id, refused);
-  desk.note({ type: "PLAN.RENDERED", planId: refused.id, seq: 1, iteration: 1, reasons: [] });
+  store.render(refused.id);
   assert.is(desk.differs(), false);
-  desk.note({ type: "PLAN.REFUSED", planId: refused.id, iteration: 1, message: "no" });
+  store.check(refused.id, false);
   assert.is(desk.differs(), false);
   assert.equal(api.counters.writes, {});
 });
@@ -290,8 +297,10 @@ test("HAProxy's refusal is told and what was accepted stays published; that it i
   const it = await scene();
   it.accept(plan("good\n"));
   await it.pass();
-  it.desk.note({ type: "PLAN.REFUSED", planId: "bad", iteration: 1, message: "[ALERT] no" });
-  it.desk.note({ type: "GATE.PINNED", planId: "bad" });
+  for (const planId of ["bad", "worse"]) {
+    it.store.render(planId);
+    it.store.check(planId, false);
+  }
   await it.pass();
   assert.is(condition(it.cfg(), "ConfigValidated"), "False HAProxyRefused");
   assert.is(condition(it.cfg(), "ConfigPinned"), "True RefusedRepeatedly");
@@ -358,13 +367,13 @@ test("who was overtaken by another leader writes nothing over it", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
-  const former = it.desk;
+  const { desk: former, store } = it;
   await it.takeOver();
   it.accept(plan("two\n", []));
   await it.pass();
   const old = plan("old\n", []);
   it.plans.set(old.id, old);
-  former.note({ type: "PLAN.PASSED", planId: old.id });
+  store.accept(old.id);
   const error = await failing(former.publish(signal));
   assert.is((error as KubeError).status, 409);
   assert.is(it.cfg().spec.content, "two\n");
@@ -387,11 +396,10 @@ test("a refused plan that is rendered again and again keeps nothing from being t
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
-  const rendered = { type: "PLAN.RENDERED", planId: "bad", seq: 2, iteration: 1, reasons: [] } as const;
-  it.desk.note(rendered);
-  it.desk.note({ type: "PLAN.REFUSED", planId: "bad", iteration: 1, message: "no" });
+  it.store.render("bad");
+  it.store.check("bad", false);
   await it.pass();
-  it.desk.note(rendered);
+  it.store.render("bad");
   it.desk.note({ type: "POD.FAILED", pod: "u1@c1", planId: "bad", message: "connection refused" });
   assert.is(it.desk.differs(), true);
 });
@@ -403,6 +411,7 @@ test("who does not lead any more waits for nothing and knows of nothing", async 
   it.accept(plan("two\n"));
   assert.ok(it.desk.waiting !== "" && it.desk.objects === 2);
   it.desk.note({ type: "TERM.ENDED" });
+  it.store.state = () => EMPTY_PLAN_STATE;
   assert.equal([it.desk.waiting, it.desk.lagMs, it.desk.objects, it.desk.state], ["", 0, 0, "nothing"]);
 });
 
@@ -447,9 +456,9 @@ test("a pod that took something else is told of the files that it lacks, with it
   await it.pass();
   const second = plan("two\n", [file("maps/host.map", "map", "c d\n"), ...WHOLE.slice(1)]);
   it.plans.set(second.id, second);
-  it.desk.note({ type: "PLAN.RENDERED", planId: second.id, seq: 2, iteration: 1, reasons: [] });
+  it.store.render(second.id);
   it.desk.note({ type: "POD.FAILED", pod: "u1@c1", planId: second.id, message: "connection refused" });
-  it.desk.note({ type: "PLAN.PASSED", planId: second.id });
+  it.store.check(second.id);
   await it.pass();
   assert.equal(fileStatuses(it), [
     "general/503.http one this 0 OnEveryPod",
@@ -507,10 +516,10 @@ test("what pods say is not told while HAProxy judges a render", async () => {
   await it.pass();
   const next = plan("two\n");
   it.plans.set(next.id, next);
-  it.desk.note({ type: "PLAN.RENDERED", planId: next.id, seq: 2, iteration: 1, reasons: [] });
+  it.store.render(next.id);
   it.desk.note({ type: "POD.APPLIED", pod: "u1@c1", planId: next.id, mode: "runtime" });
   assert.is(it.desk.differs(), false);
-  it.desk.note({ type: "PLAN.UNPROVEN", planId: next.id, message: "no HAProxy" });
+  it.store.send("PLAN.UNPROVEN", { planId: next.id, message: "no HAProxy" });
   assert.is(it.desk.differs(), true, "the verdict does not come");
 });
 
@@ -575,25 +584,30 @@ test("a private key in any output is published only in Secrets", async () => {
 test("currentFiles starts from the publication, follows renders and drops rejected ones", async () => {
   const s = await scene();
   const withKey = (key) => plan("global\n", [file("general/key", "general", key)]);
-  let emit;
-  const tracker = new DeployedStateTracker({ kube: s.api, namespace: NAMESPACE, configName: "main" }, s.plans, {
-    observe: (_, listener) => (emit = listener),
-  });
-  const key = async () => (await tracker.get(signal))?.currentFiles.key;
+  const [store, term] = [startPlanStore(), { epoch: 0 }];
+  const ports = { kube: s.api, namespace: NAMESPACE, configName: "main" };
+  const source = new DeployedStateSource(ports, s.plans, store.state, term);
+  const key = async () => (await source.get(signal))?.currentFiles.key;
   assert.is(await key(), undefined);
 
   s.accept(withKey("previous leader\n"));
   await s.pass();
-  emit({ type: "TERM.BEGAN" });
+  term.epoch += 1;
   assert.is(await key(), "previous leader\n");
 
   const next = withKey("rotated\n");
   s.plans.set(next.id, next);
   const readInSameTick = key();
-  emit({ type: "PLAN.RENDERED", planId: next.id });
+  store.render(next.id);
   assert.is(await readInSameTick, "rotated\n");
-  emit({ type: "PLAN.REFUSED", planId: next.id });
+  store.check(next.id, false);
   assert.is(await key(), "previous leader\n");
+
+  const valid = withKey("valid\n");
+  s.plans.set(valid.id, valid);
+  store.accept(valid.id);
+  store.render(next.id);
+  assert.is(await key(), "valid\n");
 });
 
 test.run();

@@ -37,7 +37,7 @@ function rig() {
     bus,
   );
   bus.subscribe("reconciler", ["RESOURCES.CHANGED"], () => {
-    bus.publish({ type: "RECONCILE.TRIGGERED", reason: "resource_change", coalescible: true }, "reconciler");
+    bus.publish({ type: "RECONCILE.TRIGGERED", reason: "resource_change" }, "reconciler");
   });
   const change = (): void => {
     bus.publish({ type: "RESOURCES.CHANGED", watch: "w", alias: "things", count: 1, revision: 1 }, "watcher:things");

@@ -32,7 +32,7 @@ test("components describe their states in an operator's terms", () => {
     ["watcher", [["live.quiet"], ["live.refractory.dirty"], ["broken"]], "2 watching, 1 failed"],
     ["leaderElection", [["electing.leading.held.resting"]], "leader"],
     ["renderGate", [["open.resting"]], "idle"],
-    ["renderGate", [["pinned.idle"]], "deployments paused"],
+    ["planStore", [["checkFirst"]], "holding renders"],
     ["warmer", [], "not running"],
   ])
     assert.is(describeStates(machine, actors), label);

@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { Correlator } from "../../../../src/observe/index.ts";
 
 const changed = () => ({ type: "RESOURCES.CHANGED", watch: "w", alias: "a", count: 1, revision: 1 }) as const;
-const triggered = () => ({ type: "RECONCILE.TRIGGERED", reason: "resource_change", coalescible: true }) as const;
+const triggered = () => ({ type: "RECONCILE.TRIGGERED", reason: "resource_change" }) as const;
 const rendered = (planId: string, seq: number) =>
   ({ type: "PLAN.RENDERED", planId, seq, iteration: 1, reasons: ["resource_change"] }) as const;
 

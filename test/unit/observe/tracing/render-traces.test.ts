@@ -19,7 +19,7 @@ function begin(limit?: number) {
   /** Records a render from its trigger until its plan is released for deployment. */
   const render = (time: number, id: string, planId: string, seq: number): void => {
     at(time, id, { type: "RESOURCES.CHANGED", watch: "w", alias: "services", count: 2, revision: seq });
-    at(time, id, { type: "RECONCILE.TRIGGERED", reason: "resource_change", coalescible: true });
+    at(time, id, { type: "RECONCILE.TRIGGERED", reason: "resource_change" });
     now = time + 1;
     traces.renderStarted(id, []);
     traces.renderMeasured({ cacheState: "warm", components: 9, executed: 1 });

@@ -1,0 +1,158 @@
+import { planStoreMachine } from "../../machines/controller/leader/planStore.ts";
+import { anyOf, exactlyWhen, modelTests, not, whenever } from "./harness.ts";
+
+/** The cached verdicts: `good` passed, `bad` and `worse` failed, and other plans are unchecked. */
+const cached: Readonly<Record<string, boolean>> = { good: true, bad: false, worse: false };
+const verdict = (passed: boolean) => ({ passed, message: passed ? "" : "[ALERT] no" });
+const rendered = (planId: string, seq = 1, reason = "resource_change") => ({
+  type: "PLAN.RENDERED",
+  planId,
+  seq,
+  iteration: 2,
+  reasons: [reason],
+});
+const checked = (planId: string, passed: boolean) => ({ type: "CHECK.COMPLETED", planId, ...verdict(passed) });
+const podFailed = (cause: string) => ({ type: "POD.FAILED", pod: "a", planId: "p1", cause, message: "no" });
+const pod = { id: "a", namespace: "n", name: "a", address: "a:5555", version: "" };
+const candidateOf = ({ context }) => context.renders.at(-1);
+const selects = (planId: string, isBlocking: boolean) =>
+  `emits CHECK.SELECTED planId=${planId} isBlocking=${isBlocking}`;
+
+modelTests({
+  machine: planStoreMachine,
+  input: {
+    pods: [pod],
+    describeRender: (planId: string) => ({
+      inputs: {},
+      mayCrashHAProxy: planId === "risky",
+      verdict: planId in cached ? verdict(cached[planId]) : undefined,
+    }),
+    attemptedInputs: () => ({}),
+    isCached: () => true,
+    listPods: () => [{ name: "n/a", isReady: true }],
+    now: () => 0,
+  },
+  key: ({ renders, rejection, rejections, desired, pods }) => [
+    renders.at(-1)?.planId,
+    renders.at(-1)?.reasons,
+    renders.map((render) => `${render.planId} ${render.verdict?.passed}`).sort(),
+    rejection?.planId,
+    Math.min(rejections, 3),
+    desired?.planId,
+    [...pods.values()],
+  ],
+  // A plan is checked once, and only after it was rendered.
+  skip: ({ context }, { type, planId }) =>
+    type === "CHECK.COMPLETED" && !context.renders.some((each) => each.planId === planId && each.verdict === undefined),
+  variants: {
+    cached: { events: [rendered("good"), rendered("bad"), rendered("worse"), rendered("good", 1, "configuration")] },
+    checked: {
+      events: [
+        ...["good", "p1", "risky"].map((planId) => rendered(planId)),
+        rendered("p1", 1, "configuration"),
+        ...["p1", "risky"].flatMap((planId) => [checked(planId, true), checked(planId, false)]),
+        podFailed("configRejected"),
+      ],
+    },
+    deployed: {
+      events: [
+        rendered("good"),
+        { type: "RENDER.FAILED" },
+        { type: "CHECK.STARTED", planId: "good" },
+        { type: "PLAN.UNPROVEN", planId: "good" },
+        { type: "PLAN.EXPEDITED", planId: "e1", seq: 1, isWhole: false },
+        { type: "DEPLOYMENT.SCHEDULED", planId: "good" },
+        { type: "DEPLOYMENT.COMPLETED", planId: "good", total: 1, succeeded: 1 },
+        { type: "POD.APPLIED", pod: "a", planId: "good", isLoaded: false },
+        { type: "POD.PROBED", pod: "a", planId: "good" },
+        { type: "POD.REVERTED", pod: "a", planId: "good" },
+        podFailed("other"),
+        { type: "PODS.CHANGED", pods: [] },
+        { type: "PODS.LISTED" },
+      ],
+    },
+  },
+  invariants: {
+    "only the candidate is released, and never with a failed check": whenever("emits PLAN.RELEASED", [
+      "in open",
+      ({ after }) => after.context.desired.planId === candidateOf(after).planId,
+      ({ after }) => candidateOf(after).verdict?.passed !== false,
+    ]),
+    "a risky plan or one from new templates is released only after it has passed": whenever(
+      [
+        "emits PLAN.RELEASED",
+        ({ after }) => candidateOf(after).mayCrashHAProxy || candidateOf(after).reasons[0] === "configuration",
+      ],
+      ({ after }) => candidateOf(after).verdict?.passed === true,
+    ),
+    "a rejected plan is never the one to deploy": ({ after: { context } }) =>
+      !context.renders.some(({ planId, verdict }) => planId === context.desired?.planId && verdict?.passed === false),
+    "the queries see the gate that the diagram shows": exactlyWhen("in open", ({ after }) => after.context.isOpen),
+    "a rejection holds later plans": whenever(["emits PLAN.REFUSED", not("emits GATE.RECOVERED")], "in checkFirst"),
+    "a failed check is announced": whenever("on CHECK.COMPLETED passed=false", "emits PLAN.REFUSED"),
+    "recovery is announced": whenever(
+      [({ before }) => before?.context.rejections > 0, "in open"],
+      "emits GATE.RECOVERED",
+    ),
+    "every render and verdict selects the next check": whenever(
+      anyOf("on PLAN.RENDERED", "on CHECK.COMPLETED"),
+      ({ after, effects }) => {
+        const { planId, verdict } = candidateOf(after);
+        const last = effects.findLast(([, name]) => name === "CHECK.SELECTED");
+        return (
+          last.includes(`planId=${verdict ? "" : planId}`) && last.includes(`isBlocking=${!after.matches("open")}`)
+        );
+      },
+    ),
+    "a check that could not run is no verdict": whenever("on PLAN.UNPROVEN", not("emits")),
+  },
+  scenarios: {
+    "the first plan is checked before its release, later ones concurrently": [
+      [rendered("p1"), "checkFirst", selects("p1", true)],
+      [checked("p1", true), "open", "emits PLAN.RELEASED planId=p1", "emits PLAN.PASSED", selects("", false)],
+      [rendered("p2", 2), "open", "emits PLAN.RELEASED planId=p2", selects("p2", false)],
+      rendered("p3", 3),
+      [checked("p2", true), "open", "emits PLAN.PASSED planId=p2", selects("p3", false)],
+    ],
+    "the result of an older check does not replace a newer validated plan": [
+      rendered("good"),
+      rendered("p2", 2),
+      [rendered("good", 3), "open", "emits PLAN.RELEASED", "emits PLAN.PASSED planId=good", selects("", false)],
+      [checked("p2", true), "open", selects("", false)],
+    ],
+    "after a pod's HAProxy rejected a plan, later plans are checked first": [
+      rendered("good"),
+      [podFailed("configRejected"), "open"],
+      rendered("p1"),
+      [podFailed("other"), "open"],
+      [podFailed("configRejected"), "checkFirst", selects("p1", true)],
+      [rendered("p2"), "checkFirst", selects("p2", true)],
+    ],
+    "the second different rejection pins the gate until a plan passes": [
+      [rendered("bad"), "checkFirst", "emits PLAN.REFUSED", "emits GATE.HELD", selects("", true)],
+      [rendered("bad"), "checkFirst", selects("", true)],
+      [rendered("worse"), "checkFirst", "emits PLAN.REFUSED", "emits GATE.PINNED", selects("", true)],
+      [rendered("bad"), "checkFirst", "emits PLAN.REFUSED", selects("", true)],
+      rendered("p1"),
+      [
+        checked("p1", true),
+        "open",
+        "emits GATE.RECOVERED",
+        "emits PLAN.RELEASED",
+        "emits PLAN.PASSED",
+        selects("", false),
+      ],
+    ],
+    "the rejection of an older plan holds the candidate": [
+      rendered("good"),
+      rendered("p1"),
+      rendered("p2"),
+      [checked("p1", false), "checkFirst", "emits PLAN.REFUSED planId=p1", "emits GATE.HELD", selects("p2", true)],
+    ],
+    "an older plan that passes opens the gate for the candidate": [
+      rendered("p1"),
+      rendered("p2"),
+      [checked("p1", true), "open", "emits PLAN.RELEASED planId=p2", selects("p2", false)],
+    ],
+  },
+});
