@@ -262,6 +262,7 @@ export type IsolatorEmitted =
 export interface FastLaneEmitted {
   readonly type: "PLAN.EXPEDITED";
   readonly planId: string;
+  /** That of the newest render, so that agents still accept its plan afterwards. */
   readonly seq: number;
   /** The plan is a complete render, not a partial one that the fast lane built. */
   readonly isWhole: boolean;

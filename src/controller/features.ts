@@ -14,6 +14,7 @@ import { eventRecorderFeature } from "./status/event-recorder.ts";
 import { publisherFeature } from "./status/publisher.ts";
 import { statusWriterFeature } from "./status/status-writer.ts";
 import { writeBackFeature } from "./writeback/feature.ts";
+import { rolloutMonitorFeature } from "./writeback/rollout-monitor.ts";
 
 export const features: readonly ((services: ControllerServices) => Feature)[] = [
   apiMonitorFeature,
@@ -28,5 +29,6 @@ export const features: readonly ((services: ControllerServices) => Feature)[] = 
   statusWriterFeature,
   eventRecorderFeature,
   publisherFeature,
+  rolloutMonitorFeature,
   writeBackFeature,
 ];

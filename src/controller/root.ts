@@ -68,8 +68,8 @@ export function createRootActor(services: ControllerServices, components: readon
         renderGate: onBus(
           renderGateMachine.provide({
             actors: {
-              check: fromPromise<CheckVerdict, { planId: string }>(({ input, signal }) =>
-                planChecker.check(input.planId, signal),
+              check: fromPromise<CheckVerdict, { planId: string }>(async ({ input, signal }) =>
+                planChecker.checkPlan(plans.require(input.planId), signal),
               ),
             },
           }),

@@ -107,7 +107,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const http = new HttpSources(() => clock.now(), ports.httpAllowList);
   const planState = (): PlanState => (actors.context("planStore") as PlanState | undefined) ?? EMPTY_PLAN_STATE;
   const plans = new PlanCache();
-  const planChecker = new PlanChecker(ports, plans, (planId, { passed, tookMs }) => {
+  const planChecker = new PlanChecker(ports, (planId, { passed, tookMs }) => {
     faultReporter.noteCheck(passed);
     observation.checked(tookMs);
     log.info(

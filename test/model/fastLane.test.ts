@@ -1,13 +1,15 @@
 import { fastLaneMachine } from "../../machines/controller/leader/fastLane.ts";
 import { done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
-const rendered = { type: "PLAN.RENDERED", planId: "full", seq: 7 };
-const expedited = (planId: string, hasMore = false) => done("expedite", { planId, hasMore });
+const rendered = { type: "PLAN.RENDERED" };
+const expedited = (planId: string, hasMore = false) => done("expedite", { planId, seq: 7, isWhole: false, hasMore });
 const podFailed = (cause: string) => ({ type: "POD.FAILED", cause });
 
 modelTests({
   machine: fastLaneMachine,
-  key: ({ isRenderFailing, isDue }) => [isRenderFailing, isDue],
+  input: { isRenderFailing: () => false },
+  variants: { rendering: {}, failing: { input: { isRenderFailing: () => true } } },
+  key: ({ isDue }) => isDue,
   events: [
     rendered,
     ...["RENDER.FAILED", "PLAN.RELEASED", "PLAN.REFUSED", "POD.REVERTED"].map((type) => ({ type })),
@@ -23,6 +25,10 @@ modelTests({
   invariants: {
     "only a new plan is announced": exactlyWhen("emits PLAN.EXPEDITED", "done expedite planId=partial"),
     "a released plan is never overtaken by an older expedited one": whenever("on PLAN.RELEASED", not("in expediting")),
+    "while renders fail, an older plan that is released gets the newer endpoints again": whenever(
+      ["on PLAN.RELEASED", ({ after }) => after.context.isRenderFailing()],
+      "in waiting",
+    ),
     "untried changes bring another pass": whenever("done expedite hasMore=true", "in waiting"),
     "errors are logged": exactlyWhen("failed expedite", "does logError"),
   },
@@ -38,15 +44,9 @@ modelTests({
       [expedited("partial"), "idle", "emits PLAN.EXPEDITED planId=partial seq=7"],
     ],
     "a render during a pass brings another": [rendered, 5, [rendered, "expediting"], [expedited(""), "waiting"]],
-    "while renders fail, an older plan that is released gets the newer endpoints again": [
-      "RENDER.FAILED",
-      5,
-      ["PLAN.RELEASED", "waiting"],
-      [5, "expediting", "starts expedite"],
-    ],
-    "a rejection by the gate or by a pod's HAProxy starts a pass, and so does a revert": [
+    "a failed render, a rejection and a revert each start a pass": [
       [podFailed("other"), "idle"],
-      ...[podFailed("configRejected"), "PLAN.REFUSED", "POD.REVERTED"].flatMap((event) => [
+      ...[podFailed("configRejected"), "RENDER.FAILED", "PLAN.REFUSED", "POD.REVERTED"].flatMap((event) => [
         [event, "waiting"],
         5,
         [expedited(""), "idle"],

@@ -18,27 +18,21 @@ export const fastLaneReads = [
   "POD.REVERTED",
 ] as const;
 
-export interface FastLaneResult {
-  /** "" when there is nothing new to deploy. */
-  readonly planId: string;
+/** `planId` is "" when there is nothing new to deploy. */
+export interface FastLaneResult extends Omit<FastLaneEmitted, "type"> {
   /** Some changes were not tried yet. */
   readonly hasMore: boolean;
 }
 
-interface FastLaneContext {
-  /**
-   * The sequence number of the newest rendered plan. A plan that this machine builds reuses it, so that agents still
-   * accept the rendered plan afterwards.
-   */
-  readonly seq: number;
+interface FastLaneInput {
   /** The newest render failed, so even the newest plan released for deployment lacks recent changes. */
-  readonly isRenderFailing: boolean;
-  readonly isDue: boolean;
+  readonly isRenderFailing: () => boolean;
 }
 
 export const fastLaneMachine = setup({
   types: {
-    context: {} as FastLaneContext,
+    context: {} as FastLaneInput & { readonly isDue: boolean },
+    input: {} as FastLaneInput,
     events: {} as BusEventOf<(typeof fastLaneReads)[number]>,
     emitted: {} as FastLaneEmitted,
   },
@@ -48,24 +42,22 @@ export const fastLaneMachine = setup({
     ),
   },
   actions: {
-    storeRenderedPlan: assign((_, { seq }: { seq: number }) => ({ seq, isRenderFailing: false })),
-    markRenderFailing: assign({ isRenderFailing: true }),
     requestExpedite: assign({ isDue: true }),
     clearExpediteRequest: assign({ isDue: false }),
     requestExpediteIfChangesRemain: enqueueActions(({ enqueue }, { hasMore }: FastLaneResult) => {
       if (hasMore) enqueue.assign({ isDue: true });
     }),
-    announceExpedited: emit(({ context }, { planId }: FastLaneResult) => ({
+    announceExpedited: emit((_, { planId, seq, isWhole }: FastLaneResult) => ({
       type: "PLAN.EXPEDITED",
       planId,
-      seq: context.seq,
-      isWhole: false,
+      seq,
+      isWhole,
     })),
     logError: (_args, _params: { error: unknown }) => {},
   },
   guards: {
     mayHaveUndeployedEndpointOrMapChanges: ({ context }) => context.isDue,
-    isRenderFailing: ({ context }) => context.isRenderFailing,
+    isRenderFailing: ({ context }) => context.isRenderFailing(),
     hasPlanToDeploy: (_, { planId }: FastLaneResult) => planId !== "",
     didHAProxyRejectConfig: (_, { cause }: PodFailure) => cause === "configRejected",
   },
@@ -74,11 +66,11 @@ export const fastLaneMachine = setup({
   delays: { gateTurn: 5 },
 }).createMachine({
   id: "fastLane",
-  context: { seq: 0, isRenderFailing: false, isDue: false },
+  context: ({ input }) => ({ ...input, isDue: false }),
   initial: "idle",
   on: {
-    "PLAN.RENDERED": { actions: [{ type: "storeRenderedPlan", params: ({ event }) => event }, "requestExpedite"] },
-    "RENDER.FAILED": { actions: ["markRenderFailing", "requestExpedite"] },
+    "PLAN.RENDERED": { actions: "requestExpedite" },
+    "RENDER.FAILED": { actions: "requestExpedite" },
     "PLAN.REFUSED": { actions: "requestExpedite" },
     "POD.FAILED": {
       guard: { type: "didHAProxyRejectConfig", params: ({ event }) => event },

@@ -9,9 +9,9 @@ import type { ControllerServices } from "../services.ts";
 import { FastLanePlanner } from "./planner.ts";
 
 export function fastLaneFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors } = services;
+  const { ports, bus, actors, planState } = services;
   const planner = new FastLanePlanner(services);
-  bus.observe("fastLanePlanner", (event) => planner.note(event));
+  bus.subscribe("fastLanePlanner", ["PLAN.RELEASED", "TERM.ENDED"], () => planner.discardLane());
   const machine = fastLaneMachine.provide({
     actors: { expedite: fromPromise(({ signal }) => planner.expedite(signal)) },
     actions: {
@@ -19,5 +19,6 @@ export function fastLaneFeature(services: ControllerServices): Feature {
         ports.log.warn({ event: "fast_lane.error", err: error }, "Failed to deploy changes ahead of validation"),
     },
   });
-  return { components: [component("term", onBus(machine, fastLaneReads, bus, actors), () => ({}))] };
+  const isRenderFailing = (): boolean => planState().renderFailure !== undefined;
+  return { components: [component("term", onBus(machine, fastLaneReads, bus, actors), () => ({ isRenderFailing }))] };
 }

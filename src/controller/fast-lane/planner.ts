@@ -1,74 +1,56 @@
 /**
- * Chooses the plan to deploy while the newest one waits for `haproxy -c` or was rejected, or while renders fail. A plan
- * is the output of one render: haproxy.cfg, its other files and a description of its backends. An expedited plan is one
- * that this module builds from a deployed plan and later endpoint and map changes.
+ * Chooses the plan to deploy while the newest one waits for `haproxy -c` or was rejected, or while renders fail. Such an
+ * expedited plan is a deployed plan plus later endpoint and map changes.
  */
-import { LRUCache } from "lru-cache";
-import type { BusEvent } from "../../../machines/controller/events.ts";
 import type { FastLaneResult } from "../../../machines/controller/leader/fastLane.ts";
+import { candidateOf, fastLaneBase } from "../../../machines/controller/plans/queries.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { Iteration } from "../config/iteration.ts";
 import { UnclosedQuotes } from "../gate/unclosed-quotes.ts";
 import type { ControllerServices } from "../services.ts";
-import { BaseTracker } from "./base-tracker.ts";
-import { Lane, type LaneTarget } from "./lane.ts";
+import { Lane } from "./lane.ts";
 import { hasSameStructure } from "./structure.ts";
 
-type PlannerDeps = Pick<ControllerServices, "iterations" | "plans" | "planChecker">;
+type PlannerDeps = Pick<ControllerServices, "iterations" | "plans" | "planState" | "planChecker">;
 
-const NOTHING: FastLaneResult = { planId: "", hasMore: false };
+const NOTHING: FastLaneResult = { planId: "", seq: 0, isWhole: false, hasMore: false };
 
 export class FastLanePlanner {
   readonly #deps: PlannerDeps;
-  readonly #tracker: BaseTracker;
   readonly #quotes = new UnclosedQuotes();
-  readonly #expedited = new LRUCache<string, true>({ max: 16 });
-  /** Pods whose HAProxy rejected an expedited plan and has accepted none since. */
-  readonly #failedPods = new Set<string>();
-  #target: LaneTarget | undefined;
   #lane: Lane | undefined;
-  /**
-   * Set after pods rejected an expedited plan. HAProxy then checks each change, until a regular plan is released for
-   * deployment again.
-   */
-  #isConservative = false;
+  /** Whether HAProxy checks each change of `#lane`. */
+  #isLaneChecked = false;
+  /** The render that is being checked to be expedited whole. Newer renders must not evict it meanwhile. */
+  #whole = "";
 
   constructor(deps: PlannerDeps) {
     this.#deps = deps;
-    this.#tracker = new BaseTracker((planId) => deps.plans.get(planId));
+    deps.plans.retain(() => [this.#whole]);
   }
 
-  note(event: BusEvent): void {
-    const { iterations, plans } = this.#deps;
-    this.#tracker.note(event);
-    if (event.type === "PLAN.RENDERED" || event.type === "RENDER.FAILED") {
-      const snapshot = iterations.serving?.inputs.attempted?.snapshot;
-      this.#target = snapshot && { snapshot, plan: "planId" in event ? plans.get(event.planId) : undefined };
-    } else if (event.type === "PLAN.RELEASED" || event.type === "TERM.ENDED") {
-      [this.#lane, this.#isConservative] = [undefined, false];
-      this.#failedPods.clear();
-      plans.hold("expedited", "");
-    } else if (event.type === "POD.APPLIED") this.#failedPods.delete(event.pod);
-    else if (event.type === "POD.FAILED" && event.message.includes("[ALERT]") && this.#expedited.has(event.planId)) {
-      // React only to a pod's second failure. It reports failures under its newest requested plan, so the first may
-      // concern the previous plan.
-      if (this.#failedPods.has(event.pod) && !this.#isConservative)
-        [this.#lane, this.#isConservative] = [undefined, true];
-      this.#failedPods.add(event.pod);
-    }
+  discardLane(): void {
+    [this.#lane, this.#whole] = [undefined, ""];
   }
 
   async expedite(signal: AbortSignal): Promise<FastLaneResult> {
-    const [{ serving }, { base }, target] = [this.#deps.iterations, this.#tracker, this.#target];
-    if (serving === undefined || target === undefined) return NOTHING;
-    const { inputs, service } = serving;
-    // The objects that a plan was rendered from are unknown if another configuration rendered it.
-    const context = base && inputs.contextOf(base);
+    const { iterations, plans, planState } = this.#deps;
+    const [{ serving }, state] = [iterations, planState()];
+    const candidate = state.renderFailure === undefined ? candidateOf(state) : undefined;
+    const snapshot = (state.renderFailure ?? candidate)?.inputs?.snapshot;
+    if (serving === undefined || snapshot === undefined) return NOTHING;
+    const target = { snapshot, plan: candidate && plans.get(candidate.planId) };
+    const render = fastLaneBase(state);
+    // Another configuration's inputs come from other stores, and its templates are gone.
+    const context = render?.iteration === iterations.count ? render.inputs : undefined;
+    const base = render && plans.get(render.planId);
     if (base === undefined || context === undefined) return this.#expediteWhole(serving, target.plan, signal);
-    if (this.#lane?.options.base !== base) {
+    if (this.#isLaneChecked !== state.mustCheckExpedited) this.discardLane();
+    this.#isLaneChecked = state.mustCheckExpedited;
+    if (this.#lane?.options.context !== context) {
       this.#lane = new Lane({
-        catalog: inputs.catalog,
-        service,
+        catalog: serving.inputs.catalog,
+        service: serving.service,
         base,
         context,
         deployed: this.#lane?.included,
@@ -77,39 +59,36 @@ export class FastLanePlanner {
     }
     const lane = this.#lane;
     const hasMore = await lane.advance(target, signal);
-    if (lane.plan.id !== base.id) this.#expedited.set(lane.plan.id, true);
-    return { planId: this.#offer(lane.plan), hasMore };
+    return { ...this.#offer(lane.plan), hasMore };
   }
 
   /**
    * Deploys the whole plan when the pods' current plan is unknown, because a partial plan could then roll changes back.
    * This is the state after a failover. A standby replica does not check each render. So if more than servers and map
-   * entries differ from the last validated plan, HAProxy checks the changed parts first.
+   * entries differ from the last plan that passed a check, HAProxy checks the changed parts first.
    */
   async #expediteWhole(serving: Iteration, plan: RenderPlan | undefined, signal: AbortSignal): Promise<FastLaneResult> {
-    const validated = serving.inputs.validatedPlan;
-    if (plan === undefined || validated === undefined || this.#failedPods.size > 0) return NOTHING;
-    if (this.#quotes.of(plan) || this.#deps.planChecker.of(plan.id)?.passed === false) return NOTHING;
-    if (!hasSameStructure(validated, plan) && !(await serving.checkChange(plan, signal)).passed) return NOTHING;
+    const { planChecker, planState } = this.#deps;
+    if (plan === undefined || planState().expediteFailures.length > 0) return NOTHING;
+    const baseline = planChecker.changes.baselineOf(plan);
+    if (baseline === undefined || this.#quotes.of(plan) || planChecker.of(plan.id)?.passed === false) return NOTHING;
+    this.#whole = plan.id;
+    if (!hasSameStructure(baseline, plan) && !(await serving.checkChange(plan, signal)).passed) return NOTHING;
     signal.throwIfAborted();
-    const planId = this.#offer(plan);
-    if (planId === "") return NOTHING;
-    this.#expedited.set(planId, true);
-    this.#tracker.add(plan);
-    return { planId, hasMore: false };
+    return { ...this.#offer(plan), isWhole: true };
   }
 
   async #isDeployable({ validators, checkChange }: Iteration, plan: RenderPlan, signal: AbortSignal): Promise<boolean> {
-    if (this.#isConservative || this.#quotes.of(plan)) return (await checkChange(plan, signal)).passed;
+    if (this.#isLaneChecked || this.#quotes.of(plan)) return (await checkChange(plan, signal)).passed;
     return validators.isEmpty || (await validators.check(plan, signal)).passed;
   }
 
-  /** The plan's id, or "" when it is scheduled already or known to be invalid. */
-  #offer(plan: RenderPlan): string {
-    const { plans, planChecker } = this.#deps;
-    if (plan.id === this.#tracker.scheduled || planChecker.of(plan.id)?.passed === false) return "";
-    plans.hold("expedited", plan.id);
-    plans.put(plan);
-    return plan.id;
+  /** Offers nothing if the plan is on its way to the pods already, or known to be invalid. */
+  #offer(plan: RenderPlan): FastLaneResult {
+    const { plans, planState, planChecker } = this.#deps;
+    if (plan.id === planState().desired?.planId || planChecker.of(plan.id)?.passed === false) return NOTHING;
+    // Keep a rendered plan with the same id, because fetched content is confirmed by that object.
+    plans.put(plans.get(plan.id) ?? plan);
+    return { ...NOTHING, planId: plan.id, seq: candidateOf(planState())?.seq ?? 0 };
   }
 }

@@ -45,10 +45,15 @@ export class ChangeChecker {
     this.#isReliable = true;
   }
 
+  /** The newest valid plan of this plan's configuration. */
+  baselineOf(plan: RenderPlan): RenderPlan | undefined {
+    return this.#valid.get(configurationOf(plan));
+  }
+
   /** Returns the result that a full check would give, by validating only the difference from the newest valid plan. */
   async check(plan: RenderPlan, run: CheckFiles, signal: AbortSignal): Promise<CheckVerdict> {
     await this.#confirmRejection(run, signal);
-    const baseline = this.#isReliable ? this.#valid.get(configurationOf(plan)) : undefined;
+    const baseline = this.#isReliable ? this.baselineOf(plan) : undefined;
     if (baseline?.id === plan.id) return { passed: true, message: "", tookMs: 0 };
     const verdict = await this.checkDifference(plan, { baseline }, run, signal);
     if (verdict.passed) this.#valid.set(configurationOf(plan), plan);
@@ -82,7 +87,7 @@ export class ChangeChecker {
    */
   async #confirmRejection(run: CheckFiles, signal: AbortSignal): Promise<void> {
     const plan = this.#rejected;
-    const baseline = plan && this.#valid.get(configurationOf(plan));
+    const baseline = plan && this.baselineOf(plan);
     if (plan === undefined || baseline === undefined) return;
     const { passed } = await this.checkDifference(plan, { baseline }, run, signal);
     if (this.#rejected !== plan) return;

@@ -46,8 +46,7 @@ function report(services: ControllerServices): void {
 
 function connectToBus(services: ControllerServices): void {
   const { bus, http, iterations, plans, planChecker } = services;
-  bus.observe("httpConfirmation", (event) => {
-    if (event.type !== "PLAN.PASSED" && event.type !== "PLAN.RENDERED" && event.type !== "GRAPH.WARMED") return;
+  bus.subscribe("httpConfirmation", ["PLAN.PASSED", "GRAPH.WARMED"], (event) => {
     const plan = planChecker.of(event.planId)?.passed === true ? plans.get(event.planId) : undefined;
     if (plan !== undefined) iterations.serving?.http.notePassed(plan);
   });

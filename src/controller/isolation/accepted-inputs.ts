@@ -4,7 +4,6 @@
  * placeholder, or omit it. The accepted inputs are the watched objects with these replacements. See
  * docs/concepts/isolation.md.
  */
-import type { RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import type { RenderContext, RenderOutcome, RenderService, TransactionSource } from "../../render/types.ts";
 import type { StoreSnapshot } from "../../stores/types.ts";
@@ -37,12 +36,9 @@ export class AcceptedInputs {
   readonly catalog: InputCatalog;
   /** The context of the last reconcile render, successful or not. */
   attempted: RenderContext | undefined;
-  /** A recent plan that HAProxy accepted. */
-  validatedPlan: RenderPlan | undefined;
   readonly #deps: AcceptedInputsDeps;
   readonly #history: RevisionHistory;
-  readonly #contexts = new WeakMap<RenderPlan, RenderContext>();
-  /** The newest inputs that passed HAProxy's check. */
+  /** The baseline of a search: the newest inputs that passed a check, in a deployed render or in a trial. */
   #validated: StoreSnapshot | undefined;
   /** The newest inputs that rendered. */
   #rendered: StoreSnapshot | undefined;
@@ -63,11 +59,6 @@ export class AcceptedInputs {
   context(): RenderContext {
     const context = this.#observe();
     return this.quarantine.size === 0 ? context : { ...context, snapshot: this.quarantine.apply(context.snapshot) };
-  }
-
-  /** The context from which `render` made this plan. */
-  contextOf(plan: RenderPlan): RenderContext | undefined {
-    return this.#contexts.get(plan);
   }
 
   /**
@@ -127,9 +118,7 @@ export class AcceptedInputs {
       const { outcome } = transaction;
       if (outcome.isolated.length === 0) {
         this.attempted = context;
-        if (outcome.result === undefined) return outcome;
-        this.#rendered = snapshot;
-        this.#contexts.set(outcome.result.plan, context);
+        if (outcome.result !== undefined) this.#rendered = snapshot;
         return outcome;
       }
       this.#failed ??= transaction;
@@ -140,10 +129,11 @@ export class AcceptedInputs {
     }
   }
 
-  /** Records that HAProxy accepted a plan from `render`. */
-  notePassed(plan: RenderPlan): void {
-    const context = this.#contexts.get(plan);
-    if (context !== undefined) this.#noteValid(context.snapshot, plan);
+  /** Records that HAProxy accepted the render of these inputs. */
+  notePassed(snapshot: StoreSnapshot): void {
+    if (snapshot.revision < (this.#validated?.revision ?? 0)) return;
+    this.#validated = snapshot;
+    this.#history.prune(snapshot);
   }
 
   /**
@@ -189,14 +179,8 @@ export class AcceptedInputs {
     }
     for (const rejection of rejections) this.quarantine.set(rejection, observed);
     const excluded = rejections.map(({ input }) => input);
-    this.#noteValid(exclude(snapshot, excluded), trials.passed);
+    this.notePassed(exclude(snapshot, excluded));
     return undefined;
-  }
-
-  #noteValid(snapshot: StoreSnapshot, plan: RenderPlan | undefined): void {
-    if (snapshot.revision < (this.#validated?.revision ?? 0)) return;
-    [this.#validated, this.validatedPlan] = [snapshot, plan];
-    this.#history.prune(snapshot);
   }
 
   #observe(): RenderContext {

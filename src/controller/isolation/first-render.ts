@@ -95,7 +95,7 @@ export async function renderFirst(options: FirstRenderOptions, signal: AbortSign
       };
     const verdict = result && (await check(result.plan, signal));
     if (result !== undefined && verdict?.passed === true) {
-      inputs.notePassed(result.plan);
+      inputs.notePassed(inputs.attempted!.snapshot);
       return { plan: result.plan };
     }
     if (searches < MAX_SEARCHES && (await inputs.isolate(signal, isExcessive)) === undefined) continue;

@@ -56,14 +56,15 @@ function report({ faults, faultReporter }: ControllerServices, quarantine: Quara
 }
 
 export function isolatorFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors, iterations, plans } = services;
+  const { ports, bus, actors, iterations, planState } = services;
   let reported: { readonly quarantine: Quarantine; readonly revision: number } | undefined;
-  bus.observe("isolation", (event) => {
-    const inputs = iterations.serving?.inputs;
-    if (inputs === undefined) return;
-    const plan = event.type === "PLAN.PASSED" ? plans.get(event.planId) : undefined;
-    if (plan !== undefined) inputs.notePassed(plan);
-    const { quarantine } = inputs;
+  bus.subscribe("validatedInputs", ["PLAN.PASSED"], () => {
+    const { iteration, inputs } = planState().validated ?? {};
+    if (iteration === iterations.count && inputs !== undefined) iterations.serving?.inputs.notePassed(inputs.snapshot);
+  });
+  bus.observe("quarantineReport", () => {
+    const quarantine = iterations.serving?.inputs.quarantine;
+    if (quarantine === undefined) return;
     if (reported?.quarantine === quarantine && reported.revision === quarantine.revision) return;
     reported = { quarantine, revision: quarantine.revision };
     report(services, quarantine);

@@ -1,7 +1,6 @@
 /**
  * Renders sets of watched objects and checks the output with HAProxy, without deploying it. Each attempt is a trial.
  */
-import type { RenderPlan } from "../../plan/types.ts";
 import { type CheckPlan, dryRun } from "../../render/index.ts";
 import type { RenderContext, RenderTransaction, TransactionSource } from "../../render/types.ts";
 import type { StoreSnapshot } from "../../stores/types.ts";
@@ -15,8 +14,6 @@ export interface Failure {
 
 /** A series of trials. Each builds on the one before, so it costs only their difference. */
 export class Trials {
-  /** The plan of the last trial that passed its check. */
-  passed: RenderPlan | undefined;
   #base: TransactionSource;
   readonly #context: RenderContext;
   readonly #check: CheckPlan;
@@ -41,7 +38,6 @@ export class Trials {
     const check = upTo === "RenderFailed" ? undefined : this.#check;
     const { transaction, failure } = await dryRun(this.#base, { ...this.#context, snapshot }, check, this.#signal);
     this.#base = transaction;
-    if (failure === undefined && check !== undefined) this.passed = transaction.outcome.result?.plan;
     return failure && { ...failure, transaction };
   }
 }

@@ -1,13 +1,7 @@
-import type { RenderContext, RenderEffects } from "../../render/types.ts";
+import type { RenderDetails } from "../../../machines/controller/plans/state.ts";
+import { ControllerError } from "../../common/errors.ts";
 
-export interface TermRender {
-  readonly seq: number;
-  readonly planId: string;
-  readonly inputs: RenderContext | undefined;
-  readonly effects: RenderEffects;
-  /** False if a rejected object was left out of the render, so that its status patches and resources may be missing. */
-  readonly isComplete: boolean;
-}
+type RenderOutput = Pick<RenderDetails, "inputs" | "effects" | "isComplete">;
 
 /**
  * The current leadership term: its epoch, the number of its newest render, and the highest epoch seen on any agent or
@@ -19,16 +13,25 @@ export class Term {
   seq = 0;
   /** Whether this leader has loaded the previous leader's list of rejected objects. */
   isRestored = false;
-  lastRender: TermRender | undefined;
+  #output: RenderOutput | undefined;
 
   /** Records an epoch seen on an agent or the Lease. */
   observeEpoch(epoch: number): void {
     this.highestSeen = Math.max(this.highestSeen, epoch);
   }
 
-  nextRender(): number {
+  /** Numbers a render, and keeps its output for the plan store, because the bus event carries only ids. */
+  addRender(output: RenderOutput): number {
+    this.#output = output;
     this.seq += 1;
     return this.seq;
+  }
+
+  takeRender(): RenderOutput {
+    const output = this.#output;
+    if (output === undefined) throw new ControllerError("a plan was announced without a render");
+    this.#output = undefined;
+    return output;
   }
 
   begin(epoch: number): void {

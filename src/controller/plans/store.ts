@@ -18,7 +18,7 @@ export function planStorePorts({ ports, iterations, term, plans, planChecker }: 
     describeRender: (planId) => {
       const plan = plans.get(planId);
       const mayCrashHAProxy = plan !== undefined && quotes.of(plan);
-      return { ...term.lastRender!, mayCrashHAProxy, verdict: planChecker.of(planId) };
+      return { ...term.takeRender(), mayCrashHAProxy, verdict: planChecker.of(planId) };
     },
     attemptedInputs: () => iterations.serving?.inputs.attempted,
     isCached: (planId) => plans.has(planId),

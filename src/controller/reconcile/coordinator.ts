@@ -70,14 +70,8 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
     const { warnings = [] } = verdict;
     faultReporter.warnOnConfig("validatorWarnings", "ValidatorWarning", warnings.slice(0, 10).join("\n") || undefined);
   }
-  const seq = term.nextRender();
-  term.lastRender = {
-    seq,
-    planId: plan.id,
-    inputs,
-    effects: result.effects,
-    isComplete: serving.inputs.quarantine.size === 0,
-  };
+  signal.throwIfAborted();
+  const seq = term.addRender({ inputs, effects: result.effects, isComplete: serving.inputs.quarantine.size === 0 });
   plans.put(plan);
   faultReporter.objects.setEvents(result.effects.events);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });

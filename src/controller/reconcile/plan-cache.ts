@@ -3,6 +3,7 @@
  * never evicted, because a pod whose current plan was lost in a burst of renders would need the full file set and a
  * reload.
  */
+import { ControllerError } from "../../common/errors.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 
 export class PlanCache {
@@ -18,12 +19,9 @@ export class PlanCache {
   put(plan: RenderPlan): void {
     this.#plans.delete(plan.id);
     this.#plans.set(plan.id, plan);
-    if (this.#plans.size <= this.#limit) return;
-    const held = new Set([...this.#held.values(), ...this.#retainers.flatMap((ids) => [...ids()])]);
-    for (const id of this.#plans.keys()) {
-      if (this.#plans.size <= this.#limit) return;
-      if (!held.has(id) && id !== plan.id) this.#plans.delete(id);
-    }
+    const retained = new Set([...this.#held.values(), ...this.#retainers.flatMap((ids) => [...ids()])]);
+    const unused = [...this.#plans.keys()].filter((id) => !retained.has(id));
+    for (const id of unused.slice(0, -this.#limit)) this.#plans.delete(id);
   }
 
   has(id: string): boolean {
@@ -36,6 +34,12 @@ export class PlanCache {
       this.#plans.delete(id);
       this.#plans.set(id, plan);
     }
+    return plan;
+  }
+
+  require(id: string): RenderPlan {
+    const plan = this.get(id);
+    if (plan === undefined) throw new ControllerError(`plan ${id.slice(0, 12)} is no longer cached`);
     return plan;
   }
 

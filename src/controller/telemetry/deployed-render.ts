@@ -1,4 +1,5 @@
 /** Finds the plan (render output) that the live page's Routes view describes. It keeps only one plan id as state. */
+import { findRender } from "../../../machines/controller/plans/queries.ts";
 import type { Fault } from "../../observe/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { RenderEffects } from "../../render/types.ts";
@@ -21,11 +22,10 @@ export interface DeployedRender {
 }
 
 export function followDeployedRender(services: ControllerServices): () => DeployedRender | undefined {
-  const { bus, actors, faults, iterations, plans, sessions } = services;
+  const { bus, actors, faults, iterations, plans, planState, sessions } = services;
   let renderedId = "";
-  bus.observe("deployedRender", (event) => {
-    if (event.type === "PLAN.RENDERED" || event.type === "GRAPH.WARMED" || event.type === "ITERATION.ACCEPTED")
-      renderedId = event.planId || renderedId;
+  bus.subscribe("deployedRender", ["PLAN.RENDERED", "GRAPH.WARMED", "ITERATION.ACCEPTED"], (event) => {
+    renderedId = event.planId || renderedId;
   });
 
   /** The plan that most pods have. Only the leader knows it. */
@@ -43,7 +43,8 @@ export function followDeployedRender(services: ControllerServices): () => Deploy
     const deployed = findDeployed();
     const plan = deployed ?? plans.get(renderedId);
     if (serving === undefined || plan === undefined) return undefined;
-    const context = serving.inputs.contextOf(plan) ?? serving.inputs.attempted;
+    const render = findRender(planState(), plan.id);
+    const context = (render?.iteration === iterations.count ? render.inputs : undefined) ?? serving.inputs.attempted;
     return {
       plan,
       state: deployed === undefined ? "rendered" : "deployed",

@@ -1,10 +1,8 @@
-/**
- * Wires the `rolloutMonitor` and the three `writeBack` actors: `statusPatcher`, `resourceApplier` and
- * `endpointUpdater`.
- */
+/** Wires the three `writeBack` actors: `statusPatcher`, `resourceApplier` and `endpointUpdater`. */
 import { hash } from "node:crypto";
 import { writeBackMachine, writeBackReads } from "../../../machines/controller/leader/writeBack.ts";
 import type { WriteBackInput } from "../../../machines/controller/leader/writeBack.ts";
+import { failureOf } from "../../../machines/controller/plans/queries.ts";
 import { type EventSubject, FIELD_MANAGER } from "../../kube/index.ts";
 import { onBus } from "../runtime/component.ts";
 import { type Component, component, type Feature } from "../runtime/feature.ts";
@@ -12,7 +10,6 @@ import type { ControllerServices } from "../services.ts";
 import { EndpointUpdater } from "./endpoint-updater.ts";
 import { Inventory } from "./inventory.ts";
 import { MANAGED_BY, ResourceApplier } from "./resource-applier.ts";
-import { createRolloutMonitor } from "./rollout-monitor.ts";
 import { createScopedWatcher } from "./scoped-watcher.ts";
 import { StatusPatcher } from "./status-patcher.ts";
 import { Synchronizer } from "./synchronizer.ts";
@@ -53,20 +50,19 @@ function instanceName(namespace: string, name: string): string {
 }
 
 export function writeBackFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors, source, iterations, pool, faultReporter, backoffMs } = services;
+  const { ports, bus, actors, source, iterations, pool, planState, faultReporter, backoffMs } = services;
   const { kube, namespace, log, wallClock, pause } = ports;
   const instance = instanceName(namespace, ports.configName);
   const now = (): number => ports.clock.now();
   const statistics = new Map<string, () => object>();
-  const rollout = createRolloutMonitor(services);
   const watcher = createScopedWatcher(services);
   let resourceKinds = new Inventory(kube, source, "resources");
   let endpoints: EndpointUpdater | undefined;
 
   function isComplete(): boolean {
-    const { validated, failure } = rollout.progress();
+    const failure = failureOf(planState());
     return (
-      validated?.isComplete === true &&
+      planState().validated?.isComplete === true &&
       failure !== "render" &&
       failure !== "validation" &&
       iterations.serving?.watchIds.every((id) => pool.isCurrent(id)) === true
@@ -99,7 +95,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
   function createStatusPatcher(context: WriterContext): Writer {
     const patcher = new StatusPatcher({
       kube,
-      progress: rollout.progress(),
+      planState,
       events: faultReporter.eventQueue,
       isQuarantined: (object) => iterations.serving?.inputs.quarantine.holds(object) === true,
       now,
@@ -115,9 +111,8 @@ export function writeBackFeature(services: ControllerServices): Feature {
   }
 
   function createResourceApplier(context: WriterContext): Writer {
-    const progress = rollout.progress();
     const configMetadata = () => source.config?.metadata;
-    const applier = new ResourceApplier({ kube, progress, namespace, instance, configMetadata });
+    const applier = new ResourceApplier({ kube, planState, namespace, instance, configMetadata });
     resourceKinds = new Inventory(kube, source, "resources");
     const writer = synchronize(applier, resourceKinds, {
       ...context,
@@ -206,7 +201,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
     { name: "endpointUpdater", topic: "endpoints", faultReason: "ResourceApplyFailed", create: createEndpointUpdater },
   ];
   return {
-    components: [rollout.component, ...writers.map(createComponent)],
+    components: writers.map(createComponent),
     variables: { writeBack: () => Object.fromEntries([...statistics].map(([name, read]) => [name, read()])) },
   };
 }

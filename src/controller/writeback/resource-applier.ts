@@ -1,4 +1,5 @@
 /** Applies and prunes the objects that `k8sResources` templates render. */
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import { ControllerError } from "../../common/errors.ts";
 import { FIELD_MANAGER } from "../../kube/index.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
@@ -8,7 +9,6 @@ import type { KubeObject } from "../../stores/types.ts";
 import { API_VERSION } from "../ports.ts";
 import { appliedBy, asList, getPath, isApplied, withPath } from "./fields.ts";
 import { ENDPOINTS_LABEL, HAPROXY_PODS } from "./pod-endpoints.ts";
-import type { RenderProgress } from "./render-progress.ts";
 import type { Synchronizer } from "./synchronizer.ts";
 import type { ObjectAddress, Scope, WriteStrategy } from "./types.ts";
 
@@ -17,7 +17,7 @@ const OWNERSHIP = "haproxy-haptic.org/ownership";
 
 export interface ResourceApplierDeps {
   readonly kube: KubeClient;
-  readonly progress: RenderProgress;
+  readonly planState: () => PlanState;
   /** Namespace of the configuration. */
   readonly namespace: string;
   /** Value of the managed-by label. */
@@ -39,7 +39,7 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
 
   /** Queues the objects that differ in the last validated render. */
   refresh(objects: Synchronizer<RenderedResource>): void {
-    const table = this.#deps.progress.validated?.effects.resources;
+    const table = this.#deps.planState().validated?.effects.resources;
     const changes = table?.changesSince(this.#table) ?? [];
     for (const { before, after } of changes)
       if (before !== undefined && after === undefined) objects.remove(this.#addressOf(before.object));

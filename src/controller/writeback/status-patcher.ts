@@ -2,6 +2,8 @@
  * Writes the status that templates declare with `statusPatch`. A patch has one variant of the status for each phase of
  * a rollout, such as `rendered`, `deployed` (to one pod) or `enforced` (by all ready pods).
  */
+import { candidateOf, failureOf, laggingPods } from "../../../machines/controller/plans/queries.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import type { EffectTable, StatusPatch, StatusVariant } from "../../render/types.ts";
 import { sameJson } from "../../stores/index.ts";
@@ -9,7 +11,6 @@ import type { KubeObject } from "../../stores/types.ts";
 import type { EventQueue } from "../status/event-queue.ts";
 import { appliedBy, asList, getPath, isApplied } from "./fields.ts";
 import { GracePeriods } from "./grace-periods.ts";
-import type { RenderProgress } from "./render-progress.ts";
 import {
   checkOwnership,
   finalPhase,
@@ -36,7 +37,7 @@ interface DesiredStatus {
 
 export interface StatusPatcherDeps {
   readonly kube: KubeClient;
-  readonly progress: RenderProgress;
+  readonly planState: () => PlanState;
   /**
    * Unique to the configuration: several installations may watch the same objects, and each cleans up only its own
    * fields.
@@ -75,7 +76,7 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   #latest: EffectTable<StatusPatch> | undefined;
   #deployed: EffectTable<StatusPatch> | undefined;
   #enforced: EffectTable<StatusPatch> | undefined;
-  #failure: RenderProgress["failure"];
+  #failure: ReturnType<typeof failureOf>;
   #lagging: readonly string[] = [];
   #objects: Synchronizer<DesiredStatus> | undefined;
   readonly #gracePeriods: GracePeriods;
@@ -90,10 +91,11 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   /** Queues the objects whose patch or phase has changed. */
   refresh(objects: Synchronizer<DesiredStatus>): void {
     this.#objects = objects;
-    const { progress } = this.#deps;
-    const latest = progress.latest?.effects.statusPatches;
-    const deployed = progress.deployed?.effects.statusPatches;
-    const enforced = progress.enforced?.effects.statusPatches;
+    const state = this.#deps.planState();
+    const [failure, lagging] = [failureOf(state), laggingPods(state, this.#deps.now())];
+    const latest = candidateOf(state)?.effects.statusPatches;
+    const deployed = state.deployed?.effects.statusPatches;
+    const enforced = state.enforced?.effects.statusPatches;
     const changes = changedPatches(latest, this.#latest);
     for (const { key, before, after } of changes) {
       if (before === undefined || after !== undefined) continue;
@@ -105,15 +107,15 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     const changedPhases = [
       ...changedPatches(deployed, this.#deployed),
       ...changedPatches(enforced, this.#enforced),
-      ...(sameJson(progress.lagging, this.#lagging) ? [] : changedPatches(latest, enforced)),
+      ...(sameJson(lagging, this.#lagging) ? [] : changedPatches(latest, enforced)),
     ];
     for (const { before, after } of changedPhases) objects.requeue(addressOf((after ?? before)!));
-    if (progress.failure !== this.#failure) {
+    if (failure !== this.#failure) {
       for (const patch of latest?.values() ?? [])
         if (patch.variants.renderFailed ?? patch.variants.deployFailed) objects.requeue(addressOf(patch));
     }
     [this.#latest, this.#deployed, this.#enforced] = [latest, deployed, enforced];
-    [this.#failure, this.#lagging] = [progress.failure, progress.lagging];
+    [this.#failure, this.#lagging] = [failure, lagging];
   }
 
   stop(): void {

@@ -85,7 +85,8 @@ async function start(objects, responses, root = '{{ render "backend" }}') {
       await inputs.retry(true, signal);
       const { result } = await inputs.render(signal);
       http.noteRendered(result, http.store.accepted);
-      for (const each of [http, inputs]) each.notePassed(result.plan);
+      http.notePassed(result.plan);
+      inputs.notePassed(inputs.attempted.snapshot);
       return textOf(result.plan);
     },
     serve: async (changes) => (await world.refresh(changes)).deploy(),

@@ -94,7 +94,7 @@ function cluster(routes: number, policy = {}) {
       await world.inputs.retry(sweep, signal);
       const { plan } = (await world.inputs.render(signal)).result!;
       assert.is((await check(plan)).passed, true);
-      world.inputs.notePassed(plan);
+      world.inputs.notePassed(world.inputs.attempted.snapshot);
       return Buffer.concat(plan.files.get("haproxy.cfg")!.blocks.map(({ bytes }) => bytes)).toString();
     },
     rejected: () =>
