@@ -25,7 +25,7 @@ const TREE_BATCH = 512;
 /** Awaited periodically during long computations, to yield to the event loop. */
 export type Pause = () => Promise<void>;
 
-const FRAMES = { structure: 1, backends: 2, profiles: 3, files: 4, maps: 5, block: 6 } as const;
+const FRAMES = { structure: 1, backends: 2, profiles: 3, files: 4, maps: 5, block: 6, attachment: 7 } as const;
 
 const frames = new WeakMap<object, Buffer>();
 
@@ -39,9 +39,15 @@ interface StoredFile extends Omit<PlanFile, "blocks"> {
 
 /**
  * Encodes a plan; undefined if it would exceed 8 MiB, in which case the agent stores none. `pause` is awaited after
- * every 8 new frames, about 2 ms. If the blob fits into `spareBuffer`, the result is a view of that buffer.
+ * every 8 new frames, about 2 ms. If the blob fits into `spareBuffer`, the result is a view of that buffer. An
+ * `attachment` is stored with the plan without being part of it.
  */
-export async function encodePlan(plan: RenderPlan, pause: Pause, spareBuffer?: Buffer): Promise<Buffer | undefined> {
+export async function encodePlan(
+  plan: RenderPlan,
+  pause: Pause,
+  spareBuffer?: Buffer,
+  attachment?: Uint8Array,
+): Promise<Buffer | undefined> {
   const parts: Buffer[] = [MAGIC, Buffer.from(plan.id, "hex")];
   let made = 0;
   const push = async (kind: number, owner: object, content: () => Uint8Array): Promise<void> => {
@@ -68,6 +74,7 @@ export async function encodePlan(plan: RenderPlan, pause: Pause, spareBuffer?: B
       );
     }
   };
+  if (attachment !== undefined) await push(FRAMES.attachment, attachment, () => attachment);
   const same = (value: unknown): unknown => value;
   await tree(FRAMES.structure, plan.structure.chunks, same);
   await tree(FRAMES.backends, plan.backends.chunks, same);
@@ -123,7 +130,7 @@ export async function decodePlan(blob: Uint8Array, pause: Pause): Promise<Render
       contents.set(block.digest, block);
     } else if (kind >= 1 && kind <= 5) {
       for (const entry of frameEntries(content)) entries[kind as 1].push(entry);
-    } else {
+    } else if (kind !== FRAMES.attachment) {
       throw new PlanBlobError(`frame kind ${kind} is unknown`);
     }
     at += 5 + length;
@@ -133,6 +140,13 @@ export async function decodePlan(blob: Uint8Array, pause: Pause): Promise<Render
   if (plan.id !== bytes.subarray(MAGIC.length, head).toString("hex"))
     throw new PlanBlobError("its content is not the plan that it names");
   return plan;
+}
+
+/** The attachment of a blob, which is its first frame. Throws PlanBlobError. */
+export function attachmentOf(blob: Buffer): Buffer | undefined {
+  const at = MAGIC.length + 32;
+  if (blob.length < at + 5 || blob.readUInt8(at) !== FRAMES.attachment) return undefined;
+  return unpack(blob.subarray(at + 5, at + 5 + blob.readUInt32BE(at + 1)));
 }
 
 function unpack(packed: Uint8Array): Buffer {

@@ -1,5 +1,5 @@
 /** Plans, the output of a render: building, serializing and comparing them. */
-export { decodePlan, encodePlan, MAX_BLOB_BYTES, type Pause } from "./blob.ts";
+export { attachmentOf, decodePlan, encodePlan, MAX_BLOB_BYTES, type Pause } from "./blob.ts";
 export {
   blockOf,
   type BlockSplice,
@@ -15,7 +15,15 @@ export { definitionsOf } from "./diff/definitions.ts";
 export { canonicalJson, sha256 } from "./tree/digest.ts";
 export { type DiffOptions, diffPlans } from "./diff/diff.ts";
 export { changedEntries } from "./diff/maps.ts";
-export { diffInPlace, type InPlaceDiff, type WorkerView, workerView } from "./in-place/index.ts";
+export {
+  compileFieldPattern,
+  decodeView,
+  diffInPlace,
+  encodeView,
+  type InPlaceDiff,
+  type WorkerView,
+  workerView,
+} from "./in-place/index.ts";
 export { formatChecksum, planChecksum, checksumTerm, type ChecksumFile } from "./tree/set-checksum.ts";
 export { ChunkedTree, compareKeys, isBorder, treeDifferences, type TreeDifference } from "./tree/keyed-tree.ts";
 export type { LoadedFiles } from "./diff/diff-builder.ts";
@@ -57,9 +65,12 @@ export { splitCrtList, type CrtListLine } from "./files/crt-list.ts";
 export { isPayloadSafe, parseMapText, textOf } from "./files/maps.ts";
 export { isJwtKey, JWT_KEY_SUFFIX, wrapJwtKey } from "./files/jwt-keys.ts";
 export { baseName } from "./files/paths.ts";
-export { isSettingsMap, settingsMapName } from "./settings.ts";
+export { isSettingsMap, settingLookup, settingsMapName } from "./settings.ts";
 export {
+  isMarkedNoGuard,
+  joinPieces,
   mountDiscriminator,
+  NO_GUARD_MARKER,
   removableKey,
   POST_PROCESSING,
   PREAMBLE,
@@ -69,6 +80,8 @@ export {
   structureKey,
   type StructurePiece,
   structurePieces,
+  structureValue,
+  withoutMarker,
 } from "./structure.ts";
 export type * from "./types.ts";
 export type * from "./ops.ts";

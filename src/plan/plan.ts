@@ -4,16 +4,16 @@
  * identified by its digest.
  */
 import { rootDigest, totalSize } from "./tree/chunks.ts";
-import { sha256 } from "./tree/digest.ts";
+import { canonicalJson, sha256 } from "./tree/digest.ts";
 import { ChunkedTree } from "./tree/keyed-tree.ts";
 import type {
   BackendRecord,
   Block,
   Digest,
   FileKind,
-  KeyedTree,
   PlanBackend,
   PlanFile,
+  PlanMap,
   PlanProfile,
   PlanSummary,
   RenderPlan,
@@ -23,7 +23,7 @@ import { containsPrivateKey } from "./files/pem.ts";
 /** Version of the plan's canonical encoding and of its blob. */
 export const PLAN_SCHEMA_VERSION = 1;
 
-export type PlanMap = RenderPlan["maps"] extends KeyedTree<infer V> ? V : never;
+export type { PlanMap };
 
 export const structureDigest = (value: Digest): Digest => value;
 export const backendDigest = (value: PlanBackend): Digest =>
@@ -33,7 +33,8 @@ export const fileDigest = (value: PlanFile): Digest =>
   sha256(
     `${value.kind} ${value.digest} ${value.size} ${value.reloadOnChange} ${value.secret}${value.defaultFirst === false ? " no default" : ""}`,
   );
-export const mapDigest = (value: PlanMap): Digest => sha256(`${value.ordered} ${value.fileDigest}`);
+export const mapDigest = ({ ordered, fileDigest: file, fields }: PlanMap): Digest =>
+  sha256(`${ordered} ${file}${fields === undefined ? "" : ` ${canonicalJson(fields)}`}`);
 
 /** The parts of a plan, as trees that a render updates incrementally. */
 export interface PlanTrees {
@@ -116,6 +117,8 @@ function canonicalRecord(record: BackendRecord): string {
     shape,
     shapeReason,
     servers,
+    // Left out if unused, so that such a record has the digest that stored plans hold for it.
+    ...((record.upstream ?? record.forwardsTo) === undefined ? [] : [record.upstream, record.forwardsTo]),
   ]);
 }
 

@@ -14,3 +14,13 @@ export function settingsMapName(setting: string): string {
 export function isSettingsMap(path: string): boolean {
   return baseName(path).startsWith(PREFIX);
 }
+
+/** The rule that reads a backend's value from a setting's map. */
+export const settingLookup = (variable: string, path: string): string =>
+  `http-request set-var(${variable}) be_name,map_str(${path})`;
+
+/** The arguments of `settingLookup`, or undefined for any other line. */
+export function parseSettingLookup(line: string): { readonly variable: string; readonly path: string } | undefined {
+  const [, variable, path] = /^http-request set-var\((\S+)\) be_name,map_str\((\S+)\)$/.exec(line) ?? [];
+  return variable !== undefined && path !== undefined && isSettingsMap(path) ? { variable, path } : undefined;
+}

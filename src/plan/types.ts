@@ -74,6 +74,10 @@ export interface BackendRecord {
   /** A `dynamic` backend is fully described by its profile, GUID and servers, so it can be added at run time. */
   readonly shape: "dynamic" | "structural";
   readonly shapeReason?: string;
+  /** Names the application behind the servers. Backends with the same value can stand in for each other. */
+  readonly upstream?: string;
+  /** For a relay: the backend that gets all its requests through an internal frontend. */
+  readonly forwardsTo?: string;
 }
 
 /** A backend in a plan: its record, and the digests that diffs compare. */
@@ -98,6 +102,28 @@ export interface PlanProfile {
 export interface MapEntry {
   readonly key: string;
   readonly value: string;
+}
+
+/** RE2 patterns with one group each. Each is searched within the groups that the previous one found. */
+export type FieldPattern = readonly string[];
+
+/** The meaning of a map's entries, as a template declares it with `planRegistry.MapFields`. */
+export interface MapFields {
+  /** The fields of a value that name a backend. */
+  readonly backends: readonly FieldPattern[];
+  /** The fields of a key that name the backend which the entry belongs to. */
+  readonly keys: readonly FieldPattern[];
+  /** The fields of a value that name a file, without its directory, which a guard of the route needs. */
+  readonly files: readonly FieldPattern[];
+  /** The fields of a value that protect its route. If absent, everything but the backends does. */
+  readonly guards?: readonly FieldPattern[];
+}
+
+export interface PlanMap {
+  /** Whether the order of the entries matters. */
+  readonly ordered: boolean;
+  readonly fileDigest: Digest;
+  readonly fields?: MapFields;
 }
 
 /** A part of a keyed tree: entries sorted by key; its borders depend on the keys alone. */
@@ -154,14 +180,17 @@ export interface RenderPlan {
   /** Merkle root over everything below: the plan's identity (`plan_id` of the agent's contract). */
   readonly id: Digest;
   readonly schemaVersion: number;
-  /** Digests of the haproxy.cfg text outside declared backends and profiles, by section. Changing it needs a reload. */
+  /**
+   * Digests of the haproxy.cfg text outside declared backends and profiles, by section. Changing it needs a reload.
+   * `structureValue` writes the values.
+   */
   readonly structure: KeyedTree<Digest>;
   readonly backends: KeyedTree<PlanBackend>;
   readonly profiles: KeyedTree<PlanProfile>;
   /** Keyed by path. */
   readonly files: KeyedTree<PlanFile>;
-  /** Keyed by path. `ordered` is true if the order of the map's entries matters. */
-  readonly maps: KeyedTree<{ readonly ordered: boolean; readonly fileDigest: Digest }>;
+  /** Keyed by path. */
+  readonly maps: KeyedTree<PlanMap>;
   readonly origins?: PlanOrigins;
 }
 

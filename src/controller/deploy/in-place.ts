@@ -4,9 +4,12 @@
  */
 import { LIMITS } from "../../agent/api.ts";
 import {
+  attachmentOf,
+  decodeView,
   definitionsOf,
   diffInPlace,
   type DiffOptions,
+  encodeView,
   type InPlaceDiff,
   type Op,
   type PlanDiff,
@@ -39,6 +42,24 @@ interface InPlaceChange extends Omit<InPlaceDiff, "view"> {
 
 /** The `worker_ops_plan_id` of a worker that has run a plan's in-place operations but has not reloaded yet. */
 export const partialId = (plan: RenderPlan): string => sha256(`haptic-in-place ${plan.id}`);
+
+/** The attachment for the stored plan of a worker that waits for a reload, from which another leader can continue. */
+export function storedWorker(known: readonly KnownWorker[], workerOps: string, plan: RenderPlan): Buffer | undefined {
+  const worker = workerOps === "" ? known[0] : known.find(({ id }) => id === workerOps);
+  return worker?.view.base.id === plan.id ? encodeView(workerOps, worker.view) : undefined;
+}
+
+/** Reads what `storedWorker` attached to the blob. Empty if that is damaged or outdated. */
+export function restoredWorkers(blob: Buffer, workerOps: string, plan: RenderPlan): KnownWorker[] {
+  try {
+    const attachment = attachmentOf(blob);
+    const view = attachment && decodeView(attachment, workerOps, plan);
+    return view === undefined ? [] : [{ id: workerOps, view }];
+  } catch {
+    // The caller then assumes the worker's state, and keeps new routes closed until the reload.
+    return [];
+  }
+}
 
 export const definitionsBetween = (ops: readonly Op[], before: RenderPlan, after: RenderPlan): Record<string, string> =>
   definitionsOf(

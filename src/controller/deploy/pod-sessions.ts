@@ -31,7 +31,7 @@ import {
 } from "./apply-request.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
-import type { KnownWorker } from "./in-place.ts";
+import { type KnownWorker, restoredWorkers, storedWorker } from "./in-place.ts";
 import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
 import { refusalOf } from "./apply-error.ts";
 import { agentReasons, agentReload, describeReasons } from "./reload-reasons.ts";
@@ -249,7 +249,8 @@ export class PodSessions {
     if (plan === undefined) return;
     const buffer = this.#spareBuffer;
     this.#spareBuffer = undefined;
-    const blob = await encodePlan(plan, this.#deps.pause, buffer);
+    const worker = storedWorker(session.workers, session.state?.workerOps ?? "", plan);
+    const blob = await encodePlan(plan, this.#deps.pause, buffer, worker);
     if (signal.aborted && blob !== undefined) this.#spareBuffer = Buffer.from(blob.buffer);
     signal.throwIfAborted();
     if (blob === undefined) return;
@@ -338,22 +339,28 @@ export class PodSessions {
     return delivery;
   }
 
-  /** Returns the pod's applied plan, from the cache or else from the pod's stored blob. */
+  /**
+   * Returns the pod's applied plan, from the cache or else from the pod's stored blob. That also describes a worker which
+   * an earlier leader left waiting for a reload.
+   */
   async #baseline(session: Session, state: PodState, signal: AbortSignal): Promise<RenderPlan | undefined> {
     if (state.applied === "") return undefined;
     const { applied: checksum } = state.checksums;
     // The id alone is not enough: the pod's checksum must match too.
     const isOf = (plan: RenderPlan): boolean => checksum === "" || planChecksum(plan) === checksum;
     const held = this.#deps.plans.get(state.applied);
-    if (held !== undefined) return isOf(held) ? held : undefined;
-    if (!state.blobStored) return undefined;
+    if (held !== undefined && !isOf(held)) return undefined;
+    const isWorkerUnknown = state.workerOps !== state.applied && session.workers.length === 0;
+    if (!state.blobStored || (held !== undefined && !isWorkerUnknown)) return held;
     const full: AgentState = await session.port.state({ verify: false, plan: true }, signal);
     this.#storeState(session, podStateOf(full));
-    if (full.applied_plan === undefined || full.applied_plan_id !== state.applied) return undefined;
+    if (full.applied_plan === undefined || full.applied_plan_id !== state.applied) return held;
     try {
-      const plan = await decodePlan(Buffer.from(full.applied_plan, "base64"), this.#deps.pause);
+      const blob = Buffer.from(full.applied_plan, "base64");
+      const plan = held ?? (await decodePlan(blob, this.#deps.pause));
       if (plan.id !== state.applied || !isOf(plan)) return undefined;
-      this.#deps.plans.put(plan);
+      if (held === undefined) this.#deps.plans.put(plan);
+      if (isWorkerUnknown) session.workers = restoredWorkers(blob, state.workerOps, plan);
       return plan;
     } catch {
       // The stored plan is damaged or has another format version, so the pod gets all files.

@@ -9,13 +9,26 @@ import { treeDifferences } from "../tree/keyed-tree.ts";
 import type { DiffBuilder } from "../diff/diff-builder.ts";
 import { backendDigest } from "../plan.ts";
 import type { BackendRecord, RenderPlan, ServerRecord } from "../types.ts";
-import { Protections } from "./protections.ts";
+import { BackendGuards } from "./guards.ts";
 import { backendOf, type WorkerView } from "./worker-view.ts";
+
+/** The upstream follows the servers, whichever directives are loaded. */
+const withUpstream = (loaded: BackendRecord, { upstream }: BackendRecord): BackendRecord =>
+  upstream === undefined ? loaded : { ...loaded, upstream };
+
+const CRL = /(?<=^|\s)crl-file\s+\S+/;
+
+/** The server with the revocation list of the backend's loaded servers. Only a reload can load another one. */
+function withCrlOf({ servers }: BackendRecord, server: ServerRecord): ServerRecord {
+  const [loaded] = CRL.exec(servers[0]?.extra ?? "") ?? [];
+  if (loaded === undefined || server.extra === undefined) return server;
+  return { ...server, extra: server.extra.replace(CRL, () => loaded) };
+}
 
 export class InPlaceBackends {
   /** The worker's backends after the operations, where they differ from `next`. */
   readonly overrides = new Map<string, BackendRecord | undefined>();
-  readonly protections: Protections;
+  readonly guards: BackendGuards;
   readonly #next: RenderPlan;
   readonly #editor: BackendEditor;
 
@@ -24,12 +37,12 @@ export class InPlaceBackends {
     const differences = [...treeDifferences(view.base.backends, next.backends, backendDigest)];
     this.#next = next;
     this.#editor = new BackendEditor(next, view.running, differences, builder);
-    this.protections = new Protections(view.running, next);
+    this.guards = new BackendGuards(next, view);
     for (const name of new Set([...view.backends.keys(), ...differences.map(({ key }) => key)])) {
       const [loaded, planned] = [backendOf(view, name), next.backends.get(name)?.record];
       if (planned === undefined) this.#record(name, loaded);
       else if (loaded === undefined) this.#record(name, this.#editor.add(planned) ? planned : undefined);
-      else this.update(loaded, planned);
+      else this.updateServers(withUpstream(loaded, planned), planned, this.guards.hasRules([loaded], [planned]));
     }
   }
 
@@ -38,22 +51,27 @@ export class InPlaceBackends {
     return backendOf({ backends: this.overrides, base: this.#next }, name);
   }
 
+  /** Whether the worker has the backend, and `next` does not. */
+  isRemoved(name: string): boolean {
+    return this.overrides.get(name) !== undefined && this.#next.backends.get(name) === undefined;
+  }
+
   /**
-   * Gives `loaded` the endpoints of `planned`. A server is taken out of traffic if it would run without one of the
-   * guards or TLS settings of `planned`.
+   * Gives `loaded` the endpoints of `planned`. A server is taken out of traffic if it lacks the TLS settings of
+   * `planned`, and all are if the backend lacks its rules.
    */
-  update(loaded: BackendRecord, planned: BackendRecord): void {
-    const hasRules = this.protections.hasRules(loaded, planned);
+  updateServers(loaded: BackendRecord, planned: BackendRecord, hasRules = true): void {
     const remaining = new Map(loaded.servers.map((server) => [server.name, server]));
     const servers: ServerRecord[] = [];
     for (const server of planned.servers) {
       const was = remaining.get(server.name);
       remaining.delete(server.name);
       if (was !== undefined) {
-        const isGuarded = hasRules && this.protections.hasTls(loaded, was, planned, server);
+        const isGuarded = hasRules && this.guards.hasTls(loaded, was, planned, server);
         servers.push(this.#update(loaded, was, isGuarded ? server : { ...was, disabled: true }));
-      } else if (hasRules && this.protections.hasTls(loaded, server, planned, server)) {
-        if (this.#editor.addServer(loaded, server)) servers.push(server);
+      } else if (hasRules && this.guards.hasTls(loaded, server, planned, server)) {
+        const added = [server, withCrlOf(loaded, server)].find((each) => this.#editor.addServer(loaded, each));
+        if (added !== undefined) servers.push(added);
       }
     }
     for (const server of remaining.values()) if (!this.#editor.removeServer(loaded, server)) servers.push(server);

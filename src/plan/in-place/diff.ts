@@ -1,6 +1,6 @@
 /**
  * The operations for a worker whose reload is deferred. Endpoints, maps and certificates change at once. A route whose
- * backend is not loaded keeps its previous backend if that is safe, and otherwise answers 503 until the reload.
+ * backend is not loaded is served by another one if that is safe, and otherwise answers 503 until the reload.
  */
 import { definitionsOf } from "../diff/definitions.ts";
 import { createDiffBuilder, type DiffOptions } from "../diff/diff.ts";
@@ -8,14 +8,17 @@ import { diffFile } from "../diff/files.ts";
 import { treeDifferences } from "../tree/keyed-tree.ts";
 import type { DiffBuilder } from "../diff/diff-builder.ts";
 import { ChangeSources } from "../diff/change-sources.ts";
+import { baseName } from "../files/paths.ts";
 import type { Op } from "../ops.ts";
 import { fileDigest } from "../plan.ts";
 import { isSettingsMap } from "../settings.ts";
 import type { PlanFile, RenderPlan } from "../types.ts";
 import { InPlaceBackends } from "./backends.ts";
-import { InPlaceMap } from "./maps.ts";
+import { changesClientVerification, withLoadedCrls } from "./crt-lists.ts";
+import { formatOf } from "./map-format.ts";
+import { countChangedKeys, InPlaceMap } from "./maps.ts";
 import { InPlaceRoutes } from "./routes.ts";
-import { hasChangedRules } from "./sections.ts";
+import { hasChangedGuards } from "./sections.ts";
 import { backendOf, type EntryOverride, type WorkerView } from "./worker-view.ts";
 
 export interface InPlaceDiff {
@@ -31,21 +34,26 @@ export interface InPlaceDiff {
  */
 export function diffInPlace(next: RenderPlan, view: WorkerView, options: DiffOptions): InPlaceDiff {
   const builder = createDiffBuilder(options);
-  const { files, maps, hasPendingFile } = diffFilesInPlace(next, view, options, builder);
+  const { files, maps, pending } = diffFilesInPlace(next, view, options, builder);
   const backends = new InPlaceBackends(next, view, builder);
-  const hasPendingRules = view.isAssumed || hasPendingFile || hasChangedRules(next, view.running);
-  const routes = new InPlaceRoutes(next, view, backends, hasPendingRules);
+  const routes = new InPlaceRoutes(next, view, backends, {
+    mayGuardAll: view.isAssumed || pending.some(mayGuardAll) || hasChangedGuards(next, view.running),
+    files: new Set(pending.map(({ after }) => baseName(after.path))),
+  });
 
-  const changes = new Map<string, number>();
-  for (const map of maps.values()) map.countChanges(changes);
+  // A declared map has said what protects its routes. Only undeclared maps and files may hold further guards.
+  const changesInAll = countChangedKeys([...maps.values()]);
+  const undeclared = [...maps].filter(([path]) => !formatOf(path, next).isDeclared).map(([, map]) => map);
+  const changesInUndeclared = countChangedKeys(undeclared);
   const entries = new Map<string, ReadonlyMap<string, EntryOverride>>(view.entries);
   for (const [path, map] of maps) {
-    const overrides = map.apply((key, entry) => routes.valueFor(key, entry), changes, builder);
+    const format = formatOf(path, next);
+    const changes = format.isDeclared ? changesInUndeclared : changesInAll;
+    const overrides = map.apply((key, entry) => routes.valueFor(format, key, entry), changes, builder);
     if (overrides === undefined) files.set(path, map.before);
     else if (overrides.size > 0) entries.set(path, overrides);
     else entries.delete(path);
   }
-  routes.followSuccessors();
 
   const ops = builder.ops();
   return {
@@ -68,8 +76,10 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
   const changed = Array.from(treeDifferences(view.base.files, next.files, fileDigest), ({ key }) => key);
   const files = new Map<string, PlanFile | undefined>();
   const maps = new Map<string, InPlaceMap>();
-  let hasPendingFile = false;
-  const holdsMaps = mayHaveNewEncoding(next, view.running);
+  const pending: PendingFile[] = [];
+  const holdsMaps = mayHaveNewEncoding(next, view);
+  const hasCrl = (path: string): boolean =>
+    builder.holds("crlFiles", path) ?? view.running.files.get(path) !== undefined;
   // Go through the files in path order. Templates may rely on maps changing in that order, whether or not a reload is
   // pending.
   for (const path of [...new Set([...changed, ...view.files.keys(), ...view.entries.keys()])].toSorted()) {
@@ -84,13 +94,29 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
       const ordered = next.maps.get(path)?.ordered ?? true;
       const map = new InPlaceMap(before, after, view.entries.get(path), ordered, createDiffBuilder(options));
       maps.set(path, map);
-      hasPendingFile ||= map.hasOversizedEntry || (view.files.has(path) && before.digest !== after.digest);
-    } else if (!builder.attempt(() => diffFile(before, after, context))) {
-      files.set(path, before);
-      hasPendingFile = true;
+      if (map.hasOversizedEntry || (view.files.has(path) && before.digest !== after.digest))
+        pending.push({ before, after });
+    } else {
+      const loadable = before?.kind === "crtlist" ? withLoadedCrls(before, after, hasCrl) : after;
+      const isLoaded = loadable !== undefined && builder.attempt(() => diffFile(before, loadable, context));
+      if (isLoaded && loadable === after) continue;
+      files.set(path, isLoaded ? loadable : before);
+      pending.push({ before: files.get(path), after });
     }
   }
-  return { files, maps, hasPendingFile };
+  return { files, maps, pending };
+}
+
+/** A file that the worker gets only with the reload, and the version that it has until then. */
+interface PendingFile {
+  readonly before: PlanFile | undefined;
+  readonly after: PlanFile;
+}
+
+/** A new file does not count, because it takes effect only through a line that names it. */
+function mayGuardAll({ before, after }: PendingFile): boolean {
+  if (before === undefined || after.kind === "cert") return false;
+  return after.kind !== "crtlist" || changesClientVerification(before, after);
 }
 
 /**
@@ -98,8 +124,7 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
  * are an added or removed map, or a changed file of kind `general`, such as a Lua script. They count only if the
  * HAProxyTemplateConfig changed, because watched objects can cause both without changing the encoding.
  */
-function mayHaveNewEncoding(next: RenderPlan, running: RenderPlan): boolean {
-  const configuration = running.origins?.configuration.id;
+function mayHaveNewEncoding(next: RenderPlan, { running, configuration }: WorkerView): boolean {
   if (configuration !== undefined && configuration === next.origins?.configuration.id) return false;
   for (const { before, after } of treeDifferences(running.files, next.files, fileDigest)) {
     const { kind, path } = (after ?? before)!;

@@ -1,3 +1,5 @@
 /** Computes the runtime changes that an HAProxy worker can take while its reload is deferred. */
 export { diffInPlace, type InPlaceDiff } from "./diff.ts";
+export { compileFieldPattern } from "./map-format.ts";
+export { decodeView, encodeView } from "./stored-view.ts";
 export { type WorkerView, workerView } from "./worker-view.ts";

@@ -16,12 +16,25 @@ const identifiers = (text: string): string[] => text.match(/[\w./-]+/g) ?? [];
 
 const isOversized = (key: string, value: string | undefined): boolean => isTooLong(`${key} ${value ?? ""}`);
 
+/** How often each identifier occurs in the changed keys of some maps. */
+interface ChangedKeys {
+  readonly maps: readonly InPlaceMap[];
+  readonly counts: ReadonlyMap<string, number>;
+}
+
+export function countChangedKeys(maps: readonly InPlaceMap[]): ChangedKeys {
+  const counts = new Map<string, number>();
+  for (const word of maps.flatMap((map) => map.changedKeys).flatMap(identifiers))
+    counts.set(word, (counts.get(word) ?? 0) + 1);
+  return { maps, counts };
+}
+
 export class InPlaceMap {
   readonly before: PlanFile;
   /** Whether a changed entry is too long for the runtime API. */
   readonly hasOversizedEntry: boolean;
+  readonly changedKeys: readonly string[];
   readonly #after: PlanFile;
-  readonly #changedKeys: readonly string[];
   /** The entries that changed or already differ from the file. `actual` is the worker's value before the operations. */
   readonly #entries: Map<string, EntryOverride>;
   readonly #mustReplace: boolean;
@@ -47,7 +60,7 @@ export class InPlaceMap {
       const known = this.#entries.get(key) ?? { original: was, actual: was, hasRelatedChange: false };
       this.#entries.set(key, { ...known, planned: is });
     }
-    this.#changedKeys = [...changes.keys()];
+    this.changedKeys = [...changes.keys()];
     this.hasOversizedEntry = [...this.#entries].some(([key, { planned }]) => isOversized(key, planned));
     const isSendable = trial.attempt(() => changedMap(before, after, ordered, trial, () => ({})));
     this.#mustReplace =
@@ -56,23 +69,18 @@ export class InPlaceMap {
       (ordered && (!isSendable || (isDisordered && changes.size > 0)));
   }
 
-  /** Counts the identifiers in the keys of changed entries. */
-  countChanges(counts: Map<string, number>): void {
-    for (const word of this.#changedKeys.flatMap(identifiers)) counts.set(word, (counts.get(word) ?? 0) + 1);
-  }
-
   /**
-   * Adds the operations. `changes` has the results of `countChanges` for all maps.
+   * Adds the operations. `changes` covers the maps whose entries may guard the routes of this one.
    * @returns the entries that differ from the file afterwards, or undefined if the map cannot be changed.
    */
   apply(
     valueFor: (key: string, entry: EntryOverride) => string | undefined,
-    changes: ReadonlyMap<string, number>,
+    changes: ChangedKeys,
     builder: DiffBuilder,
   ): Map<string, EntryOverride> | undefined {
     const { path } = this.#after;
     const stages = stagesOf(path);
-    const changedHere = new Set(this.#changedKeys);
+    const changedHere = new Set(changes.maps.includes(this) ? this.changedKeys : []);
     const overrides = new Map<string, EntryOverride>();
     const edits: [Stage, Op][] = [];
     let mustReplace = this.#mustReplace;
@@ -81,7 +89,9 @@ export class InPlaceMap {
       // Find out whether another entry of the same route may have changed, in any map. Such entries are keyed by this
       // key, by its host, or by an identifier in its value.
       const links = [...identifiers(key), key.split("/", 1)[0]!, ...identifiers(known.original ?? "")];
-      const isRelated = links.some((word) => (changes.get(word) ?? 0) > own.filter((each) => each === word).length);
+      const isRelated = links.some(
+        (word) => (changes.counts.get(word) ?? 0) > own.filter((each) => each === word).length,
+      );
       const entry = { ...known, hasRelatedChange: known.hasRelatedChange || isRelated };
       const chosen = valueFor(key, entry);
       const value = isOversized(key, chosen) ? known.actual : chosen;

@@ -1,11 +1,13 @@
 /**
  * Chooses the value of a map entry that names a backend, for a worker that waits for a reload. Such an entry is a
- * route. If its backend is not loaded yet, a loaded one may stand in. A guard is a rule that can reject a request, such
- * as authentication or an allow list.
+ * route. If one of its backends is not loaded, the route gets the first of these that is safe: a stand-in for that
+ * backend, its previous value, or a backend that answers 503.
  */
-import type { BackendRecord, RenderPlan } from "../types.ts";
+import type { RenderPlan } from "../types.ts";
 import type { InPlaceBackends } from "./backends.ts";
+import { type MapFormat, replaceFields } from "./map-format.ts";
 import { sectionNames } from "./sections.ts";
+import { StandIns } from "./stand-ins.ts";
 import type { EntryOverride, WorkerView } from "./worker-view.ts";
 
 /**
@@ -14,110 +16,89 @@ import type { EntryOverride, WorkerView } from "./worker-view.ts";
  */
 const CLOSED = "haptic-reload-pending";
 
-const WORD = /[\w.:-]+/g;
-
-/**
- * Replaces each backend name in the text. A name may contain colons, and colons may also separate it from other fields.
- */
-function replaceNames(text: string, isBackend: (name: string) => boolean, replace: (name: string) => string): string {
-  return text.replaceAll(WORD, (word) => {
-    const parts = word.split(":");
-    const replaced: string[] = [];
-    for (let start = 0; start < parts.length;) {
-      let end = Math.min(parts.length, start + 8);
-      while (end > start && !isBackend(parts.slice(start, end).join(":"))) end--;
-      replaced.push(end > start ? replace(parts.slice(start, end).join(":")) : parts[start]!);
-      start = Math.max(end, start + 1);
-    }
-    return replaced.join(":");
-  });
+/** The guards that only the reload brings. A new route waits for those that may be its own. */
+export interface PendingGuards {
+  /** One of them may be meant for any route. */
+  readonly mayGuardAll: boolean;
+  /** The names of the files that wait, without their directories. */
+  readonly files: ReadonlySet<string>;
 }
-
-function namesIn(text: string, isBackend: (name: string) => boolean): string[] {
-  const names: string[] = [];
-  replaceNames(text, isBackend, (name) => (names.push(name), name));
-  return names;
-}
-
-const endpointsOf = (backend: BackendRecord | undefined): string =>
-  (backend?.servers ?? [])
-    .map(({ address, port }) => `${address} ${port}`)
-    .toSorted()
-    .join();
 
 export class InPlaceRoutes {
   readonly #next: RenderPlan;
   readonly #view: WorkerView;
   readonly #backends: InPlaceBackends;
-  readonly #hasPendingRules: boolean;
-  /** For each loaded backend, the backends of `next` that it stands in for because it has the same endpoints. */
-  readonly #successors = new Map<string, BackendRecord[]>();
+  readonly #standIns: StandIns;
+  readonly #pending: PendingGuards;
 
-  /**
-   * `hasPendingRules` is true if the reload changes rules that may guard any new route, so that new routes must wait
-   * for it.
-   */
-  constructor(next: RenderPlan, view: WorkerView, backends: InPlaceBackends, hasPendingRules: boolean) {
+  constructor(next: RenderPlan, view: WorkerView, backends: InPlaceBackends, pending: PendingGuards) {
+    this.#pending = pending;
     this.#next = next;
     this.#view = view;
     this.#backends = backends;
-    this.#hasPendingRules = hasPendingRules;
+    this.#standIns = new StandIns(next, view, backends);
   }
 
-  valueFor(key: string, { original, actual, planned, hasRelatedChange }: EntryOverride): string | undefined {
-    // A removed backend may serve until the reload, so keep the entries whose key names it.
-    if (planned === undefined) return namesIn(key, this.#isRemoved).length > 0 ? actual : undefined;
-    const previous = namesIn(original ?? "", this.#isLoaded);
-    const isMoveOnly =
-      !hasRelatedChange &&
-      replaceNames(original ?? "", this.#isLoaded, () => CLOSED) ===
-        replaceNames(planned, this.#isPlanned, () => CLOSED);
-    let position = -1;
-    return replaceNames(planned, this.#isPlanned, (name) => {
-      position += 1;
-      if (this.#mayServe(name, previous)) return name;
-      return this.#substituteBackend(name, previous, isMoveOnly ? previous[position] : undefined) ?? CLOSED;
+  valueFor(format: MapFormat, key: string, entry: EntryOverride): string | undefined {
+    const { original, actual, planned } = entry;
+    // A removed backend may serve until the reload, so keep its entries.
+    if (planned === undefined)
+      return format.owners(key, (name) => this.#backends.isRemoved(name)).length > 0 ? actual : undefined;
+    const fields = format.backends(planned, this.#isPlanned);
+    const hasPendingGuards = fields.length > 0 && this.#hasPendingGuards(format, planned);
+    if (!hasPendingGuards && fields.every(({ text }) => this.#isLoaded(text))) return planned;
+
+    const [own, current] = [this.#namesIn(format, original), this.#namesIn(format, actual)];
+    const previous = [...own, ...current].filter((name) => name !== CLOSED);
+    const unserved: string[] = [];
+    const value = replaceFields(planned, fields, (name) => {
+      const mustWait = hasPendingGuards && this.#isNewRoute(name, previous);
+      if (!mustWait && this.#isLoaded(name)) return name;
+      const standIn = mustWait ? undefined : this.#standIns.find(name, own, current);
+      if (standIn === undefined) unserved.push(name);
+      return standIn ?? CLOSED;
     });
+    return unserved.length === 0 ? value : (this.#previousValue(format, entry, unserved) ?? value);
+  }
+
+  #hasPendingGuards(format: MapFormat, value: string): boolean {
+    const { mayGuardAll, files } = this.#pending;
+    if (mayGuardAll || files.size === 0) return mayGuardAll;
+    return !format.isDeclared || format.files(value).some((name) => files.has(name));
   }
 
   /**
-   * Gives each removed backend the endpoints of the backends that it stands in for. Call after all `valueFor` calls.
+   * A route counts as new if it was absent or led to an error page. Error pages are recognized by not being among the
+   * backends that templates declared.
    */
-  followSuccessors(): void {
-    for (const [name, [first, ...others]] of this.#successors) {
-      if (this.#isRemoved(name) && others.every((other) => endpointsOf(other) === endpointsOf(first)))
-        this.#backends.update(this.#backends.get(name)!, first!);
-    }
-  }
-
-  #mayServe(name: string, previous: readonly string[]): boolean {
-    if (!this.#isLoaded(name)) return false;
-    if (!this.#hasPendingRules || previous.includes(name)) return true;
-    // New routes must wait. A route counts as new if it was absent or led to an error page. Error pages are recognized
-    // by not being among the backends that templates declared.
-    const isDeclared = (each: string): boolean => this.#backends.get(each) !== undefined;
-    return isDeclared(name) ? previous.some(isDeclared) : previous.length > 0;
+  #isNewRoute(name: string, previous: readonly string[]): boolean {
+    const isDeclared = (each: string): boolean =>
+      (this.#backends.get(each) ?? this.#next.backends.get(each)) !== undefined;
+    return !previous.includes(name) && (isDeclared(name) ? !previous.some(isDeclared) : previous.length === 0);
   }
 
   /**
-   * Picks a loaded backend to serve instead of `name`. One with the same endpoints qualifies if it has the same guards.
-   * The route's previous backend (`replaced`) has other endpoints, and qualifies only if nothing else of the route
-   * changed too. Otherwise a guard that protected those endpoints may have been removed.
+   * An earlier value of the route that may serve instead. It leads to another application than the planned one, so its
+   * guards must be the same: a new one would be missing, and a removed one may have protected that application.
    */
-  #substituteBackend(name: string, previous: readonly string[], replaced: string | undefined): string | undefined {
-    const planned = this.#next.backends.get(name)?.record;
-    if (planned === undefined) return replaced;
-    const covers = (candidate: string): boolean =>
-      this.#backends.protections.covers(
-        this.#backends.get(candidate) ?? { name: candidate, servers: [], shape: "structural" },
-        planned,
+  #previousValue(format: MapFormat, entry: EntryOverride, unserved: readonly string[]): string | undefined {
+    if (entry.hasRelatedChange) return undefined;
+    const guards = format.guards(entry.planned!, this.#isPlanned);
+    const value = [entry.actual, entry.original].find((each) => {
+      const names = this.#namesIn(format, each);
+      return (
+        names.length > 0 &&
+        !names.includes(CLOSED) &&
+        format.guards(each!, this.#isLoaded) === guards &&
+        names.every((name) => unserved.every((planned) => this.#standIns.covers(name, planned)))
       );
-    // A stand-in that `followSuccessors` updated earlier still has the previous plan's endpoints.
-    const endpoints = new Set([planned, this.#view.base.backends.get(name)?.record].map(endpointsOf).filter(Boolean));
-    const equivalent = previous.find((each) => endpoints.has(endpointsOf(this.#backends.get(each))) && covers(each));
-    if (equivalent === undefined) return replaced !== undefined && covers(replaced) ? replaced : undefined;
-    this.#successors.set(equivalent, [...(this.#successors.get(equivalent) ?? []), planned]);
-    return equivalent;
+    });
+    for (const name of this.#namesIn(format, value)) this.#standIns.refresh(name);
+    return value;
+  }
+
+  #namesIn(format: MapFormat, value = ""): string[] {
+    return format.backends(value, (name) => name === CLOSED || this.#isLoaded(name)).map(({ text }) => text);
   }
 
   readonly #isPlanned = (name: string): boolean =>
@@ -125,7 +106,4 @@ export class InPlaceRoutes {
 
   readonly #isLoaded = (name: string): boolean =>
     this.#backends.get(name) !== undefined || sectionNames(this.#view.running).has(`backend ${name}`);
-
-  readonly #isRemoved = (name: string): boolean =>
-    this.#backends.overrides.get(name) !== undefined && this.#next.backends.get(name) === undefined;
 }

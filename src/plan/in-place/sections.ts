@@ -4,7 +4,7 @@
  */
 import { treeDifferences } from "../tree/keyed-tree.ts";
 import { structureDigest } from "../plan.ts";
-import { isDeferredRemoval, POST_PROCESSING, sectionKeyword, sectionOf } from "../structure.ts";
+import { guardDigestOf, isDeferredRemoval, POST_PROCESSING, sectionKeyword, sectionOf } from "../structure.ts";
 import type { RenderPlan } from "../types.ts";
 
 /** Sections that can hold rules which restrict access to a route. */
@@ -23,12 +23,12 @@ export function sectionNames({ structure }: RenderPlan): ReadonlySet<string> {
 }
 
 /**
- * Whether the pending reload changes a section that can restrict access. New sections do not count, because traffic
- * reaches them only through a changed section or a map entry.
+ * Whether the pending reload changes a line that may be a guard. New sections do not count, because traffic reaches
+ * them only through a changed section or a map entry.
  */
-export function hasChangedRules(next: RenderPlan, running: RenderPlan): boolean {
-  for (const { key, after } of treeDifferences(running.structure, next.structure, structureDigest)) {
-    if (isDeferredRemoval({ key, after })) continue;
+export function hasChangedGuards(next: RenderPlan, running: RenderPlan): boolean {
+  for (const { key, before, after } of treeDifferences(running.structure, next.structure, structureDigest)) {
+    if (isDeferredRemoval({ key, after }) || guardDigestOf(before) === guardDigestOf(after)) continue;
     if (sectionOf(key) === POST_PROCESSING) return true;
     const name = nameOf(key);
     if (GUARDING.has(sectionKeyword(name) ?? "") && [running, next].every((plan) => sectionNames(plan).has(name)))

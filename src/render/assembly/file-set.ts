@@ -9,7 +9,7 @@ import type { Root } from "../compile/entry-points.ts";
 import { sameFile } from "../globals/file-registry.ts";
 import type { Slices } from "../graph/time-slicer.ts";
 import { templateProblem } from "../problems.ts";
-import type { Declared } from "../registry/plan-registry.ts";
+import { type Declared, NOTHING_DECLARED } from "../registry/plan-registry.ts";
 import { markSensitiveFiles } from "../registry/sensitive-files.ts";
 import { MultiMap } from "../state/multi-map.ts";
 import {
@@ -30,7 +30,7 @@ import type { ProvenanceIndex } from "./provenance.ts";
 import { resolveText } from "./segments.ts";
 
 /** File properties that root templates declare, by path. */
-type FileMeta = Pick<Declared, "mapOrder" | "crtLists" | "sensitive">;
+type FileMeta = Pick<Declared, "mapOrder" | "mapFields" | "crtLists" | "sensitive">;
 
 export class FileSet {
   /** The files that are assembled from template text and inserted snippet output, by path. */
@@ -53,7 +53,7 @@ export class FileSet {
     this.registered = new MultiMap(from?.registered);
     this.failures = new Map(from?.failures);
     this.#trees = from === undefined ? emptyTrees() : from.#trees;
-    this.#meta = from === undefined ? { mapOrder: new Map(), crtLists: new Map(), sensitive: new Set() } : from.#meta;
+    this.#meta = from === undefined ? NOTHING_DECLARED : from.#meta;
   }
 
   get size(): number {
@@ -75,14 +75,19 @@ export class FileSet {
    */
   declare(declared: readonly Declared[]): void {
     const configured = this.#roots.map(({ path, entry }) => [path, entry.ordered ?? true] as const);
-    const before = this.#meta.mapOrder;
+    const before = this.#meta;
     this.#meta = {
       mapOrder: new Map([...configured, ...declared.flatMap(({ mapOrder }) => [...mapOrder])]),
+      mapFields: new Map(declared.flatMap(({ mapFields }) => [...mapFields])),
       crtLists: new Map(declared.flatMap(({ crtLists }) => [...crtLists])),
       sensitive: new Set(declared.flatMap(({ sensitive }) => [...sensitive])),
     };
-    for (const path of [...before.keys(), ...this.#meta.mapOrder.keys()])
-      if (before.get(path) !== this.#meta.mapOrder.get(path)) this.#pending.set(path, this.#trees.files.get(path));
+    const describe = ({ mapOrder, mapFields }: FileMeta, path: string): string =>
+      JSON.stringify([mapOrder.get(path), mapFields.get(path)]);
+    for (const { mapOrder, mapFields } of [before, this.#meta]) {
+      for (const path of [...mapOrder.keys(), ...mapFields.keys()])
+        if (describe(before, path) !== describe(this.#meta, path)) this.#pending.set(path, this.#trees.files.get(path));
+    }
   }
 
   /** Applies `fileRegistry.Register` calls. */
@@ -145,7 +150,8 @@ export class FileSet {
     for (const [path, file] of this.#pending) {
       this.bytes += (file?.size ?? 0) - (this.#trees.files.get(path)?.size ?? 0);
       const ordered = this.#meta.mapOrder.get(path) ?? !isSettingsMap(path);
-      if (file?.kind === "map") maps.set(path, { ordered, fileDigest: file.digest });
+      const fields = this.#meta.mapFields.get(path);
+      if (file?.kind === "map") maps.set(path, { ordered, fileDigest: file.digest, ...(fields && { fields }) });
       else if (this.#trees.maps.get(path) !== undefined) maps.set(path, undefined);
     }
     const files = await updateInSlices(this.#trees.files, this.#pending, slices);

@@ -5,6 +5,7 @@
  * An incremental snippet is a template that runs once per watched object; each such run is cached as an instance.
  */
 import {
+  joinPieces,
   mountDiscriminator,
   PREAMBLE,
   removableKey,
@@ -12,6 +13,7 @@ import {
   sha256,
   structureKey,
   structurePieces,
+  structureValue,
 } from "../../plan/index.ts";
 import type { Digest } from "../../plan/types.ts";
 import { OrderedTree } from "../../stores/index.ts";
@@ -48,7 +50,7 @@ export class ConfigStructure {
   setResidue(snippet: string, key: string, text: string, changes: StructureChanges): readonly string[] {
     const id = `${snippet}\0${key}`;
     const pieces = text.trim() === "" ? [] : structurePieces(text, "").pieces;
-    const digest = pieces.length === 0 ? undefined : sha256(pieces.map((piece) => piece.digest).join(" "));
+    const digest = pieces.length === 0 ? undefined : structureValue(joinPieces(pieces));
     if (this.#residues.get(id)?.digest === digest) return NOTHING;
     this.#residues.put(id, digest === undefined ? undefined : { key, digest });
     const changed = this.#mounts.flatMap((mount, index) =>
@@ -94,12 +96,12 @@ function readMain(segments: readonly Segment[]): { own: Map<string, Digest>; mou
     );
     for (const piece of cut.pieces) {
       if (piece.isRemovable === true) {
-        own.set(removableKey(piece.header, piece.digest), piece.digest);
+        own.set(removableKey(piece.header, piece.digest), structureValue(piece));
         continue;
       }
       const count = counts.get(piece.header) ?? 0;
       counts.set(piece.header, count + 1);
-      own.set(structureKey(piece.header, `text ${count}`), piece.digest);
+      own.set(structureKey(piece.header, `text ${count}`), structureValue(piece));
       headers.push(piece.header);
     }
     header = cut.header;

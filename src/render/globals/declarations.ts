@@ -51,6 +51,7 @@ export function hostTypes(
         Backend: "func(record any, text string) (string, error)",
         ProfileGroup: "func() string",
         MapMeta: "func(path string, ordered bool) error",
+        MapFields: "func(name string, fields any) error",
         SensitiveMap: "func(name string) error",
         SensitiveFile: "func(name string) error",
         CrtListMeta: "func(path string, defaultFirst bool) error",

@@ -230,7 +230,7 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.Backend",
     where: "both",
-    doc: "Declares a backend and returns a placeholder for its text. Keys: name, guid, mode, balance, hashType, profile, defaultServer, body, servers, comments, shape and shapeReason. Server keys: name, address, port (omit it for a Unix socket), template (the count of a server-template), weight, disabled, guid, comment and extra. body and comments are strings or lists of lines; defaultServer and extra are strings or lists of {name, args}. Unknown keys are errors.",
+    doc: "Declares a backend and returns a placeholder for its text. Keys: name, guid, mode, balance, hashType, profile, defaultServer, body, servers, comments, shape, shapeReason, upstream (the application behind the servers) and forwardsTo (the backend behind a relay). Server keys: name, address, port (omit it for a Unix socket), template (the count of a server-template), weight, disabled, guid, comment and extra. body and comments are strings or lists of lines; defaultServer and extra are strings or lists of {name, args}. Unknown keys are errors.",
     examples: [
       [
         '{{ planRegistry.Backend(map[string]any{"name": "web"}, "backend web\\n    mode http\\n    server a 192.0.2.1:80\\n") }}',
@@ -273,6 +273,14 @@ const OUTPUTS: readonly Provided[] = [
     where: "root",
     doc: "Declares whether the order of a map's entries matters.",
     examples: [['{{ planRegistry.MapMeta("maps/host.map", false) }}done', "done\n"]],
+  },
+  {
+    name: "planRegistry.MapFields",
+    where: "root",
+    doc: "Declares the meaning of a map's entries, by name or path, for the time that a reload is pending. Keys: backends (the fields of a value that name a backend), keys (the same for a key), files (the names of files that a guard needs) and guards (the fields of a value that protect its route). Each is a list of RE2 patterns with one group. A nested list searches each pattern within the groups of the previous one.",
+    examples: [
+      ['{{ planRegistry.MapFields("routes.map", map[string]any{"backends": []string{`^([^:]+)`}}) }}done', "done\n"],
+    ],
   },
   {
     name: "planRegistry.SensitiveMap",

@@ -42,6 +42,7 @@ export function planRegistries({ paths }: Program, current: () => Run): Record<"
       Fragment: (_name: string, text: string) => text,
       ProfileGroup: () => sections(current(), "planRegistry.ProfileGroup").profileGroup(),
       MapMeta: (path: string, ordered: boolean) => plan().mapMeta(path, ordered),
+      MapFields: (name: string, fields: unknown) => plan().mapFields(paths.resolveNameOrPath(name, "map"), fields),
       CrtListMeta: (path: string, defaultFirst: boolean) => plan().crtListMeta(path, defaultFirst),
       SensitiveMap: (name: string) => plan().markSensitive(paths.resolveNameOrPath(name, "map")),
       SensitiveFile: (name: string) =>

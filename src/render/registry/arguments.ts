@@ -1,6 +1,10 @@
 /** Validates the maps that templates pass to `planRegistry`. Unknown keys are errors. */
+import { LRUCache } from "lru-cache";
+import { RE2JS } from "re2js";
+import { messageOf } from "../../common/errors.ts";
 import { isRecord } from "../../common/json.ts";
-import type { BackendRecord, ServerRecord } from "../../plan/types.ts";
+import { compileFieldPattern } from "../../plan/index.ts";
+import type { BackendRecord, FieldPattern, MapFields, ServerRecord } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
 
 type Plain = Readonly<Record<string, unknown>>;
@@ -18,6 +22,8 @@ const BACKEND_KEYS = new Set([
   "comments",
   "shape",
   "shapeReason",
+  "upstream",
+  "forwardsTo",
 ]);
 const SERVER_KEYS = new Set(["name", "address", "port", "weight", "disabled", "guid", "comment", "extra", "template"]);
 const PROFILE_KEYS = new Set([
@@ -60,6 +66,7 @@ export function backendRecord(value: unknown): BackendRecord {
   return {
     name,
     ...texts(record, ["guid", "mode", "balance", "hashType", "profile", "defaultServer", "body", "shapeReason"], where),
+    ...texts(record, ["upstream", "forwardsTo"], where),
     ...(record["comments"] === undefined || record["comments"] === null
       ? {}
       : { comments: text(record, "comments", where)?.split("\n") ?? [] }),
@@ -100,6 +107,45 @@ export function profileRecord(value: unknown): ProfileRecord {
   const mode = text(record, "mode", "a profile") ?? "http";
   const settings = record["settings"];
   return { mode, body, settings, ...texts(record, ["balance", "hashType", "defaultServer", "backend"], "a profile") };
+}
+
+const MAP_FIELD_KEYS = new Set(["backends", "keys", "files", "guards"]);
+
+export function mapFields(value: unknown, path: string): MapFields {
+  const where = `the fields of ${path}`;
+  const record = plainObject(value, "planRegistry.MapFields");
+  rejectUnknownKeys(record, MAP_FIELD_KEYS, where);
+  const patterns = (key: string): FieldPattern[] =>
+    list(record[key], `${where}: ${key}`).map((item) => fieldPattern(item, `${where}: ${key}`));
+  const hasGuards = record["guards"] !== undefined && record["guards"] !== null;
+  return {
+    backends: patterns("backends"),
+    keys: patterns("keys"),
+    files: patterns("files"),
+    ...(hasGuards && { guards: patterns("guards") }),
+  };
+}
+
+/** haproxy.cfg repeats its declarations on every run, and RE2 is slow to compile. */
+const validPatterns = new LRUCache<string, true>({ max: 256 });
+
+function fieldPattern(item: unknown, what: string): FieldPattern {
+  const patterns = (Array.isArray(item) ? item : [item]).map((pattern) => scalar(pattern, what));
+  if (patterns.length === 0) throw new TemplateFault(`${what} contains an empty list`);
+  for (const pattern of patterns) {
+    if (validPatterns.has(pattern)) continue;
+    try {
+      compileFieldPattern(pattern);
+      if (RE2JS.compile(pattern).groupCount() !== 1) throw new SyntaxError("it must have exactly one group");
+      validPatterns.set(pattern, true);
+    } catch (error) {
+      throw new TemplateFault(
+        `${what}: the pattern ${JSON.stringify(pattern)} is invalid: ${messageOf(error)}`,
+        "use RE2 syntax without flags. Put (…) around the field, and use (?:…) for other groups",
+      );
+    }
+  }
+  return patterns;
 }
 
 function plainObject(value: unknown, what: string): Plain {

@@ -5,7 +5,7 @@
  *
  * A profile is a named `defaults` section that backends share.
  */
-import { isPayloadSafe } from "../../plan/index.ts";
+import { isMarkedNoGuard, isPayloadSafe, NO_GUARD_MARKER, settingLookup, withoutMarker } from "../../plan/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
 
 /** The profile lines and map values that a backend's settings produce. */
@@ -109,7 +109,7 @@ function readerOf(name: string, own: string | undefined, context: SettingsContex
   if (rule === undefined) reader = { key, lines: [], value: textValue };
   else {
     const variable = `txn.haptic_${key.replaceAll("-", "_")}`;
-    const read = `http-request set-var(${variable}) be_name,map_str(${mapPath(key)})`;
+    const read = settingLookup(variable, mapPath(key));
     const value = own === undefined ? RULES[name]!.value : mapValue;
     reader = { key, lines: [read, ...ruleLines(rule, variable)], value };
   }
@@ -163,8 +163,9 @@ function ruleLines(rules: string, variable: string): string[] {
     .map((line) => line.trim())
     .filter((line) => line !== "")
     .map((line) => {
-      const text = line.replaceAll("$value", `var(${variable})`);
-      return / (if|unless) /.test(text) ? text : `${text} if { var(${variable}) -m found }`;
+      const text = withoutMarker(line).replaceAll("$value", `var(${variable})`);
+      const condition = / (if|unless) /.test(text) ? "" : ` if { var(${variable}) -m found }`;
+      return text + condition + (isMarkedNoGuard(line) ? NO_GUARD_MARKER : "");
     });
 }
 

@@ -4,13 +4,13 @@
  * A profile is a named `defaults` section that backends share. The profile group is the place in haproxy.cfg where
  * `planRegistry.ProfileGroup()` prints them.
  */
-import { planProfile, meaningfulLines, isServerLine, sha256 } from "../../plan/index.ts";
-import type { BackendRecord, PlanProfile } from "../../plan/types.ts";
+import { canonicalJson, planProfile, meaningfulLines, isServerLine, sha256 } from "../../plan/index.ts";
+import type { BackendRecord, MapFields, PlanProfile } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import type { Tokens } from "../assembly/segments.ts";
 import { BackendDeclaration } from "./backend-declaration.ts";
 import { rejectUnsafeDirectives } from "./unsafe-directives.ts";
-import { backendRecord, type ProfileRecord, profileRecord } from "./arguments.ts";
+import { backendRecord, mapFields, type ProfileRecord, profileRecord } from "./arguments.ts";
 import { type KnownSettings, type SettledSettings, settleSettings } from "./backend-settings.ts";
 
 /** The `planRegistry` declarations of one run. */
@@ -20,6 +20,7 @@ export interface Declared {
   /** Profiles that the template prints itself with `planRegistry.Section`, instead of in the profile group. */
   readonly placedProfiles: ReadonlySet<string>;
   readonly mapOrder: ReadonlyMap<string, boolean>;
+  readonly mapFields: ReadonlyMap<string, MapFields>;
   /** Whether a crt-list's first entry is its default certificate, by path. */
   readonly crtLists: ReadonlyMap<string, boolean>;
   /** Paths of sensitive maps and files, which are published to the cluster only as Secrets. */
@@ -34,6 +35,7 @@ export const NOTHING_DECLARED: Declared = {
   profiles: new Map(),
   placedProfiles: new Set(),
   mapOrder: new Map(),
+  mapFields: new Map(),
   crtLists: new Map(),
   sensitive: new Set(),
   settings: new Set(),
@@ -124,6 +126,7 @@ export class PlanRecorder {
   #sensitive: Set<string> | undefined;
   #sections: Map<string, { readonly text: string; readonly token: string }> | undefined;
   #mapOrder: Map<string, boolean> | undefined;
+  #mapFields: Map<string, MapFields> | undefined;
   #crtLists: Map<string, boolean> | undefined;
   /** Setting values by backend name. */
   #settingsOf: Map<string, ReadonlyMap<string, string>> | undefined;
@@ -141,6 +144,7 @@ export class PlanRecorder {
       backends.length,
       profiles.size,
       this.#mapOrder?.size ?? 0,
+      this.#mapFields?.size ?? 0,
       this.#crtLists?.size ?? 0,
       this.#sensitive?.size ?? 0,
       this.#groups,
@@ -153,6 +157,7 @@ export class PlanRecorder {
       profiles: profile !== undefined && profiles.size === 1 ? this.#context.profiles.alone(profile) : profiles,
       placedProfiles: this.#placed ?? NOTHING_DECLARED.placedProfiles,
       mapOrder: this.#mapOrder ?? NOTHING_DECLARED.mapOrder,
+      mapFields: this.#mapFields ?? NOTHING_DECLARED.mapFields,
       crtLists: this.#crtLists ?? NOTHING_DECLARED.crtLists,
       sensitive: this.#sensitive ?? NOTHING_DECLARED.sensitive,
       settings: this.#settings,
@@ -231,6 +236,14 @@ export class PlanRecorder {
     if (known !== undefined && known !== ordered)
       throw new TemplateFault(`map ${path} is declared both ordered and not ordered`);
     (this.#mapOrder ??= new Map()).set(path, ordered);
+  }
+
+  /** Declares which parts of a map's entries name backends and protect routes. */
+  mapFields(path: string, value: unknown): void {
+    const [known, fields] = [this.#mapFields?.get(path), mapFields(value, path)];
+    if (known !== undefined && canonicalJson(known) !== canonicalJson(fields))
+      throw new TemplateFault(`map ${path} is declared twice with different fields`, "declare its fields once");
+    (this.#mapFields ??= new Map()).set(path, fields);
   }
 
   /** Declares whether the first entry of a crt-list is the default certificate. With `strict-sni` it is not. */

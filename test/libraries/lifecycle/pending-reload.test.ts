@@ -1,9 +1,11 @@
 /** While a reload waits for its rate limit, everything else changes at once, and what depends on it fails closed. */
 import * as assert from "uvu/assert";
 import { until } from "../../support/poll.ts";
-import { caBundle, resource } from "../gateway/objects.ts";
+import { createRevokedClient } from "../annotations/revocation.ts";
+import { backendRef, caBundle, filter, gateway, listener, resource } from "../gateway/objects.ts";
 import { ingress, issue, secret, service, startBackend, workload } from "../harness/index.ts";
-import { httpRoute, type LivePod, podSuite } from "./pod.ts";
+import { agent, annotated, basicAuth, defer, PASSWORD_HASHES, passwords } from "./pending.ts";
+import { httpRoute, podSuite } from "./pod.ts";
 import { serving, startApps } from "./services.ts";
 
 const [one, two, three] = await startApps("app", 3);
@@ -11,13 +13,6 @@ const identity = await issue(["backend.test"]);
 const secure = await startBackend("secure", { tls: { cert: identity.certificate, key: identity.key } });
 const HTTPS = { appProtocol: "https" };
 
-const annotated = (name: string, target: string, annotations: Record<string, string>, route = `${name}.test/`) =>
-  ingress(
-    name,
-    { [route]: target },
-    {},
-    Object.fromEntries(Object.entries(annotations).map(([key, value]) => [`haproxy-haptic.org/${key}`, value])),
-  );
 const sticky = (cookie: string, more = {}) =>
   annotated("sticky", "sticky", { affinity: "cookie", "session-cookie-name": cookie, ...more });
 const allow = (range: string) => ({ "allowlist-source-range": range });
@@ -34,7 +29,7 @@ const wrongSan = { subjectAltNames: [{ type: "URI", uri: "spiffe://other" }] };
 
 const objects = [
   ["web", "sticky", "admin", "blue"].map((name) => serving(name, [one])),
-  serving("green", [two]),
+  ["green", "unrouted"].map((name) => serving(name, [two])),
   ["san", "host"].map((name) => [workload({ ...secure, name }, HTTPS), httpRoute(name, name)]).flat(2),
   caBundle("ca", identity.ca),
   secret("tls", await issue(["first"])),
@@ -45,16 +40,6 @@ const objects = [
   annotated("switched", "blue", {}),
   httpRoute("site", "web"),
 ];
-
-/** Applies the objects, and asserts that the worker is still the same one. */
-async function defer(pod: LivePod, ...changed: object[]): Promise<void> {
-  const pid = await pod.workerPid();
-  assert.is(await pod.deploy(...changed), "scheduled");
-  const { op_results: results, reload_owed: owed } = (await pod.client.state()).last_apply!;
-  assert.equal([results.filter(({ ok }) => !ok), owed, await pod.workerPid()], [[], undefined, pid]);
-}
-
-const agent = { reloadIntervalMs: 3_600_000 };
 
 podSuite("a pending reload", { agent }, (test) => {
   test("a route whose backend needs the reload keeps serving, and follows its endpoints", async (pod) => {
@@ -113,20 +98,28 @@ podSuite("a pending reload", { agent }, (test) => {
 
   test("a route that moves and drops its guard does not expose its previous Service", async (pod) => {
     assert.is(await pod.outcome("moved.test"), 403);
-    await defer(pod, annotated("moved", "green", { affinity: "cookie", "session-cookie-name": "moved" }));
+    await defer(pod, annotated("moved", "unrouted", { affinity: "cookie", "session-cookie-name": "moved" }));
     assert.is(await pod.outcome("moved.test"), 503);
   });
 
   test("a new path whose backend needs the reload does not fall to a shorter route", async (pod) => {
     await defer(
       pod,
-      annotated("inner", "admin", { affinity: "cookie", "session-cookie-name": "inner" }, "tls.test/admin"),
+      annotated("inner", "unrouted", { affinity: "cookie", "session-cookie-name": "inner" }, "tls.test/admin"),
     );
     assert.is(await pod.outcome("tls.test", { path: "/admin" }), 503);
   });
 
-  test("a new leader keeps applying access rules and endpoints", async (pod) => {
+  test("a new leader continues with the same stand-ins, and keeps closed routes closed", async (pod) => {
     await pod.failOver();
+    await defer(pod, sticky("e", allow("127.0.0.8/29")), serving("sticky", [one]), httpRoute("new", "web"));
+    const from = "127.0.0.9";
+    const outcomes = ["sticky.test", "new.gateway.test", "moved.test"].map((host) => pod.outcome(host, { from }));
+    assert.equal(await Promise.all(outcomes), ["app-1", "app-2", 503]);
+  });
+
+  test("a new leader without the stored plan keeps applying access rules and endpoints", async (pod) => {
+    await pod.failOver({ losesUpload: true });
     await defer(pod, annotated("guarded", "web", allow("127.0.0.1/32")), serving("web", [three]));
     assert.equal(
       [await pod.outcome("guarded.test"), await pod.outcome("guarded.test", { from: "127.0.0.9" })],
@@ -141,8 +134,108 @@ podSuite("a pending reload", { agent }, (test) => {
     assert.match((await pod.get("sticky.test", { from: "127.0.0.9" })).headers["set-cookie"]![0], /^e=/);
     assert.equal(
       [await pod.outcome("switched.test"), await pod.outcome("tls.test", { path: "/admin" })],
-      ["app-2", "app-1"],
+      ["app-2", "app-2"],
     );
+  });
+});
+
+const { secretData, emptyList, valid, revoked } = await createRevokedClient();
+const clientCa = (name: string, data: Record<string, string>) => ({
+  ...passwords(name, ""),
+  data: Object.fromEntries(Object.entries(data).map(([key, text]) => [key, btoa(text)])),
+});
+const mutual = (name: string, ca?: string, host = name, path = "/") => {
+  const route = annotated(name, "web", ca === undefined ? {} : { "auth-tls-secret": ca }, `${host}.test${path}`);
+  return { ...route, spec: { ...route.spec, tls: [{ hosts: [`${host}.test`], secretName: host }] } };
+};
+const weighted = (...weights: [string, number][]) =>
+  httpRoute("split", "", { backendRefs: weights.map(([name, weight]) => backendRef(name, { weight })) });
+const affinity = { affinity: "cookie", "session-cookie-name": "path" };
+const regex = { "path-type": "regex" };
+const PATH_EDITS = {
+  widened: [
+    annotated("widened", "web", {}, "widened.test/api/v1"),
+    annotated("widened", "web", {}, "widened.test/api"),
+  ],
+  exact: [annotated("exact", "web", {}, "=exact.test/api/v1"), annotated("exact", "web", {}, "exact.test/api/v1")],
+  beside: [annotated("root", "web", {}, "beside.test/"), annotated("api", "web", {}, "beside.test/api")],
+  regex: [
+    annotated("regex", "web", regex, "~regex.test/api/v[12]"),
+    annotated("regex", "web", regex, "~regex.test/a.*"),
+  ],
+  // The cookie's path is part of the backend, so this edit changes the map key and the backend together.
+  cookie: [
+    annotated("cookie", "own", affinity, "cookie.test/api/v1"),
+    annotated("cookie", "own", affinity, "cookie.test/api"),
+  ],
+  "match.gateway": [{ type: "Exact", value: "/api/v1" }, { value: "/api" }].map((path) =>
+    httpRoute("match", "web", { matches: [{ path }] }),
+  ),
+  "regex.gateway": ["/api/v[12]", "/a.*"].map((value) =>
+    httpRoute("regex", "web", { matches: [{ path: { type: "RegularExpression", value } }] }),
+  ),
+};
+
+podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
+  test("a path that is widened, added or rewritten serves while other tenants change shared sections", async (pod) => {
+    await pod.deploy(
+      ["web", "own", "slow", "retried", "stable", "pages", "auth"].map((name) => serving(name, [one])),
+      Object.values(PATH_EDITS).map(([before]) => before),
+      [passwords("users", PASSWORD_HASHES[0]), annotated("other", "web", { "auth-secret": "users" })],
+      [annotated("slow", "slow", {}), annotated("first", "slow", { "timeout-server": "9s" }, "handed.test/")],
+      [httpRoute("retried", "retried"), weighted(["stable", 1]), annotated("login", "web", {})],
+      [clientCa("clients", { ...secretData, "ca.crl": emptyList }), mutual("mutual", "clients"), mutual("later")],
+      [secret("mutual", await issue(["mutual.test"])), secret("later", await issue(["later.test"]))],
+    );
+    await defer(
+      pod,
+      passwords("users", PASSWORD_HASHES[1]),
+      annotated("logs", "web", { "access-log": "false", "custom-errors": "404" }),
+      gateway("second", [listener("http", "HTTP", 80)]),
+    );
+    await defer(pod, ...Object.values(PATH_EDITS).map(([, after]) => after!));
+    for (const name of Object.keys(PATH_EDITS))
+      assert.is(await pod.outcome(`${name}.test`, { path: "/api/v1" }), "app-1", name);
+    await defer(pod, serving("own", [two]));
+    assert.is(await pod.outcome("cookie.test", { path: "/api" }), "app-2");
+  });
+
+  test("new weights lose no request, even if a Service has no loaded backend", async (pod, version) => {
+    await defer(pod, serving("canary", [three]), weighted(["stable", 1], ["canary", 1]));
+    await defer(pod, serving("stable", [two]));
+    const outcomes = await Promise.all(Array.from({ length: 40 }, () => pod.outcome("split.gateway.test")));
+    assert.equal([...new Set(outcomes)].sort(), version === "3.4" ? ["app-2", "app-3"] : ["app-2"]);
+  });
+
+  test("a step or a value with the name of a backend is not replaced", async (pod) => {
+    const value = "default_canary_80";
+    const header = filter("ResponseHeaderModifier", { set: [{ name: "x-name", value }] });
+    const errors = { "custom-errors": "404", "default-backend": "pages" };
+    await defer(pod, httpRoute("header", "web", { filters: [header] }), annotated("errors", "web", errors));
+    assert.is((await pod.get("header.gateway.test")).headers["x-name"], value);
+    assert.is(await pod.outcome("errors.test"), "app-1");
+  });
+
+  test("a refreshed revocation list rejects no valid client, and holds up no certificate", async (pod) => {
+    await defer(pod, clientCa("clients", secretData));
+    await defer(pod, secret("added", await issue(["added.test"])), mutual("added"), mutual("later", "clients"));
+    const outcome = (host: string, tls) => pod.outcome(host, { tls }).catch(() => "rejected");
+    assert.equal([await outcome("mutual.test", valid), await outcome("mutual.test", true)], ["app-1", 403]);
+    const { certificate, outcome: added } = await pod.get("added.test", { tls: true });
+    assert.equal([certificate, added], ["added.test", "app-1"]);
+    // Neither a host nor a route that has just got this CA may admit a client that was never valid for it.
+    await defer(pod, mutual("mutual-admin", "clients", "mutual", "/admin"));
+    assert.is.not(await outcome("later.test", revoked), "app-1");
+    assert.is(await pod.outcome("mutual.test", { tls: revoked, path: "/admin" }), 503);
+  });
+
+  test("a guard that is not loaded yet answers 503, not a rejection", async (pod, version) => {
+    await defer(pod, passwords("new", PASSWORD_HASHES[2]), annotated("login", "web", { "auth-secret": "new" }));
+    assert.equal([await pod.outcome("login.test", basicAuth), await pod.outcome("login.test")], [503, 401]);
+    await defer(pod, clientCa("other-ca", { "ca.crt": identity.ca }), mutual("later", "other-ca"));
+    assert.is(await pod.outcome("later.test", { tls: true }), 503);
+    await defer(pod, annotated("login", "web", { "auth-url": "http://auth.default.svc/" }));
+    assert.ok([503, ...(version === "3.4" ? ["app-1"] : [])].includes(await pod.outcome("login.test")));
   });
 });
 

@@ -41,7 +41,7 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
   process.env["HAPTIC_WORKER_SOCKET"] = agentPaths({ baseDir: join(root, "pod") }).workerSocket;
   const pod = await startPod({ binary: testHaproxy(version)!, address, identities, name: "pod", ...agent });
   const libraries = withGatewayClass({ version, ...options }).put(gateway("edge", [listener("http", "HTTP", 80)]));
-  const plans = new PlanCache();
+  let plans = new PlanCache();
   let [seq, epoch] = [0, 1];
   let rendered: Rendered;
   let last: ApplyRecord;
@@ -87,8 +87,12 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
       return reply.mode;
     },
     reasons: () => last.reasons.join("\n"),
-    /** Another leader takes over, and knows only the plans. */
-    async failOver() {
+    /** Another leader takes over. It knows only what the pod stores or, if the upload is lost, the plans. */
+    async failOver({ losesUpload = false } = {}) {
+      if (!losesUpload) {
+        await sessions.storeBlob("pod", rendered.result.plan.id, AbortSignal.timeout(60_000));
+        plans = new PlanCache();
+      }
       await sessions.close();
       epoch += 1;
       sessions = connect();

@@ -31,6 +31,7 @@ export interface World {
   backends?: Record<string, Partial<BackendRecord>>;
   maps?: Record<string, string>;
   ordered?: boolean;
+  fields?: Record<string, PlanMap["fields"]>;
   certs?: Record<string, string>;
   caFiles?: Record<string, string>;
   crtList?: string;
@@ -83,7 +84,11 @@ export function plan(world: World): RenderPlan {
     maps: ChunkedTree.from(
       Object.keys(world.maps ?? {}).map((path): [string, PlanMap] => [
         path,
-        { ordered: world.ordered ?? false, fileDigest: "" },
+        {
+          ordered: world.ordered ?? false,
+          fileDigest: "",
+          ...(world.fields?.[path] && { fields: world.fields[path] }),
+        },
       ]),
       mapDigest,
     ),

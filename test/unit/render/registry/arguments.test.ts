@@ -217,4 +217,21 @@ test("a crt-list has a default certificate or has none, not both", () => {
   assert.equal([...plan.declared().crtLists], [["general/l", false]]);
 });
 
+test("a map's fields are patterns with one group, and are declared once", () => {
+  const plans = recorder();
+  plans.mapFields("maps/a.map", { backends: ["^(\\w+)", ["=(.*)", "(\\w+)"]] });
+  assert.equal(plans.declared().mapFields.get("maps/a.map"), {
+    backends: [["^(\\w+)"], ["=(.*)", "(\\w+)"]],
+    keys: [],
+    files: [],
+  });
+  const rejects = (fields: object, message: RegExp) =>
+    assert.throws(() => plans.mapFields("maps/a.map", fields), message);
+  rejects({}, /declared twice/);
+  rejects({ backend: [] }, /key "backend" is unknown/);
+  rejects({ backends: "(a)" }, /is not a list/);
+  for (const pattern of ["a", "(a)(b)", "(a", "(a)\\1", "(?i)(a)"])
+    rejects({ guards: [pattern] }, /pattern .* is invalid/);
+});
+
 test.run();

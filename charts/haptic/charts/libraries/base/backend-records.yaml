@@ -5,7 +5,7 @@ templateSnippets:
       {%%
         var recordKeys = []string{
           "name", "guid", "mode", "balance", "hashType", "profile", "defaultServer", "body", "servers", "comments",
-          "shape", "shapeReason", "settings",
+          "shape", "shapeReason", "settings", "upstream", "forwardsTo",
         }
 
         // Server keywords are text, or a list of {name, args}.

@@ -51,6 +51,8 @@ templateSnippets:
             "profile": profile,
             "body": join(body, "\n"),
             "servers": servers,
+            "upstream": options.upstream,
+            "forwardsTo": options.forwardsTo,
             "shape": options | dig_string("dynamic", "shape"),
           }, join(lines, "\n    ") + "\n")
           return section

@@ -147,6 +147,7 @@ templateSnippets:
           servers := []any{}
           if port := ResolveService(namespace, name, request.port); port.Reason == "" {
             servers = BackendServers(port, options)
+            options["upstream"] = sprintf("%s/%s:%d", namespace, name, port.Number)
             if flags := ServerFlags(port, options); options.mode != "tcp" and IsHTTP2(flags) {
               options["profile"] = append(toStringSlice(options.profile), SchemeRules(HasKeyword(flags, "ssl"))...)
             }

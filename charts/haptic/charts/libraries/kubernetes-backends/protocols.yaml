@@ -27,12 +27,13 @@ templateSnippets:
         // URI, and otherwise sends https.
         var SchemeRules = func(tls bool) []string {
           if tls {
-            return []string{"http-request replace-uri ^http:(.*) https:\\1 if { url_beg http: }"}
+            return []string{"http-request replace-uri ^http:(.*) https:\\1 if { url_beg http: } # haptic:no-guard"}
           }
           // A WebSocket's HTTP/1.1 request needs a plain path. Any other Host could change the path.
           plainHost := `{ req.fhdr(host) -m reg '^[-.:\w\[\]]+$' }`
+          const absoluteURI = "http://%[req.fhdr(host)]%[pathq]"
           condition := sprintf("{ path_beg / } %s !{ req.fhdr(upgrade) -m found }", plainHost)
-          return []string{"http-request set-uri http://%[req.fhdr(host)]%[pathq] if " + condition}
+          return []string{sprintf("http-request set-uri %s if %s # haptic:no-guard", absoluteURI, condition)}
         }
       %%}
 

@@ -16,6 +16,13 @@ templateSnippets:
           .endif
       {% end %}
 
+  features-010-ssl-map-fields:
+    template: |
+      {%%
+        planRegistry.MapFields("ssl-passthrough.map", map[string]any{"backends": []string{`(.+)`}})
+        planRegistry.MapFields("hsts.map", map[string]any{})
+      %%}
+
   # Registers the crt-list and returns the bind options that load it.
   ssl-bind-options:
     template: |
@@ -56,7 +63,7 @@ templateSnippets:
       {% end %}
 
       frontend https from haptic-frontend
-          {{ bind }} {{ ssl }} alpn h2,http/1.1
+          {{ bind }} {{ ssl }} alpn h2,http/1.1{% if ssl not contains "verify" %} # haptic:no-guard{% end %}
       {{ render "ssl-proxy-port" inherit_context }}
       {{- on_own_lines(render_glob "https-bind-extra-*") }}
       {% if extraContext.http3.enabled %}

@@ -106,8 +106,10 @@ function request.client_certificate(context, step)
   local sni = txn.sf:ssl_fc_sni():lower()
   if sni ~= "" and sni ~= txn:get_var("txn.host") then return { status = 421 } end
   local verified_by = R.data:lookup("ca/" .. sni) or R.data:lookup("ca/" .. sni:gsub("^[^.]+", "*"))
-  local verified = verified_by == step.ca and (txn:get_var("proc.client_ca_" .. step.ca) ~= nil)
-    and R.is_true(txn.f:ssl_c_used()) and txn.f:ssl_c_verify() == 0
+  local ca = step.ca:match("^[^-]*")
+  local is_loaded = txn:get_var("proc.client_ca_" .. ca) ~= nil
+  if verified_by == ca and not is_loaded and step.mode == "required" then R.fail("reload_pending", 503) end
+  local verified = verified_by == ca and is_loaded and R.is_true(txn.f:ssl_c_used()) and txn.f:ssl_c_verify() == 0
   R.set_request_header(txn, "ssl-client-verify", verified and "SUCCESS" or "NONE")
   if verified then
     local subject = txn.sf:ssl_c_s_dn("", 0, "rfc2253")

@@ -1,6 +1,8 @@
 -- The access check that asks an auth service.
 
 local R = Routes
+-- The controller names this backend in place of one that is not loaded yet.
+local RELOAD_PENDING = "haptic-reload-pending"
 
 -- The client's headers that the step forwards, and those that describe the request, which the client cannot set.
 local function request_headers(context, step)
@@ -35,6 +37,7 @@ end
 
 function R.check.external_auth(context, step, is_strict)
   local txn = context.txn
+  if step.backend == RELOAD_PENDING then return { status = 503, reason = "reload_pending" } end
   local function is_relayed(response) return response.status >= 300 and step.relayed ~= "" end
   local method = step.method == "*" and txn.sf:method() or step.method
   local target = R.expand_target(context, step.path)

@@ -47,17 +47,25 @@ local function md5_crypt(txn, password, magic, salt)
   return hash
 end
 
--- The userlist names each hash by its digest, so a password never matches a hash that was replaced.
-local function crypt_matches(txn, hash, password)
-  local login = txn.c:base64(R.sha256(txn, hash):sub(1, 32) .. ":" .. password)
+local function in_userlist(txn, user, password)
+  local login = txn.c:base64(user .. ":" .. password)
   return R.internal_check("/password", "authorization: Basic " .. login .. "\r\n").status == 204
 end
 
-local function verify(txn, hash, password)
+-- The userlist names each hash by its digest, so a password never matches a hash that was replaced. A hash is missing
+-- there until the next reload, or for good if its list exceeds the budget.
+local function crypt_matches(txn, list, hash, password)
+  local user = R.sha256(txn, hash):sub(1, 32)
+  if in_userlist(txn, user, password) then return true end
+  if R.data:lookup("over-budget/" .. list) or in_userlist(txn, user .. "-loaded", "yes") then return false end
+  R.fail("reload_pending", 503)
+end
+
+local function verify(txn, list, hash, password)
   local magic, salt = hash:match("^(%$%l*1%$)([^$]+)")
   if magic then return md5_crypt(txn, password, magic, salt) == hash end
   local scheme, stored = hash:match("^{(%u+)}(.*)")
-  if not scheme then return crypt_matches(txn, hash, password) end
+  if not scheme then return crypt_matches(txn, list, hash, password) end
   if scheme == "PLAIN" then return R.sha256(txn, password) == R.sha256(txn, stored) end
   stored = txn.sc:b64dec(stored)
   return txn.c:sha1(password .. stored:sub(21)) == stored:sub(1, 20)
@@ -90,12 +98,12 @@ local function await_budget(txn, key, cost)
 end
 
 -- Returns true, false, or nil if the budget does not allow the check.
-local function is_valid(txn, hash, cost, password)
-  if cost == 0 then return verify(txn, hash, password) end
+local function is_valid(txn, list, hash, cost, password)
+  if cost == 0 then return verify(txn, list, hash, password) end
   local key = R.sha256(txn, hash .. "\n" .. password)
   if known_result(key) == nil and not await_budget(txn, key, cost) then return nil end
   if known_result(key) ~= nil then return known_result(key) end
-  if verify(txn, hash, password) then return accepted(key, true) end
+  if verify(txn, list, hash, password) then return accepted(key, true) end
   rejected(key, true)
   recent_failures(txn.sf:src(), {}).time = R.milliseconds()
   return false
@@ -106,7 +114,7 @@ function R.check.basic_auth(context, step)
   local user, password = txn.sc:b64dec(R.authorization(txn, "basic") or ""):match("^([^:%c]+):([^\0]*)$")
   local cost, hash = (look_up(txn, step.list, user) or ""):match("^(%d+),(.+)")
   if hash and #password <= MAX_PASSWORD_BYTES then
-    local valid = is_valid(txn, R.decode(hash), tonumber(cost), password)
+    local valid = is_valid(txn, step.list, R.decode(hash), tonumber(cost), password)
     if valid then return R.identify(txn, "user " .. user) end
     if valid == nil then return { status = 429, reason = "hashing_budget", headers = { { "retry-after", "5" } } } end
   end

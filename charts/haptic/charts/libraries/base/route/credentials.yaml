@@ -132,6 +132,7 @@ templateSnippets:
 
   util-route-userlist:
     template: |
+      {%- import "util-publish" for MapEntry -%}
       {%%
         // For the route-lists stage. Adds the owner's hashes to the userlist, as far as the budget of its namespace
         // reaches after the lists of older objects.
@@ -151,10 +152,13 @@ templateSnippets:
               }
               remaining -= toint(user.cost)
               if name := sha256(user.hash)[:32]; isOwn {
-                shared.PublishRanked("userlist", name, name, sprintf("    user %s password '%s'\n", name, user.hash))
+                // The second user tells route-passwords.lua that the worker has loaded the first.
+                const users = "    user %s password '%s'\n    user %s-loaded insecure-password yes\n"
+                shared.PublishRanked("userlist", name, name, sprintf(users, name, user.hash, name))
               }
             }
             if isOwn and rejected > 0 {
+              MapEntry("annotation-data.map", "over-budget/" + list.id, "1", list.id)
               problem := sprintf("%d of the users in %s cannot sign in", rejected, list.source)
               cause := "the password hashes of this namespace exceed extraContext.budgets.passwordCost"
               recordEvent(object, "PasswordBudgetExceeded", problem + ": " + cause + ". Use a lower bcrypt cost.")
@@ -166,7 +170,7 @@ templateSnippets:
   global-top-210-passwords:
     template: |
 
-      userlist haptic-passwords
+      userlist haptic-passwords # haptic:no-guard
       {% if incremental_value_count("route-lists", "userlist") > 0 %}
       {% planRegistry.SensitiveFile("haproxy.cfg") %}
       {{ incremental_ranked_fragments("route-lists", "userlist") }}

@@ -85,9 +85,14 @@ templateSnippets:
             return text
           }
           id, count := sha256(text)[:32], 0
-          for ; count * chunkSize < len(text); count++ {
-            chunk := text[count * chunkSize:min(len(text), (count + 1) * chunkSize)]
+          for ; text != ""; count++ {
+            chunk := text[:min(len(text), chunkSize)]
+            // A chunk ends before a comma if it can, so that the controller finds each backend's name in one piece.
+            if comma := lastIndex(chunk, ","); len(text) > chunkSize and comma > 0 {
+              chunk = chunk[:comma]
+            }
             MapEntry("annotation-data.map", id + "/" + count, chunk, id)
+            text = text[len(chunk):]
           }
           return "@" + id + "/" + count
         }

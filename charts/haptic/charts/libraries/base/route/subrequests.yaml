@@ -68,7 +68,7 @@ templateSnippets:
       {% import "util-connection-limits" for CheckLimit %}
       {% import "util-internal-socket" for InternalSocket %}
 
-      frontend route-checks from haptic-base
+      frontend route-checks from haptic-base # haptic:no-guard
           bind {{ InternalSocket("check") }}
           maxconn {{ CheckLimit }}
           http-request return status 204 if { path /password } { http_auth(haptic-passwords) }

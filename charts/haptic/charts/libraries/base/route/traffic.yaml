@@ -198,14 +198,14 @@ templateSnippets:
 
         var ErrorPagesSteps = func(pages ErrorPages) string {
           if pages.Backend != "" {
-            Rule("error-reply", "use_backend error_page_reply if { var(txn.error_page) -m found }")
-            Rule("error-hop", "use_backend error_pages if { var(txn.error_statuses) -m found }")
+            Rule("error-reply", "use_backend error_page_reply if { var(txn.error_page) -m found } # haptic:no-guard")
+            Rule("error-hop", "use_backend error_pages if { var(txn.error_statuses) -m found } # haptic:no-guard")
             Rule("log", "%(upstream)[var(txn.upstream)]")
           } else {
             for status in pages.Statuses {
               page := "status " + status + " content-type text/html lf-string %[var(txn.reply_body)]"
               condition := "edits_response { var(txn.route_state) -m str " + status + " }"
-              Rule("response", "http-response return " + page + " if " + condition)
+              Rule("response", "http-response return " + page + " if " + condition + " # haptic:no-guard")
             }
           }
           steps := Filter("error_pages", pages.Backend, join(pages.Statuses, " "), pages.Service)

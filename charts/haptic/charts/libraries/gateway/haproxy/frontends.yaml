@@ -29,10 +29,14 @@ templateSnippets:
 
       {% macro Binds(binds []any, alpn string) %}
           {% for bind in binds %}
+          {% options := tlsOptions(bind, alpn) %}
+          {% if not bind.clientCA or bind.insecureFallback %}
+          {% options += " # haptic:no-guard" %}
+          {% end %}
           {% if bind.relay %}
-          bind {{ InternalSocket(bind.relay) }} name {{ bind.port }} accept-proxy{{ tlsOptions(bind, alpn) }}
+          bind {{ InternalSocket(bind.relay) }} name {{ bind.port }} accept-proxy{{ options }}
           {% else %}
-          {{ Bind(toint(bind.port)) }} name {{ bind.port }}{{ tlsOptions(bind, alpn) }}
+          {{ Bind(toint(bind.port)) }} name {{ bind.port }}{{ options }}
           {% end %}
           {% end %}
       {{ render "frontend-connection" }}
@@ -177,5 +181,5 @@ templateSnippets:
           use_backend %[str({{ relay.next }})]
 
       {% body := append(toStringSlice(relay.options.body), server) %}
-      {{ Backend(relay.name, []any{}, merge(relay.options, map[string]any{"body": body})) }}
+      {{ Backend(relay.name, []any{}, merge(relay.options, map[string]any{"body": body, "forwardsTo": relay.next})) }}
       {% end %}

@@ -13,8 +13,12 @@ templateSnippets:
     template: |
       {%- import "util-lua" for LoadLua -%}
       {%- import "util-register-map" for RegisterMap -%}
+      {%- import "util-route-fields" for RouteFields -%}
       {%%-
+        const relayBackend = `^\w+:\d+:([^:]+)$`
+        fields := RouteFields(relayBackend)
         register := func(name string, ordered bool) string {
+          planRegistry.MapFields(name, fields)
           return RegisterMap(name, incremental_ranked_text_fragment("routes", name), ordered)
         }
         hosts, wildcards := register("gateway-hosts.map", false), register("gateway-wildcards.map", true)

@@ -61,11 +61,12 @@ templateSnippets:
         show Filter("passthrough")
       -%%}
 
-  # Passthrough must not take over a host whose root path another namespace serves.
+  # Passthrough must not take over a host whose root path another namespace serves. A backend that stands in
+  # while a reload is pending may have no owner, and then counts as foreign.
   ssl-tcp-request-500-annotations:
     template: |
       {% import "util-optional-maps" for MapPath %}
-      {% owner := "str(namespace/),concat(,txn.backend_name),map_str(" + MapPath("annotation-data") + ")" %}
+      {% owner := "str(namespace/),concat(,txn.backend_name),map_str(" + MapPath("annotation-data") + ",-)" %}
       {% rootOwner := "var(txn.host),concat(/),map_beg(" + MapPath("path-prefix") + "),field(2,/)" %}
           tcp-request content set-var(txn.namespace) {{ owner }}
           acl foreign_root {{ rootOwner }},strcmp(txn.namespace),bool -m bool

@@ -47,7 +47,7 @@ templateSnippets:
           add("flags", "sni var(txn.host)")
         case "sni":
           // After an internal hop, only the variable has the client's name.
-          add("profile", "http-request set-var(txn.client_sni,ifnotset) ssl_fc_sni")
+          add("profile", "http-request set-var(txn.client_sni,ifnotset) ssl_fc_sni # haptic:no-guard")
           add("flags", "sni var(txn.client_sni)")
         case "":
           // HAProxy 3.3 and newer would send the client's Host and verify against it. An unset variable sends nothing.

@@ -6,7 +6,8 @@ templateSnippets:
       {%%-
         if not fallback(s["access-log"], true) {
           Flag(route, "silent")
-          Rule("prepared", "http-request set-log-level silent if { var(txn.route_flags) -m sub ,silent, }")
+          const isSilent = "{ var(txn.route_flags) -m sub ,silent, }"
+          Rule("prepared", "http-request set-log-level silent if " + isSilent + " # haptic:no-guard")
         }
         if s["request-capture"] {
           Rule("log", "%(capture)[var(txn.policy_capture)]")
@@ -91,7 +92,7 @@ templateSnippets:
           show RequestIDStep(s["request-id-header"], s["request-id-accept-inbound"])
         }
         if s.forwardfor {
-          Rule("forwarded-for", "http-request set-var(txn.xff_mode) var(txn.policy_xff)")
+          Rule("forwarded-for", "http-request set-var(txn.xff_mode) var(txn.policy_xff) # haptic:no-guard")
           show ForwardedForStep(s.forwardfor)
         }
       -%%}

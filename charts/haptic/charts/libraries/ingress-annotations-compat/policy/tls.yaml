@@ -1,5 +1,23 @@
 # The handshake asks for a client certificate per host. Each route then decides whether it needs one.
 templateSnippets:
+  util-client-cas:
+    template: |
+      {%%
+        // Both take the result of CAOptions. The id does not depend on the revocation list, so that the previous list
+        // applies until a reload has brought the new one.
+        var ClientCAID = func(options string) string {
+          return sha256(splitN(options, " crl-file ", 2)[0])[:32]
+        }
+
+        // The id, followed by "-" and the file name of the revocation list if there is one.
+        var ClientCAField = func(options string) string {
+          if options not contains " crl-file " {
+            return ClientCAID(options)
+          }
+          return ClientCAID(options) + "-" + options[lastIndex(options, "/") + 1:]
+        }
+      %%}
+
   annotation-input-200-client-ca:
     template: |
       {%- import "util-annotation-references" for CAOptions -%}
@@ -29,6 +47,7 @@ templateSnippets:
       {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-annotation-hosts" for RedirectingHosts -%}
       {%- import "util-certificates" for Covers -%}
+      {%- import "util-client-cas" for ClientCAID -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
       {%%-
@@ -59,7 +78,7 @@ templateSnippets:
         ranks[tls.host] = rank
         for name, order := range ranks {
           if ca {
-            MapEntry("annotation-data.map", "ca/" + name, sha256(ca)[:32], order)
+            MapEntry("annotation-data.map", "ca/" + name, ClientCAID(ca), order)
           }
         }
       -%%}
@@ -68,9 +87,10 @@ templateSnippets:
   # The variables tell route-access.lua which CAs this worker has loaded.
   global-settings-610-client-certificates:
     template: |
+      {% import "util-client-cas" for ClientCAID %}
       {% cas := incremental_values("routes", "client-cas") %}
       {% for ca in sort_strings(cas) %}
-          set-var proc.client_ca_{{ sha256(ca)[:32] }} int(1)
+          set-var proc.client_ca_{{ ClientCAID(ca) }} int(1)
       {% end %}
       {% if len(cas) > 1 %}
           ssl-default-bind-options no-tls-tickets
@@ -82,6 +102,7 @@ templateSnippets:
       {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}
       {%- import "util-annotation-references" for CAOptions -%}
       {%- import "util-annotations" for Flag, Unresolved -%}
+      {%- import "util-client-cas" for ClientCAField -%}
       {%- import "util-route-access" for ClientCertificate, ClientCertificateStep -%}
       {%%-
         mode := s["auth-tls-verify-client"] | fallback("required")
@@ -111,7 +132,7 @@ templateSnippets:
           Flag(route, "client-certificate")
         }
         show ClientCertificateStep(ClientCertificate{
-          CA: sha256(ca)[:32],
+          CA: ClientCAField(ca),
           Mode: mode,
           SubjectPattern: s["auth-tls-match-cn"],
           ErrorPage: s["auth-tls-error-page"],

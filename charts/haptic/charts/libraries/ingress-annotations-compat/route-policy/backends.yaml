@@ -24,7 +24,7 @@ templateSnippets:
           sample = "req." + balance[0]
         }
         if sample != "" and hop == "http" {
-          add("body", "http-request set-var(txn.hash_key) " + sample + ",sha1")
+          add("body", "http-request set-var(txn.hash_key) " + sample + ",sha1 # haptic:no-guard")
         }
         hasHashKey := sample != "" or s["consistent-hash-by"]
         if hop == "tcp" {

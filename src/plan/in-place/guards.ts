@@ -1,0 +1,171 @@
+/**
+ * Compares the guards of a loaded backend with those of one that needs a reload. A guard is a rule that can reject a
+ * request, such as an allow list, or the verification of a server's certificate. Every rule counts as one unless a
+ * template has marked it, or its action is known not to be one.
+ */
+import { valuesOf } from "../files/maps.ts";
+import { isServerLine } from "../plan.ts";
+import { parseSettingLookup } from "../settings.ts";
+import { isMarkedNoGuard } from "../structure.ts";
+import type { BackendRecord, RenderPlan, ServerRecord } from "../types.ts";
+import type { WorkerView } from "./worker-view.ts";
+
+/** A backend, preceded by the relays that lead to it. */
+export type Chain = readonly BackendRecord[];
+
+/** `server` lines count as rules, because a server can point to an internal frontend that holds the actual guard. */
+const RULE = /^(acl|filter|server|use-server|redirect|(http|tcp)-(request|response|after-response))\s/;
+const HARMLESS_ACTION = /^\S+ (set-timeout|disable-l7-retry|wait-for-body|inspect-delay|content accept)/;
+
+/** The name of a revocation list is left out, because the previous list applies until the reload. */
+const TLS_KEYWORD = /(?<=^|\s)(ssl|verify required|crl-file|(ca-file|verifyhost|sni) \S+)(?=\s|$)/g;
+/** The other keywords that decide how a connection to a server is made. */
+const PROTOCOL_KEYWORD = /(?<=^|\s)(send-proxy\S*|(crt|crl-file|proto|alpn) \S+)(?=\s|$)/g;
+
+const linesOf = (text: string): string[] => text.split("\n").map((line) => line.trim().replaceAll(/\s+/g, " "));
+
+const isGuard = (line: string): boolean =>
+  RULE.test(line) && !isMarkedNoGuard(line) && !HARMLESS_ACTION.test(line) && parseSettingLookup(line) === undefined;
+
+const includesAll = (held: readonly string[], needed: readonly string[]): boolean =>
+  needed.every((each) => held.includes(each));
+
+/** Describes the backends of one side: those that the worker has loaded, or the planned ones. */
+class Side {
+  readonly #plan: RenderPlan;
+  readonly #settingOf: (path: string, backend: string) => string | undefined;
+  readonly #profileLines = new Map<string, readonly string[]>();
+  readonly #rules = new WeakMap<BackendRecord, readonly string[]>();
+  readonly #sharedRules = new Map<string, readonly string[]>();
+
+  constructor(plan: RenderPlan, settingOf: (path: string, backend: string) => string | undefined) {
+    this.#plan = plan;
+    this.#settingOf = settingOf;
+  }
+
+  /** The directives of the backend's profile, then its own. */
+  lines({ profile = "", body = "", forwardsTo }: BackendRecord): string[] {
+    const own = linesOf(body).filter((line) => forwardsTo === undefined || !isServerLine(line));
+    return [...this.#linesOfProfile(profile), ...own];
+  }
+
+  mode(record: BackendRecord): string {
+    return record.mode ?? modeIn(this.#linesOfProfile(record.profile ?? ""));
+  }
+
+  /** The backend's guard rules, and its values for the settings that they read. */
+  rules(record: BackendRecord): readonly string[] {
+    const known = this.#rules.get(record);
+    if (known !== undefined) return known;
+    const lines = this.lines(record);
+    const rules = lines.filter(isGuard);
+    const settings = lines
+      .flatMap((line) => parseSettingLookup(line) ?? [])
+      .filter(({ variable }) => rules.some((rule) => rule.includes(`(${variable})`)))
+      .map(({ path }) => [path, this.#settingOf(path, record.name)])
+      .flatMap(([path, value]) => (value === undefined ? [] : `${path} ${value}`));
+    this.#rules.set(record, [...rules, ...settings]);
+    return this.rules(record);
+  }
+
+  /** The guard rules that all profiles of the backend's mode have. */
+  sharedRules(record: BackendRecord): readonly string[] {
+    const mode = this.mode(record);
+    let shared = this.#sharedRules.get(mode);
+    if (shared === undefined) {
+      const [first = [], ...others] = [...this.#plan.profiles.values()]
+        .map(({ name }) => this.#linesOfProfile(name))
+        .filter((lines) => modeIn(lines) === mode);
+      shared = first.filter((line) => isGuard(line) && others.every((lines) => lines.includes(line)));
+      this.#sharedRules.set(mode, shared);
+    }
+    return shared;
+  }
+
+  keywords(pattern: RegExp, record: BackendRecord, servers: readonly ServerRecord[]): string[] {
+    const defaults = this.#linesOfProfile(record.profile ?? "").filter((line) => line.startsWith("default-server "));
+    const texts = servers.map(({ extra }) => [...defaults, record.defaultServer, extra].join(" "));
+    return [...new Set(texts.flatMap((text) => text.replaceAll(/\s+/g, " ").match(pattern) ?? []))];
+  }
+
+  #linesOfProfile(name: string): readonly string[] {
+    let lines = this.#profileLines.get(name);
+    if (lines === undefined) this.#profileLines.set(name, (lines = linesOf(this.#plan.profiles.get(name)?.text ?? "")));
+    return lines;
+  }
+}
+
+const modeIn = (lines: readonly string[]): string => lines.find((line) => line.startsWith("mode "))?.slice(5) ?? "";
+
+const mapValue = (plan: RenderPlan, path: string, key: string): string | undefined =>
+  valuesOf(plan.files.get(path)?.blocks ?? [], key)[0];
+
+export class BackendGuards {
+  readonly #loaded: Side;
+  readonly #planned: Side;
+
+  constructor(next: RenderPlan, { running, base, entries }: WorkerView) {
+    this.#planned = new Side(next, (path, name) => mapValue(next, path, name));
+    // A removed backend keeps its settings until the reload.
+    this.#loaded = new Side(running, (path, name) => {
+      if (next.backends.get(name) !== undefined) return mapValue(next, path, name);
+      const override = entries.get(path)?.get(name);
+      return override === undefined ? mapValue(base, path, name) : override.actual;
+    });
+  }
+
+  /**
+   * Whether `loaded` has the rules of `planned`. Rules common to all profiles are exempt, because a change to them
+   * would otherwise take every route out of service until the reload.
+   */
+  hasRules(loaded: Chain, planned: Chain): boolean {
+    return hasRulesOf(this.#loaded, loaded, this.#planned, planned);
+  }
+
+  hasTls(loaded: BackendRecord, server: ServerRecord, planned: BackendRecord, plannedServer: ServerRecord): boolean {
+    const needed = this.#planned.keywords(TLS_KEYWORD, planned, [plannedServer]);
+    return includesAll(this.#loaded.keywords(TLS_KEYWORD, loaded, [server]), needed);
+  }
+
+  /** Whether `loaded` enforces everything that `planned` does. */
+  covers(loaded: Chain, planned: Chain): boolean {
+    const [last, plannedLast] = [loaded.at(-1)!, planned.at(-1)!];
+    const needed = this.#planned.keywords(TLS_KEYWORD, plannedLast, plannedLast.servers);
+    return (
+      this.hasRules(loaded, planned) &&
+      last.servers.every((server) => includesAll(this.#loaded.keywords(TLS_KEYWORD, last, [server]), needed))
+    );
+  }
+
+  /**
+   * Whether `loaded` can take requests that were never its own: it has exactly the guards of `planned`, and connects to
+   * servers in the same way. It may differ in timeouts, retries, balancing and the like.
+   */
+  isEquivalent(loaded: Chain, planned: Chain): boolean {
+    const [last, plannedLast] = [loaded.at(-1)!, planned.at(-1)!];
+    const connectsAlike = [TLS_KEYWORD, PROTOCOL_KEYWORD].every((pattern) => {
+      const held = this.#loaded.keywords(pattern, last, last.servers);
+      const needed = this.#planned.keywords(pattern, plannedLast, plannedLast.servers);
+      return held.length === needed.length && includesAll(held, needed);
+    });
+    return (
+      (connectsAlike || last.servers.length === 0 || plannedLast.servers.length === 0) &&
+      this.#loaded.mode(loaded[0]!) === this.#planned.mode(planned[0]!) &&
+      this.hasRules(loaded, planned) &&
+      hasRulesOf(this.#planned, planned, this.#loaded, loaded)
+    );
+  }
+
+  /** The number of directives that only one of the two has. */
+  distance(loaded: Chain, planned: Chain): number {
+    const held = new Set(loaded.flatMap((record) => this.#loaded.lines(record)));
+    return held.symmetricDifference(new Set(planned.flatMap((record) => this.#planned.lines(record)))).size;
+  }
+}
+
+function hasRulesOf(side: Side, chain: Chain, otherSide: Side, other: Chain): boolean {
+  const held = new Set(chain.flatMap((record) => side.rules(record)));
+  return other.every((record) =>
+    otherSide.rules(record).every((rule) => held.has(rule) || otherSide.sharedRules(record).includes(rule)),
+  );
+}

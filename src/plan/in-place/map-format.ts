@@ -1,0 +1,112 @@
+/**
+ * Finds the backend names and the guards in a map's entries. Templates declare where they are with
+ * `planRegistry.MapFields`. In any other map, each word that equals a backend's name counts as one.
+ */
+import { isSettingsMap } from "../settings.ts";
+import type { FieldPattern, MapFields, RenderPlan } from "../types.ts";
+
+/** A part of a text, and its position. */
+export interface Field {
+  readonly text: string;
+  readonly start: number;
+}
+
+type IsBackend = (name: string) => boolean;
+
+export interface MapFormat {
+  readonly isDeclared: boolean;
+  /** The fields of a value that name a backend, in order. */
+  backends(value: string, isBackend: IsBackend): Field[];
+  /** The backends that the entry with this key belongs to. */
+  owners(key: string, isBackend: IsBackend): Field[];
+  /** The names of the files that the guards in a value need. */
+  files(value: string): string[];
+  /** A text that is equal for two values only if they protect their route in the same way. */
+  guards(value: string, isBackend: IsBackend): string;
+}
+
+export function replaceFields(text: string, fields: readonly Field[], replace: (name: string) => string): string {
+  let [result, end] = ["", 0];
+  for (const field of fields) {
+    result += text.slice(end, field.start) + replace(field.text);
+    end = field.start + field.text.length;
+  }
+  return result + text.slice(end);
+}
+
+/** The most colon-separated parts that a backend's name is expected to have. */
+const MAX_NAME_PARTS = 8;
+
+/** A name may contain colons, and colons may also separate it from other fields. */
+function findWords(text: string, isBackend: IsBackend): Field[] {
+  const fields: Field[] = [];
+  for (const { 0: word, index } of text.matchAll(/[\w.:-]+/g)) {
+    const parts = word.split(":");
+    for (let first = 0, start = index; first < parts.length;) {
+      let end = Math.min(parts.length, first + MAX_NAME_PARTS);
+      while (end > first && !isBackend(parts.slice(first, end).join(":"))) end--;
+      const name = parts.slice(first, Math.max(end, first + 1)).join(":");
+      if (end > first) fields.push({ text: name, start });
+      first = Math.max(end, first + 1);
+      start += name.length + 1;
+    }
+  }
+  return fields;
+}
+
+const INFERRED: MapFormat = {
+  isDeclared: false,
+  backends: findWords,
+  owners: findWords,
+  files: () => [],
+  guards: (value, isBackend) => replaceFields(value, findWords(value, isBackend), () => "\n"),
+};
+
+/** @throws SyntaxError if JavaScript does not support the pattern. */
+export const compileFieldPattern = (pattern: string): RegExp => new RegExp(pattern, "dg");
+
+function findGroups(regex: RegExp, { text, start }: Field): Field[] {
+  return [...text.matchAll(regex)].flatMap(({ 1: group, indices }) =>
+    group === undefined ? [] : { text: group, start: start + indices![1]![0] },
+  );
+}
+
+function compileFinder(patterns: readonly FieldPattern[]): (text: string) => Field[] {
+  const compiled = patterns.map((pattern) => pattern.map(compileFieldPattern));
+  return (text) =>
+    compiled
+      .flatMap((regexes) =>
+        regexes.reduce((fields, regex) => fields.flatMap((field) => findGroups(regex, field)), [{ text, start: 0 }]),
+      )
+      .toSorted((a, b) => a.start - b.start);
+}
+
+/** Two patterns may find the same field. */
+const withoutOverlaps = (fields: readonly Field[]): Field[] =>
+  fields.filter(({ start }, i) => i === 0 || start >= fields[i - 1]!.start + fields[i - 1]!.text.length);
+
+function declaredFormat(fields: MapFields): MapFormat {
+  const [inValue, inKey] = [compileFinder(fields.backends), compileFinder(fields.keys)];
+  const findFiles = compileFinder(fields.files);
+  const findGuards = fields.guards && compileFinder(fields.guards);
+  const backends: MapFormat["backends"] = (value, isBackend) =>
+    withoutOverlaps(inValue(value).filter(({ text }) => isBackend(text)));
+  return {
+    isDeclared: true,
+    backends,
+    owners: (key, isBackend) => inKey(key).filter(({ text }) => isBackend(text)),
+    files: (value) => findFiles(value).map(({ text }) => text),
+    guards: (value, isBackend) =>
+      findGuards === undefined
+        ? replaceFields(value, backends(value, isBackend), () => "\n")
+        : JSON.stringify(findGuards(value).map(({ text }) => text)),
+  };
+}
+
+const SETTINGS = declaredFormat({ backends: [], keys: [["(.+)"]], files: [] });
+
+export function formatOf(path: string, plan: RenderPlan): MapFormat {
+  const fields = plan.maps.get(path)?.fields;
+  if (fields !== undefined) return declaredFormat(fields);
+  return isSettingsMap(path) ? SETTINGS : INFERRED;
+}

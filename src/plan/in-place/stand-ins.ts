@@ -1,0 +1,173 @@
+/**
+ * Finds a loaded backend that serves in place of one that needs a reload, and keeps its endpoints current. Two backends
+ * lead to the same application if they declare the same `upstream`, or, without that, have the same endpoints.
+ */
+import { valuesOf } from "../files/maps.ts";
+import { isSettingsMap } from "../settings.ts";
+import type { BackendRecord, PlanBackend, RenderPlan, TreeChunk } from "../types.ts";
+import type { InPlaceBackends } from "./backends.ts";
+import type { Chain } from "./guards.ts";
+import type { WorkerView } from "./worker-view.ts";
+
+/** Follows the relays from a backend to the one with the servers. */
+function chainOf(first: BackendRecord, lookUp: (name: string) => BackendRecord | undefined): Chain {
+  const chain = [first];
+  for (let name = first.forwardsTo; name !== undefined;) {
+    const record = lookUp(name);
+    if (record === undefined || chain.includes(record)) break;
+    chain.push(record);
+    name = record.forwardsTo;
+  }
+  return chain;
+}
+
+const endpointsOf = (backend: BackendRecord | undefined): string =>
+  (backend?.servers ?? [])
+    .map(({ address, port }) => `${address} ${port}`)
+    .toSorted()
+    .join();
+
+type Destination = Pick<BackendRecord, "upstream" | "forwardsTo">;
+type DestinationIndex = ReadonlyMap<string, readonly BackendRecord[]>;
+
+const destinationKey = ({ upstream = "", forwardsTo }: Destination): string =>
+  forwardsTo === undefined ? `upstream ${upstream}` : `backend ${forwardsTo}`;
+
+/** Cached by chunk, so that a search reads only the backends that changed since the last one. */
+const indexes = new WeakMap<TreeChunk<PlanBackend>, DestinationIndex>();
+
+function indexOf(chunk: TreeChunk<PlanBackend>): DestinationIndex {
+  let index = indexes.get(chunk);
+  if (index === undefined) {
+    const records = chunk.values.map(({ record }) => record);
+    indexes.set(chunk, (index = Map.groupBy(records, destinationKey)));
+  }
+  return index;
+}
+
+export class StandIns {
+  readonly #next: RenderPlan;
+  readonly #view: WorkerView;
+  readonly #backends: InPlaceBackends;
+  /** The backends that the worker has and `next` does not. */
+  readonly #removed: DestinationIndex;
+  readonly #followed = new Set<string>();
+  readonly #equivalents = new Map<string, readonly string[]>();
+
+  constructor(next: RenderPlan, view: WorkerView, backends: InPlaceBackends) {
+    this.#next = next;
+    this.#view = view;
+    this.#backends = backends;
+    const removed = [...backends.overrides].flatMap(([name, record]) => (backends.isRemoved(name) ? record! : []));
+    this.#removed = Map.groupBy(removed, destinationKey);
+  }
+
+  /**
+   * Picks a stand-in for the planned backend `name`. A backend that the route had before the wait (`own`) needs only the
+   * planned guards. Any other must be equivalent, and the route's `current` ones are preferred.
+   */
+  find(name: string, own: readonly string[], current: readonly string[]): string | undefined {
+    const planned = this.#planned(name);
+    if (planned === undefined) return undefined;
+    const predecessors = own
+      .map((each) => this.#loaded(each))
+      .filter((loaded) => loaded !== undefined)
+      .filter((loaded) => this.#isPredecessor(loaded, planned));
+    const chosen =
+      this.#bySimilarity(predecessors, planned)[0] ??
+      current.find((each) => this.#equivalentsOf(planned).includes(each)) ??
+      this.#equivalentsOf(planned)[0];
+    if (chosen !== undefined) this.#follow(this.#loaded(chosen)!, planned);
+    return chosen;
+  }
+
+  /** Whether a loaded backend has the guards of the planned one. Those that are plain text have no known guards. */
+  covers(loadedName: string, plannedName: string): boolean {
+    const planned = this.#planned(plannedName);
+    const loaded = this.#loaded(loadedName) ?? [{ name: loadedName, servers: [], shape: "structural" }];
+    return planned === undefined || this.#backends.guards.covers(loaded, planned);
+  }
+
+  /** Gives a removed backend that still serves the current endpoints of its upstream, if the plan has them. */
+  refresh(name: string): void {
+    const last = this.#loaded(name)?.at(-1);
+    if (last?.upstream === undefined || !this.#backends.isRemoved(last.name)) return;
+    const source = this.#plannedWith(last).find((each) => this.#backends.guards.isEquivalent([last], [each]));
+    if (source !== undefined) this.#follow([last], [source]);
+  }
+
+  #isPredecessor(loaded: Chain, planned: Chain): boolean {
+    const [last, plannedLast] = [loaded.at(-1)!, planned.at(-1)!];
+    // A stand-in may still have the endpoints of the previous plan.
+    const endpoints = [plannedLast, this.#view.base.backends.get(plannedLast.name)?.record].map(endpointsOf);
+    const isSameApplication =
+      last.upstream !== undefined && plannedLast.upstream !== undefined
+        ? last.upstream === plannedLast.upstream
+        : last.servers.length > 0 && endpoints.includes(endpointsOf(last));
+    return isSameApplication && this.#backends.guards.covers(loaded, planned);
+  }
+
+  /** The loaded backends that any route may use instead of `planned`, the most similar first. */
+  #equivalentsOf(planned: Chain): readonly string[] {
+    const [{ name }, { upstream }] = [planned[0]!, planned.at(-1)!];
+    if (upstream === undefined) return [];
+    let names = this.#equivalents.get(name);
+    if (names === undefined) {
+      const equivalents = this.#loadedWith({ upstream }).filter(
+        (loaded) =>
+          loaded.at(-1)!.upstream === upstream &&
+          this.#backends.guards.isEquivalent(loaded, planned) &&
+          this.#hasEntriesOf(loaded[0]!.name, name),
+      );
+      this.#equivalents.set(name, (names = this.#bySimilarity(equivalents, planned)));
+    }
+    return names;
+  }
+
+  #bySimilarity(candidates: readonly Chain[], planned: Chain): string[] {
+    return candidates
+      .map((loaded) => ({ name: loaded[0]!.name, distance: this.#backends.guards.distance(loaded, planned) }))
+      .toSorted((a, b) => a.distance - b.distance)
+      .map(({ name }) => name);
+  }
+
+  /** An entry that an undeclared map has under a backend's name may be a guard. */
+  #hasEntriesOf(loaded: string, planned: string): boolean {
+    return [...this.#next.maps.entries()].every(([path, { fields }]) => {
+      if (fields !== undefined || isSettingsMap(path)) return true;
+      const { blocks } = this.#next.files.get(path)!;
+      const [needed] = valuesOf(blocks, planned);
+      return needed === undefined || needed === valuesOf(blocks, loaded)[0];
+    });
+  }
+
+  #follow(loaded: Chain, planned: Chain): void {
+    const last = loaded.at(-1)!;
+    if (!this.#backends.isRemoved(last.name) || this.#followed.has(last.name)) return;
+    this.#followed.add(last.name);
+    this.#backends.updateServers(last, planned.at(-1)!);
+  }
+
+  /** The loaded backends with this destination, and the relays that lead to them. */
+  #loadedWith(destination: Destination): Chain[] {
+    return [...(this.#removed.get(destinationKey(destination)) ?? []), ...this.#plannedWith(destination)]
+      .filter(({ name }) => this.#backends.get(name) !== undefined)
+      .flatMap(({ name }) => [this.#loaded(name)!, ...this.#loadedWith({ forwardsTo: name })]);
+  }
+
+  #plannedWith(destination: Destination): BackendRecord[] {
+    const key = destinationKey(destination);
+    return this.#next.backends.chunks.flatMap((chunk) => indexOf(chunk).get(key) ?? []);
+  }
+
+  #loaded(name: string): Chain | undefined {
+    const record = this.#backends.get(name);
+    return record && chainOf(record, (each) => this.#backends.get(each));
+  }
+
+  #planned(name: string): Chain | undefined {
+    const lookUp = (each: string): BackendRecord | undefined => this.#next.backends.get(each)?.record;
+    const record = lookUp(name);
+    return record && chainOf(record, lookUp);
+  }
+}
