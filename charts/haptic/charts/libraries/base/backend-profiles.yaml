@@ -95,6 +95,20 @@ templateSnippets:
         }
       %%}
 
+  features-020-check-preloaded-retries:
+    template: |
+      {%%
+        check := func(name string, pattern string, expected string) {
+          value := extraContext.preloadedRetries[name]
+          items, isList := value.([]any)
+          if not isList or len(items | reject(each => regex_search(tostring(each), pattern))) > 0 {
+            fail("extraContext.preloadedRetries." + name + " is " + toJSON(value) + ". Use " + expected + ".")
+          }
+        }
+        check("attempts", `^\d{1,2}$`, "a list of whole numbers below 100, such as [1, 2]")
+        check("conditions", `^[-a-z\d ]+$`, "a list of retry-on arguments, such as [conn-failure 503]")
+      %%}
+
   features-100-default-profiles:
     template: |
       {%- import "util-backend" for Profile -%}
