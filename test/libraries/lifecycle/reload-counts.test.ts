@@ -45,11 +45,12 @@ const rule = (fields) => [JSON.stringify(fields), [rules({}), rules(fields)]];
 const WITHOUT_RELOAD = [
   ...[
     ...["connect", "server", "queue", "tunnel"].map((name) => ({ [`timeout-${name}`]: "7s" })),
-    { "timeout-connect": "1s", "timeout-server": "1h", "timeout-tunnel": "2h", retries: 2 },
+    { "timeout-connect": "1s", "timeout-server": "1h", "timeout-tunnel": "2h", "request-buffering": true, retries: 2 },
     { "timeout-tunnel": "2h", "backend-protocol": "grpc" },
     ...[0, 1, 2, 3, 5].map((retries) => ({ retries })),
     { "retry-on": "none" },
     { "retry-on": "504,503,502,empty-response,conn-failure", retries: 2 },
+    { "request-buffering": true },
     ...["leastconn", "random", "source"].map((algorithm) => ({ "load-balance": algorithm })),
     { "consistent-hash-by": "$http_x_user" },
     { "maxconn-server": 10, "maxqueue-server": 10, "proxy-protocol": "v2" },

@@ -1,5 +1,7 @@
 /** Keys, timeouts, retries, buffering and rate limits take effect in a running worker, or wait safely for a reload. */
 import { generateKeyPairSync, sign } from "node:crypto";
+import { once } from "node:events";
+import { request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
@@ -68,10 +70,18 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     };
     const tuned = { "timeout-server": "200ms", "timeout-tunnel": "2h", "timeout-connect": "1s", retries: 2 };
     const retried = httpRoute("retried", "web", { retry: { attempts: 1, codes: [502, 503, 504] } });
-    const conditions = { "retry-on": "503 conn-failure empty-response" };
+    const conditions = { "retry-on": "503 conn-failure empty-response", "request-buffering": true };
     assert.is(await pod.deploy(site("app", { ...tuned, ...conditions }), retried), "runtime");
     assert.equal([await attempts("app.test"), await attempts("retried.gateway.test")], [3, 2]);
     assert.is(await pod.outcome("app.test", { path: "/slow" }), 504);
+
+    const [before, headers] = [arrivals, { host: "app.test", "content-length": 2 }];
+    const upload = request({ host: pod.address, port: 8080, method: "POST", headers, agent: false });
+    upload.write("a");
+    await sleep(100);
+    assert.is(arrivals, before);
+    const [response] = await once(upload.end("b"), "response");
+    assert.is(response.resume().statusCode, 200);
   });
 
   test("a new key works at once on HAProxy 3.4, and before that gives 503 until the reload", async (pod, version) => {

@@ -76,7 +76,8 @@ templateSnippets:
               settings[name] = ""
             }
             // The wait follows the common rules, so that a request that they reject does not hold a connection.
-            buffering := map[string]any{"value": "", "rules": "http-request set-var(txn.buffered) $value"}
+            const remember = "http-request set-var(txn.buffered) $value # haptic:no-guard"
+            buffering := map[string]any{"value": "", "rules": remember}
             if options.buffersRequests {
               buffering["value"] = "on"
             }

@@ -41,8 +41,7 @@ templateSnippets:
           return
         }
         if s["request-buffering"] {
-          const wait = "http-request wait-for-body time %s if { req.hdr_val(content-length) gt 0 }"
-          add("profile", sprintf(wait, extraContext.timeouts.client))
+          serverOpts["buffersRequests"] = true
         }
         if s["compress-enable"] {
           types := "text/html text/plain text/css text/javascript application/javascript" +
