@@ -196,7 +196,7 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "fileRegistry.Register",
     where: "both",
-    doc: "Adds a file and returns its path. The kind is file, cert, map, crt-list, ca-file, sensitive-file or secret; the last two are general files that are published only as Secrets. For general files, reloadOnPush (default true) controls whether a change reloads HAProxy. Registering different content for one path is an error. Incremental snippets need the effect registerFile; among them, the first in winner order wins.",
+    doc: "Adds a file and returns its path. The kind is file, cert, map, crt-list, ca-file, jwt-key, sensitive-file or secret; the last two are general files that are published only as Secrets. A jwt-key is a PEM public key, which becomes a certificate for jwt_verify_cert and is loaded at run time on HAProxy 3.4. For general files, reloadOnPush (default true) controls whether a change reloads HAProxy. Registering different content for one path is an error. Incremental snippets need the effect registerFile; among them, the first in winner order wins.",
     examples: [['{{ fileRegistry.Register("file", "note.txt", "hello") }}', "general/note.txt\n"]],
   },
   {
