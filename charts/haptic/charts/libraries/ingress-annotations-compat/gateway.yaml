@@ -101,6 +101,7 @@ templateSnippets:
       {%- import "util-names" for AgeRank -%}
       {%- import "util-route-draft" for ReadView, WriteRuleView -%}
       {%- import "util-route-features" for HasGuardThat, UserSettings -%}
+      {%- import "util-route-filters" for StepsAdvice, StepsPattern -%}
       {%- import "util-route-guards" for Guard, RulePolicies -%}
       {%%-
         if isNil(options[attachment.Gateway.key]) {
@@ -131,7 +132,7 @@ templateSnippets:
         routeGuard := Guard{Settings: s, Context: a, Namespace: object.metadata.namespace, Rank: rank}
         routeGuard.HasConsumer = rulePolicies.HasConsumer or HasGuardThat(s, "identifiesConsumer")
         if s or rulePolicies.WAFs {
-          route["policy"] = render_glob "annotation-policy-*" inherit_context
+          route["policy"] = join_tokens(render_glob "annotation-policy-*" inherit_context, StepsPattern, StepsAdvice)
           route["filterGuards"] = ""
         }
         if route.policy contains "basic_auth," and route.policy contains "jwt," {

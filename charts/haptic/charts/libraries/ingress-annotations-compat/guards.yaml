@@ -6,6 +6,7 @@
 templateSnippets:
   util-route-guards:
     template: |
+      {%- import "util-route-filters" for StepsAdvice, StepsPattern -%}
       {%%
         type Guard struct {
           Settings map[string]any
@@ -23,17 +24,17 @@ templateSnippets:
 
         var RequestGuards = func(guard Guard) string {
           s := guard.Settings
-          return render_glob "route-guard-request-*" inherit_context
+          return join_tokens(render_glob "route-guard-request-*" inherit_context, StepsPattern, StepsAdvice)
         }
 
         var LimitGuards = func(guard Guard) string {
           s := guard.Settings
-          return render_glob "route-guard-limit-*" inherit_context
+          return join_tokens(render_glob "route-guard-limit-*" inherit_context, StepsPattern, StepsAdvice)
         }
 
         var AuthenticationChecks = func(guard Guard) string {
           s := guard.Settings
-          return render_glob "route-guard-auth-*" inherit_context
+          return join_tokens(render_glob "route-guard-auth-*" inherit_context, StepsPattern, StepsAdvice)
         }
 
         var CountsConsumers = func(guard Guard) bool {

@@ -162,6 +162,7 @@ templateSnippets:
     template: |
       {%- import "util-route-backends" for RespondStep, Response -%}
       {%- import "util-route-features" for HasGuardThat -%}
+      {%- import "util-route-filters" for StepsAdvice, StepsPattern -%}
       {%- import "util-route-guards" for Guard, RulePolicies -%}
       {%- import "util-route-paths" for ServiceStep -%}
       {%%-
@@ -172,7 +173,7 @@ templateSnippets:
         routeGuard := Guard{Settings: s, Context: a, Namespace: ingress.metadata.namespace, Rank: rank}
         routeGuard.HasConsumer = HasGuardThat(s, "identifiesConsumer")
         route["closed"] = route.closed or options.backendClosed
-        route["policy"] = render_glob "annotation-policy-*" inherit_context
+        route["policy"] = join_tokens(render_glob "annotation-policy-*" inherit_context, StepsPattern, StepsAdvice)
         if s["auth-secret"] and s["jwt-secret"] {
           _ = render "route-authorization-conflict" inherit_context
         }

@@ -103,6 +103,9 @@ templateSnippets:
       {%%
         // Registers the certificate's file from a routes-* snippet, and returns its path. Each variant has a file.
         var RegisterCertificate = func(certificate Certificate, variant string) string {
+          if certificate.Reason != "" {
+            fail(certificate.Message + ". Serve a certificate only if its Reason is empty.")
+          }
           meta := certificate.Secret.metadata
           // Kubernetes names contain neither "_" nor "..", so these names cannot collide.
           name := tostring(meta.namespace) + "_" + replace(meta.name, ".", "_")

@@ -81,6 +81,7 @@ templateSnippets:
         show LoadLua("route-ambiguity.lua", render "route-ambiguity.lua")
         show LoadLua("route-headers.lua", render "route-headers.lua")
         show LoadLua("route-paths.lua", render "route-paths.lua")
+        show LoadLua("route-redirects.lua", render "route-redirects.lua")
         show LoadLua("route-cors.lua", render "route-cors.lua")
         show LoadLua("route-backends.lua", render "route-backends.lua")
         show LoadLua("route-sessions.lua", render "route-sessions.lua")

@@ -43,11 +43,13 @@ templateSnippets:
     template: |
       {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}
       {%- import "util-route-authorization" for Authorize -%}
+      {%- import "util-route-filters" for StepsAdvice, StepsPattern -%}
       {%- import "util-route-guards" for AuthenticationChecks -%}
       {%%-
         checks := ""
         if not ServesOnlyChallenges(path, s) {
-          checks = AuthenticationChecks(routeGuard) + (render_glob "annotation-auth-*" inherit_context)
+          checks = AuthenticationChecks(routeGuard)
+          checks += join_tokens(render_glob "annotation-auth-*" inherit_context, StepsPattern, StepsAdvice)
         }
         show Authorize(s, checks)
       -%%}
