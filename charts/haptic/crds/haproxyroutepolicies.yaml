@@ -869,6 +869,10 @@ spec:
                         description: Limits the policy to this listener.
                         minLength: 1
                         maxLength: 253
+                upstreamAuthorization:
+                  type: object
+                  description: Not supported. A policy with this field of Go HAPTIC is invalid.
+                  x-kubernetes-preserve-unknown-fields: true
                 waf:
                   type: object
                   description: Sends requests to the SPOP agent of the spoa-hub library.

@@ -27,6 +27,17 @@ export const guards = {
     request: { tls: true },
     rejects: [{ request: { tls: false }, status: 307 }],
   },
+  "HTTPS redirect by scheme": {
+    annotations: { "redirect-scheme": "https", "redirect-code": 308 },
+    excludes: ["HTTPS redirect"],
+    request: { tls: true },
+    rejects: [{ request: { tls: false }, status: 308 }],
+  },
+  "SNI name": {
+    annotations: { "require-sni-host-match": true },
+    request: { tls: true },
+    rejects: [{ request: { identity: { servername: "other.test" } }, status: 421 }],
+  },
   "deny list": {
     annotations: { "denylist-source-range": "127.64.0.0/10, 127.192.0.0/10" },
     policy: { sourceAddress: { deny: ["127.64.0.0/10", "127.192.0.0/10"] } },
@@ -56,10 +67,18 @@ export const guards = {
   },
   "client certificate": {
     isIngressOnly: true,
-    annotations: { "auth-tls-secret": "clients", "auth-tls-verify-client": "optional", "auth-tls-match-cn": "CN=ann" },
+    annotations: {
+      "auth-tls-secret": "clients",
+      "auth-tls-verify-client": "optional",
+      "auth-tls-match-subject": "CN=ann",
+      "auth-tls-cn-header": "X-Name",
+    },
     request: { tls: true, identity: clientCertificate },
     rejects: [{ request: { identity: undefined }, status: 403 }],
-    effects: [[forwarded("ssl-client-verify"), "SUCCESS"]],
+    effects: [
+      [forwarded("ssl-client-verify"), "SUCCESS"],
+      [forwarded("x-name"), "ann"],
+    ],
   },
   "concurrent requests": {
     annotations: { "rate-limit-connections": 1 },

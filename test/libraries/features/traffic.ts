@@ -35,6 +35,12 @@ export const replies = {
     answers: 301,
     replyEffects: [[atClient("location"), /^https:\/\/new\.test\//]],
   },
+  "redirect to another host": {
+    annotations: { "redirect-host": "new.test", "redirect-path-prefix": "/v2", "redirect-code": 303 },
+    excludes: ["redirect", "fixed response"],
+    answers: 303,
+    replyEffects: [[atClient("location"), /^https?:\/\/new\.test\/v2\/page$/]],
+  },
   "fixed response": {
     annotations: {
       "fixed-response": true,
@@ -75,6 +81,13 @@ export const changes = {
     annotations: { "request-set-header": "X-Team shop" },
     filter: filter("RequestHeaderModifier", { set: [{ name: "X-Team", value: "shop" }] }),
     effects: [[atPod("x-team", { headers: { "x-team": "forged" } }), "shop"]],
+  },
+  "header removal": {
+    annotations: { "request-remove-header": "X-Debug", "response-remove-header": "X-Pod" },
+    effects: [
+      [atPod("x-debug", { headers: { "x-debug": "1" } }), undefined],
+      [atClient("x-pod"), undefined],
+    ],
   },
   host: {
     annotations: { "set-host": "shop.internal" },

@@ -155,7 +155,12 @@ function leavesOf(schema, path = "") {
 
 test("each field of the CRD has two example values", () => {
   const crd = parse(readFileSync(new URL("../../../crds/haproxyroutepolicies.yaml", import.meta.url), "utf8"));
-  const { targetRefs: _, ...properties } = crd.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties;
+  // upstreamAuthorization only makes a policy invalid.
+  const {
+    targetRefs: _,
+    upstreamAuthorization: _unsupported,
+    ...properties
+  } = crd.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties;
   const covered = new Set(SPECS.flatMap((spec) => varyingFields(spec)));
   assert.equal(
     leavesOf({ properties }).filter((field) => !covered.has(field)),

@@ -55,6 +55,7 @@ test("a setting of Go HAPTIC without an equivalent gets its alternative, and an 
   assert.is(found.length, 2);
   assert.match(found[0], /^customResponses: .*fixed-response/);
   assert.match(found[1], /^tls.additionalCertificates: .*spec.tls/);
+  assert.equal(warnings({ tls: { requireSniHostMatch: true } }), []);
   const problems = (templateSnippets) => {
     const templatingSettings = { extraContext: { ipBlocklists: { a: {} } } };
     const spec = { ...bundled.config.spec, templatingSettings, templateSnippets };

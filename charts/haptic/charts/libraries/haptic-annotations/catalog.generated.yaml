@@ -29,6 +29,7 @@ templatingSettings:
           auth-tls-match-cn: {}
           auth-tls-error-page: {}
           auth-tls-cert-header: {}
+          auth-tls-cn-header: {}
           compress-enable: {}
           compress-algorithm: {}
           compress-types: {}
@@ -58,6 +59,8 @@ templatingSettings:
           oauth: {}
           oauth-uri-prefix: {}
           oauth-headers: {}
+          request-remove-header: {}
+          response-remove-header: {}
           request-set-header: {}
           response-set-header: {}
           response-headers-configmap: {}
@@ -146,10 +149,18 @@ templatingSettings:
           fixed-response-code: {}
           fixed-response-body: {}
           fixed-response-content-type: {}
+          redirect-scheme: {}
+          redirect-host: {}
+          redirect-port: {}
+          redirect-path: {}
+          redirect-path-prefix: {}
+          redirect-query: {}
+          redirect-code: {}
           allowed-methods: {}
           require-headers: {}
           require-content-type: {}
           max-request-body-size: {}
+          require-sni-host-match: {}
           retries: {}
           retry-on: {}
           path-rewrite: {}

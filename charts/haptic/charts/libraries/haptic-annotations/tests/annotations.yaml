@@ -119,6 +119,14 @@ validationTests:
               haproxy-haptic.org/https-redirect: 'true'
               haproxy-haptic.org/https-redirect-code: '301'
               haproxy-haptic.org/https-redirect-port: '9'
+              haproxy-haptic.org/redirect-scheme: http
+              haproxy-haptic.org/redirect-host: moved.test
+              haproxy-haptic.org/redirect-port: '8'
+              haproxy-haptic.org/redirect-path: /m
+              haproxy-haptic.org/redirect-query: drop
+              haproxy-haptic.org/redirect-code: '303'
+              haproxy-haptic.org/request-remove-header: X-Q
+              haproxy-haptic.org/response-remove-header: X-P
               haproxy-haptic.org/root-redirect: /r
               haproxy-haptic.org/temporary-redirect: /t
               haproxy-haptic.org/temporary-redirect-code: '307'
@@ -221,7 +229,11 @@ validationTests:
               haproxy-haptic.org/auth-tls-error-page: /e
               haproxy-haptic.org/auth-tls-cert-header: 'true'
               haproxy-haptic.org/auth-tls-match-cn: cn
+              haproxy-haptic.org/auth-tls-match-subject: cn
+              haproxy-haptic.org/auth-tls-cn-header: X-CN
+              haproxy-haptic.org/require-sni-host-match: 'true'
               haproxy-haptic.org/auth-secret-type: auth-file
+              haproxy-haptic.org/redirect-path-prefix: /n
               haproxy-haptic.org/auth-signin-redirect-param: to
               haproxy-haptic.org/auth-request-redirect: back
               haproxy-haptic.org/auth-headers-configmap: headers

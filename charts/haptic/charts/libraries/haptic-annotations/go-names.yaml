@@ -1,0 +1,36 @@
+# The annotations of Go HAPTIC that have another name here, or no equivalent.
+templatingSettings:
+  extraContext:
+    migrationCoverage:
+      haptic-annotations:
+        annotations:
+          auth-tls-match-subject: {setting: auth-tls-match-cn}
+          sso-auth:
+            feature: external-auth
+            status: unsupported
+            security: true
+            note: Run a sign-in proxy such as oauth2-proxy, and use auth-url and auth-signin.
+          sso-auth-allowed-groups:
+            feature: external-auth
+            status: unsupported
+            security: true
+            note: Let the sign-in proxy behind auth-url check the groups.
+          jwt-jwks-url:
+            feature: jwt
+            status: unsupported
+            security: true
+            note: Put the provider's keys into a Secret, and use jwt-secret.
+          jwt-resource-metadata-configmap: &metadata
+            feature: jwt
+            status: unsupported
+            note: Use an HTTPRoute, and authentication.jwt.resourceMetadata of an HAProxyRoutePolicy.
+          jwt-resource-metadata-path: *metadata
+          upstream-authorization-secret:
+            feature: headers
+            status: unsupported
+            security: true
+            note: Let the service of auth-url return Authorization, and list that header in auth-headers-succeed.
+          error-pages:
+            feature: error-pages
+            status: unsupported
+            note: Serve the pages from a Service, and use default-backend and custom-errors.

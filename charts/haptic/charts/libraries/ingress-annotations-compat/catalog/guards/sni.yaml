@@ -1,0 +1,30 @@
+templatingSettings:
+  extraContext:
+    renamedSettings:
+      tls.requireSniHostMatch: {to: routeDefaults.require-sni-host-match}
+    annotationSettings:
+      require-sni-host-match:
+        feature: request-checks
+        type: bool
+        security: true
+        guard: true
+        doc: Requests on a TLS connection with another SNI name, or none, get 421.
+
+templateSnippets:
+  # Under passthrough, the SNI name selects the route.
+  annotation-dialect-900-sni:
+    template: |
+      {%%-
+        if s["ssl-passthrough"] and s["require-sni-host-match"] {
+          s["require-sni-host-match"] = false
+        }
+      -%%}
+
+  annotation-policy-110-sni:
+    template: |
+      {%- import "util-route-redirects" for RequireSNIStep -%}
+      {%%-
+        if s["require-sni-host-match"] {
+          show RequireSNIStep()
+        }
+      -%%}
