@@ -10,7 +10,7 @@ import type { Endpoint } from "./isolate.ts";
 import type { Certificate } from "./keys.ts";
 import type { Listener } from "./listeners.ts";
 import { findMentions, findOwner, listWarnings, nameOf, type Warning } from "./objects.ts";
-import { RouteData, type Step } from "./route-data.ts";
+import { RouteData, type Step } from "../route-maps/route-data.ts";
 import { listRules, type Rule } from "./rules.ts";
 import type { Observation, Probe, Sandbox } from "./sandbox.ts";
 import { stepDescription } from "./step-descriptions.ts";

@@ -3,7 +3,7 @@
  * not win.
  */
 import { blockingSource, hostOfScope, type MapRoute, readMapRoutes } from "../route-maps/map-routes.ts";
-import { decodeRoute, patternOf, type RouteData, type Step } from "./route-data.ts";
+import { decodeRoute, patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
 import type { Observation } from "./sandbox.ts";
 
 export interface Rule {

@@ -16,7 +16,7 @@ import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS
 import type { VARIABLES } from "./isolate.ts";
 import { type Certificate, replaceKeys } from "./keys.ts";
 import { findForeignScripts, PROBE } from "./lua.ts";
-import { RELAY_PREFIX } from "./route-data.ts";
+import { RELAY_PREFIX } from "../route-maps/route-data.ts";
 
 export interface Probe {
   readonly tls: boolean;

@@ -6,7 +6,7 @@
 import type { RenderPlan } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { nameOf } from "./objects.ts";
-import { RouteData } from "./route-data.ts";
+import { RouteData } from "../route-maps/route-data.ts";
 
 /** Renders with one object replaced. */
 export type RenderWith = (original: KubeObject, replacement: KubeObject) => Promise<RenderPlan | undefined>;

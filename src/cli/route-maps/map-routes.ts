@@ -3,7 +3,7 @@
  * and gateway/haproxy/maps.yaml define the keys and values.
  */
 import type { MapEntry } from "../../plan/index.ts";
-import type { RouteData, Step } from "../explain/route-data.ts";
+import type { RouteData, Step } from "./route-data.ts";
 
 export interface MapRoute {
   /** A host, `.suffix` for a wildcard, or "" for any host. */

@@ -1,6 +1,6 @@
 /** Lists the routes in the rendered map files, without blocking the controller. */
 import { baseName, type PlanFile, type RenderPlan } from "../../plan/index.ts";
-import { patternOf, type RouteData, type Step } from "../explain/route-data.ts";
+import { patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
 import { hostOfScope, readMapRoutes } from "../route-maps/map-routes.ts";
 import { forEachSliced, mapEntries } from "./plan-text.ts";
 

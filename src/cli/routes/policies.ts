@@ -2,7 +2,7 @@
  * Names a route's steps (its actions, such as checking a password) for operators. Their settings are never shown,
  * because they can hold credentials.
  */
-import type { Step } from "../explain/route-data.ts";
+import type { Step } from "../route-maps/route-data.ts";
 import { stepLabel } from "../explain/step-descriptions.ts";
 
 const FLAG_LABELS = new Map([

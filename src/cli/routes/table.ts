@@ -3,7 +3,7 @@ import type { DeployedRender } from "../../controller/index.ts";
 import type { RouteQuery } from "../../observe/index.ts";
 import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
-import { decodeRoute, RouteData, type Step } from "../explain/route-data.ts";
+import { decodeRoute, RouteData, type Step } from "../route-maps/route-data.ts";
 import { type HostCertificate, indexCertificates } from "./certificates.ts";
 import { listEntries, type RouteEntry } from "./entries.ts";
 import { forEachSliced } from "./plan-text.ts";
