@@ -139,7 +139,10 @@ test("every renamed setting leads to a setting that exists, and the guide lists 
     assert.match(page, `\`${path.split(".")[0]}`);
     if (to !== undefined)
       assert.is.not(
-        to.split(".").reduce((value, key) => value?.[key], extraContext),
+        to
+          .replace(/^routeDefaults/, "annotationSettings")
+          .split(".")
+          .reduce((value, key) => value?.[key], extraContext),
         undefined,
         to,
       );

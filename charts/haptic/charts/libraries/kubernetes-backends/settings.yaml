@@ -24,6 +24,6 @@ templatingSettings:
         argument: 3
         keys: &options
           [mode, protocol, defaultProtocol, websocketProtocol, flags, maxconn, serverCookies, balance, hashType,
-           clusterIP, profile, body, settings, owner, guid, shape]
+           clusterIP, keepTerminating, retry, buffersRequests, profile, body, settings, owner, guid, shape]
       backend-directives: {prefix: backend-directives-, variable: serverOpts, keys: *options}
       annotation-backend: {prefix: annotation-backend-, variable: serverOpts, keys: *options}

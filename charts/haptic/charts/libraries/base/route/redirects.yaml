@@ -15,9 +15,8 @@ templateSnippets:
 
         var URLRedirectStep = func(to URLRedirect) string {
           prefixes := join(to.Prefixes | map(prefix => trimSuffix(prefix, "/") + "/"), " ")
-          return Filter(
-            "redirect_parts", to.Status, to.Scheme, to.Host, to.Port, to.Path, prefixes, to.DropsQuery, to.OnlyPlainHTTP,
-          )
+          parts := []any{to.Status, to.Scheme, to.Host, to.Port, to.Path, prefixes}
+          return Filter("redirect_parts", append(parts, to.DropsQuery, to.OnlyPlainHTTP)...)
         }
 
         // Answers 421 on a TLS connection whose SNI name is not the request's host.
