@@ -110,7 +110,7 @@ const objects = [
   ...cases.map(({ name, spec, objects: own = [] }) => [own, guarded(name, spec)]),
   guarded("valid", { rateLimit: { requests: 1, period: "1m", burst: 60, exempt: ["127.0.0.0/8"] } }),
   gateway("limited", [listener("http", "HTTP", 80)]),
-  policy("limited", { ...target("limited"), ...concurrent }),
+  [1, 2, 3, 4].map((n) => policy(`limited-${n}`, { ...target("limited"), ...concurrent })),
   guarded("twice", concurrent, "web", {}, "limited"),
   site("annotated", "web", { filters: [] }, "limited").map((each) =>
     annotated(each, native({ "rate-limit-connections": 9, "rate-limit-key": "$request_id" })),
@@ -135,7 +135,7 @@ trafficSuite("broken route policies", build, (suite) => {
     }
   });
 
-  both("a route cannot replace its Gateway's limit on concurrent requests", async ({ outcome, rendered, kind }) => {
+  both("a fifth limit on concurrent requests closes the route", async ({ outcome, rendered, kind }) => {
     for (const name of ["twice", "annotated"]) {
       assert.is(await outcome(name, { via: "limited" }), 503);
       assert.is(routeProblems(rendered, name, kind), "Accepted=False/UnsupportedValue");
@@ -154,7 +154,7 @@ test("admission denies a broken policy, the routes that name it, and a policy th
   assert.is(await denial(live, "routePolicies", "valid"), "admitted");
   for (const { name, message } of cases.filter((each) => /-(mutable|0)$/.test(each.name)))
     for (const alias of ["routePolicies", "grpcRoutes"]) assert.match(await denial(live, alias, name), message);
-  assert.match(await denial(live, "routePolicies", "twice"), "already limits concurrent requests");
+  assert.match(await denial(live, "routePolicies", "twice"), "already limit the rule's concurrent requests");
 });
 
 test("a disabled service closes the rule", async () => {

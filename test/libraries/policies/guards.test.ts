@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import * as assert from "uvu/assert";
 import { native, repeat } from "../annotations/fixtures.ts";
-import { backendRef, filter, route, rule } from "../gateway/objects.ts";
+import { backendRef, filter, gateway, listener, route, rule } from "../gateway/objects.ts";
 import { trafficSuite } from "../harness/index.ts";
 import { annotated, basic, BCRYPT, withEdge } from "../routes/site.ts";
 import {
@@ -16,9 +16,11 @@ import {
   manifests,
   on,
   onKinds,
+  policy,
   serviceOf,
   site,
   startPod,
+  target,
   uses,
 } from "./fixtures.ts";
 
@@ -87,6 +89,19 @@ const objects = [
     ),
   ),
   guarded("concurrent", { rateLimit: { concurrentRequests: 1 } }),
+  gateway("capped", [listener("http", "HTTP", 80)]),
+  policy("capped", { ...target("capped"), rateLimit: { concurrentRequests: 2 } }),
+  guarded(
+    "by-tenant",
+    { rateLimit: { concurrentRequests: 1, key: "$http_x_tenant", statusCode: 503 } },
+    "web",
+    {},
+    "capped",
+  ),
+  annotated(
+    site("annotated-cap", "web", { filters: [] }, "capped")[0],
+    native({ "rate-limit-connections": 1, "rate-limit-key": "$http_x_tenant", "rate-limit-status-code": 503 }),
+  ),
   guarded("cors", { sourceAddress: { allow: ["127.0.1.1"] }, ...apiKey("keys") })[0],
   route("cors", [{ backendRefs: [backendRef("web")], filters: [cors, ...uses("cors").filters] }], on("edge", "cors")),
 ];
@@ -225,6 +240,27 @@ trafficSuite(
       assert.is(await outcome("concurrent", { from: from.replace(".1.", ".2.") }), "web");
       held.dispatchEvent(new Event("release"));
       assert.is(await first, "web");
+    });
+
+    http("a Gateway's and a route's limits on concurrent requests both apply", async ({ outcome }) => {
+      for (const [name, from] of [
+        ["by-tenant", "127.0.3.1"],
+        ["annotated-cap", "127.0.3.2"],
+      ]) {
+        const send = (path, tenant) => outcome(name + path, { via: "capped", from, headers: { "x-tenant": tenant } });
+        const running = [];
+        async function hold(tenant) {
+          const arrived = once(held, "arrived");
+          running.push(send("/hold", tenant));
+          await Promise.race([arrived, running.at(-1)]);
+        }
+        await hold("a");
+        assert.is(await send("/", "a"), 503);
+        await hold("b");
+        assert.is(await send("/", "c"), 429);
+        held.dispatchEvent(new Event("release"));
+        assert.equal(await Promise.all(running), ["web", "web"]);
+      }
     });
   },
 );

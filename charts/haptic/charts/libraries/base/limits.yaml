@@ -32,7 +32,7 @@ templateSnippets:
           # Each thread keeps 32 free buffers, as it does at the default size.
           tune.memory.hot-size {{ 32 * toint(extraContext.buffers.size) }}
           # Counters 0 to 2 stay free for users' own snippets.
-          tune.stick-counters 7
+          tune.stick-counters 8
           .if version_atleast(3.2)
           # A plain request should pass all rules without being rescheduled.
           tune.max-rules-at-once 200

@@ -1,7 +1,7 @@
 -- Limits on concurrent requests and on request rates. route/limits.yaml declares the tables.
 
 local R = Routes
-local CONNECTION_COUNTER = 3
+local CONCURRENCY_COUNTERS = { 3, 5, 6, 7 }
 -- spare-tables.lua maintains this map.
 local leases = Map.new("virt@haptic-table-leases", Map._str)
 
@@ -13,14 +13,24 @@ local function client_key(context, step)
   return txn:get_var("txn.route_id"):match(".*/") .. client
 end
 
+-- Each of a route's limits on concurrent requests has a stick counter of its own.
+local function counter_of(context, step)
+  local position = 0
+  for _, each in ipairs(context.running) do
+    if each.step == "connection_limit" then position = position + 1 end
+    if each == step then break end
+  end
+  return CONCURRENCY_COUNTERS[position] or R.fail("invalid_step")
+end
+
 -- A native rule tracks this key between the two phases.
 function R.prepare.connection_limit(context, step)
-  R.set_var(context.txn, "txn.limit_key", client_key(context, step))
+  R.set_var(context.txn, "txn.limit_key_" .. counter_of(context, step), client_key(context, step))
 end
 
 function R.request.connection_limit(context, step)
   if R.is_listed(context.txn, step.exempt) then return end
-  local current = context.txn.f:sc_conn_cur(CONNECTION_COUNTER) or R.fail("limit_not_loaded", 503)
+  local current = context.txn.f:sc_conn_cur(counter_of(context, step)) or R.fail("limit_not_loaded", 503)
   return current > step.limit and { status = step.status }
 end
 

@@ -166,6 +166,21 @@ templateSnippets:
           .endif
       {% end %}
 
+  util-concurrency-limits:
+    template: |
+      {%%
+        // Each limit on concurrent requests of a route needs a stick counter. route-limits.lua has the same list.
+        var ConcurrencyCounters = []int{3, 5, 6, 7}
+      %%}
+
+  route-track-connections:
+    template: |
+      {% import "util-concurrency-limits" for ConcurrencyCounters %}
+      {% for counter in ConcurrencyCounters %}
+          {% key := "var(txn.limit_key_" + counter + ")" %}
+          http-request track-sc{{ counter }} {{ key }},sha1 table route_connections if { {{ key }} -m found }
+      {% end %}
+
   # One table is enough: an entry is in use while its requests run, so it cannot be evicted.
   backends-210-connection-limits:
     template: |

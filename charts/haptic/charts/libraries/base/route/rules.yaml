@@ -34,7 +34,7 @@ templateSnippets:
           http-request set-var(txn.route_state) var(txn.path_match),concat(:paf),field(6,:) if has_steps !native
           http-request lua.route_prepare if { var(txn.route_state) -m beg p }
           http-request set-src var(txn.policy_client) if { var(txn.policy_client) -m found }
-          http-request track-sc3 var(txn.limit_key),sha1 table route_connections if { var(txn.limit_key) -m found }
+      {{ render "route-track-connections" -}}
       {{ incremental_ranked_fragments("routes", "route-rules/prepared") -}}
 
   frontend-filters-200-routes:

@@ -53,7 +53,7 @@ templateSnippets:
           http-request set-var(txn.route_state) var(txn.path_match),concat(:paf),field(6,:) if has_steps
           http-request lua.route_prepare if { var(txn.route_state) -m beg p }
           http-request set-src var(txn.policy_client) if { var(txn.policy_client) -m found }
-          http-request track-sc3 var(txn.limit_key),sha1 table route_connections if { var(txn.limit_key) -m found }
+      {{ render "route-track-connections" -}}
           http-request set-var(txn.client_key) {{ ClientKey }} if has_steps
           http-request lua.route_access if { var(txn.route_state) -m beg a }
           http-request lua.route_filters if { var(txn.route_state) -m beg f }

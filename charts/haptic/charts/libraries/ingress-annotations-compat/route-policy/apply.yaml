@@ -21,6 +21,7 @@ templateSnippets:
   route-policy-rule-500-apply:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
+      {%- import "util-concurrency-limits" for ConcurrencyCounters -%}
       {%- import "util-error-page-steps" for ErrorPageSteps -%}
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
@@ -78,8 +79,8 @@ templateSnippets:
             return "cache cannot be used on a GRPCRoute"
           case s["rate-limit-key"] == "consumer" and not hasConsumer:
             return "spec.rateLimit.key is consumer, but no guard of the rule identifies one. Add spec.authentication"
-          case s["rate-limit-connections"] and rulePolicies.ConcurrencyLimits > 0:
-            return "another policy of this rule already limits concurrent requests"
+          case s["rate-limit-connections"] and rulePolicies.ConcurrencyLimits == len(ConcurrencyCounters):
+            return sprintf("%d other policies already limit the rule's concurrent requests", len(ConcurrencyCounters))
           }
           return ""
         }

@@ -94,6 +94,7 @@ templateSnippets:
   route-policy-reject-annotations:
     template: |
       {%- import "util-annotations" for Invalid -%}
+      {%- import "util-concurrency-limits" for ConcurrencyCounters -%}
       {%- import "util-route-policy-targets" for ReportClosed -%}
       {%%-
         closeFor := func(setting string, problem string) {
@@ -106,8 +107,7 @@ templateSnippets:
         if rulePolicies.Inherited and s["src-ip-header"] and not a.sources["src-ip-header"].layer {
           closeFor("src-ip-header", "an HAProxyRoutePolicy guards the Gateway. Set it on the Gateway instead")
         }
-        // A request has one counter for this.
-        if rulePolicies.ConcurrencyLimits > 0 and s["rate-limit-connections"] {
-          closeFor("rate-limit-connections", "an HAProxyRoutePolicy already limits concurrent requests. Remove one")
+        if rulePolicies.ConcurrencyLimits == len(ConcurrencyCounters) and s["rate-limit-connections"] {
+          closeFor("rate-limit-connections", "too many policies already limit concurrent requests. Remove one")
         }
       -%%}
