@@ -21,7 +21,7 @@ export type AgentEvent =
   | { readonly type: "FILES.CHANGED" }
   | { readonly type: "RELOAD.STARTED" }
   | { readonly type: "RELOAD.WANTED" }
-  | { readonly type: "RELOAD.OWED" };
+  | { readonly type: "RELOAD.REQUIRED" };
 
 /**
  * The result of a checkpoint, which writes the journaled changes to the files.
@@ -248,7 +248,7 @@ export const agentMachine = setup({
               entry: "clearCurrentRequest",
               // A reload is pending but none is running, because its files could not be prepared earlier. Other states
               // can ignore this event, because they end by writing the files, which raises it again.
-              on: { "RELOAD.OWED": { actions: raise({ type: "RELOAD.WANTED" }) } },
+              on: { "RELOAD.REQUIRED": { actions: raise({ type: "RELOAD.WANTED" }) } },
               always: [
                 { guard: "hasQueuedStart", target: "starting" },
                 { guard: "isReloadRequestedAndIntervalOver", target: "reloading" },
@@ -363,7 +363,7 @@ export const agentMachine = setup({
                   {
                     guard: { type: "doWrittenFilesStillNeedReload", params: ({ event }) => ({ end: event.output }) },
                     target: "clean",
-                    actions: raise({ type: "RELOAD.OWED" }),
+                    actions: raise({ type: "RELOAD.REQUIRED" }),
                   },
                   { target: "clean" },
                 ],

@@ -121,10 +121,10 @@ export const agentApplyMachine = setup({
             guard: { type: "allOperationsSucceeded", params: ({ event }) => ({ ok: event.output }) },
             target: "committing",
           },
-          { target: "owing" },
+          { target: "requiringReload" },
         ],
         onError: {
-          target: "owing",
+          target: "requiringReload",
           actions: {
             type: "reportReloadCause",
             params: ({ context, event }) => ({ id: context.id, error: event.error }),
@@ -139,7 +139,7 @@ export const agentApplyMachine = setup({
         input: ({ context }) => ({ id: context.id }),
         onDone: "done",
         onError: {
-          target: "owing",
+          target: "requiringReload",
           actions: {
             type: "reportReloadCause",
             params: ({ context, event }) => ({ id: context.id, error: event.error }),
@@ -147,9 +147,9 @@ export const agentApplyMachine = setup({
         },
       },
     },
-    owing: {
+    requiringReload: {
       invoke: {
-        id: "owe",
+        id: "requireReload",
         src: "acceptFilesAndRequireReload",
         input: ({ context }) => ({ id: context.id }),
         onDone: { target: "done", actions: "requestReload" },

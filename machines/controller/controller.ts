@@ -10,14 +10,14 @@
  *
  * Reads: CONFIG.LOADED, RESOURCES.CHANGED, HTTP.OFFERED, PODS.CHANGED, PODS.SETTLED, TERM.BEGAN, TERM.ENDED,
  * CONTROLLER.STOPPING.
- * Emits: ITERATION.ACCEPTED, ITERATION.REFUSED, CONTROLLER.STOPPED.
+ * Emits: ITERATION.ACCEPTED, ITERATION.REJECTED, CONTROLLER.STOPPED.
  *
  * A new configuration is tested while the active one keeps serving (compile, sync its watches, render, `haproxy -c`),
  * and replaces it only if it passes. If the rejection depends on watched objects, such as a template that fails on one,
  * the test is repeated after they change.
  */
 import { assign, emit, fromCallback, fromPromise, raise, setup } from "xstate";
-import type { BusEventOf, ControllerEmitted, PodRef, RefusalReason } from "./events.ts";
+import type { BusEventOf, ControllerEmitted, PodRef, RejectionReason } from "./events.ts";
 import { configLoaderMachine } from "./configLoader.ts";
 import { coordinatorMachine } from "./leader/coordinator.ts";
 import { deployerMachine } from "./leader/deployer.ts";
@@ -39,8 +39,8 @@ export type TrialReply =
       readonly driftIntervalMs: number;
     }
   | {
-      readonly kind: "refused";
-      readonly reason: RefusalReason;
+      readonly kind: "rejected";
+      readonly reason: RejectionReason;
       readonly message: string;
       /** The configuration might pass once the watched objects change. */
       readonly dependsOnInputs: boolean;
@@ -71,7 +71,7 @@ interface ControllerContext extends ControllerInput {
   readonly iteration: number;
   readonly watches: readonly string[];
   readonly driftIntervalMs: number;
-  readonly refusalDependsOnInputs: boolean;
+  readonly rejectionDependsOnInputs: boolean;
   readonly pods: readonly PodRef[];
   readonly podsSettled: boolean;
 }
@@ -124,7 +124,7 @@ export const controllerMachine = setup({
       driftIntervalMs: params.driftIntervalMs,
     })),
     storeRejectionCause: assign((_, params: { dependsOnInputs: boolean }) => ({
-      refusalDependsOnInputs: params.dependsOnInputs,
+      rejectionDependsOnInputs: params.dependsOnInputs,
     })),
     raiseIterationInstalled: raise({ type: "ITERATION.INSTALLED" }),
     announceAccepted: emit(({ context }, params: { planId: string }) => ({
@@ -135,8 +135,8 @@ export const controllerMachine = setup({
       planId: params.planId,
       driftIntervalMs: context.driftIntervalMs,
     })),
-    announceRefused: emit(({ context }, params: { reason: RefusalReason; message: string }) => ({
-      type: "ITERATION.REFUSED",
+    announceRejected: emit(({ context }, params: { reason: RejectionReason; message: string }) => ({
+      type: "ITERATION.REJECTED",
       version: context.version,
       generation: context.generation,
       ...params,
@@ -146,7 +146,7 @@ export const controllerMachine = setup({
   },
   guards: {
     isConfigAccepted: (_, params: { reply: TrialReply }) => params.reply.kind === "accepted",
-    canResourcesOrHttpContentFixRejection: ({ context }) => context.refusalDependsOnInputs,
+    canResourcesOrHttpContentFixRejection: ({ context }) => context.rejectionDependsOnInputs,
   },
   delays: { retrial: 2_000, trialRetry: 5_000, componentRestart: 1_000 },
 }).createMachine({
@@ -158,7 +158,7 @@ export const controllerMachine = setup({
     iteration: 0,
     watches: [],
     driftIntervalMs: 60_000,
-    refusalDependsOnInputs: false,
+    rejectionDependsOnInputs: false,
     pods: [],
     podsSettled: false,
   }),
@@ -245,19 +245,19 @@ export const controllerMachine = setup({
                 ],
               },
               {
-                target: "refused",
+                target: "rejected",
                 actions: [
                   {
                     type: "storeRejectionCause",
                     params: ({ event: { output } }) => ({
-                      dependsOnInputs: output.kind === "refused" && output.dependsOnInputs,
+                      dependsOnInputs: output.kind === "rejected" && output.dependsOnInputs,
                     }),
                   },
                   {
-                    type: "announceRefused",
+                    type: "announceRejected",
                     params: ({ event: { output } }) => ({
-                      reason: output.kind === "refused" ? output.reason : "ConfigInvalid",
-                      message: output.kind === "refused" ? output.message : "",
+                      reason: output.kind === "rejected" ? output.reason : "ConfigInvalid",
+                      message: output.kind === "rejected" ? output.message : "",
                     }),
                   },
                 ],
@@ -268,7 +268,7 @@ export const controllerMachine = setup({
               actions: [
                 { type: "reportCrash", params: failure("trial") },
                 {
-                  type: "announceRefused",
+                  type: "announceRejected",
                   params: ({ event: { error } }) => ({
                     reason: "ConfigInvalid",
                     message: error instanceof Error ? error.message : String(error),
@@ -279,7 +279,7 @@ export const controllerMachine = setup({
           },
         },
         accepted: {},
-        refused: {
+        rejected: {
           on: {
             "RESOURCES.CHANGED": { guard: "canResourcesOrHttpContentFixRejection", target: "stale" },
             "HTTP.OFFERED": { guard: "canResourcesOrHttpContentFixRejection", target: "stale" },

@@ -12,7 +12,7 @@ export type ConfigLoaderEmitted =
   | { readonly type: "CONFIG.MISSING" };
 
 /** Failing validation tests give `LoadGateFailed` before any configuration is active, and `TestsFailed` afterwards. */
-export type RefusalReason = "ConfigInvalid" | "HAProxyValidationFailed" | "TestsFailed" | "LoadGateFailed";
+export type RejectionReason = "ConfigInvalid" | "HAProxyValidationFailed" | "TestsFailed" | "LoadGateFailed";
 
 export type ControllerEmitted =
   | {
@@ -24,10 +24,10 @@ export type ControllerEmitted =
       readonly driftIntervalMs: number;
     }
   | {
-      readonly type: "ITERATION.REFUSED";
+      readonly type: "ITERATION.REJECTED";
       readonly version: string;
       readonly generation: number;
-      readonly reason: RefusalReason;
+      readonly reason: RejectionReason;
       readonly message: string;
     }
   /** Leadership has ended and the Lease is released, so the process may exit. */
@@ -124,7 +124,7 @@ export type PublisherEmitted =
       readonly writes: number;
       readonly tookMs: number;
     }
-  | { readonly type: "PUBLICATION.REFUSED"; readonly reason: string; readonly message: string }
+  | { readonly type: "PUBLICATION.REJECTED"; readonly reason: string; readonly message: string }
   | { readonly type: "PUBLICATION.FAILED"; readonly reason: string; readonly message: string }
   | { readonly type: "PUBLICATION.RECOVERED" };
 
@@ -152,13 +152,13 @@ export interface CheckSelection {
 export type RenderGateEmitted =
   | { readonly type: "CHECK.STARTED"; readonly planId: string }
   | ({ readonly type: "CHECK.COMPLETED"; readonly planId: string } & Verdict)
-  | { readonly type: "PLAN.UNPROVEN"; readonly planId: string; readonly message: string };
+  | { readonly type: "CHECK.ERRORED"; readonly planId: string; readonly message: string };
 
 export type PlanStoreEmitted =
   | ({ readonly type: "CHECK.SELECTED" } & CheckSelection)
   | ({ readonly type: "PLAN.RELEASED" } & Release)
   | { readonly type: "PLAN.PASSED"; readonly planId: string }
-  | { readonly type: "PLAN.REFUSED"; readonly planId: string; readonly iteration: number; readonly message: string }
+  | { readonly type: "PLAN.REJECTED"; readonly planId: string; readonly iteration: number; readonly message: string }
   | { readonly type: "GATE.HELD"; readonly planId: string }
   | { readonly type: "GATE.PINNED"; readonly planId: string }
   | { readonly type: "GATE.RECOVERED"; readonly planId: string };
@@ -200,7 +200,7 @@ export interface ElectionConfigured {
   readonly type: "ELECTION.CONFIGURED";
   readonly settings: ElectionSettings;
   /** The configuration has already been accepted or rejected, so the election need not wait for it to load. */
-  readonly judged: boolean;
+  readonly isConfigChecked: boolean;
 }
 
 export interface ControllerStopping {
@@ -239,7 +239,7 @@ export type WatcherEmitted =
       readonly alias: string;
       readonly message: string;
       /** The API server rejects the watch, and will do so until permissions or the configuration are fixed. */
-      readonly refused: boolean;
+      readonly isRejected: boolean;
     }
   | { readonly type: "WATCH.RECOVERED"; readonly watch: string; readonly alias: string };
 

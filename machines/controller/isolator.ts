@@ -3,7 +3,7 @@
  * changes. A sweep retries all quarantined objects, not only those that changed.
  *
  * Runs as long as the process.
- * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED,
+ * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REJECTED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED,
  * HTTP.CHANGED, ITERATION.ACCEPTED.
  * Emits: PLAN.ABANDONED (no valid plan will follow soon, so pods must revert the rejected one), ISOLATION.FAILED (no
  * object is to blame).
@@ -20,7 +20,7 @@ import type { BusEventOf, IsolatorEmitted, PodFailure } from "./events.ts";
 export const isolatorReads = [
   "RENDER.FAILED",
   "GRAPH.FAILED",
-  "PLAN.REFUSED",
+  "PLAN.REJECTED",
   "POD.FAILED",
   "PLAN.RENDERED",
   "GRAPH.WARMED",
@@ -44,7 +44,7 @@ interface IsolatorContext extends IsolatorInput {
   readonly isRetryRequested: boolean;
   readonly isSweepRequested: boolean;
   /** Ids of the rejected plans (render outputs) that pods may still run. */
-  readonly refused: readonly string[];
+  readonly rejected: readonly string[];
   readonly tookMs: number;
 }
 
@@ -78,12 +78,12 @@ export const isolatorMachine = setup({
     // Keep at most two. Only the first can have been deployed, because after a rejection each plan must pass its check
     // first.
     storeRejectedPlan: assign(({ context }, { planId }: { planId: string }) => ({
-      refused: [...new Set([...context.refused, planId])].slice(0, 2),
+      rejected: [...new Set([...context.rejected, planId])].slice(0, 2),
     })),
-    clearRejectedPlans: assign({ refused: [] }),
+    clearRejectedPlans: assign({ rejected: [] }),
     requestRevertOfRejectedPlans: enqueueActions(({ context, enqueue }) => {
-      for (const planId of context.refused) enqueue.emit({ type: "PLAN.ABANDONED", planId });
-      enqueue.assign({ refused: [] });
+      for (const planId of context.rejected) enqueue.emit({ type: "PLAN.ABANDONED", planId });
+      enqueue.assign({ rejected: [] });
     }),
     announceFailure: emit({ type: "ISOLATION.FAILED" }),
     storeDuration: assign((_, { tookMs }: IsolationReport) => ({ tookMs })),
@@ -110,14 +110,14 @@ export const isolatorMachine = setup({
     isSearchRequested: false,
     isRetryRequested: false,
     isSweepRequested: false,
-    refused: [],
+    rejected: [],
     tookMs: 0,
   }),
   type: "parallel",
   on: {
     "RENDER.FAILED": { actions: "requestSearch" },
     "GRAPH.FAILED": { actions: "requestSearch" },
-    "PLAN.REFUSED": { actions: ["requestSearch", { type: "storeRejectedPlan", params: ({ event }) => event }] },
+    "PLAN.REJECTED": { actions: ["requestSearch", { type: "storeRejectedPlan", params: ({ event }) => event }] },
     // A pod's reload can reject a plan long before the controller's next `haproxy -c` does.
     "POD.FAILED": { guard: { type: "didHAProxyRejectConfig", params: ({ event }) => event }, actions: "requestSearch" },
     "PLAN.RENDERED": { guard: "hasQuarantinedObjects", actions: "requestRetry" },

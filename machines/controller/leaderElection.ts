@@ -4,7 +4,7 @@
  * active configuration offers its Lease for takeover.
  *
  * Runs as long as the process. A renewal re-enters `held` and does not affect the term's components.
- * Reads: ELECTION.CONFIGURED, ITERATION.ACCEPTED, ITERATION.REFUSED, TERM.DEPOSED, CONTROLLER.STOPPING; LEASE.SEEN from
+ * Reads: ELECTION.CONFIGURED, ITERATION.ACCEPTED, ITERATION.REJECTED, TERM.DEPOSED, CONTROLLER.STOPPING; LEASE.SEEN from
  * its own watch.
  * Emits: LEASE.OBSERVED, LEASE.UNREACHABLE, LEASE.REACHED, TERM.BEGAN, TERM.ENDED, TERM.CONTESTED, TERM.UNDISPUTED.
  *
@@ -70,7 +70,7 @@ export interface RenewReply {
 export type LeaderElectionEvent =
   | ElectionConfigured
   | ControllerStopping
-  | Extract<ControllerEmitted, { type: "ITERATION.ACCEPTED" | "ITERATION.REFUSED" }>
+  | Extract<ControllerEmitted, { type: "ITERATION.ACCEPTED" | "ITERATION.REJECTED" }>
   | Extract<DeployerEmitted, { type: "TERM.DEPOSED" }>
   /** `lease` is undefined if the Lease does not exist. */
   | { readonly type: "LEASE.SEEN"; readonly lease: LeaseView | undefined };
@@ -78,7 +78,7 @@ export type LeaderElectionEvent =
 export const leaderElectionReads = [
   "ELECTION.CONFIGURED",
   "ITERATION.ACCEPTED",
-  "ITERATION.REFUSED",
+  "ITERATION.REJECTED",
   "TERM.DEPOSED",
   "CONTROLLER.STOPPING",
 ] as const;
@@ -149,16 +149,18 @@ export const leaderElectionMachine = setup({
     release: fromPromise<void>(() => Promise.reject(new Error("the release actor is provided by the wiring"))),
   },
   actions: {
-    storeSettings: assign(({ context }, { settings, judged }: Pick<ElectionConfigured, "settings" | "judged">) => ({
-      settings,
-      isConfigChecked: context.isConfigChecked || judged,
-      // The Lease name changed, so discard the cached Lease.
-      ...(context.settings.leaseName !== settings.leaseName && {
-        lease: undefined,
-        expired: false,
-        hasReadLease: false,
+    storeSettings: assign(
+      ({ context }, { settings, isConfigChecked }: Pick<ElectionConfigured, "settings" | "isConfigChecked">) => ({
+        settings,
+        isConfigChecked: context.isConfigChecked || isConfigChecked,
+        // The Lease name changed, so discard the cached Lease.
+        ...(context.settings.leaseName !== settings.leaseName && {
+          lease: undefined,
+          expired: false,
+          hasReadLease: false,
+        }),
       }),
-    })),
+    ),
     markConfigChecked: assign({ isConfigChecked: true }),
     markConfigAccepted: assign({ isConfigChecked: true, isServing: true }),
     markStopping: assign({ stopping: true }),
@@ -266,7 +268,7 @@ export const leaderElectionMachine = setup({
       { actions: { type: "storeSettings", params: ({ event }) => event } },
     ],
     "ITERATION.ACCEPTED": { actions: "markConfigAccepted" },
-    "ITERATION.REFUSED": { actions: "markConfigChecked" },
+    "ITERATION.REJECTED": { actions: "markConfigChecked" },
     "CONTROLLER.STOPPING": ".stopped",
   },
   states: {

@@ -11,7 +11,7 @@
  * moment, without having to read the deployed plan back from the pods.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type { ControllerEmitted, ReconcilerEmitted, WarmerEmitted } from "./events.ts";
+import type { BusEventOf, WarmerEmitted } from "./events.ts";
 
 export interface WarmReply {
   /** "" if the render failed. */
@@ -19,14 +19,12 @@ export interface WarmReply {
   readonly message: string;
 }
 
-export type WarmerEvent = ReconcilerEmitted | Extract<ControllerEmitted, { type: "ITERATION.ACCEPTED" }>;
-
 export const warmerReads = ["RECONCILE.TRIGGERED", "ITERATION.ACCEPTED"] as const;
 
 export const warmerMachine = setup({
   types: {
     context: {} as { readonly stale: boolean },
-    events: {} as WarmerEvent,
+    events: {} as BusEventOf<(typeof warmerReads)[number]>,
     emitted: {} as WarmerEmitted,
   },
   actors: {

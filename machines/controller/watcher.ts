@@ -32,7 +32,7 @@ export interface WatcherInput {
 export type WatcherEvent =
   | { readonly type: "STREAM.SYNCED" }
   | { readonly type: "STREAM.DIRTY" }
-  | { readonly type: "STREAM.FAULTED"; readonly message: string; readonly refused: boolean }
+  | { readonly type: "STREAM.FAULTED"; readonly message: string; readonly isRejected: boolean }
   | { readonly type: "STREAM.RECOVERED" };
 
 export const watcherMachine = setup({
@@ -55,7 +55,7 @@ export const watcherMachine = setup({
       alias: context.alias,
       ...context.take(),
     })),
-    announceFault: emit(({ context }, params: { message: string; refused: boolean }) => ({
+    announceFault: emit(({ context }, params: { message: string; isRejected: boolean }) => ({
       type: "WATCH.FAULTED",
       watch: context.watch,
       alias: context.alias,
@@ -82,7 +82,7 @@ export const watcherMachine = setup({
     "STREAM.FAULTED": {
       actions: [
         "markFaulted",
-        { type: "announceFault", params: ({ event: { message, refused } }) => ({ message, refused }) },
+        { type: "announceFault", params: ({ event: { message, isRejected } }) => ({ message, isRejected }) },
       ],
     },
     "STREAM.RECOVERED": { guard: "wasFaulted", actions: ["clearFault", "announceRecovery"] },
@@ -97,7 +97,7 @@ export const watcherMachine = setup({
           target: "broken",
           actions: [
             "markFaulted",
-            { type: "announceFault", params: ({ event }) => ({ message: String(event.error), refused: false }) },
+            { type: "announceFault", params: ({ event }) => ({ message: String(event.error), isRejected: false }) },
           ],
         },
       },

@@ -294,7 +294,7 @@ export class ControllerMetrics {
         return counters.podsRejected.inc({ reason: "unreachable" });
       case "PLAN.PASSED":
         return counters.validations.inc();
-      case "PLAN.REFUSED":
+      case "PLAN.REJECTED":
         counters.validations.inc();
         counters.reconciliationErrors.inc();
         return counters.validationErrors.inc();
@@ -304,14 +304,14 @@ export class ControllerMetrics {
         counters.publishWrites.inc(event.writes);
         return counters.publishSeconds.observe(event.tookMs / 1_000);
       case "PUBLICATION.FAILED":
-      case "PUBLICATION.REFUSED":
+      case "PUBLICATION.REJECTED":
         return counters.publishErrors.inc({ reason: event.reason });
       case "ITERATION.ACCEPTED":
         counters.configValidations.inc({ result: "accepted" });
         if (this.#accepted > 0) counters.iterations.inc();
         this.#accepted += 1;
         return;
-      case "ITERATION.REFUSED":
+      case "ITERATION.REJECTED":
         counters.configValidations.inc({ result: "refused" });
         return counters.configRejected.inc({ validator: VALIDATOR_LABELS[event.reason] });
       case "CONFIG.INVALID":

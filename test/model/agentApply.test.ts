@@ -22,19 +22,19 @@ modelTests({
     failed("operate"),
     done("commit"),
     failed("commit"),
-    done("owe"),
-    failed("owe"),
+    done("requireReload"),
+    failed("requireReload"),
   ],
   invariants: {
     "the journal is written before any operation": exactlyWhen("starts operate", "done write"),
     "only a complete set of operations is committed": exactlyWhen("starts commit", "done operate value=true"),
     "a partial change is marked for a reload": exactlyWhen(
-      "starts owe",
+      "starts requireReload",
       anyOf("done operate value=false", "failed operate", "failed commit"),
     ),
     "a reload follows only when one is needed": exactlyWhen(
       "finishes next=reload",
-      anyOf("done stage value=reload", "done owe"),
+      anyOf("done stage value=reload", "done requireReload"),
     ),
     "an answered request ends the apply": whenever(
       anyOf("does respondWithError", "done stage value=answered"),
@@ -57,8 +57,8 @@ test("whatever fails before the set is the tail is answered", () => {
   const answered = ['respondWithError {"id":7,"error":"ENOSPC"}'];
   assert.equal(heard(failed("stage")), answered);
   assert.equal(heard(done("stage", "operate"), failed("write")), answered);
-  assert.equal(heard(done("stage", "operate"), done("write"), failed("operate"), failed("owe")), answered);
-  assert.equal(heard(done("stage", "operate"), done("write"), failed("operate"), done("owe")), []);
+  assert.equal(heard(done("stage", "operate"), done("write"), failed("operate"), failed("requireReload")), answered);
+  assert.equal(heard(done("stage", "operate"), done("write"), failed("operate"), done("requireReload")), []);
 });
 
 test("what fails after the turning point is told before the reload that it makes necessary", () => {
@@ -68,7 +68,7 @@ test("what fails after the turning point is told before the reload that it makes
   const written = [done("stage", "operate"), done("write")];
   assert.equal(heard(...written, failed("operate")), told);
   assert.equal(heard(...written, done("operate", true), failed("commit")), told);
-  assert.equal(heard(...written, done("operate", false), done("owe")), []);
+  assert.equal(heard(...written, done("operate", false), done("requireReload")), []);
 });
 
 test.run();

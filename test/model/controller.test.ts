@@ -4,9 +4,9 @@ import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./h
 
 const restarted = (state: string) => ({ type: `xstate.after.componentRestart.controller.${state}.failed` });
 const pod = { id: "a", namespace: "d", name: "a", address: "a:5555", version: "3.4.7" };
-const refused = (dependsOnInputs: boolean) => ({
+const rejected = (dependsOnInputs: boolean) => ({
   type: "xstate.done.actor.trial",
-  output: { kind: "refused", reason: "HAProxyValidationFailed", message: "[ALERT] no", dependsOnInputs },
+  output: { kind: "rejected", reason: "HAProxyValidationFailed", message: "[ALERT] no", dependsOnInputs },
 });
 const accepted = {
   type: "xstate.done.actor.trial",
@@ -24,14 +24,14 @@ const key = ({
   generation,
   iteration,
   watches,
-  refusalDependsOnInputs,
+  rejectionDependsOnInputs,
   pods,
   podsSettled,
 }: Record<string, unknown>) => ({
   generation,
   iteration,
   watches,
-  refusalDependsOnInputs,
+  rejectionDependsOnInputs,
   pods: (pods as unknown[]).length,
   podsSettled,
 });
@@ -49,8 +49,8 @@ modelTests({
         { type: "HTTP.OFFERED" },
         { type: "RESOURCES.CHANGED", watch: "w1", alias: "things", count: 1, revision: 2 },
         accepted,
-        refused(true),
-        refused(false),
+        rejected(true),
+        rejected(false),
         failed("trial"),
         { type: "xstate.after.retrial.controller.configuration.stale" },
         { type: "xstate.after.trialRetry.controller.configuration.untried" },
@@ -88,10 +88,10 @@ modelTests({
       "emits ITERATION.ACCEPTED",
       "in configuration.accepted",
     ]),
-    "a rejected configuration leaves the active one alone": whenever(anyOf("done trial kind=refused", "failed trial"), [
-      "emits ITERATION.REFUSED",
-      not("stops reconciler"),
-    ]),
+    "a rejected configuration leaves the active one alone": whenever(
+      anyOf("done trial kind=rejected", "failed trial"),
+      ["emits ITERATION.REJECTED", not("stops reconciler")],
+    ),
     "a follower never deploys": whenever(
       anyOf("on TERM.ENDED", "in term.following"),
       ({ after }) => after.children.deployer === undefined,
@@ -110,11 +110,11 @@ modelTests({
   scenarios: {
     "a rejection that depends on watched objects is retried when they change": [
       [loaded, "configuration.trying", "starts trial version=v2"],
-      refused(true),
+      rejected(true),
       ["RESOURCES.CHANGED", "configuration.stale"],
       [2_000, "configuration.trying", "starts trial version=v2"],
-      refused(false),
-      ["RESOURCES.CHANGED", "configuration.refused"],
+      rejected(false),
+      ["RESOURCES.CHANGED", "configuration.rejected"],
     ],
     "the controller stops after the Lease is released": [
       ["CONTROLLER.STOPPING", "leadership.running"],

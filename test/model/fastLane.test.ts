@@ -12,7 +12,7 @@ modelTests({
   key: ({ isDue }) => isDue,
   events: [
     rendered,
-    ...["RENDER.FAILED", "PLAN.RELEASED", "PLAN.REFUSED", "POD.REVERTED"].map((type) => ({ type })),
+    ...["RENDER.FAILED", "PLAN.RELEASED", "PLAN.REJECTED", "POD.REVERTED"].map((type) => ({ type })),
     podFailed("configRejected"),
     podFailed("other"),
     expedited("partial"),
@@ -46,7 +46,7 @@ modelTests({
     "a render during a pass brings another": [rendered, 5, [rendered, "expediting"], [expedited(""), "waiting"]],
     "a failed render, a rejection and a revert each start a pass": [
       [podFailed("other"), "idle"],
-      ...[podFailed("configRejected"), "RENDER.FAILED", "PLAN.REFUSED", "POD.REVERTED"].flatMap((event) => [
+      ...[podFailed("configRejected"), "RENDER.FAILED", "PLAN.REJECTED", "POD.REVERTED"].flatMap((event) => [
         [event, "waiting"],
         5,
         [expedited(""), "idle"],

@@ -3,17 +3,17 @@ import { anyOf, done, failed, modelTests, not, whenever } from "./harness.ts";
 
 const valid = { isValid: true, tookMs: 0 };
 const invalid = { isValid: false, tookMs: 0 };
-const refused = { type: "PLAN.REFUSED", planId: "p" };
+const rejected = { type: "PLAN.REJECTED", planId: "p" };
 
 modelTests({
   machine: isolatorMachine,
   input: { hasRejections: () => true },
   variants: { rejections: {}, none: { input: { hasRejections: () => false } } },
-  key: ({ isSearchRequested, isRetryRequested, isSweepRequested, refused }) => [
+  key: ({ isSearchRequested, isRetryRequested, isSweepRequested, rejected }) => [
     isSearchRequested,
     isRetryRequested,
     isSweepRequested,
-    refused,
+    rejected,
   ],
   events: [
     ...[
@@ -25,7 +25,7 @@ modelTests({
       "HTTP.CHANGED",
       "ITERATION.ACCEPTED",
     ].map((type) => ({ type })),
-    refused,
+    rejected,
     { type: "POD.FAILED", cause: "configRejected" },
     { type: "POD.FAILED", cause: "other" },
     done("isolate", invalid),
@@ -37,7 +37,7 @@ modelTests({
   ],
   invariants: {
     "a failure preempts background work": whenever(
-      ["from work.background", anyOf("on RENDER.FAILED", "on GRAPH.FAILED", "on PLAN.REFUSED")],
+      ["from work.background", anyOf("on RENDER.FAILED", "on GRAPH.FAILED", "on PLAN.REJECTED")],
       "starts isolate",
     ),
     "no event interrupts a search": whenever(["on", "from work.searching"], not("stops isolate")),
@@ -45,11 +45,11 @@ modelTests({
   },
   scenarios: {
     "a successful search rolls forward": [
-      [refused, "work.searching", "starts isolate"],
+      [rejected, "work.searching", "starts isolate"],
       [done("isolate", valid), "work.background.retrying", "starts retry all=false"],
     ],
     "a failed search reverts the plan and is not repeated": [
-      refused,
+      rejected,
       [done("isolate", invalid), "work.backingOff", "emits PLAN.ABANDONED planId=p", "emits ISOLATION.FAILED"],
       [2_000, "work.background.idle"],
     ],

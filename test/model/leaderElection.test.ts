@@ -36,8 +36,8 @@ const key = (context: Record<string, unknown>) => ({
   attempt: Math.min(context["attempt"] as number, 2),
   lostTerms: Math.min(context["lostTerms"] as number, 2),
 });
-const configured = { type: "ELECTION.CONFIGURED", settings, judged: false };
-const joined = { type: "ELECTION.CONFIGURED", settings, judged: true };
+const configured = { type: "ELECTION.CONFIGURED", settings, isConfigChecked: false };
+const joined = { type: "ELECTION.CONFIGURED", settings, isConfigChecked: true };
 const taken = (version: string) => ({
   type: "xstate.done.actor.claim",
   output: { kind: "taken", lease: lease(version, "me", true), tookMs: 120 },
@@ -56,7 +56,7 @@ const accepted = {
   planId: "p",
   driftIntervalMs: 60_000,
 };
-const refused = { type: "ITERATION.REFUSED", version: "v", generation: 1, reason: "ConfigInvalid", message: "no" };
+const refused = { type: "ITERATION.REJECTED", version: "v", generation: 1, reason: "ConfigInvalid", message: "no" };
 const offered = { type: "LEASE.SEEN", lease: { ...lease("6", "other"), isYielding: true } };
 const takenUnready = done("claim", {
   kind: "taken",
@@ -176,7 +176,7 @@ modelTests({
       anyOf("failed claim", "failed renew", "failed watchLease", "after attemptLimit"),
     ),
     "a verdict on the configuration is remembered": whenever(
-      anyOf("on ITERATION.ACCEPTED", "on ITERATION.REFUSED"),
+      anyOf("on ITERATION.ACCEPTED", "on ITERATION.REJECTED"),
       ({ after }) => after.context.isConfigChecked,
     ),
     "new settings take effect": whenever(

@@ -59,7 +59,7 @@ modelTests({
         rendered("good"),
         { type: "RENDER.FAILED" },
         { type: "CHECK.STARTED", planId: "good" },
-        { type: "PLAN.UNPROVEN", planId: "good" },
+        { type: "CHECK.ERRORED", planId: "good" },
         { type: "PLAN.EXPEDITED", planId: "e1", seq: 1, isWhole: false },
         { type: "DEPLOYMENT.SCHEDULED", planId: "good" },
         { type: "DEPLOYMENT.COMPLETED", planId: "good", total: 1, succeeded: 1 },
@@ -88,8 +88,8 @@ modelTests({
     "a rejected plan is never the one to deploy": ({ after: { context } }) =>
       !context.renders.some(({ planId, verdict }) => planId === context.desired?.planId && verdict?.passed === false),
     "the queries see the gate that the diagram shows": exactlyWhen("in open", ({ after }) => after.context.isOpen),
-    "a rejection holds later plans": whenever(["emits PLAN.REFUSED", not("emits GATE.RECOVERED")], "in checkFirst"),
-    "a failed check is announced": whenever("on CHECK.COMPLETED passed=false", "emits PLAN.REFUSED"),
+    "a rejection holds later plans": whenever(["emits PLAN.REJECTED", not("emits GATE.RECOVERED")], "in checkFirst"),
+    "a failed check is announced": whenever("on CHECK.COMPLETED passed=false", "emits PLAN.REJECTED"),
     "recovery is announced": whenever(
       [({ before }) => before?.context.rejections > 0, "in open"],
       "emits GATE.RECOVERED",
@@ -104,7 +104,7 @@ modelTests({
         );
       },
     ),
-    "a check that could not run is no verdict": whenever("on PLAN.UNPROVEN", not("emits")),
+    "a check that could not run is no verdict": whenever("on CHECK.ERRORED", not("emits")),
   },
   scenarios: {
     "the first plan is checked before its release, later ones concurrently": [
@@ -129,10 +129,10 @@ modelTests({
       [rendered("p2"), "checkFirst", selects("p2", true)],
     ],
     "the second different rejection pins the gate until a plan passes": [
-      [rendered("bad"), "checkFirst", "emits PLAN.REFUSED", "emits GATE.HELD", selects("", true)],
+      [rendered("bad"), "checkFirst", "emits PLAN.REJECTED", "emits GATE.HELD", selects("", true)],
       [rendered("bad"), "checkFirst", selects("", true)],
-      [rendered("worse"), "checkFirst", "emits PLAN.REFUSED", "emits GATE.PINNED", selects("", true)],
-      [rendered("bad"), "checkFirst", "emits PLAN.REFUSED", selects("", true)],
+      [rendered("worse"), "checkFirst", "emits PLAN.REJECTED", "emits GATE.PINNED", selects("", true)],
+      [rendered("bad"), "checkFirst", "emits PLAN.REJECTED", selects("", true)],
       rendered("p1"),
       [
         checked("p1", true),
@@ -147,7 +147,7 @@ modelTests({
       rendered("good"),
       rendered("p1"),
       rendered("p2"),
-      [checked("p1", false), "checkFirst", "emits PLAN.REFUSED planId=p1", "emits GATE.HELD", selects("p2", true)],
+      [checked("p1", false), "checkFirst", "emits PLAN.REJECTED planId=p1", "emits GATE.HELD", selects("p2", true)],
     ],
     "an older plan that passes opens the gate for the candidate": [
       rendered("p1"),

@@ -25,7 +25,7 @@ const key = ({
   attempt,
   rereads,
   validated,
-  refused,
+  rejected,
 }: Record<string, unknown>) => ({
   wanted,
   verify,
@@ -36,7 +36,7 @@ const key = ({
   attempt: Math.min(attempt as number, 1),
   rereads,
   validated,
-  refused,
+  rejected,
 });
 const backoff = { type: "xstate.after.backoff.podApply.work.backingOff" };
 
@@ -152,7 +152,7 @@ modelTests({
     ),
     "only a rejected plan is reverted": whenever(
       "starts revert",
-      ({ after }) => after.context.known.applied === after.context.refused,
+      ({ after }) => after.context.known.applied === after.context.rejected,
     ),
   },
   scenarios: {

@@ -44,7 +44,7 @@ modelTests({
       "waits 10000",
       ({ after }) => after.context.attempt === 0,
     ]),
-    "an unpublishable plan is reported": exactlyWhen("emits PUBLICATION.REFUSED reason=TooLarge", [
+    "an unpublishable plan is reported": exactlyWhen("emits PUBLICATION.REJECTED reason=TooLarge", [
       "done publish",
       not("done publish problem=null"),
     ]),

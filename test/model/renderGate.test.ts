@@ -35,7 +35,7 @@ modelTests({
     ),
     "a check that could not run is announced and retried": whenever(
       ["failed check", anyOf("from checkFirst", ({ after }) => after.context.selected !== "")],
-      ["emits PLAN.UNPROVEN", "waits 5000"],
+      ["emits CHECK.ERRORED", "waits 5000"],
     ),
   },
   scenarios: {
@@ -63,7 +63,7 @@ modelTests({
     ],
     "a blocking check that could not run is repeated": [
       blocking("p1"),
-      [failed("check"), "checkFirst.retrying", "emits PLAN.UNPROVEN planId=p1"],
+      [failed("check"), "checkFirst.retrying", "emits CHECK.ERRORED planId=p1"],
       [5_000, "checkFirst.checking", ...started("p1")],
     ],
   },

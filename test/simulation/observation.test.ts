@@ -146,7 +146,7 @@ test("no content and no message is told: not of an object, not HAProxy's words",
   await world.advance(1_000);
   await looked(800);
   const text = page.frames.join("");
-  assert.match(text, "PLAN.REFUSED");
+  assert.match(text, "PLAN.REJECTED");
   assert.match(text, '"reason":"HAProxyValidationFailed"');
   assert.not.match(text, SECRET);
   assert.not.match(text, "[ALERT]");

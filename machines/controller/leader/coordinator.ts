@@ -10,13 +10,7 @@
  * renders never wait for discovery.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type {
-  ControllerEmitted,
-  CoordinatorEmitted,
-  PodsSettled,
-  ReconcilerEmitted,
-  TriggerReason,
-} from "../events.ts";
+import type { BusEventOf, CoordinatorEmitted, TriggerReason } from "../events.ts";
 
 export interface RenderRequest {
   readonly reasons: readonly TriggerReason[];
@@ -27,11 +21,6 @@ export type RenderReply =
   | ({ readonly kind: "failed" } & RenderFailure);
 
 type RenderFailure = Omit<Extract<CoordinatorEmitted, { type: "RENDER.FAILED" }>, "type">;
-
-export type CoordinatorEvent =
-  | ReconcilerEmitted
-  | Extract<ControllerEmitted, { type: "ITERATION.ACCEPTED" }>
-  | PodsSettled;
 
 export const coordinatorReads = ["RECONCILE.TRIGGERED", "ITERATION.ACCEPTED", "PODS.SETTLED"] as const;
 
@@ -45,8 +34,6 @@ interface CoordinatorContext extends CoordinatorInput {
   readonly current: readonly TriggerReason[];
   /** The reasons for the next render; empty if none is requested. */
   readonly pending: readonly TriggerReason[];
-  /** Number of triggers that were merged into another one's render. */
-  readonly coalesced: number;
 }
 
 const merge = (known: readonly TriggerReason[], reason: TriggerReason): readonly TriggerReason[] =>
@@ -55,7 +42,7 @@ const merge = (known: readonly TriggerReason[], reason: TriggerReason): readonly
 export const coordinatorMachine = setup({
   types: {
     context: {} as CoordinatorContext,
-    events: {} as CoordinatorEvent,
+    events: {} as BusEventOf<(typeof coordinatorReads)[number]>,
     input: {} as CoordinatorInput,
     emitted: {} as CoordinatorEmitted,
   },
@@ -68,7 +55,6 @@ export const coordinatorMachine = setup({
     /** Adds the reason to those of the next render, without duplicates. */
     queueRenderReason: assign(({ context }, params: { reason: TriggerReason }) => ({
       pending: merge(context.pending, params.reason),
-      coalesced: context.coalesced + (context.pending.length > 0 ? 1 : 0),
     })),
     markIterationReady: assign({ iterationReady: true }),
     markPodsSettled: assign({ podsSettled: true }),
@@ -87,7 +73,7 @@ export const coordinatorMachine = setup({
   },
 }).createMachine({
   id: "coordinator",
-  context: ({ input }) => ({ ...input, current: [], pending: [], coalesced: 0 }),
+  context: ({ input }) => ({ ...input, current: [], pending: [] }),
   initial: "waiting",
   on: {
     "RECONCILE.TRIGGERED": {

@@ -7,18 +7,14 @@
  * Emits: DRIFT.FIRED.
  */
 import { assign, emit, setup } from "xstate";
-import type { ControllerEmitted, DeployerEmitted, DriftMonitorEmitted } from "../events.ts";
-
-export type DriftMonitorEvent =
-  | Extract<DeployerEmitted, { type: "DEPLOYMENT.COMPLETED" }>
-  | Extract<ControllerEmitted, { type: "ITERATION.ACCEPTED" }>;
+import type { BusEventOf, DriftMonitorEmitted } from "../events.ts";
 
 export const driftMonitorReads = ["DEPLOYMENT.COMPLETED", "ITERATION.ACCEPTED"] as const;
 
 export const driftMonitorMachine = setup({
   types: {
     context: {} as { readonly intervalMs: number },
-    events: {} as DriftMonitorEvent,
+    events: {} as BusEventOf<(typeof driftMonitorReads)[number]>,
     /** `spec.dataplane.driftPreventionInterval` in ms; 0 = never. */
     input: {} as { readonly intervalMs: number },
     emitted: {} as DriftMonitorEmitted,

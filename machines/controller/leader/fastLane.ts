@@ -3,7 +3,7 @@
  * changes, on top of the plan that the pods run. A plan is the output of one render.
  *
  * Runs during a leadership term.
- * Reads: PLAN.RENDERED, RENDER.FAILED, PLAN.RELEASED, PLAN.REFUSED, POD.FAILED, POD.REVERTED.
+ * Reads: PLAN.RENDERED, RENDER.FAILED, PLAN.RELEASED, PLAN.REJECTED, POD.FAILED, POD.REVERTED.
  * Emits: PLAN.EXPEDITED.
  */
 import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
@@ -13,7 +13,7 @@ export const fastLaneReads = [
   "PLAN.RENDERED",
   "RENDER.FAILED",
   "PLAN.RELEASED",
-  "PLAN.REFUSED",
+  "PLAN.REJECTED",
   "POD.FAILED",
   "POD.REVERTED",
 ] as const;
@@ -71,7 +71,7 @@ export const fastLaneMachine = setup({
   on: {
     "PLAN.RENDERED": { actions: "requestExpedite" },
     "RENDER.FAILED": { actions: "requestExpedite" },
-    "PLAN.REFUSED": { actions: "requestExpedite" },
+    "PLAN.REJECTED": { actions: "requestExpedite" },
     "POD.FAILED": {
       guard: { type: "didHAProxyRejectConfig", params: ({ event }) => event },
       actions: "requestExpedite",

@@ -6,7 +6,7 @@
  * Runs during a leadership term. It has no timer and subscribes before the term's other components, so its state
  * already includes an event when they receive it. They read that state through plans/queries.ts.
  * Reads: the outcomes of renders, checks and deployments, and the pods (`planStoreReads`).
- * Emits: PLAN.RELEASED (may be deployed), PLAN.PASSED (agents may make it their rollback target), PLAN.REFUSED,
+ * Emits: PLAN.RELEASED (may be deployed), PLAN.PASSED (agents may make it their rollback target), PLAN.REJECTED,
  * CHECK.SELECTED, GATE.HELD (the first rejection in a row), GATE.PINNED (the second), GATE.RECOVERED.
  *
  * See docs/concepts/validation.md.
@@ -23,7 +23,7 @@ export const planStoreReads = [
   "PLAN.EXPEDITED",
   "CHECK.STARTED",
   "CHECK.COMPLETED",
-  "PLAN.UNPROVEN",
+  "CHECK.ERRORED",
   "DEPLOYMENT.SCHEDULED",
   "DEPLOYMENT.COMPLETED",
   "POD.APPLIED",
@@ -92,7 +92,7 @@ export const planStoreMachine = setup({
       if (context.rejections > 0 && context.rejection?.planId === planId) return;
       const message = findRender(context, planId)?.verdict?.message ?? "";
       enqueue.assign(updates.reject(context, planId, message));
-      enqueue.emit({ type: "PLAN.REFUSED", planId, iteration: candidateOf(context)?.iteration ?? 0, message });
+      enqueue.emit({ type: "PLAN.REJECTED", planId, iteration: candidateOf(context)?.iteration ?? 0, message });
       if (context.rejections < 2)
         enqueue.emit({ type: context.rejections === 0 ? "GATE.HELD" : "GATE.PINNED", planId });
     }),
@@ -134,7 +134,7 @@ export const planStoreMachine = setup({
     "RENDER.FAILED": { actions: "markRenderFailed" },
     "PLAN.EXPEDITED": { actions: { type: "markExpedited", params: fromEvent } },
     "CHECK.STARTED": { actions: { type: "markChecking", params: fromEvent } },
-    "PLAN.UNPROVEN": { actions: { type: "markCheckError", params: fromEvent } },
+    "CHECK.ERRORED": { actions: { type: "markCheckError", params: fromEvent } },
     "DEPLOYMENT.SCHEDULED": { actions: [{ type: "startDeployment", params: fromEvent }, "trackRollout"] },
     "DEPLOYMENT.COMPLETED": { actions: { type: "completeDeployment", params: fromEvent } },
     "POD.APPLIED": {

@@ -90,7 +90,7 @@ interface PodApplyContext extends PodApplyInput {
   /** The last plan that passed validation. It is promoted once it is the pod's applied plan. */
   readonly validated: string;
   /** The last plan that failed validation. The pod reverts it if it was applied without a reload. */
-  readonly refused: string;
+  readonly rejected: string;
   /** How long the last blob took to serialize and upload. */
   readonly lastBlobMs: number;
 }
@@ -152,7 +152,7 @@ export const podApplyMachine = setup({
     })),
     storeValidatedPlan: assign((_, params: { planId: string }) => ({ validated: params.planId })),
     storeRejectedPlan: assign(({ context }, params: { planId: string }) => ({
-      refused: params.planId,
+      rejected: params.planId,
       wanted: context.wanted === params.planId ? "" : context.wanted,
       isReportPending: context.wanted === params.planId ? false : context.isReportPending,
     })),
@@ -188,7 +188,7 @@ export const podApplyMachine = setup({
     reportFailed: sendParent(({ context }, { cause, message }: PodFailure) =>
       settled(context.pod, context.wanted, { outcome: "failed", cause, message }),
     ),
-    reportReverted: sendParent(({ context }) => settled(context.pod, context.refused, { outcome: "reverted" })),
+    reportReverted: sendParent(({ context }) => settled(context.pod, context.rejected, { outcome: "reverted" })),
     reportDeposed: sendParent(({ context }, params: { epoch: number }) => ({
       type: "POD.DEPOSED",
       pod: context.pod,
@@ -197,7 +197,7 @@ export const podApplyMachine = setup({
     markSentPlanReported: assign(({ context }) => ({ isReportPending: context.wanted !== context.inFlight })),
     markDesiredPlanReported: assign({ isReportPending: false }),
     storeUploadDuration: assign((_, { tookMs }: BlobReport) => ({ lastBlobMs: tookMs })),
-    clearRejectedPlan: assign({ refused: "" }),
+    clearRejectedPlan: assign({ rejected: "" }),
     storeLastGoodPlan: assign(({ context: { known } }, { reply }: { reply: ApplyReply }) => ({
       known: known === undefined || reply.kind !== "applied" ? known : { ...known, lastGood: reply.known.lastGood },
     })),
@@ -207,8 +207,8 @@ export const podApplyMachine = setup({
     /**
      * The pod applied the rejected plan without a reload. A successful reload would have made it the last good plan.
      */
-    hasAppliedRejectedPlanWithoutReload: ({ context: { known, refused } }) =>
-      refused !== "" && known !== undefined && known.applied === refused && known.lastGood !== refused,
+    hasAppliedRejectedPlanWithoutReload: ({ context: { known, rejected } }) =>
+      rejected !== "" && known !== undefined && known.applied === rejected && known.lastGood !== rejected,
     hasNoDesiredPlan: ({ context }) => context.wanted === "",
     isUpToDate: ({ context }) => context.form === "delta" && context.known?.applied === context.wanted,
     isAppliedPlanValidatedButNotLastGood: ({ context: { known, validated } }) =>
@@ -243,7 +243,7 @@ export const podApplyMachine = setup({
     attempt: 0,
     rereads: 0,
     validated: "",
-    refused: "",
+    rejected: "",
     lastBlobMs: 0,
   }),
   type: "parallel",
@@ -354,7 +354,7 @@ export const podApplyMachine = setup({
           invoke: {
             id: "revert",
             src: "revert",
-            input: ({ context }) => ({ pod: context.pod, planId: context.refused }),
+            input: ({ context }) => ({ pod: context.pod, planId: context.rejected }),
             onDone: {
               target: "deciding",
               actions: [

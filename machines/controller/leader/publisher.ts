@@ -4,7 +4,7 @@
  *
  * Runs during a leadership term.
  * Reads: every event that may change the published objects (`publisherReads`).
- * Emits: PUBLICATION.WRITTEN, PUBLICATION.REFUSED (the plan cannot be published, and a retry would not help),
+ * Emits: PUBLICATION.WRITTEN, PUBLICATION.REJECTED (the plan cannot be published, and a retry would not help),
  * PUBLICATION.FAILED (will be retried), PUBLICATION.RECOVERED (the objects are up to date again after a failure).
  *
  * Publishing is debounced so that it does not compete with deployments. It starts `settle` after the last event, at
@@ -27,8 +27,8 @@ export interface PublicationReport {
 export const publisherReads = [
   "PLAN.RENDERED",
   "PLAN.PASSED",
-  "PLAN.REFUSED",
-  "PLAN.UNPROVEN",
+  "PLAN.REJECTED",
+  "CHECK.ERRORED",
   "GATE.PINNED",
   "POD.APPLIED",
   "POD.FAILED",
@@ -81,8 +81,8 @@ export const publisherMachine = setup({
       writes,
       tookMs,
     })),
-    announceRefused: emit((_, params: { report: PublicationReport }) => ({
-      type: "PUBLICATION.REFUSED",
+    announceRejected: emit((_, params: { report: PublicationReport }) => ({
+      type: "PUBLICATION.REJECTED",
       reason: params.report.problem?.reason ?? "",
       message: params.report.problem?.message ?? "",
     })),
@@ -143,7 +143,7 @@ export const publisherMachine = setup({
           {
             guard: { type: "isPlanUnpublishable", params: report },
             target: "resting",
-            actions: ["resetAttempts", { type: "announceRefused", params: report }],
+            actions: ["resetAttempts", { type: "announceRejected", params: report }],
           },
           { target: "resting", actions: ["resetAttempts", { type: "announceWritten", params: report }] },
         ],

@@ -6,7 +6,7 @@
  *
  * Runs during a leadership term.
  * Reads: CHECK.SELECTED.
- * Emits: CHECK.STARTED, CHECK.COMPLETED, PLAN.UNPROVEN (the check could not run).
+ * Emits: CHECK.STARTED, CHECK.COMPLETED, CHECK.ERRORED (the check could not run).
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, CheckSelection, RenderGateEmitted, Verdict } from "../events.ts";
@@ -75,7 +75,7 @@ export const renderGateMachine = setup({
       message,
     })),
     announceCheckError: emit(({ context }, { message }: { message: string }) => ({
-      type: "PLAN.UNPROVEN",
+      type: "CHECK.ERRORED",
       planId: context.checking,
       message,
     })),

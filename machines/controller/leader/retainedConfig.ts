@@ -2,7 +2,7 @@
  * While the controller has no valid render, gives the last accepted configuration to pods that have none.
  *
  * Runs during a leadership term.
- * Reads: CONFIG.INVALID, CONFIG.HELD, ITERATION.REFUSED, RENDER.FAILED, PLAN.REFUSED.
+ * Reads: CONFIG.INVALID, CONFIG.HELD, ITERATION.REJECTED, RENDER.FAILED, PLAN.REJECTED.
  * Emits: RETAINED.CHANGED.
  *
  * It polls for such pods, because the watch of the pods belongs to a configuration, which may have failed to load.
@@ -13,9 +13,9 @@ import type { BusEventOf, RetainedConfigEmitted } from "../events.ts";
 export const retainedConfigReads = [
   "CONFIG.INVALID",
   "CONFIG.HELD",
-  "ITERATION.REFUSED",
+  "ITERATION.REJECTED",
   "RENDER.FAILED",
-  "PLAN.REFUSED",
+  "PLAN.REJECTED",
 ] as const;
 
 export interface RetainedConfigInput {
@@ -54,9 +54,9 @@ export const retainedConfigMachine = setup({
       on: {
         "CONFIG.INVALID": "waiting",
         "CONFIG.HELD": "waiting",
-        "ITERATION.REFUSED": "waiting",
+        "ITERATION.REJECTED": "waiting",
         "RENDER.FAILED": "waiting",
-        "PLAN.REFUSED": "waiting",
+        "PLAN.REJECTED": "waiting",
       },
     },
     waiting: {

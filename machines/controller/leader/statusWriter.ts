@@ -14,12 +14,12 @@ export const statusWriterReads = [
   "CONFIG.HELD",
   "CONFIG.INVALID",
   "ITERATION.ACCEPTED",
-  "ITERATION.REFUSED",
+  "ITERATION.REJECTED",
   "PLAN.RENDERED",
   "RENDER.FAILED",
   "ISOLATION.FAILED",
   "PLAN.PASSED",
-  "PLAN.REFUSED",
+  "PLAN.REJECTED",
 ] as const;
 
 export interface StatusWriterInput {
@@ -58,12 +58,12 @@ export const statusWriterMachine = setup({
         "CONFIG.HELD": "looking",
         "CONFIG.INVALID": "looking",
         "ITERATION.ACCEPTED": "looking",
-        "ITERATION.REFUSED": "looking",
+        "ITERATION.REJECTED": "looking",
         "PLAN.RENDERED": "looking",
         "RENDER.FAILED": "looking",
         "ISOLATION.FAILED": "looking",
         "PLAN.PASSED": "looking",
-        "PLAN.REFUSED": "looking",
+        "PLAN.REJECTED": "looking",
       },
     },
     writing: {

@@ -51,7 +51,7 @@ export class IterationManager {
     }
     this.#dropTried();
     this.#tried = iteration === undefined ? undefined : { iteration, accepted: reply.kind === "accepted" };
-    const failedAtStartup = this.#serving === undefined && reply.kind === "refused" && reply.reason === "TestsFailed";
+    const failedAtStartup = this.#serving === undefined && reply.kind === "rejected" && reply.reason === "TestsFailed";
     return failedAtStartup ? { ...reply, reason: "LoadGateFailed" } : reply;
   }
 

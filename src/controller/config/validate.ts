@@ -1,6 +1,6 @@
 /** Validates a new configuration while the active one keeps serving. */
 import type { TrialReply } from "../../../machines/controller/controller.ts";
-import type { RefusalReason } from "../../../machines/controller/events.ts";
+import type { RejectionReason } from "../../../machines/controller/events.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
 import { type AcceptedContent, mentionsFetch } from "../http/accepted-content.ts";
 import { type FirstRender, type FirstRenderOptions, renderFirst } from "../isolation/first-render.ts";
@@ -17,8 +17,8 @@ export interface Validation {
   readonly iteration: Iteration | undefined;
 }
 
-const rejected = (reason: RefusalReason, message: string, dependsOnInputs: boolean): TrialReply => ({
-  kind: "refused",
+const rejected = (reason: RejectionReason, message: string, dependsOnInputs: boolean): TrialReply => ({
+  kind: "rejected",
   reason,
   message,
   dependsOnInputs,

@@ -136,7 +136,7 @@ export class WatchPool {
 }
 
 /** Whether the error lasts until the user fixes permissions, CRDs or selectors. Other errors are transient. */
-function isRefusal(error: Error): boolean {
+function isRejection(error: Error): boolean {
   return [400, 403, 404, 422].includes((error as { status?: number }).status ?? 0);
 }
 
@@ -222,7 +222,7 @@ function openWatch(
         next: (signal) => {
           if (signal.type === "FAULT") {
             fault = signal.error;
-            send({ type: "STREAM.FAULTED", message: signal.error.message, refused: isRefusal(signal.error) });
+            send({ type: "STREAM.FAULTED", message: signal.error.message, isRejected: isRejection(signal.error) });
             for (const listener of listeners) listener(signal.error);
             return;
           }

@@ -17,14 +17,14 @@ export function agentReasons(
   plan: RenderPlan | undefined,
 ): readonly ReloadReason[] {
   const at = results.findIndex((op) => !op.ok);
-  const refused = results[at];
-  if (refused !== undefined) {
-    const op = ops[at]?.kind === refused.kind ? ops[at] : undefined;
+  const failed = results[at];
+  if (failed !== undefined) {
+    const op = ops[at]?.kind === failed.kind ? ops[at] : undefined;
     return [
       reloadReason(
         "operation-refused",
-        `the runtime operation ${refused.kind} failed: ${refused.output}`,
-        op === undefined ? { field: refused.kind } : { ...subjectOf(op, plan), field: refused.kind },
+        `the runtime operation ${failed.kind} failed: ${failed.output}`,
+        op === undefined ? { field: failed.kind } : { ...subjectOf(op, plan), field: failed.kind },
       ),
     ];
   }

@@ -109,8 +109,8 @@ export function retainedConfigFeature(services: ControllerServices): Feature {
     return results.filter((result) => result.status === "fulfilled" && result.value).length;
   };
   const isNeeded = (): boolean => {
-    const { config, render, refusal } = faultReporter.conditionState;
-    return iterations.serving === undefined ? config?.status === "False" : render !== "" || refusal !== "";
+    const { config, render, rejection } = faultReporter.conditionState;
+    return iterations.serving === undefined ? config?.status === "False" : render !== "" || rejection !== "";
   };
   const machine = retainedConfigMachine.provide({ actors: { restore: fromPromise(({ signal }) => restore(signal)) } });
   return { components: [component("term", onBus(machine, retainedConfigReads, bus, actors), () => ({ isNeeded }))] };

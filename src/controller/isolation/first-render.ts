@@ -2,7 +2,7 @@
  * The first render of a configuration, which has to tell a bad configuration from bad objects. An object is quarantined
  * while its newest revision is kept out of renders because it breaks the configuration.
  */
-import type { RefusalReason } from "../../../machines/controller/events.ts";
+import type { RejectionReason } from "../../../machines/controller/events.ts";
 import { annotateAlerts } from "../../plan/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
@@ -12,7 +12,9 @@ import type { Rejection } from "./attribution.ts";
 import { findObject } from "./inputs.ts";
 import type { QuarantineRecord } from "./records.ts";
 
-export type FirstRender = { readonly plan: RenderPlan } | { readonly reason: RefusalReason; readonly message: string };
+export type FirstRender =
+  | { readonly plan: RenderPlan }
+  | { readonly reason: RejectionReason; readonly message: string };
 
 export interface FirstRenderOptions {
   readonly inputs: AcceptedInputs;

@@ -204,7 +204,7 @@ export function followElectionSettings(source: ConfigSource, ports: ControllerPo
     bus.publish({
       type: "ELECTION.CONFIGURED",
       settings: electionSettings(spec, ports.leaseTimes),
-      judged: event.type !== "CONFIG.LOADED",
+      isConfigChecked: event.type !== "CONFIG.LOADED",
     });
   });
 }

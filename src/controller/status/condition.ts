@@ -22,10 +22,10 @@ export interface ConditionState {
   /** Set while a validator caused the render error, and the configuration has not been blamed for it. */
   readonly renderCause?: BusEventOf<"RENDER.FAILED">["cause"];
   /** HAProxy's error if it rejected the newest render; otherwise "". */
-  readonly refusal: string;
+  readonly rejection: string;
 }
 
-export const INITIAL_CONDITION_STATE: ConditionState = { generation: 0, config: undefined, render: "", refusal: "" };
+export const INITIAL_CONDITION_STATE: ConditionState = { generation: 0, config: undefined, render: "", rejection: "" };
 
 /** CRD limit of `validationMessage` and of a condition's message, in characters. */
 const MAX_MESSAGE = 32_768;
@@ -46,10 +46,10 @@ export function noteEvent(state: ConditionState, event: BusEvent): ConditionStat
       return failed(event.generation, "ConfigInvalid", event.message);
     case "CONFIG.HELD":
       return failed(event.generation, "ConfigInvalid", `Holding the last-good configuration: ${event.message}`);
-    case "ITERATION.REFUSED":
+    case "ITERATION.REJECTED":
       return failed(event.generation, event.reason === "TestsFailed" ? "ConfigInvalid" : event.reason, event.message);
     case "ITERATION.ACCEPTED":
-      return { generation: event.generation, config: PASSED, render: "", refusal: "" };
+      return { generation: event.generation, config: PASSED, render: "", rejection: "" };
     case "RENDER.FAILED": {
       // Keep blaming the configuration if a validator's rejection was already attributed to it. Every later render
       // repeats that rejection.
@@ -61,10 +61,10 @@ export function noteEvent(state: ConditionState, event: BusEvent): ConditionStat
       return state.renderCause === "validatorRejected" ? { ...state, renderCause: undefined } : state;
     case "PLAN.RENDERED":
       return state.render === "" ? state : { ...state, render: "" };
-    case "PLAN.REFUSED":
-      return { ...state, refusal: event.message };
+    case "PLAN.REJECTED":
+      return { ...state, rejection: event.message };
     case "PLAN.PASSED":
-      return state.refusal === "" ? state : { ...state, refusal: "" };
+      return state.rejection === "" ? state : { ...state, rejection: "" };
     default:
       return state;
   }
@@ -75,7 +75,7 @@ export function verdictOf(state: ConditionState): Verdict | undefined {
   if (state.config?.status !== "True") return state.config;
   if (state.render !== "" && state.renderCause === undefined)
     return { status: "False", reason: "ConfigInvalid", message: state.render };
-  if (state.refusal !== "") return { status: "False", reason: "HAProxyValidationFailed", message: state.refusal };
+  if (state.rejection !== "") return { status: "False", reason: "HAProxyValidationFailed", message: state.rejection };
   if (state.render !== "" && state.renderCause === "validatorUnavailable")
     return { ...PASSED, message: `${PASSED.message}, but changes wait for a validator that is down: ${state.render}` };
   return state.config;

@@ -110,7 +110,7 @@ export class FaultReporter {
         return this.#config("ConfigHeld", "ValidationFailed", event.message);
       case "CONFIG.MISSING":
         return faults.state("config", [{ object: config, reason: "ConfigMissing", message: MISSING }]);
-      case "ITERATION.REFUSED":
+      case "ITERATION.REJECTED":
         return this.#config(event.reason, "ValidationFailed", event.message);
       case "ITERATION.ACCEPTED": {
         faults.state("config", []);
@@ -137,18 +137,18 @@ export class FaultReporter {
         this.counters.renders += 1;
         faults.state("render", []);
         return this.eventQueue.state("render", []);
-      case "PLAN.REFUSED":
+      case "PLAN.REJECTED":
         faults.state("gate", [{ object: config, reason: "HAProxyValidationFailed", message: event.message }]);
         return this.eventQueue.state("gate", [this.#warning("RenderRefusedByHAProxy", event.message)]);
       case "PLAN.PASSED":
-        faults.state("unproven", []);
+        faults.state("checkError", []);
         faults.state("gate", []);
         return this.eventQueue.state("gate", [], "RenderAcceptedByHAProxy");
-      case "PLAN.UNPROVEN":
-        return faults.state("unproven", [{ object: "renderGate", reason: "Unproven", message: event.message }]);
+      case "CHECK.ERRORED":
+        return faults.state("checkError", [{ object: "renderGate", reason: "Unproven", message: event.message }]);
       case "WATCH.FAULTED":
         this.#faultedWatches.add(event.watch);
-        if (event.refused) {
+        if (event.isRejected) {
           const message = `watchedResources.${event.alias}: ${event.message}`;
           this.eventQueue.state(`watch:${event.watch}`, [this.#warning("WatchFailed", message)]);
         }
@@ -227,7 +227,7 @@ export class FaultReporter {
         if (PERSISTENT_FAILURES.has(event.reason))
           this.eventQueue.state("publication", [this.#warning("PublishFailed", event.message)], "Published");
         return;
-      case "PUBLICATION.REFUSED":
+      case "PUBLICATION.REJECTED":
         faults.state("publication", []);
         faults.state("unpublishable", [{ object: config, reason: "Unpublishable", message: event.message }]);
         this.eventQueue.state("publication", [], "Published");

@@ -61,7 +61,7 @@ export class Commentator {
           "Configuration accepted",
         );
         break;
-      case "ITERATION.REFUSED":
+      case "ITERATION.REJECTED":
         log.warn(
           { event: "config.rejected", ...id, generation: event.generation, reason: event.reason },
           "Configuration rejected; pods keep the previous one",
@@ -89,7 +89,7 @@ export class Commentator {
             "Published",
           );
         break;
-      case "PUBLICATION.REFUSED":
+      case "PUBLICATION.REJECTED":
         log.warn(
           { event: "publish.rejected", ...id, reason: event.reason, message: event.message },
           "The deployed configuration cannot be published",

@@ -114,10 +114,10 @@ export class Correlator {
       case "DEPLOYMENT.COMPLETED":
         return this.#byDeployment.get(event.deployment);
       case "PLAN.PASSED":
-      case "PLAN.REFUSED":
+      case "PLAN.REJECTED":
       case "CHECK.STARTED":
       case "CHECK.COMPLETED":
-      case "PLAN.UNPROVEN":
+      case "CHECK.ERRORED":
       case "GATE.HELD":
       case "GATE.PINNED":
       case "GATE.RECOVERED":
@@ -130,7 +130,7 @@ export class Correlator {
         // the pods yet.
         return this.#byDeployedPlan.get(event.planId) ?? this.#byPlan.get(event.planId);
       case "ITERATION.ACCEPTED":
-      case "ITERATION.REFUSED":
+      case "ITERATION.REJECTED":
         return this.#config;
       default:
         return undefined;

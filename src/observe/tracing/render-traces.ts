@@ -193,11 +193,11 @@ export class RenderTraces {
           this.#end(trace);
         });
       case "PLAN.PASSED":
-      case "PLAN.REFUSED":
+      case "PLAN.REJECTED":
         return this.#change(id, (trace, atMs) => {
           trace.judgedMs ??= atMs;
           trace.passed = event.type === "PLAN.PASSED";
-          if (event.type !== "PLAN.REFUSED") return;
+          if (event.type !== "PLAN.REJECTED") return;
           trace.state = "refused by HAProxy";
           this.#end(trace);
         });

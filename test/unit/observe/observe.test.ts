@@ -26,6 +26,19 @@ test("a fault keeps its start time while it lasts, and ends when its source no l
   assert.equal(changes, ["Thing a Bad began", "Thing a Bad began", "Thing b Refused began", "Thing a Bad ended"]);
 });
 
+test("the history shows renamed events and fields under their released names", () => {
+  const history = new EventHistory();
+  history.add(1, { type: "PLAN.REJECTED" });
+  history.add(2, { type: "WATCH.FAULTED", isRejected: true });
+  assert.equal(
+    history.last(2).map(({ type, refused }) => [type, refused]),
+    [
+      ["WATCH.FAULTED", true],
+      ["PLAN.REFUSED", undefined],
+    ],
+  );
+});
+
 test("the history gives the newest events first and forgets the oldest", () => {
   const history = new EventHistory(3);
   for (let number = 1; number <= 5; number += 1) {

@@ -519,7 +519,7 @@ test("what pods say is not told while HAProxy judges a render", async () => {
   it.store.render(next.id);
   it.desk.note({ type: "POD.APPLIED", pod: "u1@c1", planId: next.id, mode: "runtime" });
   assert.is(it.desk.differs(), false);
-  it.store.send("PLAN.UNPROVEN", { planId: next.id, message: "no HAProxy" });
+  it.store.send("CHECK.ERRORED", { planId: next.id, message: "no HAProxy" });
   assert.is(it.desk.differs(), true, "the verdict does not come");
 });
 

@@ -171,7 +171,7 @@ function line({ at, type, source, id, fields }) {
 
 /** @param {string} type */
 function family(type) {
-  if (/FAILED|FAULTED|REFUSED|INVALID|HELD|PINNED|UNREACHABLE|DEPOSED|MISSING|UNPROVEN|REVERTED/.test(type))
+  if (/FAILED|FAULTED|REJECTED|INVALID|HELD|PINNED|UNREACHABLE|DEPOSED|MISSING|ERRORED|REVERTED/.test(type))
     return "bad";
   if (/APPLIED|PASSED|COMPLETED|RECOVERED|ACCEPTED/.test(type)) return "good";
   return "";

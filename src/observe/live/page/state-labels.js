@@ -13,7 +13,7 @@ const BY_PATH = /** @type {Record<string, string>} */ ({
   "configLoader.following.waiting": "loading",
   "controller.configuration.accepted": "",
   "controller.configuration.trying": "validating",
-  "controller.configuration.refused": "edit rejected",
+  "controller.configuration.rejected": "edit rejected",
   "controller.configuration.stale": "retrying an edit",
   "controller.configuration.untried": "retrying an edit",
   "controller.configuration.waiting": "",

@@ -44,7 +44,7 @@ test("an accepted configuration is True, and the same status again causes no wri
 
 test("a rejected configuration is False with HAProxy's message, and keeps its transition time", () => {
   const refused: BusEvent = {
-    type: "ITERATION.REFUSED",
+    type: "ITERATION.REJECTED",
     version: "v",
     generation: 4,
     reason: "HAProxyValidationFailed",
@@ -73,7 +73,7 @@ test("failed or rejected renders appear in the condition while they last", () =>
   const refused = noteEvent(
     noteEvent(failed, { type: "PLAN.RENDERED", planId: "q", seq: 2, iteration: 1, reasons: [] }),
     {
-      type: "PLAN.REFUSED",
+      type: "PLAN.REJECTED",
       planId: "q",
       iteration: 1,
       message: "[ALERT] q",

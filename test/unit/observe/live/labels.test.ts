@@ -26,7 +26,7 @@ test("components describe their states in an operator's terms", () => {
   const serving = ["features.running", "serving.iteration", "term.leading"];
   for (const [machine, actors, label] of [
     ["controller", [[...serving, "configuration.accepted"]], "serving"],
-    ["controller", [["configuration.refused", ...serving]], "edit rejected, serving"],
+    ["controller", [["configuration.rejected", ...serving]], "edit rejected, serving"],
     ["admission", [["serving.queue.idle", "serving.isolation.idle"]], "idle"],
     ["admission", [["serving.queue.reviewing", "serving.isolation.idle"]], "reviewing"],
     ["watcher", [["live.quiet"], ["live.refractory.dirty"], ["broken"]], "2 watching, 1 failed"],

@@ -103,9 +103,9 @@ test("what was overtaken, what changed nothing and what was refused end as that,
   schedule(1_020, "c3", "p3", 3);
   complete(1_030, "c3", "p3", 3);
   render(1_040, "c4", "p3", 4);
-  at(1_050, "c3", { type: "PLAN.REFUSED", planId: "p3", iteration: 1, message: "no" });
+  at(1_050, "c3", { type: "PLAN.REJECTED", planId: "p3", iteration: 1, message: "no" });
   render(1_060, "c5", "p5", 5);
-  at(1_070, "c5", { type: "PLAN.REFUSED", planId: "p5", iteration: 1, message: "no" });
+  at(1_070, "c5", { type: "PLAN.REJECTED", planId: "p5", iteration: 1, message: "no" });
   assert.equal(
     ended.map(({ id, state }) => `${id} ${state}`),
     [
@@ -161,7 +161,7 @@ test("a life is one log line: constant message, durations by key, no message of 
   schedule(1_006, "c1", "p1".repeat(10), 1);
   complete(1_013, "c1", "p1".repeat(10), 1);
   render(1_100, "c2", "p2", 2);
-  at(1_110, "c2", { type: "PLAN.REFUSED", planId: "p2", iteration: 1, message: "secret words" });
+  at(1_110, "c2", { type: "PLAN.REJECTED", planId: "p2", iteration: 1, message: "secret words" });
   const lines: [string, Record<string, unknown>, string][] = [];
   const keep =
     (level: string) =>
