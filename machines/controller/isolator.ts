@@ -37,14 +37,13 @@ export interface IsolationReport {
 
 export interface IsolatorInput {
   readonly hasRejections: () => boolean;
+  readonly plansToRevert: () => readonly string[];
 }
 
 interface IsolatorContext extends IsolatorInput {
   readonly isSearchRequested: boolean;
   readonly isRetryRequested: boolean;
   readonly isSweepRequested: boolean;
-  /** Ids of the rejected plans (render outputs) that pods may still run. */
-  readonly rejected: readonly string[];
   readonly tookMs: number;
 }
 
@@ -75,15 +74,8 @@ export const isolatorMachine = setup({
     clearSearchRequest: assign({ isSearchRequested: false }),
     clearRetryRequest: assign({ isRetryRequested: false }),
     clearSweepAndRetryRequests: assign({ isSweepRequested: false, isRetryRequested: false }),
-    // Keep at most two. Only the first can have been deployed, because after a rejection each plan must pass its check
-    // first.
-    storeRejectedPlan: assign(({ context }, { planId }: { planId: string }) => ({
-      rejected: [...new Set([...context.rejected, planId])].slice(0, 2),
-    })),
-    clearRejectedPlans: assign({ rejected: [] }),
     requestRevertOfRejectedPlans: enqueueActions(({ context, enqueue }) => {
-      for (const planId of context.rejected) enqueue.emit({ type: "PLAN.ABANDONED", planId });
-      enqueue.assign({ rejected: [] });
+      for (const planId of context.plansToRevert()) enqueue.emit({ type: "PLAN.ABANDONED", planId });
     }),
     announceFailure: emit({ type: "ISOLATION.FAILED" }),
     storeDuration: assign((_, { tookMs }: IsolationReport) => ({ tookMs })),
@@ -110,14 +102,13 @@ export const isolatorMachine = setup({
     isSearchRequested: false,
     isRetryRequested: false,
     isSweepRequested: false,
-    rejected: [],
     tookMs: 0,
   }),
   type: "parallel",
   on: {
     "RENDER.FAILED": { actions: "requestSearch" },
     "GRAPH.FAILED": { actions: "requestSearch" },
-    "PLAN.REJECTED": { actions: ["requestSearch", { type: "storeRejectedPlan", params: ({ event }) => event }] },
+    "PLAN.REJECTED": { actions: "requestSearch" },
     // A pod's reload can reject a plan long before the controller's next `haproxy -c` does.
     "POD.FAILED": { guard: { type: "didHAProxyRejectConfig", params: ({ event }) => event }, actions: "requestSearch" },
     "PLAN.RENDERED": { guard: "hasQuarantinedObjects", actions: "requestRetry" },
@@ -174,7 +165,7 @@ export const isolatorMachine = setup({
               {
                 guard: { type: "doesRenderPassAfterIsolation", params: ({ event }) => event.output },
                 target: "background",
-                actions: ["clearRejectedPlans", "requestRetry"],
+                actions: "requestRetry",
               },
               { target: "backingOff", actions: [noteDuration, "requestRevertOfRejectedPlans", "announceFailure"] },
             ],

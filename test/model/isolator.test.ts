@@ -7,13 +7,12 @@ const rejected = { type: "PLAN.REJECTED", planId: "p" };
 
 modelTests({
   machine: isolatorMachine,
-  input: { hasRejections: () => true },
-  variants: { rejections: {}, none: { input: { hasRejections: () => false } } },
-  key: ({ isSearchRequested, isRetryRequested, isSweepRequested, rejected }) => [
+  input: { hasRejections: () => true, plansToRevert: () => ["p"] },
+  variants: { rejections: {}, none: { input: { hasRejections: () => false, plansToRevert: () => [] } } },
+  key: ({ isSearchRequested, isRetryRequested, isSweepRequested }) => [
     isSearchRequested,
     isRetryRequested,
     isSweepRequested,
-    rejected,
   ],
   events: [
     ...[
@@ -55,7 +54,7 @@ modelTests({
     ],
     "a search that could not run is repeated": [
       "RENDER.FAILED",
-      [failed("isolate"), "work.backingOff", "does logError"],
+      [failed("isolate"), "work.backingOff", "does logError", "emits PLAN.ABANDONED"],
       [2_000, "work.searching", "starts isolate"],
     ],
     "a change brings one sweep": [

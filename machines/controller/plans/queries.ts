@@ -44,6 +44,12 @@ export const isConverged = ({ deployment, desired }: PlanState): boolean =>
 export const fastLaneBase = ({ validated, loaded, released }: PlanState): Render | undefined =>
   newer(newer(validated, loaded), released);
 
+/** The rejected plans that pods have or may be receiving. */
+export function plansToRevert(state: PlanState): string[] {
+  const sent = new Set([...state.scheduled, ...state.pods.values().map(({ applied }) => applied)]);
+  return [...sent].filter((planId) => isRejected(findRender(state, planId)));
+}
+
 /** The plans that the cache must keep. */
 export function plansInUse(state: PlanState): string[] {
   const plans = [candidateOf(state), state.validated, state.loaded, state.released, state.desired];

@@ -5,6 +5,7 @@
 import { fromPromise } from "xstate";
 import { isolatorMachine, isolatorReads } from "../../../machines/controller/isolator.ts";
 import type { IsolationReport } from "../../../machines/controller/isolator.ts";
+import { plansToRevert } from "../../../machines/controller/plans/queries.ts";
 import { onBus } from "../runtime/component.ts";
 import { component } from "../runtime/feature.ts";
 import type { Feature } from "../runtime/feature.ts";
@@ -103,6 +104,7 @@ export function isolatorFeature(services: ControllerServices): Feature {
     components: [
       component("process", onBus(machine, isolatorReads, bus, actors, { deferred: isolatorReads }), () => ({
         hasRejections,
+        plansToRevert: () => plansToRevert(planState()),
       })),
     ],
     variables: { inputRejections: () => iterations.serving?.inputs.quarantine.list().map(describe) ?? [] },

@@ -96,6 +96,17 @@ test("a rejected plan is withdrawn, and stays so when it is rendered or applied 
   assert.equal(it.lagging(), []);
 });
 
+test("only rejected plans that were sent to pods are reverted", () => {
+  const it = settled();
+  it.render("bad");
+  it.deploy("bad");
+  assert.equal(queries.plansToRevert(it.state()), []);
+  it.check("bad", false);
+  it.render("held");
+  it.check("held", false);
+  assert.equal(queries.plansToRevert(it.state()), ["bad"]);
+});
+
 test("the gate is holding after one rejection and pinned after two different ones", () => {
   const it = settled();
   const gates = ["bad", "bad", "worse", "good"].map((planId) => {
