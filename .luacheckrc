@@ -1,6 +1,6 @@
 std = "lua54"
 -- tools/lint/libraries.ts checks the width.
 max_line_length = false
-read_globals = { "core", "filter", "Map", "Regex" }
+read_globals = { "act", "core", "filter", "Map", "Regex" }
 globals = { "Routes" }
 self = false

@@ -185,7 +185,7 @@ trafficSuite(
     both("a cookie keeps a client on one pod", async (get) => {
       const { outcome, headers } = await get("sticky");
       const [cookie] = headers["set-cookie"];
-      assert.match(cookie, /^pod=\w+; path=\/; HttpOnly; Secure; Max-Age=60; SameSite=None$/);
+      assert.match(cookie, /^pod=\w+; Path=\/; HttpOnly; Secure; Max-Age=60; SameSite=None$/);
       assert.equal(await distinct(4, () => get("sticky", { headers: { cookie: cookie.split(";")[0] } })), [outcome]);
       assert.equal(await distinct(4, () => get("by-name", { headers: { cookie: "pod=sick" } })), ["sick"]);
     });

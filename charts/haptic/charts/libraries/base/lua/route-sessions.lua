@@ -1,17 +1,82 @@
--- Session persistence. The client holds all state, so every HAProxy pod gives the same answer.
+-- Sticky sessions. The client holds all state, so every HAProxy pod gives the same answer.
 --
--- A token is "START CHOICE POD", encrypted with AES-GCM under the route's key. A client can therefore neither extend
--- a session nor pick a pod, and no other route accepts the token. Routes may use the same cookie or header, so its
--- value is a list of tokens, separated by dots.
+-- HAProxy's cookie persistence selects the pod, through a cookie that exists only inside the proxy: the request names
+-- the session's pod in it, and the backend sets it whenever another pod has answered. This file translates between
+-- that cookie and the client's cookie or header. Several sessions may share one, so its value is a list of tokens.
 --
--- HAProxy's cookie persistence does the rest, through a cookie that exists only inside the proxy: the request names
--- the session's pod in it, and the backend sets it whenever another pod has answered.
+-- The scope of a session determines its token:
+--   route    "START CHOICE POD", encrypted with AES-GCM under the route's key. A client can neither extend a session
+--            nor pick a pod, and no other route accepts the token. Dots separate these tokens.
+--   backend  The server's cookie value, so every route to that pod accepts it. "|" separates these tokens. One that
+--            joins others ends with ":" and a tag of its backend, by which its successor finds and replaces it.
 
 local R = Routes
 local MAX_TOKENS, MAX_TOKEN_LENGTH = 8, 420
 local NONCE_BYTES, TAG_BYTES = 12, 16
 -- The fields of a choice, after its weight.
 local BACKEND, STEPS, ID, POD_BACKEND, WIDTH = 1, 2, 3, 4, 5
+
+-- The request's cookies, each after a separator.
+local function request_cookies(txn)
+  local lines = { "" }
+  for i = 1, txn.f:req_fhdr_cnt("cookie") do lines[i + 1] = txn.f:req_fhdr("cookie", i) end
+  return table.concat(lines, "; ")
+end
+
+local function cookie_pattern(name) return "[;,]%s*" .. name:gsub("%p", "%%%0") .. "%s*=([^;,]*)" end
+
+-- Of the tokens in a text, those that count.
+local function list_tokens(text, pattern)
+  local tokens, count = {}, 0
+  for token in text:gmatch(pattern) do
+    count = count + 1
+    if count > MAX_TOKENS then break end
+    if #token <= MAX_TOKEN_LENGTH then tokens[#tokens + 1] = token end
+  end
+  return tokens
+end
+
+-- The backend uses the first of the pods that it has. A client must not pick one by sending the internal cookie itself.
+local function request_pods(txn, pods, hidden_cookie)
+  local sent = request_cookies(txn)
+  local cookies = hidden_cookie and sent:gsub(cookie_pattern(hidden_cookie), "") or sent
+  if (txn.f:req_cook_cnt(R.pod_cookie) or 0) > 0 then
+    cookies = cookies:gsub(R.pod_cookie:gsub("%p", "%%%0"), "ignored-%0")
+  end
+  if cookies ~= sent then
+    txn.http:req_del_header("cookie")
+    if cookies ~= "" then R.add_request_header(txn, "cookie", (cookies:gsub("^[;,]%s*", ""))) end
+  end
+  local prefix = R.pod_cookie .. "="
+  if pods[1] then R.add_request_header(txn, "cookie", prefix .. table.concat(pods, "; " .. prefix)) end
+end
+
+-- Removes the internal cookie from the response, and the hidden one. Returns the pod of a new session, and whether
+-- the other cookies still fit.
+local function take_pod(txn, hidden_cookie)
+  local pod, cookies, count = nil, {}, txn.f:res_fhdr_cnt("set-cookie")
+  for i = 1, count do
+    local cookie = txn.f:res_fhdr("set-cookie", i)
+    local name, value = cookie:match("^([^=]*)=([^;]*)")
+    if name == R.pod_cookie then
+      pod = value
+    elseif not name or name ~= hidden_cookie then
+      cookies[#cookies + 1] = cookie
+    end
+  end
+  if #cookies == count then return nil, true end
+  txn.http:res_del_header("set-cookie")
+  for _, cookie in ipairs(cookies) do
+    if not R.add_response_header(txn, "set-cookie", cookie) then return pod, false end
+  end
+  return pod, true
+end
+
+local function join_tokens(own, others, separator)
+  return table.concat(table.move(others, 1, math.min(#others, MAX_TOKENS - 1), 2, { own }), separator)
+end
+
+-- Sessions of a route: the step "session".
 
 local function bytes_of(hex) return (hex:gsub("..", function(pair) return string.char(tonumber(pair, 16)) end)) end
 
@@ -34,14 +99,10 @@ end
 
 -- Returns the text of this route's token, or nil, and the tokens of other routes.
 local function read_tokens(txn, step)
-  local own, others, count = nil, {}, 0
-  for token in (txn:get_var("txn.session_tokens") or ""):gmatch("[%w_-]+") do
-    count = count + 1
-    if count > MAX_TOKENS then break end
-    if #token <= MAX_TOKEN_LENGTH then
-      local text = not own and unseal(txn, step.key, token)
-      if text then own = text elseif #others < MAX_TOKENS - 1 then others[#others + 1] = token end
-    end
+  local own, others = nil, {}
+  for _, token in ipairs(list_tokens(txn:get_var("txn.session_tokens") or "", "[%w_-]+")) do
+    local text = not own and unseal(txn, step.key, token)
+    if text then own = text else others[#others + 1] = token end
   end
   return own, others
 end
@@ -61,17 +122,6 @@ local function resume(txn, step, text)
   end
 end
 
--- A client must not pick a pod by sending the internal cookie itself.
-local function set_pod_cookie(txn, pod)
-  if (txn.f:req_cook_cnt(R.pod_cookie) or 0) > 0 then
-    local cookies = {}
-    for i = 1, txn.f:req_fhdr_cnt("cookie") do cookies[i] = txn.f:req_fhdr("cookie", i) end
-    local renamed = table.concat(cookies, "; "):gsub(R.pod_cookie:gsub("%p", "%%%0"), "ignored-%0")
-    R.set_request_header(txn, "cookie", renamed)
-  end
-  if pod then R.add_request_header(txn, "cookie", R.pod_cookie .. "=" .. pod) end
-end
-
 -- The route's filters may remove the header later.
 function R.prepare.session(context, step)
   local fetches = context.txn.f
@@ -89,24 +139,8 @@ function R.request.session(context, step)
   R.set_var(txn, "txn.backend_name", step.choices[position + BACKEND])
   local reply = R.run(R.request, context, R.decode_chain(step.choices[position + STEPS]))
   if reply then return reply end
-  set_pod_cookie(txn, pod)
+  request_pods(txn, { pod })
   R.on_response(txn, "session", step.choices[position + ID], table.concat(others, "."))
-end
-
--- Removes the internal cookie from the response. Returns its pod, and whether the other cookies still fit.
-local function take_pod_cookie(txn)
-  local pod, cookies = nil, {}
-  for i = 1, txn.f:res_fhdr_cnt("set-cookie") do
-    local cookie = txn.f:res_fhdr("set-cookie", i)
-    local name, value = cookie:match("^([^=]*)=([^;]*)")
-    if name == R.pod_cookie then pod = value else table.insert(cookies, cookie) end
-  end
-  if not pod then return nil, true end
-  txn.http:res_del_header("set-cookie")
-  for _, cookie in ipairs(cookies) do
-    if not R.add_response_header(txn, "set-cookie", cookie) then return pod, false end
-  end
-  return pod, true
 end
 
 local function cookie_attributes(txn, step)
@@ -116,11 +150,42 @@ local function cookie_attributes(txn, step)
 end
 
 function R.response_edits.session(txn, id, others)
-  local pod, fits = take_pod_cookie(txn)
+  local pod, fits = take_pod(txn)
   if not pod or not fits then return fits end
   local step = R.decode_chain(txn:get_var("txn.policy")).named.session
-  local tokens = seal(txn, step.key, ("%d %s %s"):format(R.milliseconds(), id, pod))
-  if others ~= "" then tokens = tokens .. "." .. others end
+  local token = seal(txn, step.key, ("%d %s %s"):format(R.milliseconds(), id, pod))
+  local tokens = join_tokens(token, list_tokens(others, "[^.]+"), ".")
   if step.is_header then return R.response_edits.set(txn, step.name, tokens) end
   return R.add_response_header(txn, "set-cookie", step.name .. "=" .. tokens .. cookie_attributes(txn, step))
 end
+
+-- Sessions of a backend: actions in its own rules, so they follow any canary, split, fallback or hop.
+
+-- A browser sends one cookie for each path that has set it. With the mode "hide", the pod gets none of them.
+local function resume_in_backend(txn, name, mode)
+  local values, pods = {}, {}
+  for value in request_cookies(txn):gmatch(cookie_pattern(name)) do values[#values + 1] = value end
+  local tokens = list_tokens(table.concat(values, "|"), "%w[%w._:-]*")
+  for i, token in ipairs(tokens) do pods[i] = token:match("^[^:]*") end
+  R.set_var(txn, "txn.backend_tokens", table.concat(tokens, "|"))
+  request_pods(txn, pods, mode == "hide" and name)
+end
+
+core.register_action("session_resume", { "http-req" }, function(txn, name, mode)
+  if R.catch(resume_in_backend, txn, name, mode) then return act.ERROR end
+end, 2)
+
+-- With the mode "preserve", a cookie of this name from the pod takes the place of the session's.
+core.register_action("session_start", { "http-after-res" }, function(txn, name, mode, attributes)
+  local pod, fits = take_pod(txn, mode ~= "preserve" and name)
+  if not fits then return act.ERROR end
+  if not pod or txn.f:res_cook_cnt(name) > 0 then return end
+  local tag, others = ":" .. R.sha256(txn, txn.sf:be_name()):sub(1, 6), {}
+  for _, token in ipairs(list_tokens(txn:get_var("txn.backend_tokens") or "", "[^|]+")) do
+    if token:sub(-#tag) ~= tag then others[#others + 1] = token end
+  end
+  local tokens = join_tokens(others[1] and pod .. tag or pod, others, "|")
+  if not R.add_response_header(txn, "set-cookie", name .. "=" .. tokens .. R.decode(attributes)) then
+    return act.ERROR
+  end
+end, 3)

@@ -1,4 +1,5 @@
-# Session persistence across the weighted backends of a route. route-sessions.lua describes the token.
+# Sticky sessions. A Session belongs to a route and also keeps the choice among its weighted backends. An Affinity
+# belongs to a backend, whichever route leads there. route-sessions.lua implements both and describes the tokens.
 templateSnippets:
   util-route-sessions:
     template: |
@@ -29,10 +30,81 @@ templateSnippets:
           Backend, PodBackend, Steps string
         }
 
+        type Affinity struct {
+          Cookie string
+          // "insert" adds the cookie. "prefix" and "rewrite" edit the application's own, which keeps its attributes,
+          // so the fields after ShowsPodName do not apply.
+          Strategy string
+          // Whether the cookie has the pod's name instead of a hash of it.
+          ShowsPodName bool
+          // Those of HAProxy's cookie directive: indirect, nocache, postonly, preserve, httponly and secure.
+          Keywords []string
+          Path, Domain, SameSite string
+          // Seconds. With 0, the cookie ends with the browser session.
+          MaxAge int
+        }
+
+        // Gives each server a cookie value. A terminating pod keeps its sessions while it serves.
+        var withPersistence = func(options map[string]any, cookie []string, serverCookies any) map[string]any {
+          profile := append(toStringSlice(options.profile), "cookie " + join(cookie, " "))
+          added := map[string]any{"profile": profile, "serverCookies": serverCookies, "keepTerminating": true}
+          return merge(options, added)
+        }
+
         // Adds the backend options that a SessionStep needs. All such backends can share a profile.
         var WithSessions = func(options map[string]any) map[string]any {
-          profile := append(toStringSlice(options.profile), "cookie " + PodCookie + " insert indirect nocache")
-          return merge(options, map[string]any{"profile": profile, "serverCookies": "name", "keepTerminating": true})
+          return withPersistence(options, []string{PodCookie, "insert", "indirect", "nocache"}, "name")
+        }
+
+        var cookieAttributes = func(affinity Affinity) string {
+          text := "; Path=/" + trimPrefix(affinity.Path, "/")
+          if affinity.Keywords contains "httponly" {
+            text += "; HttpOnly"
+          }
+          if affinity.Keywords contains "secure" or affinity.SameSite == "None" {
+            text += "; Secure"
+          }
+          if affinity.Domain != "" {
+            text += "; Domain=" + affinity.Domain
+          }
+          if affinity.MaxAge > 0 {
+            text += "; Max-Age=" + affinity.MaxAge
+          }
+          if affinity.SameSite != "" {
+            text += "; SameSite=" + affinity.SameSite
+          }
+          return text
+        }
+
+        // Adds the backend options that keep a client on one of its pods.
+        var WithAffinity = func(options map[string]any, affinity Affinity) map[string]any {
+          var serverCookies any = true
+          if affinity.ShowsPodName {
+            serverCookies = "name"
+          }
+          if affinity.Strategy != "insert" {
+            return withPersistence(options, []string{affinity.Cookie, affinity.Strategy}, serverCookies)
+          }
+          cookie, onRequest, onResponse := []string{PodCookie, "insert", "indirect"}, "forward", "replace"
+          for keyword in affinity.Keywords {
+            switch keyword {
+            case "nocache", "postonly":
+              cookie = append(cookie, keyword)
+            case "indirect":
+              onRequest = "hide"
+            case "preserve":
+              onResponse = "preserve"
+            }
+          }
+          const noGuard = " # haptic:no-guard"
+          const resume = "http-request lua.session_resume %s %s if { req.fhdr_cnt(cookie) gt 0 }"
+          const start = "http-after-response lua.session_start %s %s %s if { res.fhdr_cnt(set-cookie) gt 0 }"
+          body := append(
+            toStringSlice(options.body),
+            sprintf(resume, affinity.Cookie, onRequest) + noGuard,
+            sprintf(start, affinity.Cookie, onResponse, queryEscape(cookieAttributes(affinity))) + noGuard,
+          )
+          return withPersistence(merge(options, map[string]any{"body": body}), cookie, serverCookies)
         }
 
         // Like SplitStep, for requests without a valid session. If all weights are 0, they keep the route's backend.

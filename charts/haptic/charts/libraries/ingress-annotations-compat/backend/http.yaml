@@ -2,35 +2,36 @@ templateSnippets:
   annotation-backend-500-affinity:
     template: |
       {%%-
-        if not s.affinity or serverOpts.mode == "tcp" {
-          return
+        if s.affinity and serverOpts.mode != "tcp" {
+          _ = render "annotation-affinity" inherit_context
         }
-        strategy := s | dig_string("insert", "session-cookie-strategy")
-        words := []string{"cookie", tostring(s["session-cookie-name"]), strategy}
-        // The other strategies keep the attributes of the application's cookie.
-        if strategy == "insert" {
-          keywords := s["session-cookie-keywords"] | fallback([]string{"indirect", "nocache", "httponly"})
-          words = append(words, toStringSlice(keywords)...)
-          if s["session-cookie-preserve"] {
-            words = append(words, "preserve")
-          }
-          if s["session-cookie-secure"] or s["session-cookie-samesite"] == "None" {
-            words = append(words, "secure")
-          }
-          // With one path for all, the Services of a host would overwrite each other's cookie.
-          if not s["session-cookie-path"] and regex_search(tostring(path.path), `^/[-.~\w/]+$`) {
-            s["session-cookie-path"] = trimSuffix(path.path, "/")
-          }
-          for name in []string{"Domain", "Path", "Max-Age", "SameSite"} {
-            if value := s["session-cookie-" + toLower(name)]; value {
-              words = append(words, "attr " + name + "=" + value)
-            }
+      -%%}
+
+  # A separate snippet, so that other backends do not pay for its import.
+  annotation-affinity:
+    template: |
+      {%- import "util-route-sessions" for Affinity, WithAffinity -%}
+      {%%-
+        affinity := Affinity{
+          Cookie: s["session-cookie-name"],
+          Strategy: s | dig_string("insert", "session-cookie-strategy"),
+          ShowsPodName: not fallback(s["session-cookie-dynamic"], true),
+          Keywords: toStringSlice(s["session-cookie-keywords"] | fallback([]string{"indirect", "nocache", "httponly"})),
+          Path: s["session-cookie-path"],
+          Domain: s["session-cookie-domain"],
+          SameSite: s["session-cookie-samesite"],
+          MaxAge: toint(s["session-cookie-max-age"]),
+        }
+        for keyword in []string{"preserve", "secure"} {
+          if s["session-cookie-" + keyword] {
+            affinity.Keywords = append(affinity.Keywords, keyword)
           }
         }
-        add("body", join(words, " "))
-        serverOpts["serverCookies"] = true
-        if not fallback(s["session-cookie-dynamic"], true) {
-          serverOpts["serverCookies"] = "name"
+        if affinity.Path == "" and regex_search(tostring(path.path), `^/[-.~\w/]+$`) {
+          affinity.Path = trimSuffix(path.path, "/")
+        }
+        for option, value := range WithAffinity(serverOpts, affinity) {
+          serverOpts[option] = value
         }
       -%%}
 
