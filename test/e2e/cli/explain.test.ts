@@ -204,7 +204,7 @@ test("each failure has its cause, a fix and the Events behind it", async () => {
     ["https://shop.test/gone", 503, "invalid_backend", 'Service "absent" does not exist'],
     ["https://shop.test/office", 403, "address_denied", "whitelist-source-range of Ingress default/office"],
     ["https://shop.test/basic", 401, "basic_auth", "answers 401"],
-    ["https://shop.test/app/../office", 400, "invalid_request", "dot segments"],
+    ["https://shop.test/app/../office", 400, "ambiguous_path", "dot segments"],
     ["https://none.test/", undefined, "tls_handshake", "Add a certificate for none.test"],
   ]) {
     const explanation = await ask(url);

@@ -1,5 +1,6 @@
 /** Paths that applications read in different ways. spellings.test.ts generates more of them. */
 import * as assert from "uvu/assert";
+import { untilEqual } from "../../support/poll.ts";
 import { native, nginx, opaque } from "../annotations/fixtures.ts";
 import { filter, rule } from "../gateway/objects.ts";
 import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
@@ -13,6 +14,9 @@ const auth = await startBackend("auth", {
   },
 });
 
+let whileHeld = async () => {};
+const holder = await startBackend("holder", { handle: (echo) => echo.url.endsWith("hold") && whileHeld() });
+
 const PASSWORD = { "auth-secret": "users" };
 const OFFICE = { "allowlist-source-range": "127.0.0.9/32" };
 const office = { from: "127.0.0.9" };
@@ -24,13 +28,17 @@ const registry = (name, root, scope, scopeId = `${name}-scope`) => [
 const rewrite = filter("URLRewrite", { path: { type: "ReplacePrefixMatch", replacePrefixMatch: "/static" } });
 
 const objects = [
-  [...backends, auth].map((backend) => workload(backend)),
+  [...backends, auth, holder].map((backend) => workload(backend)),
   opaque("users", { auth: `ann:${BCRYPT}` }),
   registry("npm", {}, PASSWORD),
   registry("both", OFFICE, PASSWORD),
   registry("either", { ...OFFICE, ...PASSWORD, satisfy: "any" }, { ...OFFICE, ...PASSWORD }),
   registry("limited", {}, { "rate-limit-requests": 2, "rate-limit-period": "1h" }),
+  site("single", {}, undefined, "holder"),
+  site("single-scope", { "rate-limit-connections": 1 }, "single.test/@acme", "holder"),
   registry("external", {}, { "auth-url": "http://auth.default.svc/", "auth-headers-succeed": "X-User" }),
+  registry("waf", {}, { "waf-policy": "default" }),
+  registry("detect", { "waf-mode": "detect" }, { "waf-policy": "default" }),
   registry("header", { "src-ip-header": "X-Client" }, OFFICE),
   registry("foreign", {}, OFFICE, "other/scope"),
   registry("closed", {}, { "auth-secret": "absent" }),
@@ -49,13 +57,24 @@ const objects = [
   httpRoute("rewritten", "rewritten.test", [rule("/", "web", { filters: [rewrite] })]),
   ingress("tls", { "tls.test/": "web" }, {}, nginx({ "force-ssl-redirect": true })),
   ingress("location", { "location.test/": "web" }, {}, nginx({ "server-snippet": "location /admin { deny all; }" })),
+  ingress(
+    "mirrored",
+    { "mirrored.test/": "web" },
+    {},
+    nginx({ "mirror-target": "http://api.default.svc/copy$request_uri" }),
+  ),
   ingress("raw", { "raw.test/": "web" }, {}, native({ "config-backend": "http-request deny if { path_beg /admin }" })),
 ];
 
 const url = ({ outcome, echo }) => echo?.url ?? outcome;
 const expect = async (get, expected, options = {}) =>
   assert.equal(await outcomes(get, expected, options, url), expected);
-const settings = { libraries: ["nginx-ingress"], extraContext: { annotations: { allowSnippets: true } } };
+// This address speaks no SPOP, so each inspected request fails with 503.
+const spoaHub = { address: `${holder.address}:${holder.port}`, timeout: "100ms" };
+const settings = {
+  libraries: ["nginx-ingress", "spoa-hub"],
+  extraContext: { annotations: { allowSnippets: true }, spoaHub },
+};
 
 trafficSuite(
   "ambiguous paths",
@@ -87,6 +106,12 @@ trafficSuite(
       assert.equal(statuses, [200, 200, 429, 429, 200]);
     });
 
+    both("all spellings share a limit on concurrent requests", async (get) => {
+      let second;
+      whileHeld = async () => void (second = await get("single/@acme/a"));
+      assert.equal([(await get("single/@acme%2fhold")).status, second.status], [200, 429]);
+    });
+
     both("an auth service decides, and only it names the user", async (get) => {
       assert.is((await get("external/@acme%2flib")).status, 401);
       const { echo } = await get("external/@acme%2flib", {
@@ -94,6 +119,10 @@ trafficSuite(
       });
       assert.is(echo.headers["x-user"], "ann");
     });
+
+    both("the other route's WAF inspects the request, unless the own route has a different one", (get) =>
+      expect(get, { "waf/a%2fb": "/a%2fb", "waf/@acme%2flib": 503, "detect/@acme%2flib": 400 }),
+    );
 
     both("a reading without a route, with a closed one or in another namespace gets 400", async (get, { proxy }) => {
       await expect(get, { "lonely/@acme%2flib": 400, "closed/@acme%2flib": 400, "foreign/@acme%2fx": 400 }, office);
@@ -145,6 +174,16 @@ trafficSuite(
         "raw/a\\..\\admin": 400,
         "tls/.well-known/acme-challenge/../../a": 308,
       }));
+
+    test("a mirror with a path prefix gets no dot segments", async (context) => {
+      await expect(clientOf(context, "Ingress"), { "mirrored/a/../b": "/a/../b", "mirrored/b": "/b" });
+      const copies = () =>
+        backends[1].requests
+          .map((each) => each.url)
+          .filter((each) => each.startsWith("/copy"))
+          .join();
+      await untilEqual(copies, "/copy/b");
+    });
 
     test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },

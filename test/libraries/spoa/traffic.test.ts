@@ -95,6 +95,9 @@ for (const version of haproxyVersions) {
     for (const tls of [false, true]) await assertRoutes(proxy, expected, tls);
   });
 
+  test("with spoaHub.routes, a path must have no dot segments and no reading of another route", () =>
+    assertRoutes(proxy, { "closed.test/public%2Fa": 400, "plain.test/a/../b": 400, "plain.test/a%2Fb": "web" }));
+
   test("Gateway routes are selected by the longest key", async () => {
     const paths = ["/", "/forbidden", "/exempt/forbidden"];
     assert.equal(await Promise.all(paths.map((path) => outcome({ port: podPort(rendered), path }))), [

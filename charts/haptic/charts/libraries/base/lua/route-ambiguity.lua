@@ -6,7 +6,7 @@
 
 local R = Routes
 local MAX_READINGS, MAX_DECODINGS = 24, 2
-local CLOSED_BACKENDS = { internal_error = true, service_unavailable = true }
+local CLOSED_BACKENDS = { internal_error = true, service_unavailable = true, ["haptic-reload-pending"] = true }
 -- Any other flag may select a guard in a user's snippet. The flags of a WAF count together.
 local UNGUARDING_FLAGS = { hsts = true, nginx = true, silent = true, ["external-auth"] = true }
 local WAF_EXEMPTIONS = { "waf-detect", "waf-no-body" }

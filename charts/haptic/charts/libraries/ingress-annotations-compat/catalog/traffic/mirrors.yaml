@@ -17,6 +17,7 @@ templateSnippets:
     template: |
       {%- import "util-annotation-urls" for ParseURL, URLBackend -%}
       {%- import "util-annotations" for Invalid -%}
+      {%- import "util-dot-segments" for RejectDotSegments -%}
       {%- import "util-escape" for QuoteFormat -%}
       {%- import "util-route-backends" for Mirror, MirrorStep -%}
       {%%-
@@ -31,7 +32,7 @@ templateSnippets:
         }
         lines := []string{"http-request set-header Host " + QuoteFormat(s["mirror-host"] | fallback(url.Authority))}
         if prefix != "" and prefix != url.Path {
-          lines = append(lines, "http-request set-pathq " + QuoteFormat(prefix) + "%[pathq]")
+          lines = append(lines, RejectDotSegments, "http-request set-pathq " + QuoteFormat(prefix) + "%[pathq]")
         } else if prefix != "" {
           lines = append(lines, "http-request set-pathq " + QuoteFormat(prefix))
         }
