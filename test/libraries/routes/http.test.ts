@@ -1,8 +1,10 @@
 /** HTTP as load balancers, S3 clients, gRPC clients and old clients speak it. */
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { connect as connectH2, createServer as createH2cServer } from "node:http2";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { podPort } from "../gateway/objects.ts";
 import { startBackend, trafficSuite, workload } from "../harness/index.ts";
@@ -20,6 +22,22 @@ s3.on("checkContinue", (request, response) => {
   s3.emit("request", request, response);
 });
 
+const TIMEOUT_MS = 2000;
+const watcher = createH2cServer().on("stream", (stream, headers) => {
+  stream.on("error", () => {}).resume();
+  if (headers[":path"] === "/silent") return;
+  const respond = () => stream.headersSent || stream.respond({ "content-type": headers["content-type"] });
+  if (headers[":path"] !== "/late") {
+    respond();
+    stream.write("created ");
+  }
+  void sleep(TIMEOUT_MS * 1.5).then(() => {
+    if (stream.destroyed) return;
+    respond();
+    stream.end("changed");
+  });
+});
+
 const SESSION = [0, 1, 2].map((i) => `session_${i}=${"s".repeat(3900)}`);
 const PAGE = "p".repeat(200_000);
 
@@ -28,14 +46,19 @@ const objects = [
   workload(await startBackend("large", { handle: (_, response) => response.end(PAGE) })),
   workload(await startBackend("auth", { handle: (_, response) => response.setHeader("set-cookie", SESSION) })),
   workload(await listen("s3", s3)),
+  workload(await listen("watcher", watcher), { appProtocol: "kubernetes.io/h2c" }),
   site("shop"),
   site("internal", { "allowlist-source-range": "127.0.1.0/24" }),
+  site("header", { "allowlist-source-range": "2001:db8:1::/48", "src-ip-header": "X-Client" }),
   site("s3", {}, undefined, "s3"),
   site("small", { "max-request-body-size": 1 }, undefined, "s3"),
+  site("watch", {}, undefined, "watcher"),
+  site("brief", { "timeout-server": `${TIMEOUT_MS}ms` }, undefined, "watcher")[0],
   site("refresh", { "auth-url": "http://auth.default.svc/" }, undefined, "large"),
 ];
 const extraContext = {
   trustedProxies: ["127.0.1.0/24"],
+  timeouts: { client: `${TIMEOUT_MS}ms`, server: `${TIMEOUT_MS}ms` },
   buffers: { size: 40_960, reserve: 16_384 },
 };
 
@@ -48,6 +71,20 @@ async function exchange(socket, sent, end = /\r\n\r\n/) {
   let received = "";
   while (!end.test(received)) received += (await once(socket, "data"))[0];
   return received;
+}
+
+/** Returns the status that a call ended with, or else its messages. The client's side of a two-way stream stays open. */
+async function watch(context, host, path = "/watch", type = "application/grpc") {
+  const session = connectH2(`http://${context.proxy.address}:${portOf(context)}`).on("error", () => {});
+  const call = session.request({ ":method": "POST", ":authority": host, ":path": path, "content-type": type });
+  if (["/silent", "/one-way"].includes(path)) call.end();
+  let messages = "";
+  call.on("data", (chunk) => (messages += chunk)).on("error", () => {});
+  const ended = new Promise((done) => call.on("end", done).on("close", done));
+  const [headers] = await once(call, "response");
+  await ended;
+  session.destroy();
+  return headers["grpc-status"] ?? messages;
 }
 
 trafficSuite(
@@ -73,14 +110,20 @@ trafficSuite(
       assert.is((await get("shop", via("192.0.2.1, [unknown]:1"))).echo.headers["x-real-ip"], "127.0.1.5");
     });
 
+    both("a route's own address header may have a port too", async (get) => {
+      const status = async (sent) => (await get("header", { headers: { "x-client": sent } })).status;
+      assert.equal([await status("[2001:db8:1::7]:4711"), await status("[2001:db8:2::7]:4711")], [200, 403]);
+    });
+
     const upload = (host, path) =>
       `PUT ${path} HTTP/1.1\r\nhost: ${host}\r\ncontent-length: 5\r\nexpect: 100-continue\r\n\r\n`;
 
-    both("a refused upload closes the connection, because its body never comes", async (_, context) => {
+    both("a refused upload ends the connection, because its body never comes", async (_, context) => {
       for (const [host, status] of Object.entries({ "s3.test": 403, "small.test": 413, "unknown.test": 404 })) {
         const socket = open(context);
-        socket.write(upload(host, "/denied"));
-        assert.match(await text(socket), new RegExp(`^HTTP/1.1 ${status} .*\r\nconnection: close\r\n`, "s"));
+        const head = await exchange(socket, upload(host, "/denied"));
+        socket.destroy();
+        assert.match(head, new RegExp(`^HTTP/1.1 ${status} .*\r\nconnection: close\r\n`, "s"));
       }
     });
 
@@ -91,6 +134,22 @@ trafficSuite(
         assert.not.match(await exchange(socket, "12345", /stored/), "connection: close");
       }
       socket.destroy();
+    });
+
+    test("a quiet gRPC stream outlasts the default timeouts, but not its route's own", async (context) => {
+      const [ingress, gateway] = ["Ingress", "HTTPRoute"].map((api) => ({ ...context, api }));
+      const expected = {
+        "/watch": "created changed",
+        "/one-way": "created changed",
+        "/late": "changed",
+        "/silent": "14",
+      };
+      const calls = [ingress, gateway].map((each) =>
+        Promise.all(Object.keys(expected).map((path) => watch(each, "watch.test", path))),
+      );
+      const others = [watch(ingress, "watch.test", "/watch", "text/plain"), watch(ingress, "brief.test")];
+      for (const results of await Promise.all(calls)) assert.equal(results, Object.values(expected));
+      assert.equal(await Promise.all(others), ["created ", "created "]);
     });
 
     both("X-Forwarded-Port agrees with X-Forwarded-Host", async (get) => {

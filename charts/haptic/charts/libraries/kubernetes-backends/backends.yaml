@@ -123,7 +123,7 @@ templateSnippets:
       effects: [backendPlan, publishValue, recordEvent]
     template: |
       {%- import "util-backend" for Backend -%}
-      {%- import "util-backend-protocols" for HasKeyword, IsHTTP2, SchemeRules -%}
+      {%- import "util-backend-protocols" for HasKeyword, IsHTTP2, HTTP2Rules -%}
       {%- import "util-backend-servers" for BackendServers, ResolveDirectly, ServerFlags -%}
       {%- import "util-dns-backend" for DNSBackend -%}
       {%- import "util-names" for IsDuration -%}
@@ -149,7 +149,7 @@ templateSnippets:
             servers = BackendServers(port, options)
             options["upstream"] = sprintf("%s/%s:%d", namespace, name, port.Number)
             if flags := ServerFlags(port, options); options.mode != "tcp" and IsHTTP2(flags) {
-              options["profile"] = append(toStringSlice(options.profile), SchemeRules(HasKeyword(flags, "ssl"))...)
+              options["profile"] = append(toStringSlice(options.profile), HTTP2Rules(HasKeyword(flags, "ssl"))...)
             }
           }
           // One address family provides all servers, so either all or none have DNS names.

@@ -23,17 +23,36 @@ templateSnippets:
           return HasKeyword(flags, "proto h2") or HasKeyword(flags, "alpn h2")
         }
 
-        // Profile lines that make HTTP/2's :scheme name the connection to the pod. HAProxy takes it from an absolute
-        // URI, and otherwise sends https.
-        var SchemeRules = func(tls bool) []string {
+        // Makes HTTP/2's :scheme name the connection to the pod. HAProxy takes it from an absolute URI, and otherwise
+        // sends https.
+        var schemeRule = func(tls bool) string {
           if tls {
-            return []string{"http-request replace-uri ^http:(.*) https:\\1 if { url_beg http: } # haptic:no-guard"}
+            return "http-request replace-uri ^http:(.*) https:\\1 if { url_beg http: }"
           }
           // A WebSocket's HTTP/1.1 request needs a plain path. Any other Host could change the path.
           plainHost := `{ req.fhdr(host) -m reg '^[-.:\w\[\]]+$' }`
-          const absoluteURI = "http://%[req.fhdr(host)]%[pathq]"
           condition := sprintf("{ path_beg / } %s !{ req.fhdr(upgrade) -m found }", plainHost)
-          return []string{sprintf("http-request set-uri %s if %s # haptic:no-guard", absoluteURI, condition)}
+          return "http-request set-uri http://%[req.fhdr(host)]%[pathq] if " + condition
+        }
+
+        // A timeout resets a gRPC stream, which clients take as final. So it may stay quiet for as long as a WebSocket,
+        // unless its route has a server timeout and no tunnel timeout. A complete request still waits only the server
+        // timeout for response headers, and then gets UNAVAILABLE.
+        var grpcStreamRules = func() []string {
+          const isGRPC = "{ req.fhdr(content-type) -m beg application/grpc }"
+          const set = "http-request set-var(txn.stream_timeout) %s if %s"
+          const extend = "%s set-timeout %s var(txn.stream_timeout) if { cur_%s_timeout,sub(txn.stream_timeout) lt 0 }"
+          return []string{
+            sprintf(set, "be_tunnel_timeout", isGRPC + " !{ var(txn.haptic_timeout_server) -m found }"),
+            sprintf(set, "var(txn.haptic_timeout_tunnel)", isGRPC),
+            sprintf(extend, "http-request", "client", "client"),
+            sprintf(extend, "http-response", "server", "server"),
+          }
+        }
+
+        // The profile lines of a backend whose pods speak HTTP/2.
+        var HTTP2Rules = func(tls bool) []string {
+          return append(grpcStreamRules(), schemeRule(tls)) | map(rule => rule + " # haptic:no-guard")
         }
       %%}
 
@@ -41,17 +60,17 @@ templateSnippets:
   features-110-http2-profiles:
     template: |
       {%- import "util-backend" for Profile -%}
-      {%- import "util-backend-protocols" for SchemeRules -%}
+      {%- import "util-backend-protocols" for HTTP2Rules -%}
       {%%
         for tls in []bool{false, true} {
-          Profile("", map[string]any{"mode": "http", "profile": SchemeRules(tls)})
+          Profile("", map[string]any{"mode": "http", "profile": HTTP2Rules(tls)})
         }
         if not capabilities.supports_dynamic_backends {
           return
         }
-        Profile("", map[string]any{"profile": SchemeRules(true), "settings": map[string]any{"timeout tunnel": ""}})
+        Profile("", map[string]any{"profile": HTTP2Rules(true), "settings": map[string]any{"timeout tunnel": ""}})
         for attempts in append([]any{nil, 0}, toSlice(extraContext.preloadedRetries.attempts)...) {
-          Profile("", map[string]any{"profile": SchemeRules(false), "retry": map[string]any{"attempts": attempts}})
+          Profile("", map[string]any{"profile": HTTP2Rules(false), "retry": map[string]any{"attempts": attempts}})
         }
       %%}
 

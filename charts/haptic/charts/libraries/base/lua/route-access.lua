@@ -11,9 +11,11 @@ function R.is_listed(txn, list)
   return (address_lists:lookup(list .. key) or R.fail("route_changed", 503)) == "1"
 end
 
+-- Some load balancers append the client's port, as in [2001:db8::7]:4711.
 function prepare.client_header(context, step)
-  local address = context.txn.sf:req_hdr_ip(step.name, -1)
-  if address ~= "" then R.set_var(context.txn, "txn.policy_client", address) end
+  local txn = context.txn
+  local address = txn.sf:req_hdr(step.name, -1):match("^%[([%x:.]+)%]:?%d*$") or txn.sf:req_hdr_ip(step.name, -1)
+  if address ~= "" then R.set_var(txn, "txn.policy_client", address) end
 end
 
 function request.deny(context, step)

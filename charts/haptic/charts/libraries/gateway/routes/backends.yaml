@@ -52,7 +52,7 @@ templateSnippets:
   util-gateway-backends:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
-      {%- import "util-backend-protocols" for IsHTTP2, ProtocolFlags, SchemeRules -%}
+      {%- import "util-backend-protocols" for IsHTTP2, ProtocolFlags, HTTP2Rules -%}
       {%- import "util-gateway" -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-retries" for AttemptOptions, DeadlineOptions -%}
@@ -187,7 +187,7 @@ templateSnippets:
               "tcp-response content reject unless { var(txn.gateway_verified) -m found }",
             }
             if http2 {
-              options["profile"] = append(toStringSlice(options.profile), SchemeRules(true)...)
+              options["profile"] = append(toStringSlice(options.profile), HTTP2Rules(true)...)
             }
             pods := withSettings(route, target.Name, rule, "tcp", map[string]any{"flags": flags, "body": verify})
             pods["mode"] = "tcp"
