@@ -112,7 +112,7 @@ validationTests:
       - {type: contains, pattern: '(?s)timeout connect (1000ms|var).*timeout queue (2000ms|var).*timeout server-fin 5000ms'}
       - {type: contains, target: "map:haptic-setting-timeout-server.map", pattern: '\s3000'}
       - {type: contains, target: "map:haptic-setting-timeout-tunnel.map", pattern: '\s4000'}
-      - {type: contains, pattern: '(?s)balance first.*option abortonclose.*timeout check 6000ms.*meth HEAD uri ./h.*cookie c insert indirect nocache.*option allbackups'}
+      - {type: contains, pattern: '(?s)balance first.*option abortonclose.*timeout check 6000ms.*meth HEAD uri ./h.*session_resume c hide.*option allbackups'}
       - {type: contains, pattern: 'ssl verify required ca-file \S+ alpn h2 crt .* send-proxy-v2 check inter 9000 maxconn 7'}
       - {type: contains, pattern: 'cookie pod\b'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*capture,9,src!.*X-Out,o!.*X-In,i!.*Host,h!forwarded_for,ignore!rewrite,%2fa,%2fb,'}

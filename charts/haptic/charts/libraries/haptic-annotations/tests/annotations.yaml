@@ -285,9 +285,9 @@ validationTests:
       - {type: contains, pattern: 'ssl-min-ver TLSv1.0 ssl-max-ver TLSv1.3'}
       - {type: contains, pattern: 'maxqueue 6 weight 5 send-proxy-v2 check addr 192.0.2.1 fall 4 inter 8000 port 98 rise 3 .* maxconn 7 .*cookie pod'}
       - {type: contains, pattern: '(?s)balance first.*meth GET uri ./h'}
-      - {type: contains, pattern: 'cookie c insert indirect preserve secure attr Domain=d.test'}
+      - {type: contains, pattern: 'session_start c preserve .*Secure%3b%20Domain%3dd.test'}
       - {type: contains, pattern: 'verify required ca-file \S+ alpn h2 crt \S+ sni var\(txn.host\) verifyhost pod.test ciphers HIGH ciphersuites TLS_AES_128_GCM_SHA256'}
-      - {type: contains, pattern: 'attr Path=/p attr Max-Age=9 attr SameSite=Lax'}
+      - {type: contains, pattern: 'Path%3d%2fp.*Max-Age%3d9%3b%20SameSite%3dLax'}
       - {type: contains, pattern: 'agent-check agent-addr 192.0.2.2 agent-inter 9000 agent-port 99 agent-send \\x61'}
       - {type: contains, pattern: '(?s)spread-checks 9.*option tcpka.*option nolinger.*option allbackups'}
       - {type: contains, pattern: '(?s)algo deflate\s+compression type text/csv.*upload default-limit 1024.*download default-limit 2048.* le 3072'}

@@ -178,11 +178,11 @@ validationTests:
       - {type: contains, target: "map:haptic-setting-timeout-server.map", pattern: '\s80000'}
       - {type: contains, pattern: '(?s)balance leastconn.*retries 7\s+retry-on 502\s'}
       - {type: contains, pattern: 'verify required ca-file \S+ alpn h2 crt \S+ sni str\(pod.test\) verifyhost pod.test ciphers HIGH ssl-min-ver TLSv1.3'}
-      - {type: contains, pattern: 'cookie c insert .* secure attr Domain=d.test attr Path=/p attr Max-Age=9 attr SameSite=Lax'}
+      - {type: contains, pattern: 'session_start c .*Path%3d%2fp.*Secure%3b%20Domain%3dd.test%3b%20Max-Age%3d9%3b%20SameSite%3dLax'}
       - {type: contains, pattern: 'default-limit 2048 .*\n.* le 1024'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/backend/.*canary,[-\w]+,X-C,v,p,c,3,900,!'}
       - {type: contains, target: "map:candidate-entries.map", pattern: '%3fi%29%2fa%2f.*https-redirect.*hash_key,%24uri!.*rewrite,.*,%2f%241,'}
-      - {type: contains, pattern: 'attr Max-Age=8'}
+      - {type: contains, pattern: 'Max-Age%3d8'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*https-redirect.*root_redirect,%2fr!redirect_url,307,%2ft!redirect_url,308,%2fp!'}
       - {type: contains, target: "map:host.map", pattern: www.redirects.test}
       - {type: contains, target: "map:host.map", pattern: alias.test}
