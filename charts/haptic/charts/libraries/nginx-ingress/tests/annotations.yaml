@@ -1,5 +1,6 @@
 _backend: &backend {service: {name: web, port: {number: 80}}}
 _root: &root {paths: [{path: /, pathType: Prefix, backend: *backend}]}
+_canary: &canary {paths: [{path: /, pathType: Prefix, backend: {service: {name: next, port: {number: 80}}}}]}
 
 validationTests:
   nginx-ingress-coverage:
@@ -8,6 +9,7 @@ validationTests:
     fixtures:
       services:
         - {metadata: {namespace: haptic-test, name: web}, spec: {ports: [{port: 80}, {name: plain, port: 81}]}}
+        - {metadata: {namespace: haptic-test, name: next}, spec: {ports: [{port: 80}]}}
       endpointSlices:
         - metadata: {namespace: haptic-test, name: web, labels: {kubernetes.io/service-name: web}}
           addressType: IPv4
@@ -70,7 +72,7 @@ validationTests:
               nginx.ingress.kubernetes.io/canary-by-cookie: c
               nginx.ingress.kubernetes.io/canary-weight: '3'
               nginx.ingress.kubernetes.io/canary-weight-total: '900'
-          spec: {rules: [{host: backend.test, http: *root}]}
+          spec: {rules: [{host: backend.test, http: *canary}]}
         - metadata:
             namespace: haptic-test
             name: rewrite
