@@ -9,7 +9,11 @@ import { rejectionMessage } from "../../haproxy/index.ts";
  * Returns `STAGE: MESSAGE`. For the stages `reload` and `known_bad`, the agent's message contains HAProxy's full
  * output. That is replaced by the rejection itself, without any passwords in quoted lines.
  */
-export function refusalOf({ error, op_results, reload }: Pick<ApplyResult, "error" | "op_results" | "reload">): string {
+export function describeRejection({
+  error,
+  op_results,
+  reload,
+}: Pick<ApplyResult, "error" | "op_results" | "reload">): string {
   const output = reload?.output ?? "";
   const words = (text: string): string => (output === "" ? text : text.replace(output, () => rejectionMessage(output)));
   if (error !== undefined) return `${error.stage}: ${words(error.message)}`;

@@ -1,8 +1,6 @@
 /**
- * Keeps a connection and the last reported state for each pod, and sends the requests of the `podApply` machine. A plan
- * is the output of one render: haproxy.cfg, its other files and a description of its backends. An apply is the request
- * that brings a pod to a plan. The epoch is a number that increases with each change of leader. Agents reject requests
- * with an older one.
+ * Keeps a connection and the last reported state for each pod, and sends the requests of the `podApply` machine. An
+ * apply is the request that brings a pod to a plan. Agents reject requests with the epoch of an earlier leader.
  */
 import type { PodRef } from "../../../machines/controller/events.ts";
 import type { AgentState, AppliedMode, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
@@ -33,7 +31,7 @@ import type { Delivery, PodState } from "./apply-request.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
 import { type KnownWorker, restoredWorkers, storedWorker } from "./in-place.ts";
 import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
-import { refusalOf } from "./apply-error.ts";
+import { describeRejection } from "./apply-error.ts";
 import { agentReasons, agentReload, describeReasons } from "./reload-reasons.ts";
 
 export interface ApplyRecord {
@@ -69,6 +67,9 @@ interface Session {
   readonly pod: PodRef;
   readonly port: AgentPort;
   state: PodState | undefined;
+  /** The last known applied plan and the last one sent. The next change is a difference from one of them. */
+  baseline: string;
+  sent: string;
   /**
    * The time of the last reload that the agent started; "" if there was none, and undefined before the first state
    * read.
@@ -102,6 +103,7 @@ export class PodSessions {
 
   constructor(deps: PodSessionsDeps) {
     this.#deps = deps;
+    deps.plans.retain(() => this.#sessions.values().flatMap(({ baseline, sent }) => [baseline, sent]));
   }
 
   /** Opens and closes connections so that there is one for each of these pods. */
@@ -110,8 +112,6 @@ export class PodSessions {
     for (const [id, session] of this.#sessions) {
       if (wanted.has(id)) continue;
       this.#sessions.delete(id);
-      this.#deps.plans.hold(`pod:${id}`, "");
-      this.#deps.plans.hold(`sending:${id}`, "");
       session.port.close().catch(() => {});
     }
     for (const pod of pods) {
@@ -120,6 +120,8 @@ export class PodSessions {
         pod,
         port: this.#deps.connect(pod.address),
         state: undefined,
+        baseline: "",
+        sent: "",
         lastSeenReloadAt: undefined,
         workers: [],
       });
@@ -161,8 +163,7 @@ export class PodSessions {
 
   async send(podId: string, planId: string, seq: number, form: ApplyForm, signal: AbortSignal): Promise<ApplyReply> {
     const session = this.#session(podId);
-    const plan = this.#deps.plans.get(planId);
-    if (plan === undefined) throw new ControllerError(`plan ${planId.slice(0, 12)} is no longer cached`);
+    const plan = this.#deps.plans.require(planId);
     // Read the state again if a reload was deferred. It may have happened since, and stale state would request another
     // one.
     let { state } = session;
@@ -170,7 +171,7 @@ export class PodSessions {
       state = await this.#read(session, false, signal);
     }
     if (this.#isTaken(state.token)) return { kind: "deposed", epoch: state.token.leader_epoch + 1 };
-    this.#deps.plans.hold(`sending:${podId}`, planId);
+    session.sent = planId;
     const token = this.#token(seq);
     let delivery = await this.#delivery(session, plan, token, form, signal);
     for (let attempt = 0; ; attempt += 1) {
@@ -301,13 +302,12 @@ export class PodSessions {
     return session;
   }
 
-  /** Stores the pod's state, and pins its applied plan in the cache as the baseline of the next change. */
   #storeState(session: Session, state: PodState | undefined): void {
     session.state = state;
     // The old plans need not stay in memory after the reload.
     if (state !== undefined && state.workerOps === state.applied && state.running === state.applied)
       session.workers = [];
-    if (state !== undefined) this.#deps.plans.hold(`pod:${session.pod.id}`, state.applied);
+    session.baseline = state?.applied ?? session.baseline;
   }
 
   /**
@@ -397,7 +397,7 @@ export class PodSessions {
     const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);
     this.#served = this.#deps.epoch();
     this.#storeState(session, afterApply(session.state, result));
-    const message = result.ok ? "" : this.#redact(refusalOf(result), manifest.plan_id);
+    const message = result.ok ? "" : this.#redact(describeRejection(result), manifest.plan_id);
     this.#deps.onApply({
       pod: session.pod.id,
       planId: manifest.plan_id,

@@ -15,7 +15,7 @@ import { onBus } from "../runtime/component.ts";
 import { component } from "../runtime/feature.ts";
 import type { Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
-import { refusalOf } from "./apply-error.ts";
+import { describeRejection } from "./apply-error.ts";
 import { fullDelivery, podStateOf } from "./apply-request.ts";
 
 /**
@@ -72,7 +72,7 @@ async function restorePod(
     sessions.noteEpochUsed();
     const response = await agent.apply(manifest, parts, signal);
     if (response.kind !== "result") return false;
-    if (!response.result.ok) throw new ControllerError(`pod at ${address}: ${refusalOf(response.result)}`);
+    if (!response.result.ok) throw new ControllerError(`pod at ${address}: ${describeRejection(response.result)}`);
     return true;
   } finally {
     await agent.close();

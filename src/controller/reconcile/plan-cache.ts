@@ -1,14 +1,12 @@
 /**
- * An LRU cache of plans (render outputs) by id: those that pods run, and those about to be deployed. Held plans are
- * never evicted, because a pod whose current plan was lost in a burst of renders would need the full file set and a
- * reload.
+ * The content of plans by id: all that are still in use, and the few most recently used others. A pod whose current plan
+ * was lost in a burst of renders would need the full file set and a reload.
  */
 import { ControllerError } from "../../common/errors.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 
 export class PlanCache {
   readonly #plans = new Map<string, RenderPlan>();
-  readonly #held = new Map<string, string>();
   readonly #retainers: (() => Iterable<string>)[] = [];
   readonly #limit: number;
 
@@ -19,7 +17,7 @@ export class PlanCache {
   put(plan: RenderPlan): void {
     this.#plans.delete(plan.id);
     this.#plans.set(plan.id, plan);
-    const retained = new Set([...this.#held.values(), ...this.#retainers.flatMap((ids) => [...ids()])]);
+    const retained = new Set(this.#retainers.flatMap((ids) => [...ids()]));
     const unused = [...this.#plans.keys()].filter((id) => !retained.has(id));
     for (const id of unused.slice(0, -this.#limit)) this.#plans.delete(id);
   }
@@ -46,11 +44,5 @@ export class PlanCache {
   /** Keeps the plans whose ids this query returns. */
   retain(ids: () => Iterable<string>): void {
     this.#retainers.push(ids);
-  }
-
-  /** Pins a plan for `holder` and unpins its previous one. Pass "" to only unpin. */
-  hold(holder: string, id: string): void {
-    if (id === "") this.#held.delete(holder);
-    else this.#held.set(holder, id);
   }
 }

@@ -2,7 +2,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { ApplyResult } from "../../../../src/agent/api.ts";
-import { refusalOf } from "../../../../src/controller/deploy/apply-error.ts";
+import { describeRejection } from "../../../../src/controller/deploy/apply-error.ts";
 
 const OUTPUT = `[NOTICE]   (31107) : Initializing new worker (31998)
 [NOTICE]   (31998) : haproxy version is 3.4.7-1
@@ -23,12 +23,15 @@ const refused = (performed: boolean, output = OUTPUT): Pick<ApplyResult, "op_res
 
 test("a rejected reload is reported by its alerts only, with quoted passwords masked", () => {
   const error = { stage: "reload", message: OUTPUT } as const;
-  assert.is(refusalOf({ ...refused(true), error }), `reload: ${WORDS}`);
+  assert.is(describeRejection({ ...refused(true), error }), `reload: ${WORDS}`);
 });
 
 test("a cached rejection is reported with the same message, after its time", () => {
   const error = { stage: "known_bad", message: `HAProxy rejected these files at noon: ${OUTPUT}` } as const;
-  assert.is(refusalOf({ ...refused(false), error }), `known_bad: HAProxy rejected these files at noon: ${WORDS}`);
+  assert.is(
+    describeRejection({ ...refused(false), error }),
+    `known_bad: HAProxy rejected these files at noon: ${WORDS}`,
+  );
 });
 
 test("a worker that exits without an alert is reported with all of HAProxy's output", () => {
@@ -36,17 +39,17 @@ test("a worker that exits without an alert is reported with all of HAProxy's out
     "[NOTICE]   (1) : Initializing new worker (2)\n[WARNING]  (1) : Failed to load worker (2) exited with code 139";
   const error = { stage: "reload", message: output } as const;
   assert.is(
-    refusalOf({ ...refused(true, output), error }),
+    describeRejection({ ...refused(true, output), error }),
     "reload: [NOTICE] Initializing new worker (2)\n[WARNING] Failed to load worker (2) exited with code 139",
   );
 });
 
 test("an error unrelated to a reload is reported with the agent's message", () => {
   const error = { stage: "files", message: "ENOSPC" };
-  assert.is(refusalOf({ op_results: [], error }), "files: ENOSPC");
+  assert.is(describeRejection({ op_results: [], error }), "files: ENOSPC");
   const failed = { kind: "map_add", ok: false, output: "no such map" } as const;
-  assert.is(refusalOf({ op_results: [failed] }), "map_add: no such map");
-  assert.is(refusalOf({ op_results: [] }), "the agent rejected the apply");
+  assert.is(describeRejection({ op_results: [failed] }), "map_add: no such map");
+  assert.is(describeRejection({ op_results: [] }), "the agent rejected the apply");
 });
 
 test.run();

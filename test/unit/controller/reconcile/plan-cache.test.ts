@@ -20,14 +20,15 @@ test("the oldest that nobody asked for goes first", () => {
   assert.is(cache.get(plans[0]?.id ?? ""), plans[0]);
 });
 
-test("a plan that somebody holds outlives a burst of renders, until it is let go", () => {
+test("a plan outlives a burst of renders while it is in use", () => {
   const cache = new PlanCache(4);
   const [first, second] = plans as [RenderPlan, RenderPlan];
+  let inUse = first;
+  cache.retain(() => [inUse.id]);
   cache.put(first);
-  cache.hold("pod:a", first.id);
   for (const each of plans.slice(1)) cache.put(each);
   assert.is(cache.get(first.id), first);
-  cache.hold("pod:a", second.id);
+  inUse = second;
   for (const each of plans.slice(1)) cache.put(each);
   assert.is(cache.get(first.id), undefined);
 });
