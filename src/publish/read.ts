@@ -4,7 +4,8 @@ import { zstdDecompress } from "node:zlib";
 import type { HAProxyCfg } from "../config/index.ts";
 import { KubeError, PublishError } from "../common/errors.ts";
 import { ignoreNotFound, type KubeClient } from "../kube/index.ts";
-import { cutBytes, type FileKind, type PlanFile, planFile, sha256 } from "../plan/index.ts";
+import { assemblePlan, ChunkedTree, cutBytes, emptyTrees, fileDigest, planFile, sha256 } from "../plan/index.ts";
+import type { FileKind, PlanFile, RenderPlan } from "../plan/index.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { readBundle, type StoredFile } from "./bundles.ts";
 import { MAX_FILE_BYTES } from "./content.ts";
@@ -14,7 +15,6 @@ import {
   CHECKSUM_ANNOTATION,
   COMPRESSED_ANNOTATION,
   type FileList,
-  PLAN_ANNOTATION,
   SET_ANNOTATION,
 } from "./names.ts";
 
@@ -64,16 +64,16 @@ function verify({ path, checksum, bytes }: StoredFile, kind: FileKind, secret: b
 }
 
 /**
- * Reads the files published for a configuration; undefined if there is no HAProxyCfg. Block boundaries and reload flags
- * are not published, so a plan built from these files may have an id other than `planId`. Rejects if the set is
- * incomplete or a checksum is wrong.
+ * Reads the files published for a configuration; undefined if there is no HAProxyCfg. Backends, block boundaries and
+ * reload flags are not published, so the plan has only files, and its id may differ from the published one. Rejects if
+ * the set is incomplete or a checksum is wrong.
  */
 export async function readPublished(
   kube: KubeClient,
   namespace: string,
   configName: string,
   signal: AbortSignal,
-): Promise<{ readonly planId: string; readonly files: PlanFile[] } | undefined> {
+): Promise<RenderPlan | undefined> {
   const get = (kind: string, name: string): Promise<KubeObject> =>
     kube.get(
       { apiVersion: kind === "Secret" ? "v1" : API_VERSION, resource: `${kind.toLowerCase()}s`, namespace },
@@ -102,7 +102,8 @@ export async function readPublished(
     }
   }
   config ??= verify(await readResource(cfg), "config", false);
-  return { planId: annotations[PLAN_ANNOTATION] ?? "", files: [config, ...files] };
+  const entries = [config, ...files].map((file) => [file.path, file] as const);
+  return assemblePlan({ ...emptyTrees(), files: ChunkedTree.from(entries, fileDigest) });
 }
 
 /** The published certificates with their keys. A Secret that a newer publication has removed is skipped. */

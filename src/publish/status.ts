@@ -56,7 +56,10 @@ function validated(gate: GateUpdate | undefined): ConditionState | undefined {
 function pinned(gate: GateUpdate | undefined): ConditionState | undefined {
   if (gate === undefined) return undefined;
   return gate.isPinned
-    ? yes("RefusedRepeatedly", "HAProxy rejected two renders in a row: nothing new is deployed until it accepts one")
+    ? yes(
+        "RefusedRepeatedly",
+        "HAProxy rejected two renders in a row: only endpoints and map entries are deployed until it accepts one",
+      )
     : no("NotPinned", "new renders are deployed");
 }
 

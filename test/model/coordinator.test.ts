@@ -11,8 +11,8 @@ modelTests({
     trigger("drift_prevention"),
     { type: "ITERATION.ACCEPTED", iteration: 1, version: "v", generation: 1, planId: "p", driftIntervalMs: 1 },
     { type: "PODS.SETTLED" },
-    done("render", { kind: "rendered", planId: "p1", seq: 5, iteration: 2 }),
-    done("render", { kind: "failed", iteration: 2, message: "map.tmpl:1:2" }),
+    done("render", { type: "PLAN.RENDERED", planId: "p1", seq: 5, iteration: 2 }),
+    done("render", { type: "RENDER.FAILED", iteration: 2, message: "map.tmpl:1:2" }),
     failed("render"),
   ],
   key: ({ current, pending, iterationReady, podsSettled }: Record<string, unknown>) => ({
@@ -34,7 +34,7 @@ modelTests({
     "no trigger waits while idle": whenever("in idle", ({ after }) => after.context.pending.length === 0),
     "every failed render is reported": exactlyWhen(
       "emits RENDER.FAILED",
-      anyOf("failed render", "done render kind=failed"),
+      anyOf("failed render", "done render message=map.tmpl:1:2"),
     ),
   },
   scenarios: {
@@ -45,7 +45,7 @@ modelTests({
       trigger("resource_change"),
       trigger("drift_prevention"),
       [
-        done("render", { kind: "rendered", planId: "p1" }),
+        done("render", { type: "PLAN.RENDERED", planId: "p1" }),
         "rendering",
         "emits PLAN.RENDERED planId=p1",
         "starts render reasons=[resource_change,drift_prevention]",

@@ -9,7 +9,6 @@ const explanations: Readonly<Record<string, readonly string[]>> = {
   ],
   "a coordinator that has rendered stays ready, so `waiting` moves to `idle` at once": [
     "coordinator.rendering done(render) #0: targets coordinator.waiting",
-    "coordinator.rendering done(render) #1: targets coordinator.waiting",
     "coordinator.rendering error(render) #0: targets coordinator.waiting",
   ],
   "the interval is never 0 in `waiting`, so `choosing` returns there at once": [

@@ -16,11 +16,8 @@ export interface RenderRequest {
   readonly reasons: readonly TriggerReason[];
 }
 
-export type RenderReply =
-  | { readonly kind: "rendered"; readonly planId: string; readonly seq: number; readonly iteration: number }
-  | ({ readonly kind: "failed" } & RenderFailure);
-
-type RenderFailure = Omit<Extract<CoordinatorEmitted, { type: "RENDER.FAILED" }>, "type">;
+/** The event to announce. The coordinator adds the reasons. */
+export type RenderReply = Omit<BusEventOf<"PLAN.RENDERED">, "reasons"> | BusEventOf<"RENDER.FAILED">;
 
 export const coordinatorReads = ["RECONCILE.TRIGGERED", "ITERATION.ACCEPTED", "PODS.SETTLED"] as const;
 
@@ -59,17 +56,14 @@ export const coordinatorMachine = setup({
     markIterationReady: assign({ iterationReady: true }),
     markPodsSettled: assign({ podsSettled: true }),
     takeQueuedReasons: assign(({ context }) => ({ current: context.pending, pending: [] })),
-    announceRendered: emit(({ context }, params: { planId: string; seq: number; iteration: number }) => ({
-      type: "PLAN.RENDERED",
-      ...params,
-      reasons: context.current,
-    })),
-    announceFailed: emit((_, params: RenderFailure) => ({ type: "RENDER.FAILED", ...params })),
+    announceResult: emit(({ context }, reply: RenderReply) =>
+      reply.type === "PLAN.RENDERED" ? { ...reply, reasons: context.current } : reply,
+    ),
+    announceFailed: emit((_, { message }: { message: string }) => ({ type: "RENDER.FAILED", iteration: 0, message })),
   },
   guards: {
     isConfigAcceptedAndDiscoverySettled: ({ context }) => context.iterationReady && context.podsSettled,
     hasQueuedRenderTriggers: ({ context }) => context.pending.length > 0,
-    didRenderSucceed: (_, params: { reply: RenderReply }) => params.reply.kind === "rendered",
   },
 }).createMachine({
   id: "coordinator",
@@ -91,34 +85,10 @@ export const coordinatorMachine = setup({
         id: "render",
         src: "render",
         input: ({ context }) => ({ reasons: context.current }),
-        onDone: [
-          {
-            guard: { type: "didRenderSucceed", params: ({ event }) => ({ reply: event.output }) },
-            target: "idle",
-            actions: {
-              type: "announceRendered",
-              params: ({ event: { output } }) => ({
-                planId: output.kind === "rendered" ? output.planId : "",
-                seq: output.kind === "rendered" ? output.seq : 0,
-                iteration: output.iteration,
-              }),
-            },
-          },
-          {
-            target: "idle",
-            actions: {
-              type: "announceFailed",
-              params: ({ event: { output } }) => ({
-                iteration: output.iteration,
-                message: output.kind === "failed" ? output.message : "",
-                ...(output.kind === "failed" && output.cause !== undefined && { cause: output.cause }),
-              }),
-            },
-          },
-        ],
+        onDone: { target: "idle", actions: { type: "announceResult", params: ({ event }) => event.output } },
         onError: {
           target: "idle",
-          actions: { type: "announceFailed", params: ({ event }) => ({ iteration: 0, message: String(event.error) }) },
+          actions: { type: "announceFailed", params: ({ event }) => ({ message: String(event.error) }) },
         },
       },
     },

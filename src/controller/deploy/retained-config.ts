@@ -7,7 +7,6 @@ import type { RetainedConfigEmitted } from "../../../machines/controller/events.
 import { retainedConfigMachine, retainedConfigReads } from "../../../machines/controller/leader/retainedConfig.ts";
 import { dataplaneOf } from "../../config/index.ts";
 import { ControllerError } from "../../common/errors.ts";
-import { assemblePlan, ChunkedTree, emptyTrees, fileDigest } from "../../plan/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import { readPublished } from "../../publish/index.ts";
 import { candidatesOf } from "../agents/pod-candidates.ts";
@@ -23,13 +22,8 @@ import { fullDelivery, podStateOf } from "./apply-request.ts";
  * deployment after it reloads HAProxy.
  */
 async function loadPublished({ ports, planChecker }: ControllerServices, signal: AbortSignal): Promise<RenderPlan> {
-  const published = await readPublished(ports.kube, ports.namespace, ports.configName, signal);
-  if (published === undefined) throw new ControllerError("no configuration has been accepted and published yet");
-  const files = ChunkedTree.from(
-    published.files.map((file) => [file.path, file] as const),
-    fileDigest,
-  );
-  const plan = assemblePlan({ ...emptyTrees(), files });
+  const plan = await readPublished(ports.kube, ports.namespace, ports.configName, signal);
+  if (plan === undefined) throw new ControllerError("no configuration has been accepted and published yet");
   const { passed, message } = await planChecker.checkPlan(plan, signal);
   if (!passed) throw new ControllerError(`HAProxy rejects the published configuration: ${message}`);
   return plan;

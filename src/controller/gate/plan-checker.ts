@@ -1,6 +1,8 @@
 /** Runs HAProxy's check at most once for each plan. A verdict depends only on the plan, so it outlives a term. */
+import { once } from "node:events";
 import { LRUCache } from "lru-cache";
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
+import { createLimiter } from "../../common/concurrency.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import { ChangeChecker, type CheckFiles } from "./change-checker.ts";
 
@@ -16,7 +18,7 @@ export class PlanChecker {
   readonly #check: CheckFiles;
   readonly #checkChange: CheckFiles;
   readonly #onCheck: (planId: string, verdict: CheckVerdict) => void;
-  #running: Promise<void> | undefined;
+  readonly #inTurn = createLimiter(1);
 
   constructor({ check, checkChange, pause }: CheckPorts, onCheck: (planId: string, verdict: CheckVerdict) => void) {
     this.changes = new ChangeChecker(pause);
@@ -37,28 +39,17 @@ export class PlanChecker {
     return this.#verdicts.get(plan.id) ?? this.changes.check(plan, this.#checkChange, signal);
   }
 
-  /** Checks the whole plan, one plan at a time. */
+  /** Checks the whole plan, one plan at a time. An aborted call does not wait for its turn. */
   async checkPlan(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
-    for (;;) {
-      signal.throwIfAborted();
-      const remembered = this.#verdicts.get(plan.id);
-      if (remembered !== undefined) return remembered;
-      if (this.#running === undefined) break;
-      await Promise.race([this.#running, aborted(signal)]);
-    }
-    const running = this.#checkAndCache(plan, signal);
-    this.#running = running
-      .then(
-        () => {},
-        () => {},
-      )
-      .finally(() => {
-        this.#running = undefined;
-      });
-    return running;
+    signal.throwIfAborted();
+    const known = this.of(plan.id);
+    if (known !== undefined) return known;
+    const aborted = once(signal, "abort").then(() => Promise.reject(signal.reason as Error));
+    return Promise.race([this.#inTurn(async () => this.of(plan.id) ?? this.#checkAndCache(plan, signal)), aborted]);
   }
 
   async #checkAndCache(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
+    signal.throwIfAborted();
     const files = [...plan.files.values()];
     const { accepted, message, ...times } = await this.#check(files, signal);
     const verdict: CheckVerdict = { passed: accepted, message: accepted ? "" : message, ...times };
@@ -68,14 +59,3 @@ export class PlanChecker {
     return verdict;
   }
 }
-
-const aborted = (signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    signal.addEventListener(
-      "abort",
-      () => {
-        resolve();
-      },
-      { once: true },
-    );
-  });

@@ -53,7 +53,7 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   if (!term.isRestored) await restoreQuarantine(deps, signal);
   const { result, problems } = await serving.render(signal);
   if (result === undefined) {
-    return { kind: "failed", iteration: count, message: problems.map((problem) => problem.text).join("\n") };
+    return { type: "RENDER.FAILED", iteration: count, message: problems.map((problem) => problem.text).join("\n") };
   }
   const { plan, cacheState, stats } = result;
   const inputs = serving.inputs.attempted;
@@ -64,7 +64,7 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
       if (error instanceof ValidatorError) return error;
       throw error;
     });
-    const failure = { kind: "failed", iteration: count, message: verdict.message } as const;
+    const failure = { type: "RENDER.FAILED", iteration: count, message: verdict.message } as const;
     if (verdict instanceof ValidatorError) return { ...failure, cause: "validatorUnavailable" };
     if (!verdict.passed) return { ...failure, cause: "validatorRejected" };
     const { warnings = [] } = verdict;
@@ -76,7 +76,7 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   faultReporter.objects.setEvents(result.effects.events);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });
   log.debug({ event: "render.completed", plan: plan.id.slice(0, 12), seq, cacheState, ...stats }, "Rendered");
-  return { kind: "rendered", planId: plan.id, seq, iteration: count };
+  return { type: "PLAN.RENDERED", planId: plan.id, seq, iteration: count };
 }
 
 export const wireCoordinator = (deps: CoordinatorDeps, bus: Bus, registry: ActorRegistry) =>

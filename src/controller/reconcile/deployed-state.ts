@@ -5,7 +5,6 @@
 import { candidateOf, isRejected } from "../../../machines/controller/plans/queries.ts";
 import type { PlanState, Render } from "../../../machines/controller/plans/state.ts";
 import { KubeError, PublishError } from "../../common/errors.ts";
-import { assemblePlan, ChunkedTree, emptyTrees, fileDigest } from "../../plan/index.ts";
 import { readPublished } from "../../publish/index.ts";
 import { type DeployedState, deployedStateFromPlan } from "../../render/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
@@ -71,12 +70,7 @@ export class DeployedStateSource {
     const { kube, namespace, configName, log } = this.#ports;
     try {
       const published = await readPublished(kube, namespace, configName, signal);
-      if (published === undefined) return undefined;
-      const files = ChunkedTree.from(
-        published.files.map((file) => [file.path, file] as const),
-        fileDigest,
-      );
-      return deployedStateFromPlan(assemblePlan({ ...emptyTrees(), files }));
+      return published && deployedStateFromPlan(published);
     } catch (error) {
       // Only a new render can repair a damaged HAProxyCfg, so failing to read it must not block rendering.
       const permanent =

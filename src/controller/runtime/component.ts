@@ -10,32 +10,23 @@ export interface ActorRegistry {
 }
 
 /**
- * Makes the machine's actors receive the `reads` events from the bus and publish their emitted events to it. This
- * replaces `machine.start`, so pass a copy, such as the result of `provide`.
+ * Lists each actor of the machine in the registry while it runs. `connect` is called at its start, and returns the
+ * function to call at its end. This replaces `machine.start`, so pass a copy, such as the result of `provide`.
  */
-export function onBus<M extends AnyStateMachine>(
+export function registered<M extends AnyStateMachine>(
   machine: M,
-  reads: readonly BusEventType[],
-  bus: Bus,
   registry: ActorRegistry,
-  { name = machine.id, deferred = [] }: SubscribeOptions & { readonly name?: string } = {},
+  { name, connect }: { readonly name?: string; readonly connect?: (actor: AnyActorRef) => () => void } = {},
 ): M {
   const start = machine.start.bind(machine);
   type Start = (snapshot: unknown, scope: { readonly self: AnyActorRef }) => void;
   (machine as { start: Start }).start = (snapshot, scope) => {
     const { self } = scope;
-    const forward = (event: BusEvent): void => {
-      self.send(event);
-    };
-    const unsubscribe = bus.subscribe(name, reads, forward, { deferred });
-    const silence = self.on("*", (event: unknown) => {
-      bus.publish(event as BusEvent, name);
-    });
-    registry.add(name, self);
+    const disconnect = connect?.(self);
+    registry.add(name ?? self.id, self);
     const end = (): void => {
-      unsubscribe();
-      silence.unsubscribe();
-      registry.remove(name, self);
+      disconnect?.();
+      registry.remove(name ?? self.id, self);
     };
     self.subscribe({ complete: end, error: end });
     (start as Start)(snapshot, scope);
@@ -43,21 +34,21 @@ export function onBus<M extends AnyStateMachine>(
   return machine;
 }
 
-/**
- * Lists the machine's actors in the registry without connecting them to the bus. For children that talk only to their
- * parent.
- */
-export function registered<M extends AnyStateMachine>(machine: M, registry: ActorRegistry): M {
-  const start = machine.start.bind(machine);
-  type Start = (snapshot: unknown, scope: { readonly self: AnyActorRef }) => void;
-  (machine as { start: Start }).start = (snapshot, scope) => {
-    const { self } = scope;
-    registry.add(self.id, self);
-    const end = (): void => {
-      registry.remove(self.id, self);
+/** Like `registered`. The actors also receive the `reads` events from the bus, and publish their emitted events to it. */
+export function onBus<M extends AnyStateMachine>(
+  machine: M,
+  reads: readonly BusEventType[],
+  bus: Bus,
+  registry: ActorRegistry,
+  { name = machine.id, deferred = [] }: SubscribeOptions & { readonly name?: string } = {},
+): M {
+  const connect = (actor: AnyActorRef): (() => void) => {
+    const unsubscribe = bus.subscribe(name, reads, (event) => actor.send(event), { deferred });
+    const emitted = actor.on("*", (event: unknown) => bus.publish(event as BusEvent, name));
+    return () => {
+      unsubscribe();
+      emitted.unsubscribe();
     };
-    self.subscribe({ complete: end, error: end });
-    (start as Start)(snapshot, scope);
   };
-  return machine;
+  return registered(machine, registry, { name, connect });
 }

@@ -534,7 +534,7 @@ test("10,000 certificates are published in bundles, and a renewal rewrites one",
   it.accept(renewed);
   await it.pass();
   assert.is(it.names().filter((name) => !before.includes(name)).length, 1);
-  assert.is(planOf((await readPublished(it.api, NAMESPACE, "main", signal)).files).id, renewed.id);
+  assert.is((await readPublished(it.api, NAMESPACE, "main", signal)).id, renewed.id);
   await it.takeOver();
   it.accept(renewed);
   assert.is(await it.pass(), 0);
@@ -561,8 +561,7 @@ test("a published set is read back, compressed or not, unless it was edited", as
   const published = plan("global\n".repeat(100), [...WHOLE, file("ssl/long.pem", "cert", KEY.repeat(100))]);
   it.accept(published);
   await it.pass();
-  const { planId, files } = await read();
-  assert.equal([planId, planOf(files).id], [published.id, published.id]);
+  assert.is((await read()).id, published.id);
   it.api.all("haproxymapfiles")[0].spec.entries = "edited\n";
   assert.match(String(await failing(read())), "maps/host.map does not match its checksum");
 });

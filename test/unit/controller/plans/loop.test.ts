@@ -9,6 +9,7 @@ import { schedulerMachine, schedulerReads } from "../../../../machines/controlle
 import { RunningActors } from "../../../../src/controller/runtime/actor-registry.ts";
 import { Bus } from "../../../../src/controller/runtime/bus.ts";
 import { onBus } from "../../../../src/controller/runtime/component.ts";
+import { testSeed } from "../../../support/tier.ts";
 import { podRef } from "./store.ts";
 
 const isValid = (planId: string) => !planId.startsWith("bad");
@@ -81,7 +82,7 @@ test("whatever came before, the last render gets a verdict, and is deployed if i
     else assert.is(rejection?.planId, planId);
   });
   await fc.assert(property, {
-    seed: Number(process.env["HAPTIC_SEED"] ?? 1),
+    seed: testSeed(1),
     numRuns: 150,
   });
 });
