@@ -1,6 +1,6 @@
 /**
- * Writes what follows from the catalog of route features: the fields of the HAProxyRoutePolicy CRD and the names of
- * the native annotations. With --check, fails if a file is outdated.
+ * Writes what follows from the catalog of route features: the fields of the HAProxyRoutePolicy CRD, the names of
+ * the native annotations and the list of bundled features. With --check, fails if a file is outdated.
  */
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -18,11 +18,17 @@ interface Schema {
 const LIBRARIES = "charts/haptic/charts/libraries";
 const CRD = "crds/haproxyroutepolicies.yaml";
 const NAMES = `${LIBRARIES}/haptic-annotations/catalog.generated.yaml`;
+const FEATURES = `${LIBRARIES}/ingress-annotations-compat/catalog/bundled.generated.yaml`;
+const HEADER = `# Generated from the catalog of route features by \`npm run generate\`. Do not edit.
+templatingSettings:
+  extraContext:
+`;
 const LIST = { type: "array", minItems: 1, maxItems: 32, items: { type: "string", minLength: 1, maxLength: 256 } };
 
 const root = resolve(import.meta.dirname, "../..");
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
-const settings = loadCatalog().features.flatMap((feature) => feature.settings);
+const { features } = loadCatalog();
+const settings = features.flatMap((feature) => feature.settings);
 
 /** Loading a library drops top-level keys that start with "_", so these come from its files. */
 const fragments = globSync(`${LIBRARIES}/ingress-annotations-compat/**/*.yaml`, { cwd: root })
@@ -69,18 +75,20 @@ function formatCrd(): string {
 
 function formatNames(): string {
   const names = settings.filter(({ native }) => native !== false).map(({ name }) => `          ${name}: {}\n`);
-  return `# Generated from the catalog of route features by \`npm run generate\`. Do not edit.
-templatingSettings:
-  extraContext:
-    migrationCoverage:
+  return `${HEADER}    migrationCoverage:
       haptic-annotations:
         annotations:
 ${names.join("")}`;
 }
 
+function formatFeatures(): string {
+  return `${HEADER}    bundledRouteFeatures:\n${features.map(({ name }) => `      - ${name}\n`).join("")}`;
+}
+
 for (const [file, text] of [
   [CRD, formatCrd()],
   [NAMES, formatNames()],
+  [FEATURES, formatFeatures()],
 ] as const) {
   if (!process.argv.includes("--check")) writeFileSync(join(root, file), text);
   else if (!existsSync(join(root, file)) || read(file) !== text) {

@@ -1,7 +1,7 @@
 /** Describes why HAProxy answered a request itself, and how to fix that. */
 import type { BackendSection } from "./isolate.ts";
 import type { Observation, Probe } from "./sandbox.ts";
-import { stepDescription } from "./step-descriptions.ts";
+import { stepDescription } from "../route-maps/step-descriptions.ts";
 
 export interface Cause {
   /** A stable identifier. It equals the access log's `reason`, if the request has one. */

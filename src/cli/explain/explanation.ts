@@ -13,7 +13,7 @@ import { findMentions, findOwner, listWarnings, nameOf, type Warning } from "./o
 import { RouteData, type Step } from "../route-maps/route-data.ts";
 import { listRules, type Rule } from "./rules.ts";
 import type { Observation, Probe, Sandbox } from "./sandbox.ts";
-import { stepDescription } from "./step-descriptions.ts";
+import { stepDescription } from "../route-maps/step-descriptions.ts";
 import { findPolicies, findStepSources, type RenderWith } from "./step-sources.ts";
 
 /** A successful render and its inputs. */

@@ -4,6 +4,7 @@
  */
 import { unescape } from "node:querystring";
 import { joinBlocks, type RenderPlan } from "../../plan/index.ts";
+import { isPublicField } from "./step-descriptions.ts";
 
 export interface Step {
   /** The encoded form. It may hold credentials. */
@@ -19,19 +20,11 @@ export interface RouteValue {
   readonly chain: string;
 }
 
-/** Text fields that are safe to print. All others are masked, so a new step cannot leak a secret. */
-const PUBLIC_FIELDS = new Set(
-  (
-    "name names backend service header cookie parameter operation method methods types mode satisfy realm algorithm " +
-    "issuer audience authority scheme host port path location matched replacement pattern target origins from to " +
-    "statuses content_type max_age"
-  ).split(" "),
-);
 const URL_FIELDS = new Set(["path", "location", "target", "authority"]);
 
 function maskField(step: string, name: string, type: string | undefined, value: string): string {
-  if (type === "int" || type === "bool" || step === "if_method") return value;
-  if (!PUBLIC_FIELDS.has(name)) return "***";
+  if (type === "int" || type === "bool") return value;
+  if (!isPublicField(step, name)) return "***";
   return URL_FIELDS.has(name) ? value.replace(/\?.+/s, "?***").replace(/(?<=^|\/\/)[^/]*@/, "***@") : value;
 }
 

@@ -5,7 +5,7 @@
 import type { RenderPlan } from "../../plan/index.ts";
 import type { Cause } from "../explain/causes.ts";
 import type { Explanation } from "../explain/explanation.ts";
-import { stepLabel } from "../explain/step-descriptions.ts";
+import { stepLabel } from "../route-maps/step-descriptions.ts";
 import { healthOf, ownerOf } from "./table.ts";
 import type { ObjectWarnings } from "./warnings.ts";
 

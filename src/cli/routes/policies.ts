@@ -3,7 +3,7 @@
  * because they can hold credentials.
  */
 import type { Step } from "../route-maps/route-data.ts";
-import { stepLabel } from "../explain/step-descriptions.ts";
+import { stepLabel } from "../route-maps/step-descriptions.ts";
 
 const FLAG_LABELS = new Map([
   ["https-redirect", "HTTPS redirect"],

@@ -5,6 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { parse } from "yaml";
 import { explain } from "../../../src/cli/explain/explanation.ts";
 import { isolateConfig } from "../../../src/cli/explain/isolate.ts";
 import { findListeners } from "../../../src/cli/explain/listeners.ts";
@@ -12,7 +13,7 @@ import { findForeignScripts } from "../../../src/cli/explain/lua.ts";
 import { formatExplanation } from "../../../src/cli/explain/report.ts";
 import { parseRequest } from "../../../src/cli/explain/request.ts";
 import { startSandbox } from "../../../src/cli/explain/sandbox.ts";
-import { stepDescription } from "../../../src/cli/explain/step-descriptions.ts";
+import { stepDescription } from "../../../src/cli/route-maps/step-descriptions.ts";
 import { renderSubject } from "../../../src/cli/explain/subject.ts";
 import { load } from "../../../src/cli/input/loading.ts";
 import { allWatches, loadStores } from "../../../src/cli/input/resources.ts";
@@ -229,13 +230,13 @@ test("a Gateway's rule that lost names the condition", async () => {
 });
 
 test("every route step has a description", () => {
-  const source = readFileSync(join(root, "charts/haptic/charts/libraries/base/route/steps.yaml"), "utf8");
-  const steps = /StepTable = `([^`]*)`/.exec(source)[1].match(/(?<=^ +)\w+/gm);
+  const source = readFileSync(join(root, "charts/haptic/charts/libraries/base/route/step-catalog.yaml"), "utf8");
+  const steps = Object.keys(parse(source).templatingSettings.extraContext.routeSteps);
   assert.ok(steps.includes("basic_auth"));
   assert.equal(
     steps.filter((name) => !stepDescription(name)),
     [],
-    "Describe the step in src/cli/explain/step-descriptions.ts",
+    "Give the step a doc in step-catalog.yaml",
   );
 });
 

@@ -33,7 +33,7 @@ const company = {
   detect: { annotationPrefixes: ["example.com/"] },
   annotations: {
     badge: { type: "header", security: true },
-    team: { type: "token" },
+    team: { type: "token", feature: "teams" },
     mutual: { type: "bool", security: true },
     legacy: { type: "bool", kinds: ["Ingress"] },
   },
@@ -100,7 +100,11 @@ const build = (version) =>
   withEdge({
     version,
     snippets,
-    extraContext: { migrationCoverage: { company }, routeDefaults: { "auth-method": "POST" } },
+    extraContext: {
+      migrationCoverage: { company },
+      routeFeatures: { teams: { kinds: ["Ingress", "HTTPRoute"] } },
+      routeDefaults: { "auth-method": "POST" },
+    },
   }).put(...objects);
 
 trafficSuite("the catalog of route features", build, (suite) => {
@@ -137,7 +141,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
     const outcomes = await repeat(3, (i) => get("keys", { headers: { "x-api-key": ["key1", "key2", "key5"][i] } }));
     assert.equal(outcomes, ["web", 401, "web"]);
     for (const object of [`${api} default/keys`, `${KIND} default/policy-keys`]) {
-      const [event] = rendered.events.filter((each) => each.includes(` ${object}: `));
+      const event = rendered.events.find((each) => each.includes(` ${object}: `));
       assert.match(event, /^UnsupportedAPIKey .* lines: 3, 5\. /);
       assert.not.match(event, /key2|dave/);
     }

@@ -11,12 +11,7 @@ import { BCRYPT, withEdge } from "../routes/site.ts";
 import { immutable, immutableMap, on, policy, serviceOf, uses } from "./fixtures.ts";
 
 /** Two valid values of a field. The first is used while another field varies. */
-class Either {
-  constructor(first, second) {
-    this.values = [first, second];
-  }
-}
-const or = (first, second) => new Either(first, second);
+const or = (first, second) => ({ either: [first, second] });
 const [flag, count, time, size] = [or(true, false), or(5, 6), or("5s", "6s"), or("1k", "2k")];
 const [header, networks] = [or("X-A", "X-B"), or(["10.0.0.0/8"], ["11.0.0.0/8"])];
 const [mediaTypes, address] = [or(["a/b"], ["a/c"]), or("192.0.2.1", "192.0.2.2")];
@@ -135,7 +130,7 @@ const SPECS = [
 ];
 
 const varyingFields = (node, path = "") =>
-  node instanceof Either
+  node.either
     ? [path]
     : Object.entries(node).flatMap(([key, child]) =>
         varyingFields(child, Array.isArray(node) ? path : `${path}.${key}`),
@@ -143,7 +138,7 @@ const varyingFields = (node, path = "") =>
 
 /** The spec with the second value for `field`. */
 function choose(node, field, path = "") {
-  if (node instanceof Either) return node.values[path === field ? 1 : 0];
+  if (node.either) return node.either[path === field ? 1 : 0];
   if (Array.isArray(node)) return node.map((child) => choose(child, field, path));
   return Object.fromEntries(Object.entries(node).map(([key, child]) => [key, choose(child, field, `${path}.${key}`)]));
 }

@@ -248,11 +248,12 @@ trafficSuite(
         ["annotated-cap", "127.0.3.2"],
       ]) {
         const send = (path, tenant) => outcome(name + path, { via: "capped", from, headers: { "x-tenant": tenant } });
-        const running = [];
+        const running: Promise<unknown>[] = [];
         async function hold(tenant) {
           const arrived = once(held, "arrived");
-          running.push(send("/hold", tenant));
-          await Promise.race([arrived, running.at(-1)]);
+          const request = send("/hold", tenant);
+          running.push(request);
+          await Promise.race([arrived, request]);
         }
         await hold("a");
         assert.is(await send("/", "a"), 503);

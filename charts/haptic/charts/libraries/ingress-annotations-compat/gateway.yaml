@@ -141,6 +141,24 @@ templateSnippets:
         route["closed"] = route.closed or a.closed
       -%%}
 
+  # TLS and TCP routes can check only addresses. It comes last, so that it sees the steps of all hooks.
+  gateway-route-zzz-streams:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway-backends" for IsStreamRoute -%}
+      {%- import "util-route-filters" for GuardsOfStream -%}
+      {%%-
+        if not IsStreamRoute(object) or route.closed {
+          return
+        }
+        guards := GuardsOfStream(tostring(route.firstSteps) + tostring(route.policy) + tostring(route.lastSteps))
+        if lost := guards | reject(step => regex_search(step, `^(allow|deny),`)); lost {
+          route["closed"] = true
+          problem := "The guard " + regexp(`\w+`).Find(lost[0]) + " cannot be enforced on a " + object.kind
+          recordEvent(object, "UnsupportedGuard", problem + ", so it accepts no connections.")
+        }
+      -%%}
+
   # Runs the annotation-backend-* snippets for a user's own annotations, with the variables that they have for an
   # Ingress. The bundled settings reach a backend through policies instead.
   gateway-backend-600-annotations:

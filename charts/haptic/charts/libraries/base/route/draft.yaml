@@ -41,8 +41,9 @@ templateSnippets:
             Host: view.host, HostPattern: view.hostPattern, Path: view.path, Match: view.match,
             Length: toint(view.length), PrefixClaim: view.prefixClaim,
             FirstSteps: view.firstSteps, FilterGuards: view.filterGuards, LastSteps: view.lastSteps,
-            Documents: toStringSlice(view.documents), BackendSettings: view.backendSettings, PolicyName: view.policyName,
-            Invalid: view.invalid, Unresolved: view.unresolved, IsChallenge: view.isChallenge,
+            Documents: toStringSlice(view.documents), BackendSettings: view.backendSettings,
+            PolicyName: view.policyName, Invalid: view.invalid, Unresolved: view.unresolved,
+            IsChallenge: view.isChallenge,
           }
         }
 

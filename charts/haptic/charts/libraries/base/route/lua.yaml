@@ -56,7 +56,7 @@ templateSnippets:
         },
         acme_path = "{{ AcmeChallengePath }}",
         pod_cookie = "{{ PodCookie }}",
-        step_table = [[{{ StepTable }}]],
+        step_table = [[{{ StepTable() }}]],
       }
 
   # A file may use the ones before it while it loads.

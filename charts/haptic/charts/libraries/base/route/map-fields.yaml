@@ -3,21 +3,21 @@
 templateSnippets:
   util-route-fields:
     template: |
-      {%- import "util-route-filters" for StepTable -%}
       {%%
-        // The names of the steps whose traits and fields match the pattern, as alternatives of a regular expression.
-        var stepsWith = func(pattern string) string {
-          lines := regexp(`(?m)^\w+ +` + pattern).FindAll(StepTable, -1)
-          return lines | map(line => splitN(line, " ", 2)[0]) | join("|")
+        // The names of the steps whose entry passes the test, as alternatives of a regular expression.
+        var stepsWith = func(test func(any) bool) string {
+          return keys(extraContext.routeSteps) | filter(name => test(extraContext.routeSteps[name])) | join("|")
         }
 
         // The argument of planRegistry.MapFields for a map whose values contain a route. See model.yaml.
         var RouteFields = func(otherBackends ...any) map[string]any {
           const route = `(?:^|:)BACKEND:`
           const steps = route + `[^:]*:[^:]*:[^:]*:([^:]*)`
+          withBackend := stepsWith(func(step any) bool { return split(tostring(step.fields), " ")[0] == "backend" })
+          guardSteps := stepsWith(func(step any) bool { return step.guard == true })
           backends := []any{
             route + `([^:]*)`,
-            []string{steps, `(?:^|!)(?:backend|` + stepsWith(`\S+ +backend\b`) + `),([^,!]*)`},
+            []string{steps, `(?:^|!)(?:backend|` + withBackend + `),([^,!]*)`},
             []string{steps, `(?:^|!)split_backends,\d+([^!]*)`, `,\d+,([^,]*),[^,]*`},
             // A choice of a session has two backends.
             []string{steps, `(?:^|!)session(?:,[^,!]*){7}([^!]*)`, `,\d+,([^,]*),[^,]*,[^,]*,[^,]*`},
@@ -29,7 +29,7 @@ templateSnippets:
             route + `[^:]*:([^:/]*/?[^:/]*)`,
             route + `[^:]*:[^:]*:,([^:]+),`,
             // The steps of a choice are encoded twice. Stored steps may contain any guard.
-            []string{steps, `(?:^|!|,|%21)((?:client_header|` + stepsWith(`\w*g`) + `)\b[^!]*)`},
+            []string{steps, `(?:^|!|,|%21)((?:client_header|` + guardSteps + `)\b[^!]*)`},
             []string{steps, `^(@.*)`},
           }
           revocationList := []string{steps, `(?:^|!)client_certificate,\w+-([^,!]+)`}

@@ -47,7 +47,7 @@ templateSnippets:
   # A separate snippet, so that routes without steps do not pay for its imports.
   route-encode-steps:
     template: |
-      {%- import "util-route-filters" for StepTraits -%}
+      {%- import "util-route-filters" for StepDefinition -%}
       {%- import "util-route-native" for NativeForm -%}
       {%- import "util-stored-text" for StoreText -%}
       {%%-
@@ -57,12 +57,12 @@ templateSnippets:
         // route-policy.lua describes the phases.
         prepare, access, filters := "", "", ""
         for step in split(trimSuffix(steps, "!"), "!") {
-          traits := StepTraits(splitN(step, ",", 2)[0])
+          definition := StepDefinition(splitN(step, ",", 2)[0])
           filters = "f"
-          if traits contains "p" {
+          if definition.prepares {
             prepare = "p"
           }
-          if traits contains "g" {
+          if definition.guard {
             access, filters = "a", ""
           }
         }

@@ -19,11 +19,12 @@ templateSnippets:
           return toStringSlice(kinds | fallback([]string{"Ingress", "HTTPRoute", "GRPCRoute"})) contains kind
         }
 
-        // The settings of a context that belong to no feature.
+        // The settings of a context that a user has declared.
         var UserSettings = func(a any) map[string]any {
           own := map[string]any{}
           for name in keys(a.settings) {
-            if entry := coalesce(extraContext.annotationSettings[name], a.sources[name]); not entry.feature {
+            entry := coalesce(extraContext.annotationSettings[name], a.sources[name])
+            if extraContext.bundledRouteFeatures not contains tostring(entry.feature) {
               own[name] = a.settings[name]
             }
           }

@@ -85,7 +85,7 @@ templateSnippets:
         var ReadSections = func(namespace string, spec any) (map[string]any, string) {
           sections, isGuard, given := map[string]any{}, map[string]bool{}, map[string]any{}
           for setting, entry := range extraContext.annotationSettings {
-            if entry.guard {
+            if entry.guard and not entry.section {
               isGuard[tostring(entry.feature)] = true
             }
             if entry.field {

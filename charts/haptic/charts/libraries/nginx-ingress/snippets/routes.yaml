@@ -78,7 +78,7 @@ templateSnippets:
 
   nginx-snippet-steps:
     template: |
-      {%- import "util-annotations" for Flag -%}
+      {%- import "util-annotations" for Flag, Report -%}
       {%- import "util-nginx-directives" for Expression, Instruction -%}
       {%- import "util-nginx-snippet" for CompileSnippet, Program -%}
       {%- import "util-route-filters" for Filter -%}
@@ -147,7 +147,12 @@ templateSnippets:
         route["nginxServerStep"] = step("nginx_server", []any{}, server.Words)
         show route.nginxServerStep
         show step("nginx_location", []any{match, tostring(path.path), pattern, access, rewrite, target}, words)
-        defers := s.satisfy == "any" and (own.Words contains "access" or server.Words contains "access")
+        hasAddressRules := own.Words contains "access" or server.Words contains "access"
+        if hasAddressRules and s["ssl-passthrough"] {
+          problem := "allow and deny in a snippet cannot be enforced on encrypted traffic. Use allowlist-source-range"
+          Report(a, a.sources["ssl-passthrough"], "InvalidAnnotationValue", problem, false)
+        }
+        defers := s.satisfy == "any" and hasAddressRules
         show Filter("nginx_access", defers)
         if defers {
           show Filter("nginx_allow")

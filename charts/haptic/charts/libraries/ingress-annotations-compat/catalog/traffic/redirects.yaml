@@ -41,6 +41,8 @@ templatingSettings:
         type: bool
         security: true
         defaults: {fixed-response-code: 503}
+        guard: true
+        section: fixedResponse
         field: fixedResponse
         fieldValue: true
         doc: Responds without contacting a pod.

@@ -1,0 +1,36 @@
+/** Describes route actions (steps) for operators, from the step catalog of the base library. */
+import { readFileSync } from "node:fs";
+import { packagePath } from "../../common/package-path.ts";
+import { parseYaml } from "../../manifest/index.ts";
+
+interface StepEntry {
+  readonly doc: string;
+  readonly label?: string;
+  /** Field names, separated by spaces. */
+  readonly public?: string;
+}
+
+interface CatalogFile {
+  readonly templatingSettings: { readonly extraContext: { readonly routeSteps: Record<string, StepEntry> } };
+}
+
+const CATALOG = "charts/haptic/charts/libraries/base/route/step-catalog.yaml";
+
+let steps: ReadonlyMap<string, StepEntry> | undefined;
+
+function findStep(name: string): StepEntry | undefined {
+  if (steps === undefined) {
+    const [file] = parseYaml(readFileSync(packagePath(CATALOG), "utf8"));
+    steps = new Map(Object.entries((file as CatalogFile).templatingSettings.extraContext.routeSteps));
+  }
+  return steps.get(name);
+}
+
+export const stepDescription = (name: string): string | undefined => findStep(name)?.doc;
+
+/** The step's short name on the debug web page. It defaults to the name, and is empty for an internal step. */
+export const stepLabel = (name: string): string => findStep(name)?.label ?? name.replaceAll("_", " ");
+
+/** Whether a text field is safe to print. Only listed fields are, so a new step cannot leak a secret. */
+export const isPublicField = (step: string, field: string): boolean =>
+  findStep(step)?.public?.split(" ").includes(field) ?? false;
