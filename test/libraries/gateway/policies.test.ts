@@ -24,7 +24,7 @@ const web = await startBackend("web");
 const auth = await startBackend("auth", {
   handle({ headers }, response) {
     response.statusCode = Number(headers.authorization ?? 302);
-    response.setHeader("location", "/login");
+    response.setHeader("location", "/login").setHeader("content-language", "de");
     if (headers.cookie) response.setHeader("x-user", "ann");
   },
 });
@@ -108,9 +108,11 @@ trafficSuite(
         return run({ get, rendered, outcome: async (address, options) => (await get(address, options)).outcome });
       });
 
-    test("ExternalAuth takes any characters of a path", async ({ get }) => {
-      assert.is((await get("asks/listed", { headers: { authorization: "200" } })).outcome, "web");
+    test("ExternalAuth takes any characters of a path, and copies Content headers only by name", async ({ get }) => {
+      const headers = { authorization: "200", "content-language": "en" };
+      assert.is((await get("asks/listed", { headers })).echo.headers["content-language"], "de");
       assert.is(auth.requests.at(-1).url, "/a,b;c$host'(*)/listed");
+      assert.is((await get("asks", { headers })).echo.headers["content-language"], "en");
     });
 
     test("ExternalAuth allows only on 200, and fails closed", async ({ get, outcome, rendered }) => {

@@ -53,7 +53,9 @@ function R.check.external_auth(context, step, is_strict)
   end
   if response.status < 300 then
     for _, header in ipairs(R.select_headers(response, step.identity)) do
-      if not R.has_prefix(header[1], "content-") then table.insert(context.identity, header) end
+      -- These describe the auth service's own body, so a wildcard does not select them.
+      local is_selected = not R.has_prefix(header[1], "content-") or R.has_word(step.identity:lower(), header[1])
+      if is_selected then table.insert(context.identity, header) end
     end
   elseif step.signin ~= "" and (response.status == 401 or is_relayed(response)) then
     return R.redirect(302, R.expand(context, step.signin))
