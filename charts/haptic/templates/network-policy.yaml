@@ -50,6 +50,9 @@ spec:
         {{- with (.haptic.context.gateway).podPorts }}
         # Gateway listeners
         - {port: {{ .first }}, endPort: {{ .last }}}
+        {{- if ($.haptic.context.http3).enabled }}
+        - {port: {{ .first }}, endPort: {{ .last }}, protocol: UDP}
+        {{- end }}
         {{- end }}
         {{- range include "haptic.proxyPorts" . | fromYaml }}
         - {port: {{ . }}}

@@ -1,38 +1,123 @@
 // runner: tier full
 // runner: needs haproxy, aioquic
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
 import * as assert from "uvu/assert";
-import { startH3 } from "../../e2e/rollout/h3.ts";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { aioquicPython, missingAioquic } from "../../parts/aioquic.ts";
 import { needing } from "../../support/skip.ts";
-import { ingress, issue, Libraries, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { native } from "../annotations/fixtures.ts";
+import {
+  caBundle,
+  certificates,
+  gateway,
+  listener,
+  podPort,
+  route,
+  rule,
+  withGatewayClass,
+} from "../gateway/objects.ts";
+import { ingress, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 
-const identity = await issue(["site.test"]);
+const authority = await createAuthority("ca", new Date());
+const client = await authority.issue(["client"], "client");
+const folder = mkdtempSync(join(tmpdir(), "haptic-http3-"));
+process.on("exit", () => rmSync(folder, { recursive: true }));
+const identity = join(folder, "client.pem");
+writeFileSync(identity, `${client.certificate.trim()}\n${client.key}`);
+
+const tls = { tls: [{ secretName: "tls" }] };
+const https = (name, port, hostname?) => listener(name, "HTTPS", port, { hostname, tls: certificates("tls") });
+const validation = { caCertificateRefs: [{ group: "", kind: "ConfigMap", name: "ca" }] };
 const objects = [
   workload(await startBackend("web")),
-  secret("tls", identity),
-  ingress("site", { "site.test/": "web" }, { tls: [{ secretName: "tls" }] }),
+  workload(await startBackend("other")),
+  secret("tls", await authority.issue(["site.test"], "server")),
+  caBundle("ca", authority.certificate),
+  ingress("site", { "site.test/": "web" }, tls),
+  ingress("alpn", { "alpn.test/": "web" }, tls, native({ "tls-alpn": "h2,http/1.1" })),
+  gateway(
+    "edge",
+    [
+      listener("http", "HTTP", 80),
+      https("site", 443, "site.test"),
+      https("second", 443, "second.test"),
+      https("shared", 8443),
+      listener("pass", "TLS", 8443, { hostname: "pass.test", tls: { mode: "Passthrough" } }),
+      https("mutual", 9443),
+    ],
+    { tls: { frontend: { default: {}, perPort: [{ port: 9443, tls: { validation } }] } } },
+  ),
+  route("web", [rule("/", "web")]),
+  route("pass", [rule("/", "other")], { hostnames: ["pass.test"] }, "TLSRoute"),
+  gateway("other", [https("site", 443)]),
+  route("other", [rule("/", "other")], { parentRefs: [{ name: "other" }] }),
 ];
 const extraContext = { http3: { enabled: true }, proxyProtocol: { enabled: true } };
+const preamble = "PROXY TCP4 192.0.2.7 192.0.2.1 1234 443\r\n";
+
+/** `outcome` is the Service that responded, or else the status, or "closed". */
+async function sendH3({ address }, port, more = {}) {
+  const request = JSON.stringify({ address, port, host: "site.test", ...more });
+  const { stdout } = await promisify(execFile)(aioquicPython(), [join(import.meta.dirname, "h3_request.py"), request]);
+  const { headers, body } = JSON.parse(stdout);
+  const echo = body.startsWith('{"service"') ? JSON.parse(body) : undefined;
+  return { echo, outcome: echo?.service ?? headers[":status"] ?? "closed" };
+}
 
 trafficSuite(
   "HTTP/3",
-  (version) => new Libraries({ version, extraContext }).put(...objects),
-  (test) => {
-    needing(test, missingAioquic())(
-      "a QUIC client is served, although TCP clients need a PROXY header",
-      async ({ proxy }) => {
-        const target = { address: proxy.address, port: 8443, host: "site.test", path: "/", ca: identity.ca };
-        const client = startH3({
-          ...target,
-          name: "h3",
-          python: aioquicPython(),
-          methods: ["GET"],
-          workers: 1,
-          pauseMs: 50,
-        });
-        const { status, backend } = JSON.parse(await proxy.logLine("HTTP/3").finally(() => client.stop()));
-        assert.equal([status, backend], [200, "default_web_80"]);
-      },
-    );
+  (version) => withGatewayClass({ version, extraContext }).put(...objects),
+  (suite) => {
+    const test = needing(suite, missingAioquic());
+
+    test("an Ingress serves QUIC clients, although TCP clients need a PROXY header", async ({ proxy }) => {
+      assert.is((await sendH3(proxy, 8443)).outcome, "web");
+    });
+
+    test("a host with its own ALPN list serves QUIC and TCP clients", async ({ proxy }) => {
+      assert.is((await sendH3(proxy, 8443, { host: "alpn.test" })).outcome, "web");
+      const { outcome } = await proxy.request({
+        host: "alpn.test",
+        preamble,
+        tls: { ALPNProtocols: ["h3", "http/1.1"] },
+      });
+      assert.is(outcome, "web");
+    });
+
+    test("HTTPS listeners advertise HTTP/3 on their public port", async ({ proxy, rendered }) => {
+      const advertised = async (port) =>
+        (await proxy.request({ host: "site.test", port: podPort(rendered, port), tls: port !== 80, preamble })).headers[
+          "alt-svc"
+        ];
+      assert.equal(
+        [await advertised(80), await advertised(443), await advertised(8443)],
+        [undefined, 'h3=":443"; ma=3600', 'h3=":8443"; ma=3600'],
+      );
+    });
+
+    test("each Gateway serves its own routes and listeners over QUIC", async ({ proxy, rendered }) => {
+      const { echo } = await sendH3(proxy, podPort(rendered, 443));
+      assert.equal(
+        [echo.service, echo.headers["x-forwarded-proto"], echo.headers["x-forwarded-port"]],
+        ["web", "https", "443"],
+      );
+      assert.is((await sendH3(proxy, podPort(rendered, 443, "other"))).outcome, "other");
+      assert.is((await sendH3(proxy, podPort(rendered, 443), { servername: "second.test" })).outcome, "421");
+    });
+
+    test("on a port shared with passthrough, QUIC reaches only the HTTPS listener", async ({ proxy, rendered }) => {
+      assert.is((await sendH3(proxy, podPort(rendered, 8443))).outcome, "web");
+      assert.is((await sendH3(proxy, podPort(rendered, 8443), { host: "pass.test" })).outcome, "404");
+    });
+
+    test("client validation applies to QUIC", async ({ proxy, rendered }) => {
+      // HAProxy 3.0 drops the connection without telling the client.
+      assert.is((await sendH3(proxy, podPort(rendered, 9443), { idleSeconds: 2 })).outcome, "closed");
+      assert.is((await sendH3(proxy, podPort(rendered, 9443), { identity })).outcome, "web");
+    });
   },
 );

@@ -137,6 +137,25 @@ test("a BackendTLSPolicy for a port that its Service lacks is not accepted", asy
   ]);
 });
 
+test("with HTTP/3, the Service and its EndpointSlices have a UDP port for each HTTPS port", async () => {
+  const secure = gateway("edge", [http, listener("https", "HTTPS", 443, { tls: certificates("absent") })]);
+  const live = withGatewayClass({ extraContext: { http3: { enabled: true } } }).put(secure);
+  const rendered = await live.render();
+  const { ports } = serviceOf(rendered, "edge").spec;
+  assert.equal(
+    ports.filter(({ protocol }) => protocol === "UDP"),
+    [{ name: "udp-443", protocol: "UDP", port: 443, targetPort: podPort(rendered, 443) }],
+  );
+  const slice = [...rendered.result.effects.resources.values()].find(({ object }) => object.kind === "EndpointSlice");
+  assert.equal(
+    slice.object.ports,
+    ports.map(({ name, protocol, targetPort }) => ({ name, protocol, port: targetPort })),
+  );
+  const broken = gateway("edge", [listener("udp", "UDP", 53)]);
+  assert.equal(serviceOf(await live.put(serviceOf(rendered, "edge"), broken).render(), "edge").spec.ports, ports);
+  assert.is(serviceOf(await renderWith(secure), "edge").spec.ports.length, 2);
+});
+
 test("a route's status stays within the CRD's limits", async () => {
   const parentRefs = Array.from({ length: 40 }, (_, i) => ({ name: "edge", port: 80 + i }));
   const rules = Array.from({ length: 16 }, () =>

@@ -27,12 +27,17 @@ templateSnippets:
   ssl-bind-options:
     template: |
       {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-stapling" for StaplingOption -%}
       {%%-
         lines := incremental_ranked_text_fragment("routes", "certificates.list")
         standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
         if standard.Reason == "" {
+          line := fileRegistry.Register("cert", "default.pem", standard.PEM)
+          if option := StaplingOption(standard); option != "" {
+            line += " [" + option + "]"
+          }
           // The filter keeps the names in the default certificate from hiding a route's own certificate.
-          lines = fileRegistry.Register("cert", "default.pem", standard.PEM) + " *\n" + lines
+          lines = line + " *\n" + lines
         } else if not isNil(standard.Secret) {
           effect := ". TLS handshakes fail for hosts without their own certificate."
           recordEvent(standard.Secret, standard.Reason, standard.Message + effect)
@@ -49,6 +54,7 @@ templateSnippets:
     template: |
       {% import "util-bind" for Bind %}
       {% import "util-internal-socket" for InternalSocket %}
+      {% import "util-quic-bind" for QuicBind %}
       {% port := toint(extraContext.ports.https) %}
       {% ssl := strip(render "ssl-bind-options") %}
       {% acceptsUntrusted := extraContext.verifyClientsAfterHandshake %}
@@ -67,11 +73,7 @@ templateSnippets:
       {{ render "ssl-proxy-port" inherit_context }}
       {{- on_own_lines(render_glob "https-bind-extra-*") }}
       {% if extraContext.http3.enabled %}
-          .if streq("${HAPTIC_BIND_ADDRESS-*}","[::]")
-          bind quic6@[::]:{{ port }} v4v6 name quic {{ ssl }} alpn h3
-          .else
-          bind "quic4@${HAPTIC_BIND_ADDRESS-*}:{{ port }}" name quic {{ ssl }} alpn h3
-          .endif
+      {{ QuicBind(port, "quic", ssl + " alpn h3") }}
           http-after-response set-header Alt-Svc 'h3=":{{ extraContext.publicPorts.https }}"; ma=3600'
       {% end %}
       {{ render "frontend-connection" }}

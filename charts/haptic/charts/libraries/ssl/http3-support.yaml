@@ -1,4 +1,15 @@
 templateSnippets:
+  util-quic-bind:
+    template: |
+      {# frontend-connection recognizes a QUIC bind by its name, which starts with "quic". #}
+      {% macro QuicBind(port int, name string, options string) %}
+          .if streq("${HAPTIC_BIND_ADDRESS-*}","[::]")
+          bind quic6@[::]:{{ port }} v4v6 name {{ name }} {{ options }}
+          .else
+          bind "quic4@${HAPTIC_BIND_ADDRESS-*}:{{ port }}" name {{ name }} {{ options }}
+          .endif
+      {%- end %}
+
   # Without this check, HAProxy would reject the QUIC bind with an unclear message.
   features-010-check-http3:
     template: |

@@ -1,10 +1,12 @@
 # All Gateways share three frontends. A bind is named after its pod port, which identifies the Gateway and its port.
+# The QUIC bind of a port is named quic-PORT.
 templateSnippets:
   util-gateway-frontends:
     template: |
       {% import "util-bind" for Bind %}
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-optional-maps" for MapPath %}
+      {% import "util-quic-bind" for QuicBind %}
       {% import "util-route-phases" for ClientKey %}
       {%%
         var tlsOptions = func(bind any, alpn string) string {
@@ -27,7 +29,8 @@ templateSnippets:
         }
       %%}
 
-      {% macro Binds(binds []any, alpn string) %}
+      {# QUIC needs no relay on a port that HTTPS shares with TLS listeners, because those are TCP only. #}
+      {% macro Binds(binds []any, alpn string, withQuic bool) %}
           {% for bind in binds %}
           {% options := tlsOptions(bind, alpn) %}
           {% if not bind.clientCA or bind.insecureFallback %}
@@ -38,9 +41,12 @@ templateSnippets:
           {% else %}
           {{ Bind(toint(bind.port)) }} name {{ bind.port }}{{ options }}
           {% end %}
+          {% if withQuic and bind.crtList %}
+      {{ QuicBind(toint(bind.port), "quic-" + bind.port, strip(replace(options, alpn, "alpn h3"))) }}
+          {% end %}
           {% end %}
       {{ render "frontend-connection" }}
-          tcp-request session set-var(sess.gateway_port) so_name
+          tcp-request session set-var(sess.gateway_port) so_name,field(-1,-)
       {% end %}
 
       {# Sets a variable to the entry of the most specific hostname below `parent`. #}
@@ -86,7 +92,11 @@ templateSnippets:
       {% if binds := incremental_values("routes", "gateway-binds/http"); binds %}
 
       frontend gateway-http from haptic-frontend
-      {{ Binds(binds, "alpn h2,http/1.1") }}
+      {{ Binds(binds, "alpn h2,http/1.1", extraContext.http3.enabled == true) }}
+          {% if extraContext.http3.enabled %}
+          {% service := `'h3=":%[var(txn.gateway_listener),field(2,:)]"; ma=3600'` %}
+          http-after-response set-header Alt-Svc {{ service }} if { ssl_fc } { var(txn.gateway_listener) -m found }
+          {% end %}
       {{ render "frontend-request" }}
       {{ SelectListener("http-request") }}
           http-request set-var(txn.listener_port) var(txn.gateway_listener),field(2,:)
@@ -118,7 +128,7 @@ templateSnippets:
       {% if binds := incremental_values("routes", "gateway-binds/tls"); binds %}
 
       frontend gateway-tls from haptic-tcp
-      {{ Binds(binds, "") }}
+      {{ Binds(binds, "", false) }}
           tcp-request inspect-delay 5s
           tcp-request content reject unless { req.ssl_hello_type 1 }
           tcp-request content set-var(txn.host) req.ssl_sni,lower
@@ -136,7 +146,7 @@ templateSnippets:
       {% if binds := incremental_values("routes", "gateway-binds/tcp"); binds %}
 
       frontend gateway-tcp from haptic-tcp
-      {{ Binds(binds, "no-alpn") }}
+      {{ Binds(binds, "no-alpn", false) }}
           # No rule waits for data. The delay only lets Lua yield.
           tcp-request inspect-delay 5s
           tcp-request content set-var(txn.host) ssl_fc_sni,lower

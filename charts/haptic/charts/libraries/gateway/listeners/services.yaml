@@ -73,35 +73,45 @@ templateSnippets:
           }
         }
 
-        // One Service of a Gateway. Address is the requested IP address or "". PodPorts is keyed by listener port.
+        // One Service of a Gateway. Address is the requested IP address or "". PodPorts is keyed by listener port, and
+        // UDP has the listener ports that also serve HTTP/3.
         type ServiceSettings struct {
           Name, Address string
           PodPorts map[int]int
+          UDP map[int]bool
+        }
+
+        var servicePorts = func(service ServiceSettings) []map[string]any {
+          ports := []map[string]any{}
+          for port, podPort := range service.PodPorts {
+            tcp := map[string]any{"name": "tcp-" + port, "protocol": "TCP", "port": port, "targetPort": podPort}
+            ports = append(ports, tcp)
+            if service.UDP[port] {
+              ports = append(ports, merge(tcp, map[string]any{"name": "udp-" + port, "protocol": "UDP"}))
+            }
+          }
+          return ports
         }
 
         // The settings of the Gateway's existing Service. Name is "" if there is none.
         var ExistingService = func(gateway resources.gateways.T, position int) ServiceSettings {
           existing := GatewayService(gateway, position)
-          podPorts := map[int]int{}
+          podPorts, udp := map[int]int{}, map[int]bool{}
           for _, each := range existing.spec.ports {
             if isdigit(tostring(each.targetPort)) {
               podPorts[toint(each.port)] = toint(each.targetPort)
+              udp[toint(each.port)] = udp[toint(each.port)] or each.protocol == "UDP"
             }
           }
           if not podPorts {
             return ServiceSettings{}
           }
-          return ServiceSettings{ServiceName(gateway, position), tostring(existing.spec.loadBalancerIP), podPorts}
+          return ServiceSettings{ServiceName(gateway, position), tostring(existing.spec.loadBalancerIP), podPorts, udp}
         }
 
         var ServiceObject = func(gateway resources.gateways.T, service ServiceSettings) any {
-          ports := []any{}
-          for port, podPort := range service.PodPorts {
-            entry := map[string]any{"name": "tcp-" + port, "protocol": "TCP", "port": port, "targetPort": podPort}
-            ports = append(ports, entry)
-          }
           settings := extraContext.gateway.service
-          spec := merge(settings.spec, map[string]any{"ports": ports})
+          spec := merge(settings.spec, map[string]any{"ports": servicePorts(service)})
           if service.Address != "" {
             spec["loadBalancerIP"] = service.Address
           }
@@ -116,8 +126,8 @@ templateSnippets:
 
         var EndpointSlices = func(gateway resources.gateways.T, service ServiceSettings) []any {
           ports := []any{}
-          for port, podPort := range service.PodPorts {
-            ports = append(ports, map[string]any{"name": "tcp-" + port, "protocol": "TCP", "port": podPort})
+          for each in servicePorts(service) {
+            ports = append(ports, map[string]any{"name": each.name, "protocol": each.protocol, "port": each.targetPort})
           }
           byType := PodEndpoints()
           // The first pod must find a slice for its address type.
@@ -170,21 +180,24 @@ templateSnippets:
           return
         }
         // Invalid listeners keep their port.
-        podPorts := map[int]int{}
+        podPorts, udp := map[int]int{}, map[int]bool{}
         for _, parent := range parents {
           for _, listener := range parent.listeners {
             if listener.podPort {
               podPorts[toint(listener.port)] = toint(listener.podPort)
             }
+            if listener.mode == "HTTPS" and extraContext.http3.enabled {
+              udp[toint(listener.port)] = true
+            }
           }
         }
         for position, address := range RequestedAddresses(item) {
-          service := ServiceSettings{ServiceName(item, position), address, podPorts}
+          service := ServiceSettings{ServiceName(item, position), address, podPorts, udp}
           if not podPorts {
             service = ExistingService(item, position)
           } else if parents[0].gateway.rejected {
             existing := ExistingService(item, position)
-            service = ServiceSettings{existing.Name, existing.Address, podPorts}
+            service = ServiceSettings{existing.Name, existing.Address, podPorts, udp}
           }
           if service.Name == "" {
             continue

@@ -1,0 +1,55 @@
+"""Sends one HTTP/3 request, described by a JSON argument, and prints the response as JSON."""
+
+import asyncio
+import json
+import ssl
+import sys
+
+from aioquic.asyncio.client import connect
+from aioquic.asyncio.protocol import QuicConnectionProtocol
+from aioquic.h3.connection import H3Connection
+from aioquic.h3.events import HeadersReceived
+from aioquic.quic.configuration import QuicConfiguration
+from aioquic.quic.events import ConnectionTerminated
+
+
+class Client(QuicConnectionProtocol):
+    def __init__(self, *args, **kwargs):
+        super().__init__(*args, **kwargs)
+        self.http = H3Connection(self._quic)
+        self.response = {"headers": {}, "body": ""}
+        self.ended = asyncio.Event()
+
+    def quic_event_received(self, event):
+        if isinstance(event, ConnectionTerminated):
+            self.ended.set()
+        for part in self.http.handle_event(event):
+            if isinstance(part, HeadersReceived):
+                self.response["headers"] = {name.decode(): value.decode() for name, value in part.headers}
+            else:
+                self.response["body"] += part.data.decode()
+            if part.stream_ended:
+                self.ended.set()
+
+
+async def send(request):
+    configuration = QuicConfiguration(
+        alpn_protocols=["h3"],
+        server_name=request.get("servername", request["host"]),
+        verify_mode=ssl.CERT_NONE,
+        idle_timeout=request.get("idleSeconds", 30),
+    )
+    if "identity" in request:
+        configuration.load_cert_chain(request["identity"])
+    async with connect(request["address"], request["port"], configuration=configuration, create_protocol=Client) as client:
+        headers = {":method": "GET", ":scheme": "https", ":authority": request["host"], ":path": "/"}
+        client.http.send_headers(0, [(name.encode(), value.encode()) for name, value in headers.items()], end_stream=True)
+        client.transmit()
+        await client.ended.wait()
+        return client.response
+
+
+try:
+    print(json.dumps(asyncio.run(send(json.loads(sys.argv[1])))))
+except ConnectionError:
+    print(json.dumps({"headers": {}, "body": ""}))
