@@ -21,7 +21,7 @@ export { Profile, type ProfileRow } from "./profile.ts";
 export { LimitFault, TemplateFault } from "./runtime/faults.ts";
 export { DEFAULT_DEPTH, DEFAULT_FUEL, DEFAULT_OUTPUT } from "./runtime/limits.ts";
 export { plainJson } from "./functions/values.ts";
-export { setAtPath } from "./functions/jsonpath.ts";
+export { jsonPathSegments, setAtPath } from "./functions/jsonpath.ts";
 export { durationOf } from "./runtime/durations.ts";
 export { bytesOfText, textOfBytes } from "./runtime/bytes.ts";
 export { textOf } from "./runtime/text.ts";

@@ -36,8 +36,17 @@ export interface IncrementalSpec {
 /** The parts of a merged HAProxyTemplateConfig spec that rendering needs. */
 export interface RenderSpec {
   readonly watchedResources?: Readonly<
-    Record<string, { readonly indexBy?: readonly string[]; readonly apiVersion?: string; readonly resources?: string }>
+    Record<
+      string,
+      {
+        readonly indexBy?: readonly string[];
+        readonly ignoreFields?: readonly string[];
+        readonly apiVersion?: string;
+        readonly resources?: string;
+      }
+    >
   >;
+  readonly watchedResourcesIgnoreFields?: readonly string[];
   readonly templateSnippets?: Readonly<Record<string, { readonly incremental?: IncrementalSpec }>>;
   readonly haproxyConfig?: RootEntry;
   readonly maps?: Readonly<Record<string, RootEntry>>;

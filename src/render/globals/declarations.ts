@@ -19,6 +19,7 @@ export function hostTypes(
       Fetch: `func(keys ...any) []resources.${alias}.T`,
       GetSingle: `func(keys ...any) resources.${alias}.T`,
       APIVersion: "func() string",
+      Ignores: "func(path string) bool",
     },
   });
   return {
@@ -36,6 +37,7 @@ export function hostTypes(
         Fetch: "func(keys ...any) []any",
         GetSingle: "func(keys ...any) any",
         APIVersion: "func() string",
+        Ignores: "func(path string) bool",
       },
     },
     Controller: { element: "Store", members: { haproxy_pods: "Store" }, unknownHint: "controller has haproxy_pods" },

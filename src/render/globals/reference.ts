@@ -56,6 +56,12 @@ const OBJECTS: readonly Provided[] = [
     examples: [["{{ resources.routes.APIVersion() }}", "example.org/v1\n"]],
   },
   {
+    name: "resources.ALIAS.Ignores",
+    where: "both",
+    doc: "Reports whether `ignoreFields` removes the field at this JSONPath, so that templates never see it.",
+    examples: [['{{ resources.routes.Ignores("spec.host") }}', "false\n"]],
+  },
+  {
     name: "resource",
     where: "both",
     doc: "Returns the untyped store for a computed alias. It has the methods above and can also be used as a list. An unknown alias is an error.",

@@ -1,7 +1,14 @@
 /** The template globals `resources`, `controller`, `resource()` and `deriveResource()`. */
 import { findRenamedResources } from "../../config/index.ts";
-import { deepFreeze, firstValue, type JsonPath, type KubeObject, parseJsonPath } from "../../stores/index.ts";
-import { hostObject, type HostObject, plainJson, setAtPath, TemplateFault } from "../../templating/index.ts";
+import { deepFreeze, firstValue, type JsonPath, type KubeObject, parseJsonPath, trims } from "../../stores/index.ts";
+import {
+  hostObject,
+  type HostObject,
+  jsonPathSegments,
+  plainJson,
+  setAtPath,
+  TemplateFault,
+} from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";
 import { referenceOf } from "../effects/validate.ts";
 import { findDerivers } from "../graph/bindings.ts";
@@ -13,11 +20,15 @@ export const PODS = "\u0002haproxy_pods";
 
 export function resourceGlobals({ types, options }: Program, current: () => Run): Readonly<Record<string, unknown>> {
   const renamed = findRenamedResources(options.spec);
+  const ignoredIn = (alias: string): readonly string[] => [
+    ...(options.spec.watchedResourcesIgnoreFields ?? []),
+    ...(options.spec.watchedResources?.[alias]?.ignoreFields ?? []),
+  ];
   const store = (name: string, isTyped: boolean): HostObject => {
     const { to: alias = name, indexBy } = renamed.get(name) ?? {};
     const type = isTyped && types.get(alias) !== undefined ? storeTypeName(name) : "Store";
     const indexLength = (indexBy ?? options.spec.watchedResources?.[alias]?.indexBy)?.length ?? 1;
-    return storeObject(alias, indexLength, type, current, indexBy?.map(parseJsonPath));
+    return storeObject(alias, indexLength, type, current, indexBy?.map(parseJsonPath), ignoredIn(alias));
   };
   const names = [...types.keys(), ...renamed.keys()];
   const typed = names.map((name) => [name, store(name, true)] as const);
@@ -71,6 +82,7 @@ function storeObject(
   type: string,
   current: () => Run,
   otherIndex?: readonly JsonPath[],
+  ignoreFields: readonly string[] = [],
 ): HostObject {
   const fetch = (keys: readonly string[]): readonly KubeObject[] =>
     otherIndex === undefined
@@ -102,6 +114,10 @@ function storeObject(
       return found[0] ?? null;
     },
     APIVersion: () => current().view(alias)?.apiVersion ?? "",
+    Ignores(text: string): boolean {
+      const path = { text, segments: jsonPathSegments(text, `${name}.Ignores`) };
+      return ignoreFields.some((field) => trims(parseJsonPath(field), path));
+    },
   });
 }
 

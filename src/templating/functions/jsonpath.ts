@@ -1,6 +1,6 @@
 /** The template functions `jsonpathGet` and `jsonpathSet`. */
 import { isRecord } from "../../common/json.ts";
-import { type Dialect, parseSegments } from "../../common/json-path.ts";
+import { type Dialect, parseSegments, type PathSegment } from "../../common/json-path.ts";
 import { TemplateFault } from "../runtime/faults.ts";
 import { setMember } from "../runtime/guards.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -14,7 +14,7 @@ export type Step = string | number | undefined;
 const DIALECT: Dialect = { name: /(?:\\.|[^\\.[\]])+/sy, index: /\d+/y, reservesStar: true };
 
 /** Parses a JSONPath of keys, indexes and `[*]`. The `$`, the braces and the first dot are optional. */
-export function jsonPath(path: string, fn: string): Step[] {
+export function jsonPathSegments(path: string, fn: string): PathSegment[] {
   const text = path.trim().replace(/^\{(.*)\}$/s, "$1");
   const { segments, end, problem } = parseSegments(text, DIALECT);
   if (problem !== undefined)
@@ -22,7 +22,13 @@ export function jsonPath(path: string, fn: string): Step[] {
       `${fn}: cannot parse path ${JSON.stringify(path)} at ${JSON.stringify(text.slice(end))}`,
       "use dotted keys, ['key'], [0] and [*]",
     );
-  return segments.map((each) => (each.type === "key" ? each.key : each.type === "index" ? each.index : undefined));
+  return segments;
+}
+
+export function jsonPath(path: string, fn: string): Step[] {
+  return jsonPathSegments(path, fn).map((each) =>
+    each.type === "key" ? each.key : each.type === "index" ? each.index : undefined,
+  );
 }
 
 export function follow(runtime: Runtime, value: unknown, steps: readonly Step[]): unknown {

@@ -114,6 +114,8 @@ plain("an invalid rule fails the render with its fix", async () => {
     [onIngresses({ path: "spec.tls", requird: true }), /requird is not a field/],
     [onIngresses({ path: "spec.rules[*].host", default: "a" }), /need a path without/],
     [onIngresses({ path: "spec.a", pattern: "(" }), /correct the pattern/],
+    [onIngresses({ path: "status.loadBalancer", required: true }), /Remove it from ignoreFields/],
+    [onIngresses({ resource: "tlsSecrets", anyOf: ["$.metadata.labels['a/b']"] }), /Remove it from ignoreFields/],
     [onIngresses({ path: "spec.a", max: "3" }), /must be numbers/],
     [onIngresses({ satisfiedBy: "tls", resource: "httproutes" }), /httproutes/],
   ];

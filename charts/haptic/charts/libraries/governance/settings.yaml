@@ -55,6 +55,10 @@ templateSnippets:
           for each in append(toStringSlice(rule.anyOf), path) {
             if each != "" {
               _ = jsonpathGet(map[string]any{}, each)
+              // A default works without seeing the field, but a check would treat every object alike.
+              isHidden := extraContext.governance.enabled and resource(tostring(rule.resource)).Ignores(each)
+              check(not isHidden or not isNil(rule["default"]),
+                "the watch ignores " + each + ". Remove it from ignoreFields of watchedResources." + rule.resource)
             }
           }
           limits := []string{"min", "max", "allowed", "pattern", "default"} | filter(key => not isNil(rule[key]))
