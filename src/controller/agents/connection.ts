@@ -9,8 +9,8 @@ export function connectAgents(transport: AgentTransport): AgentConnect {
     const client = createAgentClient({ ...transport, responseTimeoutMs: 0, url: `${scheme}://${address}` });
     return {
       state: ({ verify, plan }, signal) => client.state({ verify, plan }, signal),
-      apply: (manifest, parts, signal) =>
-        client.apply(manifest, new Map(parts.map(({ path, bytes }) => [path, bytes])), undefined, signal),
+      apply: (manifest, parts, signal, blob) =>
+        client.apply(manifest, new Map(parts.map(({ path, bytes }) => [path, bytes])), blob, signal),
       storePlan: async (planId, blob, signal) => (await client.putPlan(planId, blob, signal)).kind === "stored",
       close: () => client.close(),
     };

@@ -18,7 +18,8 @@ export interface ApplyPart {
 export interface AgentPort {
   /** `verify` re-hashes the pod's files; `plan` asks for the serialized plan that the pod stores. */
   state(options: { readonly verify: boolean; readonly plan: boolean }, signal: AbortSignal): Promise<AgentState>;
-  apply(manifest: Manifest, parts: readonly ApplyPart[], signal: AbortSignal): Promise<ApplyAnswer>;
+  /** The pod stores `blob`, the serialized plan, if it accepts the apply. */
+  apply(manifest: Manifest, parts: readonly ApplyPart[], signal: AbortSignal, blob?: Uint8Array): Promise<ApplyAnswer>;
   /** Resolves to false if the pod has another plan by now. The caller reuses the blob's memory afterwards. */
   storePlan(planId: string, blob: Uint8Array, signal: AbortSignal): Promise<boolean>;
   close(): Promise<void>;

@@ -36,11 +36,13 @@ export function withTimings(
     const port = connect(address);
     return {
       state: (options, signal) => limit("syncTimeout", signal, (limited) => port.state(options, limited)),
-      apply: (manifest, parts, signal) => {
+      apply: (manifest, parts, signal, blob) => {
         const spec = activeSpec();
         const { syncTimeout, deploymentTimeout } = dataplaneTimings(spec);
         const field = syncTimeout < deploymentTimeout ? "syncTimeout" : "deploymentTimeout";
-        return limit(field, signal, (limited) => port.apply({ ...manifest, ...reloadTimings(spec) }, parts, limited));
+        return limit(field, signal, (limited) =>
+          port.apply({ ...manifest, ...reloadTimings(spec) }, parts, limited, blob),
+        );
       },
       storePlan: (planId, blob, signal) =>
         limit("syncTimeout", signal, (limited) => port.storePlan(planId, blob, limited)),

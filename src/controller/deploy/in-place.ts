@@ -9,9 +9,11 @@ import {
   definitionsOf,
   diffInPlace,
   type DiffOptions,
+  encodePlan,
   encodeView,
   type InPlaceDiff,
   type Op,
+  type Pause,
   type PlanDiff,
   type RenderPlan,
   sha256,
@@ -36,7 +38,7 @@ interface InPlaceRequest {
 }
 
 interface InPlaceChange extends Omit<InPlaceDiff, "view"> {
-  /** The worker's two possible states: with and without the operations. */
+  /** The worker's two possible states, in this order: with and without the operations. */
   readonly workers: readonly KnownWorker[];
 }
 
@@ -45,11 +47,30 @@ export const partialId = (plan: RenderPlan): string => sha256(`haptic-in-place $
 
 /** The attachment for the stored plan of a worker that waits for a reload, from which another leader can continue. */
 export function storedWorker(known: readonly KnownWorker[], workerOps: string, plan: RenderPlan): Buffer | undefined {
-  const worker = workerOps === "" ? known[0] : known.find(({ id }) => id === workerOps);
-  return worker?.view.base.id === plan.id ? encodeView(workerOps, worker.view) : undefined;
+  const worker = known.find(({ id, view }) => view.base.id === plan.id && (workerOps === "" || id === workerOps));
+  return worker && encodeView(workerOps, worker.view);
 }
 
-/** Reads what `storedWorker` attached to the blob. Empty if that is damaged or outdated. */
+/** Up to this estimated size before compression, a plan adds about a millisecond to an apply. */
+const SMALL_PLAN_BYTES = 1024 * 1024;
+const BYTES_PER_BACKEND = 400;
+
+/**
+ * The blob to send with an apply whose reload may be deferred, so that no change of leader can separate the two. A
+ * large plan is left to the later upload, because every change would cost its whole size.
+ */
+export async function blobForApply(
+  plan: RenderPlan,
+  [worker]: readonly KnownWorker[],
+  pause: Pause,
+): Promise<Buffer | undefined> {
+  if (worker === undefined) return undefined;
+  let bytes = plan.backends.size * BYTES_PER_BACKEND;
+  for (const [path] of plan.maps.entries()) bytes += plan.files.get(path)?.size ?? 0;
+  return bytes > SMALL_PLAN_BYTES ? undefined : encodePlan(plan, pause, undefined, encodeView(worker.id, worker.view));
+}
+
+/** Reads the view that is attached to the blob. Empty if that is damaged or outdated. */
 export function restoredWorkers(blob: Buffer, workerOps: string, plan: RenderPlan): KnownWorker[] {
   try {
     const attachment = attachmentOf(blob);

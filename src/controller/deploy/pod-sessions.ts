@@ -29,7 +29,7 @@ import {
 } from "./apply-request.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
-import { type KnownWorker, restoredWorkers, storedWorker } from "./in-place.ts";
+import { blobForApply, type KnownWorker, restoredWorkers, storedWorker } from "./in-place.ts";
 import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
 import { describeRejection } from "./apply-error.ts";
 import { agentReasons, agentReload, describeReasons } from "./reload-reasons.ts";
@@ -177,7 +177,8 @@ export class PodSessions {
     for (let attempt = 0; ; attempt += 1) {
       assertWithinLimits(delivery, state);
       const { manifest, parts, reasons } = delivery;
-      const reply = await this.#post(session, manifest, parts, reasons, signal).catch(replyIfUnavailable);
+      const blob = await blobForApply(plan, delivery.workers ?? [], this.#deps.pause);
+      const reply = await this.#post(session, manifest, parts, reasons, signal, blob).catch(replyIfUnavailable);
       if (reply.kind !== "missing") return reply;
       if (attempt > 0 || form === "delta") return { kind: "baseline_unknown" };
       delivery = fullDelivery(plan, state, token, delivery.reasons, true);
@@ -378,9 +379,10 @@ export class PodSessions {
     parts: readonly ApplyPart[],
     reasons: readonly string[],
     signal: AbortSignal,
+    blob?: Uint8Array,
   ): Promise<ApplyReply | { kind: "missing" }> {
     const started = this.#deps.now();
-    const response = await session.port.apply(manifest, parts, signal);
+    const response = await session.port.apply(manifest, parts, signal, blob);
     if (response.kind === "missing") return { kind: "missing" };
     if (response.kind === "conflict") {
       const { conflict } = response;

@@ -77,10 +77,13 @@ export function encodeView(worker: string, view: WorkerView): Buffer {
   return Buffer.from(JSON.stringify(stored));
 }
 
-/** The stored view, or undefined if it describes another state of the worker or another plan. */
+/**
+ * The stored view, or undefined if it describes another state of the worker or another plan. `worker` is "" after a
+ * failed operation, when the view is still the best that is known.
+ */
 export function decodeView(bytes: Buffer, worker: string, base: RenderPlan): WorkerView | undefined {
   const stored = JSON.parse(bytes.toString("utf8")) as StoredView;
-  if (stored.worker !== worker || stored.base !== base.id) return undefined;
+  if ((worker !== "" && stored.worker !== worker) || stored.base !== base.id) return undefined;
   const trees = base as RenderPlan & PlanTrees;
   return {
     running: assemblePlan({

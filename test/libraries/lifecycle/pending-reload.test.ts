@@ -111,15 +111,19 @@ podSuite("a pending reload", { agent }, (test) => {
   });
 
   test("a new leader continues with the same stand-ins, and keeps closed routes closed", async (pod) => {
+    const outcomes = (...hosts: string[]) => Promise.all(hosts.map((host) => pod.outcome(host, { from: "127.0.0.9" })));
     await pod.failOver();
+    pod.actLarge();
     await defer(pod, sticky("e", allow("127.0.0.8/29")), serving("sticky", [one]), httpRoute("new", "web"));
-    const from = "127.0.0.9";
-    const outcomes = ["sticky.test", "new.gateway.test", "moved.test"].map((host) => pod.outcome(host, { from }));
-    assert.equal(await Promise.all(outcomes), ["app-1", "app-2", 503]);
+    assert.equal(await outcomes("sticky.test", "new.gateway.test", "moved.test"), ["app-1", "app-2", 503]);
+    await pod.uploadPlan();
+    await pod.failOver({ hasPlans: true });
+    await defer(pod, sticky("e", allow("127.0.0.9/32")), serving("sticky", [two]), httpRoute("newer", "web"));
+    assert.equal(await outcomes("sticky.test", "newer.gateway.test", "moved.test"), ["app-2", "app-2", 503]);
   });
 
   test("a new leader without the stored plan keeps applying access rules and endpoints", async (pod) => {
-    await pod.failOver({ losesUpload: true });
+    await pod.failOver({ hasPlans: true });
     await defer(pod, annotated("guarded", "web", allow("127.0.0.1/32")), serving("web", [three]));
     assert.equal(
       [await pod.outcome("guarded.test"), await pod.outcome("guarded.test", { from: "127.0.0.9" })],
@@ -190,7 +194,7 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     await defer(
       pod,
       passwords("users", PASSWORD_HASHES[1]),
-      annotated("logs", "web", { "access-log": "false", "custom-errors": "404" }),
+      annotated("logs", "web", { "access-log": "false", forwardfor: "ignore", "custom-errors": "404" }),
       gateway("second", [listener("http", "HTTP", 80)]),
     );
     await defer(pod, ...Object.values(PATH_EDITS).map(([, after]) => after!));
@@ -198,6 +202,27 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
       assert.is(await pod.outcome(`${name}.test`, { path: "/api/v1" }), "app-1", name);
     await defer(pod, serving("own", [two]));
     assert.is(await pod.outcome("cookie.test", { path: "/api" }), "app-2");
+  });
+
+  test("a route that gains timeouts or retries serves, and follows its endpoints", async (pod) => {
+    const retried = (request: string) =>
+      httpRoute("retried", "retried", { retry: { attempts: 7 }, timeouts: { request } });
+    const hosts = ["slow.test", "retried.gateway.test"];
+    await defer(
+      pod,
+      annotated("slow", "slow", { "timeout-tunnel": "2h", "timeout-check": "3s", "download-bandwidth-limit": "1m" }),
+      retried("9s"),
+    );
+    for (const host of hosts) assert.is(await pod.outcome(host), "app-1", host);
+    await defer(pod, serving("slow", [two]), serving("retried", [two]), retried("8s"));
+    for (const host of hosts) assert.is(await pod.outcome(host), "app-2", host);
+  });
+
+  test("a path that moves to another Ingress serves", async (pod) => {
+    await defer(pod, annotated("second", "slow", { ...affinity, "timeout-server": "8s" }, "handed.test/"));
+    pod.libraries.remove(annotated("first", "slow", {}));
+    await defer(pod);
+    assert.is(await pod.outcome("handed.test"), "app-2");
   });
 
   test("new weights lose no request, even if a Service has no loaded backend", async (pod, version) => {

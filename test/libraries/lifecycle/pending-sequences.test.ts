@@ -1,98 +1,119 @@
 // runner: tier ci
 // runner: limit 300 s
 /**
- * Random edits while a reload is pending. Allow lists must always apply, and only a route whose Service has changed may
- * be unavailable.
+ * Random edits and changes of leader while a reload is pending. Allow lists must always apply, and every route must
+ * serve from the current endpoints of its Service. Only one that leads to a Service without a loaded backend may
+ * keep an earlier Service or answer 503.
  */
 import fc from "fast-check";
 import * as assert from "uvu/assert";
 import { isFullTier, testSeed } from "../../support/tier.ts";
-import { ingress } from "../harness/index.ts";
+import { backendRef } from "../gateway/objects.ts";
+import { agent, annotated, defer, PASSWORD_HASHES, passwords } from "./pending.ts";
 import { httpRoute, podSuite } from "./pod.ts";
 import { serving, startApps } from "./services.ts";
 
-const apps = await startApps("app", 6);
-const POOLS = { blue: apps.slice(0, 3), green: apps.slice(3) };
-const SITES = ["a", "b", "c"];
+const apps = await startApps("app", 9);
+/** No route leads to `unrouted` at the start, so HAProxy 3.2 has no backend for it. */
+const POOLS = { blue: apps.slice(0, 3), green: apps.slice(3, 6), unrouted: apps.slice(6) };
+const SITES = ["a", "b"];
+const URL = "/api/v1";
+/** Each matches the URL, in the notation of `ingress` and as an HTTPRoute's path. */
+const PATHS = {
+  root: ["", "/", "PathPrefix"],
+  prefix: ["", "/api", "PathPrefix"],
+  exact: ["=", URL, "Exact"],
+  regex: ["~", "/api/v[12]", "RegularExpression"],
+  otherRegex: ["~", "/a.*", "RegularExpression"],
+};
 
 const site = fc.constantFrom(...SITES);
-const service = fc.constantFrom("blue", "green");
+const pool = fc.constantFrom("blue", "green", "blue", "green", "unrouted");
 const edit = fc.oneof(
   fc.record({ site, cookie: fc.constantFrom("", "x", "y") }),
   fc.record({ site, isGuarded: fc.boolean() }),
   fc.record({ site, timeout: fc.constantFrom("", "7s", "8s") }),
-  fc.record({ site, service }),
-  fc.record({ pool: service, pods: fc.subarray([0, 1, 2], { minLength: 1 }) }),
+  fc.record({ site, retries: fc.constantFrom(0, 6, 7) }),
+  fc.record({ site, path: fc.constantFrom(...Object.keys(PATHS)) }),
+  fc.record({ site, owner: fc.constantFrom("old", "new") }),
+  fc.record({ site, service: pool }),
+  fc.record({ site, canary: fc.option(pool) }),
+  fc.record({ pool, pods: fc.subarray([0, 1, 2], { minLength: 1 }) }),
+  fc.constant({ failOver: true }),
 );
 
+const initialSite = {
+  service: "blue",
+  canary: null,
+  cookie: "",
+  timeout: "",
+  retries: 0,
+  path: "prefix",
+  owner: "old",
+};
 const initial = () => ({
-  sites: Object.fromEntries(
-    SITES.map((name) => [name, { service: "blue", cookie: "", timeout: "", isGuarded: name === "a", hasMoved: false }]),
-  ),
-  pools: { blue: [0], green: [0] },
+  sites: Object.fromEntries(SITES.map((name) => [name, { ...initialSite, isGuarded: name === "a" }])),
+  pools: { blue: [0], green: [0], unrouted: [0] },
 });
+type State = ReturnType<typeof initial>;
 
-function objectsOf({ sites, pools }: ReturnType<typeof initial>): object[] {
-  const routes = Object.entries(sites).flatMap(([name, { service: target, cookie, timeout, isGuarded }]) => [
-    ingress(
-      name,
-      { [`${name}.test/`]: target },
-      {},
-      {
-        ...(cookie && { "haproxy-haptic.org/affinity": "cookie", "haproxy-haptic.org/session-cookie-name": cookie }),
-        ...(timeout && { "haproxy-haptic.org/timeout-server": timeout }),
-        ...(isGuarded && { "haproxy-haptic.org/allowlist-source-range": "127.0.0.9/32" }),
-      },
-    ),
-    httpRoute(name, target, timeout ? { timeouts: { request: timeout } } : {}),
-  ]);
-  return [
-    ...routes,
-    ...Object.entries(pools).flatMap(([name, pods]) =>
-      serving(
-        name,
-        pods.map((index) => POOLS[name][index]),
-      ),
-    ),
-  ];
+function routesOf({ sites }: State): object[] {
+  return Object.entries(sites).flatMap(
+    ([name, { service, canary, cookie, timeout, retries, path, owner, isGuarded }]) => {
+      const [mark, value, type] = PATHS[path];
+      const annotations = {
+        ...(cookie && { affinity: "cookie", "session-cookie-name": cookie }),
+        ...(timeout && { "timeout-server": timeout, "timeout-check": timeout }),
+        ...(retries && { retries: String(retries) }),
+        ...(isGuarded && { "allowlist-source-range": "127.0.0.9/32" }),
+        ...(mark === "~" && { "path-type": "regex" }),
+      };
+      const route = httpRoute(name, service, {
+        matches: [{ path: { type, value } }],
+        backendRefs: [service, ...(canary === null ? [] : [canary])].map((each) => backendRef(each)),
+        ...(timeout && { timeouts: { request: timeout } }),
+        ...(retries && { retry: { attempts: retries } }),
+        ...(cookie && { sessionPersistence: { sessionName: cookie } }),
+      });
+      return [
+        annotated(`${name}-${owner}`, service, annotations, `${mark}${name}.test${value}`),
+        { ...route, metadata: { ...route.metadata, name: `${name}-${owner}` } },
+      ];
+    },
+  );
 }
 
-const sticky = (cookie: string) =>
-  ingress(
-    "other",
-    { "other.test/": "blue" },
-    {},
-    { "haproxy-haptic.org/affinity": "cookie", "haproxy-haptic.org/session-cookie-name": cookie },
-  );
+const podsOf = ({ pools }: State, name: string) => pools[name].map((index) => POOLS[name][index]);
+const servicesOf = (state: State) => Object.keys(POOLS).flatMap((name) => serving(name, podsOf(state, name)));
 
-podSuite("edits during a pending reload", { agent: { reloadIntervalMs: 3_600_000 } }, (test) => {
+podSuite("edits during a pending reload", { agent }, (test) => {
   test("every operation succeeds, guards hold, and routes follow their endpoints", async (pod) => {
-    await pod.deploy(...objectsOf(initial()), sticky("first"));
-    await pod.deploy(sticky("second"));
+    let routes = routesOf(initial());
+    const other = annotated("other", "green", { "auth-secret": "users" });
+    await pod.deploy(routes, servicesOf(initial()), other, passwords("users", PASSWORD_HASHES[0]));
+    await defer(pod, passwords("users", PASSWORD_HASHES[1]));
     const seed = testSeed(1);
-    for (const edits of fc.sample(fc.array(edit, { minLength: 8, maxLength: 12 }), {
-      seed,
-      numRuns: isFullTier ? 8 : 2,
-    })) {
+    const sequences = fc.array(edit, { minLength: 12, maxLength: 16 });
+    for (const edits of fc.sample(sequences, { seed, numRuns: isFullTier ? 12 : 2 })) {
       let state = initial();
       for (const [index, change] of [...edits, undefined].entries()) {
         if (change === undefined) state = initial();
+        else if ("failOver" in change) await pod.failOver();
         else if ("pool" in change) state.pools[change.pool] = change.pods;
-        else Object.assign(state.sites[change.site], change, "service" in change && { hasMoved: true });
+        else Object.assign(state.sites[change.site], change);
         const trace = `seed ${seed}, step ${index} of ${JSON.stringify(edits)}`;
-        await pod.deploy(...objectsOf(state));
-        assert.equal(
-          (await pod.client.state()).last_apply!.op_results.filter(({ ok }) => !ok),
-          [],
-          trace,
-        );
-        for (const [name, { service: target, isGuarded, hasMoved }] of Object.entries(state.sites)) {
-          const expected = new Set(state.pools[target].map((each) => POOLS[target][each].name));
-          for (const host of [`${name}.test`, `${name}.gateway.test`]) {
-            const outcome = await pod.outcome(host, { from: "127.0.0.9" });
-            assert.ok(expected.has(outcome) || (hasMoved && outcome !== 404), `${host}: ${outcome}; ${trace}`);
+        pod.libraries.remove(routes);
+        routes = routesOf(state);
+        await defer(pod, routes, servicesOf(state));
+        for (const [name, { service, canary, isGuarded }] of Object.entries(state.sites)) {
+          const targets = { [`${name}.test`]: [service], [`${name}.gateway.test`]: [service, canary ?? service] };
+          for (const [host, services] of Object.entries(targets)) {
+            const expected = services.flatMap((each) => podsOf(state, each)).map((app) => app.name);
+            const outcome = await pod.outcome(host, { path: URL, from: "127.0.0.9" });
+            const mayWait = services.includes("unrouted") && (outcome === 503 || typeof outcome === "string");
+            assert.ok(expected.includes(outcome) || mayWait, `${host}: ${outcome}; ${trace}`);
           }
-          if (isGuarded) assert.is(await pod.outcome(`${name}.test`), 403, `${name}; ${trace}`);
+          if (isGuarded) assert.is(await pod.outcome(`${name}.test`, { path: URL }), 403, `${name}; ${trace}`);
         }
       }
     }

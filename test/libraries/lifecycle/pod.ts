@@ -7,6 +7,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
 import { connectAgents } from "../../../src/controller/agents/connection.ts";
+import type { AgentConnect } from "../../../src/controller/agents/port.ts";
 import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
 import { PlanCache } from "../../../src/controller/reconcile/plan-cache.ts";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
@@ -45,9 +46,17 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
   let [seq, epoch] = [0, 1];
   let rendered: Rendered;
   let last: ApplyRecord;
+  let isLarge = false;
+  const connectAgent: AgentConnect = (to) => {
+    const port = connectAgents({ tls: { dir: identities.controllerDir, serverName: SERVER_NAME } })(to);
+    return {
+      ...port,
+      apply: (manifest, parts, signal, blob) => port.apply(manifest, parts, signal, isLarge ? undefined : blob),
+    };
+  };
   const connect = () => {
     const made = new PodSessions({
-      connect: connectAgents({ tls: { dir: identities.controllerDir, serverName: SERVER_NAME } }),
+      connect: connectAgent,
       plans,
       epoch: () => epoch,
       seq: () => seq,
@@ -87,12 +96,12 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
       return reply.mode;
     },
     reasons: () => last.reasons.join("\n"),
-    /** Another leader takes over. It knows only what the pod stores or, if the upload is lost, the plans. */
-    async failOver({ losesUpload = false } = {}) {
-      if (!losesUpload) {
-        await sessions.storeBlob("pod", rendered.result.plan.id, AbortSignal.timeout(60_000));
-        plans = new PlanCache();
-      }
+    /** From now on the pod stores a plan only on `uploadPlan`, as for a large configuration. */
+    actLarge: () => void (isLarge = true),
+    uploadPlan: () => sessions.storeBlob("pod", rendered.result.plan.id, AbortSignal.timeout(60_000)),
+    /** Another leader takes over. It knows only what the pod stores, unless it has rendered the plans itself. */
+    async failOver({ hasPlans = false } = {}) {
+      if (!hasPlans) plans = new PlanCache();
       await sessions.close();
       epoch += 1;
       sessions = connect();

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import {
@@ -93,6 +94,13 @@ test("who made a backend, and that a crt-list has no default certificate, are re
   const read = await decodePlan((await encodePlan(made, pause)) as Buffer, pause);
   assert.is(read.backends.get("a")?.origin, "Route ns/a");
   assert.is(read.files.get("l")?.defaultFirst, false);
+});
+
+test("a plan that a controller without declarations stored opens with the same id", async () => {
+  const blob = Buffer.from(readFileSync(new URL("released-plan.txt", import.meta.url), "utf8"), "base64");
+  const stored = await decodePlan(blob, pause);
+  assert.is(stored.id, "dbc9f5bdc8eceb621e526ae9352aa8bd49b11e63cd945a891278ea9998a2b59b");
+  assert.is(stored.backends.get("web")?.record.servers[0]?.address, "10.0.0.1");
 });
 
 test.run();

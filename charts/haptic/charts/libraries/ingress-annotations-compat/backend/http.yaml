@@ -44,6 +44,7 @@ templateSnippets:
         if s["request-buffering"] {
           serverOpts["buffersRequests"] = true
         }
+        addFilter := func(line string) { add("body", line + " # haptic:no-guard") }
         if s["compress-enable"] {
           types := "text/html text/plain text/css text/javascript application/javascript" +
             " application/json application/xml image/svg+xml"
@@ -51,18 +52,18 @@ templateSnippets:
             types = join(s["compress-types"], " ")
           }
           if s["upload-bandwidth-limit"] or s["download-bandwidth-limit"] {
-            add("body", "filter compression")
+            addFilter("filter compression")
           }
           add("body", "compression algo " + dig_string(s, "gzip", "compress-algorithm"))
           add("body", "compression type " + types)
         }
         if limit := toint(s["upload-bandwidth-limit"]); limit > 0 {
-          add("body", sprintf("filter bwlim-in upload default-limit %d default-period 1s", min(limit, 1 << 30)))
-          add("body", "http-request set-bandwidth-limit upload")
+          addFilter(sprintf("filter bwlim-in upload default-limit %d default-period 1s", min(limit, 1 << 30)))
+          addFilter("http-request set-bandwidth-limit upload")
         }
         if limit := toint(s["download-bandwidth-limit"]); limit > 0 {
-          add("body", sprintf("filter bwlim-out download default-limit %d default-period 1s", min(limit, 1 << 30)))
+          addFilter(sprintf("filter bwlim-out download default-limit %d default-period 1s", min(limit, 1 << 30)))
           const throttle = "http-response set-bandwidth-limit download unless { res.hdr_val(content-length) le %d }"
-          add("body", sprintf(throttle, toint(s["download-bandwidth-threshold"])))
+          addFilter(sprintf(throttle, toint(s["download-bandwidth-threshold"])))
         }
       -%%}
