@@ -96,7 +96,8 @@ templateSnippets:
         }
       -%%}
 
-  # The annotations of a Service override those of the Ingress.
+  # Each annotation-backend-* snippet reads the settings `s` and changes the backend options `serverOpts`, directly or
+  # with add(OPTION, LINE). The annotations of a Service override those of the Ingress.
   annotation-backend:
     template: |
       {%- import "util-read-annotations" for ReadAnnotations -%}

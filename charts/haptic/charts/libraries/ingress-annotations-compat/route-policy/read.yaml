@@ -1,7 +1,8 @@
 # HAProxyRoutePolicy. Its fields become the settings that annotations have, so both share one implementation.
 #
 #   read.yaml          validates each policy and publishes it by name and by target
-#   fields.yaml        translates and checks its fields
+#   fields.yaml        reads and checks the fields that the catalog names
+#   schema.yaml        the parts of its schema that no feature declares
 #   dependencies.yaml  reads its Secrets and ConfigMaps
 #   apply.yaml         combines the policies of a rule
 #   guards.yaml        builds the steps of its guards

@@ -77,3 +77,44 @@ _policySchema:
   backend.healthCheck.address: {description: IPv4 address to check instead of the pod's.}
   backend.agentCheck: {description: HAProxy agent checks., required: [port]}
   backend.agentCheck.address: {description: IPv4 address of the agent. The default is the pod's.}
+
+templateSnippets:
+  annotation-backend-400-health-checks:
+    template: |
+      {%- import "util-escape" for Quote -%}
+      {%%-
+        enable := func(keyword string, prefix string, keywords map[string]string) {
+          add("flags", keyword)
+          for name, word := range keywords {
+            if s[prefix + name] {
+              add("flags", word + " " + s[prefix + name])
+            }
+          }
+        }
+        if s.check {
+          enable("check", "health-check-", map[string]string{
+            "addr": "addr", "port": "port", "interval": "inter", "rise": "rise", "fall": "fall",
+          })
+          if request := tostring(s["health-check-uri"]); request != "" {
+            words := split(regexp(`^/`).ReplaceAll(request, "GET /"), " ")
+            add("body", "option httpchk")
+            if s["backend-verify"] and serverOpts.mode != "tcp" {
+              // Without this rule, HAProxy 3.3 and newer send the check's Host as the SNI name and verify against it.
+              add("body", "http-check connect default")
+            }
+            const send = "http-check send meth %s uri %s ver HTTP/1.1 hdr Host %s"
+            add("body", sprintf(send, words[0], Quote(words[1]), Quote(svcName)))
+            if serverOpts.mode == "tcp" {
+              add("flags", "check-ssl verify none")
+            }
+          }
+        }
+        if s["agent-check-port"] {
+          enable("agent-check", "agent-check-", map[string]string{
+            "addr": "agent-addr", "port": "agent-port", "interval": "agent-inter",
+          })
+          if text := s["agent-check-send"]; text {
+            add("flags", "agent-send " + regexp(`..`).ReplaceAll(hex(replace(text, `\n`, "\n")), `\x$0`))
+          }
+        }
+      -%%}

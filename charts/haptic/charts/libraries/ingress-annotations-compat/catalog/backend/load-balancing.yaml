@@ -67,3 +67,41 @@ templateSnippets:
           report("spec.backend has both maxConnections and maxTotalConnections. Remove one")
         }
       -%%}
+
+  annotation-backend-300-balancing:
+    template: |
+      {%%-
+        balance := tostring(s["load-balance"])
+        if s["consistent-hash-by"] {
+          balance = "hash var(txn.hash_key)"
+        }
+        if regex_search(balance, `^(hash|source|ur|hdr)`) {
+          serverOpts["hashType"] = "consistent"
+          if serverOpts.mode == "tcp" {
+            balance = "source"
+          }
+        }
+        if balance != "" {
+          serverOpts["balance"] = balance
+        }
+        if s["maxconn-server"] {
+          serverOpts["maxconn"] = s["maxconn-server"]
+        } else if s["pod-maxconn"] {
+          serverOpts["maxconn"] = max(1, toint(s["pod-maxconn"]) / max(1, len(controller.haproxy_pods.List())))
+        }
+        if s["maxqueue-server"] {
+          add("flags", "maxqueue " + s["maxqueue-server"])
+        }
+        if not isNil(s["initial-weight"]) {
+          add("flags", "weight " + s["initial-weight"])
+        }
+        if s["service-upstream"] {
+          serverOpts["clusterIP"] = true
+        }
+        if s.fullconn {
+          add("profile", "fullconn " + s.fullconn)
+        }
+        if s["proxy-protocol"] {
+          add("flags", s["proxy-protocol"])
+        }
+      -%%}

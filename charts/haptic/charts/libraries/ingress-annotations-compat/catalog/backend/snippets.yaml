@@ -26,3 +26,29 @@ templatingSettings:
         type: snippet
         security: true
         doc: Lines for the global section. Needs `allowSnippets`.
+
+templateSnippets:
+  # These settings exist only with extraContext.annotations.allowSnippets. HAProxy's own check validates them.
+  annotation-backend-900-snippets:
+    template: |
+      {%- import "util-annotations" for Rule -%}
+      {%- import "util-dot-segments" for RejectDotSegments -%}
+      {%%-
+        const readsPath = `\b(path|pathq|url|uri|base)(\b|_)`
+        if regex_search(tostring(s["config-frontend"]), readsPath) {
+          Rule("frontend", RejectDotSegments)
+        }
+        if regex_search(tostring(s["config-backend"]), readsPath) {
+          add("body", RejectDotSegments)
+        }
+        for place in []string{"global", "defaults", "frontend"} {
+          if text := s["config-" + place]; text {
+            Rule(place, split(text, "\n")...)
+          }
+        }
+        if text := s["config-backend"]; text {
+          for line in split(text, "\n") {
+            add("body", strip(line))
+          }
+        }
+      -%%}

@@ -45,3 +45,18 @@ templatingSettings:
 
 _policySchema:
   backend.timeouts: {description: The rule's own timeouts take precedence., minProperties: 1}
+
+templateSnippets:
+  annotation-backend-100-timeouts:
+    template: |
+      {%%-
+        names := []string{"connect", "server", "server-fin", "queue", "tunnel", "check", "http-request", "keep-alive"}
+        for name in names {
+          if time := s["timeout-" + name]; time {
+            serverOpts.settings["timeout " + replace(name, "keep", "http-keep")] = tostring(time) + "ms"
+          }
+        }
+        if serverOpts.settings or s["standalone-backend"] {
+          serverOpts["owner"] = ingress.metadata.name
+        }
+      -%%}

@@ -1,3 +1,4 @@
+# The handshake asks for a client certificate per host. Each route then decides whether it needs one.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -43,4 +44,165 @@ templateSnippets:
           const commonName = "$http_x_ssl_client_cn"
           show HeaderStep(Header{Operation: "set", Side: "request", Name: name, Value: commonName, IsTemplate: true})
         }
+      -%%}
+
+  util-client-cas:
+    template: |
+      {%%
+        // Both take the result of CAOptions. The id does not depend on the revocation list, so that the previous list
+        // applies until a reload has brought the new one.
+        var ClientCAID = func(options string) string {
+          return sha256(splitN(options, " crl-file ", 2)[0])[:32]
+        }
+
+        // The id, followed by "-" and the file name of the revocation list if there is one.
+        var ClientCAField = func(options string) string {
+          if options not contains " crl-file " {
+            return ClientCAID(options)
+          }
+          return ClientCAID(options) + "-" + options[lastIndex(options, "/") + 1:]
+        }
+      %%}
+
+  annotation-input-200-client-ca:
+    template: |
+      {%- import "util-annotation-references" for CAOptions -%}
+      {%%-
+        if s["auth-tls-secret"] and fallback(s["auth-tls-verify-client"], true) and not s.canary {
+          ca := CAOptions(a, "auth-tls-secret", "")
+          tlsHosts := toSlice(item.spec.tls) | flat_map(entry => toSlice(entry.hosts))
+          for _, host := range append(toSlice(item.spec.rules) | map(rule => rule.host), tlsHosts...) {
+            if ca != "" {
+              shared.PublishRanked("client-cas", item.metadata.namespace + " " + tostring(host), rank, ca)
+            }
+          }
+        }
+      -%%}
+
+  ingress-tls-500-annotations:
+    template: |
+      {%%-
+        ca, _ := shared.Select("route-inputs", "client-cas", ingress.metadata.namespace + " " + tls.host)
+        if ca or options.ownAnnotations {
+          _ = render "annotation-tls" inherit_context
+        }
+      -%%}
+
+  annotation-tls:
+    template: |
+      {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-annotation-hosts" for RedirectingHosts -%}
+      {%- import "util-certificates" for Covers -%}
+      {%- import "util-client-cas" for ClientCAID -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-serve-certificate" for CertificateLine -%}
+      {%%-
+        s, words := options.ownAnnotations.settings, tostring(tls.options)
+        for name in []string{"ciphers", "ciphersuites"} {
+          if value := s["ssl-" + name]; value {
+            words += " " + name + " " + value
+          }
+        }
+        if s["tls-alpn"] {
+          words += " alpn " + join(s["tls-alpn"], ",")
+        }
+        if ca {
+          words += " verify optional " + ca
+          shared.PublishRanked("client-cas", ca, ca, ca)
+        }
+        tls["options"] = strip(words)
+
+        ranks := map[string]string{}
+        for other in append(RedirectingHosts(s, tls.host), toStringSlice(s["host-alias"])...) {
+          covering := certificates | filter(each => Covers(each, other))
+          if covering and not IsReserved(ingress, other) {
+            ranks[other] = "~" + rank
+            lines := covering | map(each => CertificateLine(each, other, tls.options, ""))
+            shared.PublishRanked("certificates.list", other, ranks[other], join(lines, ""))
+          }
+        }
+        ranks[tls.host] = rank
+        for name, order := range ranks {
+          if ca {
+            MapEntry("annotation-data.map", "ca/" + name, ClientCAID(ca), order)
+          }
+        }
+      -%%}
+
+  # A resumed session is not verified again, even under another SNI name. The reload for a new CA discards all sessions.
+  # The variables tell route-access.lua which CAs this worker has loaded.
+  global-settings-610-client-certificates:
+    template: |
+      {% import "util-client-cas" for ClientCAID %}
+      {% cas := incremental_values("routes", "client-cas") %}
+      {% for ca in sort_strings(cas) %}
+          set-var proc.client_ca_{{ ClientCAID(ca) }} int(1)
+      {% end %}
+      {% if len(cas) > 1 %}
+          ssl-default-bind-options no-tls-tickets
+          tune.ssl.cachesize 0
+      {% end %}
+
+  annotation-policy-210-client-certificates:
+    template: |
+      {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}
+      {%- import "util-annotation-references" for CAOptions -%}
+      {%- import "util-annotations" for Flag, Unresolved -%}
+      {%- import "util-client-cas" for ClientCAField -%}
+      {%- import "util-route-access" for ClientCertificate, ClientCertificateStep -%}
+      {%%-
+        mode := s["auth-tls-verify-client"] | fallback("required")
+        if not s["auth-tls-secret"] or not mode {
+          return
+        }
+        // An ACME client's own Ingress must be able to renew the host's certificate.
+        isInherited := a.sources["auth-tls-secret"].layer
+        if isInherited and ServesOnlyChallenges(path, s) {
+          return
+        }
+        ca := CAOptions(a, "auth-tls-secret", "")
+        winner, _ := shared.Select("route-inputs", "client-cas", ingress.metadata.namespace + " " + route.host)
+        wildcard := regexp(`^[^.]+`).ReplaceAll(route.host, "*")
+        hasCertificate := false
+        for entry in toSlice(ingress.spec.tls) | filter(each => each.secretName) {
+          hosts := toStringSlice(entry.hosts)
+          hasCertificate = hasCertificate or not hosts or hosts contains route.host or hosts contains wildcard
+          hasCertificate = hasCertificate or route.host == ""
+        }
+        if ca != "" and winner and winner != ca {
+          Unresolved(a, "auth-tls-secret", "an older Ingress uses another CA for " + toJSON(route.host))
+        } else if ca != "" and not hasCertificate and not isInherited {
+          _ = render "annotation-default-certificate" inherit_context
+        }
+        if s["auth-tls-error-page"] or options.isNginx {
+          Flag(route, "client-certificate")
+        }
+        show ClientCertificateStep(ClientCertificate{
+          CA: ClientCAField(ca),
+          Mode: mode,
+          SubjectPattern: s["auth-tls-match-cn"],
+          ErrorPage: s["auth-tls-error-page"],
+          Forward: s["auth-tls-cert-header"],
+        })
+      -%%}
+
+  # Asks for client certificates on a host that has only the default certificate. Any other certificate wins.
+  annotation-default-certificate:
+    template: |
+      {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-certificates" for Certificate, LoadCertificate -%}
+      {%- import "util-serve-certificate" for CertificateLine -%}
+      {%%-
+        standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
+        if standard.Reason != "" or route.host == "" {
+          Unresolved(a, "auth-tls-secret", "it needs a secretName in spec.tls, or a host and a default certificate")
+          return
+        }
+        serve := func(rank string) {
+          certificates, tls := []Certificate{standard}, map[string]any{"host": route.host, "options": ""}
+          _ = render_glob "ingress-tls-*" inherit_context
+          line := CertificateLine(standard, route.host, tls.options, "")
+          shared.PublishRanked("certificates.list", route.host, rank, line)
+        }
+        serve("~~" + rank)
       -%%}

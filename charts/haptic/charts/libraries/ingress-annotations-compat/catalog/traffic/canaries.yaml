@@ -1,3 +1,4 @@
+# A canary has no routes of its own. The main Ingress adds a step, so its access rules cover both Services.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -31,5 +32,87 @@ templateSnippets:
         if s.canary and weight > total {
           problem := sprintf("%s: %d exceeds the total weight of %d", a.sources["canary-weight"].key, weight, total)
           recordEvent(item, "CanaryWeightExceeded", problem + ", so the canary gets all requests. Lower it.")
+        }
+      -%%}
+
+  annotation-input-100-canary:
+    template: |
+      {%%-
+        if not s.canary or a.closed {
+          return
+        }
+        claimed := []string{}
+        claim := func(host string, path any) {
+          key := join_key(" ", item.metadata.namespace, host, path.path)
+          claimed = append(claimed, key)
+          canary := map[string]any{"name": item.metadata.name, "age": rank, "path": path, "settings": s}
+          shared.PublishRanked("canaries/" + key, item.metadata.name, rank, canary)
+        }
+        for _, rule := range item.spec.rules {
+          for _, path := range rule.http.paths {
+            claim(rule.host, path)
+          }
+        }
+        if not claimed and item.spec.defaultBackend {
+          claim("", map[string]any{"backend": item.spec.defaultBackend})
+        }
+        shared.Publish("canary-claims", item.metadata.namespace + "/" + item.metadata.name, claimed)
+      -%%}
+
+  annotation-policy-550-canary:
+    template: |
+      {%- import "ingress-backend" for BackendFor -%}
+      {%- import "util-route-backends" for Canary, CanaryStep, HashKeyStep -%}
+      {%%-
+        if s["consistent-hash-by"] {
+          show HashKeyStep(s["consistent-hash-by"])
+        }
+        if not canary {
+          return
+        }
+        shared.Publish("used-canaries", canaryKey + " " + canary.name, true)
+        own, inherited := canary.settings, merge(options, nil)
+        backend := BackendFor(ingress, inherited, canary.path)
+        cookie := ""
+        if s.affinity and fallback(own["canary-sticky"], true) {
+          cookie = s["session-cookie-name"] + "-canary-" + sha256(canary.name)[:6]
+        }
+        if not inherited.backendClosed {
+          show CanaryStep(Canary{
+            Backend: backend,
+            Header: own["canary-by-header"],
+            HeaderValue: own["canary-by-header-value"],
+            HeaderPattern: own["canary-by-header-pattern"],
+            Cookie: own["canary-by-cookie"],
+            Weight: own["canary-weight"],
+            TotalWeight: own["canary-weight-total"] | fallback(100),
+            StickyCookie: cookie,
+          })
+        }
+      -%%}
+
+  status-patches-600-canaries:
+    requires: [ingresses]
+    incremental:
+      source: ingresses
+      whenAnyPathExists: [metadata.annotations]
+      consumes: [route-inputs, routes]
+      effects: [recordEvent]
+    template: |
+      {%%-
+        claimed, _ := shared.Select("route-inputs", "canary-claims", item.metadata.namespace + "/" + item.metadata.name)
+        isListed := func(cell string, key string) bool {
+          _, found := shared.Select("routes", cell, key + " " + item.metadata.name)
+          return found
+        }
+        changed := toStringSlice(claimed) | reject(key => isListed("repeated-paths", key))
+        if claimed and not changed {
+          problem := "Each path names the Service of the main Ingress."
+          recordEvent(item, "CanaryUnused", problem + " Name the canary's Service in at least one.")
+        }
+        for key in changed | reject(key => isListed("used-canaries", key)) {
+          rule := toJSON(join(split(key, " ")[1:], ""))
+          advice := "It needs a main Ingress with this host and path in its namespace, and no older canary."
+          recordEvent(item, "CanaryUnused", "The canary for " + rule + " gets no traffic. " + advice)
         }
       -%%}

@@ -27,3 +27,38 @@ templatingSettings:
         security: true
         doc: "Allows cookies, except for the origin `*`."
       cors-max-age: {feature: cors, type: number, doc: Seconds to cache a preflight response.}
+
+templateSnippets:
+  annotation-policy-160-cors:
+    template: |
+      {%- import "util-route-headers" for CORS, CORSStep -%}
+      {%%-
+        if not s["cors-enable"] {
+          return
+        }
+        origins := toStringSlice(s["cors-allow-origin"])
+        if isNil(s["cors-allow-origin"]) and not s["cors-allow-origin-regex"] {
+          origins = []string{"*"}
+        }
+        isStatic := a.sources["cors-enable"].library == "nginx-ingress" and not s["cors-allow-origin-regex"]
+        list := func(name string, otherwise string) []string {
+          // ingress-nginx sends a list as it was written.
+          origin := a.sources[name]
+          if isStatic and origin.setting == name and regex_search(tostring(origin.text), `^[-.\w*, ]+$`) {
+            return []string{origin.text}
+          }
+          return toStringSlice(s[name] | fallback(regexp(`\S+`).FindAll(otherwise, -1)))
+        }
+        headers := "Authorization Cache-Control Content-Type DNT If-Modified-Since Keep-Alive Range User-Agent"
+        show CORSStep(CORS{
+          Origins: origins,
+          OriginPattern: s["cors-allow-origin-regex"],
+          Methods: list("cors-allow-methods", "GET PUT POST DELETE PATCH OPTIONS"),
+          Headers: list("cors-allow-headers", headers + " X-Requested-With"),
+          ExposedHeaders: list("cors-expose-headers", ""),
+          // With credentials, echoing every origin would let any site read a signed-in user's data.
+          Credentials: s["cors-allow-credentials"] and (isStatic or origins not contains "*"),
+          IsStatic: isStatic,
+          MaxAge: s["cors-max-age"] | fallback(86400),
+        })
+      -%%}

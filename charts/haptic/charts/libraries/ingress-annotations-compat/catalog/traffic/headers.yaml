@@ -39,3 +39,52 @@ templatingSettings:
 _policySchema:
   requestID: {description: Sends a random ID to pods.}
   requestID.header: {description: The default is X-Request-ID.}
+
+templateSnippets:
+  # These come before access control, so that rejections carry the headers too.
+  annotation-policy-150-response-headers:
+    template: |
+      {%- import "util-annotation-references" for ConfigMapHeaders -%}
+      {%- import "util-annotation-values" for Unquote -%}
+      {%- import "util-route-headers" for Header, HeaderStep, ResponseRewriteStep -%}
+      {%%-
+        for name, value := range ConfigMapHeaders(a, "response-headers-configmap") {
+          show HeaderStep(Header{Operation: "set", Side: "response", Name: name, Value: value})
+        }
+        for _, header := range s["response-set-header"] {
+          show HeaderStep(Header{Operation: "set", Side: "response", Name: header[0], Value: header[1]})
+        }
+        for attribute in []string{"domain", "path"} {
+          if pair := regexp(` +`).Split(tostring(s["response-cookie-" + attribute]), 2); len(pair) == 2 {
+            show ResponseRewriteStep("cookie_" + attribute, Unquote(pair[0]), Unquote(pair[1]))
+          }
+        }
+        if from := s["response-location-rewrite-from"]; from {
+          show ResponseRewriteStep("location", from, s["response-location-rewrite-to"])
+        }
+      -%%}
+
+  annotation-policy-600-request-headers:
+    template: |
+      {%- import "util-annotations" for Rule -%}
+      {%- import "util-route-headers" for ForwardedForStep, Header, HeaderStep, RequestIDStep -%}
+      {%%-
+        for _, header := range s["request-set-header"] {
+          show HeaderStep(Header{Operation: "set", Side: "request", Name: header[0], Value: header[1]})
+        }
+        names := map[string]string{
+          "set-host": "Host", "x-forwarded-prefix": "X-Forwarded-Prefix", "backend-connection-header": "Connection",
+        }
+        for setting, name := range names {
+          if s[setting] {
+            show HeaderStep(Header{Operation: "set", Side: "request", Name: name, Value: s[setting], IsTemplate: true})
+          }
+        }
+        if s["request-id"] {
+          show RequestIDStep(s["request-id-header"], s["request-id-accept-inbound"])
+        }
+        if s.forwardfor {
+          Rule("forwarded-for", "http-request set-var(txn.xff_mode) var(txn.policy_xff) # haptic:no-guard")
+          show ForwardedForStep(s.forwardfor)
+        }
+      -%%}

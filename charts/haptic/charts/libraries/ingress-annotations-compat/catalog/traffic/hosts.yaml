@@ -1,3 +1,4 @@
+# Routes and certificates that annotations add. Their rank starts with "~", so a rule of any Ingress wins over them.
 templatingSettings:
   extraContext:
     routeFeatures:
@@ -20,3 +21,66 @@ templatingSettings:
       apex-www-redirect: {feature: hosts, type: bool, doc: Redirects to each host from its name with or without `www.`.}
       redirect-from: {feature: hosts, type: hosts, doc: Hosts that redirect to the first host of this Ingress.}
       redirect-from-code: {feature: hosts, type: redirect, doc: The default is 308.}
+
+templateSnippets:
+  annotation-hosts-100-aliases:
+    template: |
+      {%- import "ingress-publish-route" for PublishRoute -%}
+      {%%-
+        for alias in toStringSlice(s["host-alias"]) {
+          _ = PublishRoute(ingress, merge(route, map[string]any{"host": alias}), "~" + rank)
+        }
+        // An expression competes with the rules that have no host.
+        if pattern := s["host-alias-regex"]; pattern {
+          _ = PublishRoute(ingress, merge(route, map[string]any{"host": "", "hostPattern": pattern}), rank)
+        }
+      -%%}
+
+  util-annotation-hosts:
+    template: |
+      {%%
+        // The hosts that redirect to this one.
+        var RedirectingHosts = func(s any, host string) []string {
+          hosts := toStringSlice(s["redirect-from"])
+          if host == "" or hasPrefix(host, "*") {
+            return nil
+          }
+          if not s["apex-www-redirect"] {
+            return hosts
+          }
+          if hasPrefix(host, "www.") {
+            return append(hosts, host[4:])
+          }
+          return append(hosts, "www." + host)
+        }
+      %%}
+
+  annotation-hosts-200-redirects:
+    template: |
+      {%- import "ingress-publish-route" for PublishRoute -%}
+      {%- import "util-annotation-hosts" for RedirectingHosts -%}
+      {%- import "util-route-paths" for Redirect, RedirectStep, RootRedirectStep -%}
+      {%%-
+        catchAll := func(name string, steps string) {
+          id := join_key("/", "ingress", ingress.metadata.namespace, ingress.metadata.name, "default")
+          other := map[string]any{"id": id, "host": name, "path": "/", "match": "default", "policy": steps}
+          _ = PublishRoute(ingress, merge(other, map[string]any{"backend": "default_backend"}), "~" + rank)
+        }
+        for other in RedirectingHosts(s, route.host) {
+          // Two hosts of one Ingress would redirect to each other.
+          if not (toSlice(ingress.spec.rules) | filter(rule => rule.host == other)) {
+            location := "$scheme://" + route.host + "$host_port$request_uri"
+            catchAll(other, RedirectStep(Redirect{Status: s["redirect-from-code"] | fallback(308), Location: location}))
+          }
+        }
+        steps := ""
+        if s["root-redirect"] {
+          steps += RootRedirectStep(s["root-redirect"])
+        }
+        if location := s["default-backend-redirect"]; location {
+          steps += RedirectStep(Redirect{Status: s["default-backend-redirect-code"], Location: location})
+        }
+        if steps != "" {
+          catchAll(route.host, steps)
+        }
+      -%%}

@@ -24,3 +24,20 @@ _policySchema:
   accessLog.enabled: {description: The default is true.}
   accessLog.capture: {description: "Values for the field capture, such as hdr(NAME), cookie(NAME) or url_param(NAME)."}
   accessLog.captureLength: {description: Bytes per value. The default is 128.}
+
+templateSnippets:
+  annotation-policy-050-logging:
+    template: |
+      {%- import "util-annotations" for Flag, Rule -%}
+      {%- import "util-route-headers" for CaptureStep -%}
+      {%%-
+        if not fallback(s["access-log"], true) {
+          Flag(route, "silent")
+          const isSilent = "{ var(txn.route_flags) -m sub ,silent, }"
+          Rule("prepared", "http-request set-log-level silent if " + isSilent + " # haptic:no-guard")
+        }
+        if s["request-capture"] {
+          Rule("log", "%(capture)[var(txn.policy_capture)]")
+          show CaptureStep(s["request-capture-len"], toStringSlice(s["request-capture"]))
+        }
+      -%%}

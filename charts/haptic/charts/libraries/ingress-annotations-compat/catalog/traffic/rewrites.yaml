@@ -65,3 +65,39 @@ _policySchema:
   responseRewrites.location: {description: Replaces the start of the Location header., required: [from, to]}
   responseRewrites.location.from: {minLength: 1, maxLength: 1024}
   responseRewrites.location.to: {minLength: 1, maxLength: 1024}
+
+templateSnippets:
+  annotation-policy-700-rewrites:
+    template: |
+      {%- import "util-expressions" for ToPCRE -%}
+      {%- import "util-names" for NormalizePath -%}
+      {%- import "util-route-paths" for GroupsStep, ReplacePrefixStep, Rewrite, RewriteStep -%}
+      {%%-
+        if route.pattern and regex_search(toJSON(s), `\$\{?\d`) {
+          show GroupsStep(route.pattern)
+        }
+        for _, rewrite := range s["path-rewrite"] {
+          show RewriteStep(Rewrite{Pattern: ToPCRE(rewrite[0]), Target: rewrite[1]})
+        }
+        target := tostring(s["prefix-rewrite"])
+        if target == "" {
+          return
+        }
+        if route.pattern and target contains `\` {
+          target = regexp(`\\(\d)`).ReplaceAll(target, "$${$1}")
+          show RewriteStep(Rewrite{Pattern: "^(?:" + route.pattern + ")", Target: target})
+          return
+        }
+        prefix := "(?i)" + sanitize_regex(trimSuffix(NormalizePath(path.path), "/"))
+        if route.pattern and s["path-type"] != "begin" {
+          prefix = "(?:" + route.pattern + ")"
+        }
+        target = regexp(`\\\d`).ReplaceAll(target, "")
+        if route.match == "prefix" and not hasSuffix(target, "/") and not s["path-rewrite"] {
+          show ReplacePrefixStep(NormalizePath(path.path), target)
+        } else if hasSuffix(target, "/") {
+          show RewriteStep(Rewrite{Pattern: prefix + "/?", Target: target, KeepRest: true})
+        } else {
+          show RewriteStep(Rewrite{Pattern: prefix, Target: target, KeepRest: true})
+        }
+      -%%}
