@@ -57,6 +57,7 @@ export function agentOpsForVersion(version: string): readonly OpKind[] {
  * - `large_sets`: a request can exceed 4,096 files and 64 MiB.
  * - `in_place_files`: operations that run while a reload is pending (`in_place_ops`) can be of any kind and as many as
  *   all batches hold, and `map_replace` takes `overrides`.
+ * - `socket_servers`: `server_add` takes `socket` instead of an address.
  */
 export const FEATURES = [
   "file_patch",
@@ -65,4 +66,5 @@ export const FEATURES = [
   "many_batches",
   "large_sets",
   "in_place_files",
+  "socket_servers",
 ] as const;

@@ -43,6 +43,8 @@ export interface Op {
   mode?: string;
   guid?: string;
   address?: string;
+  /** server_add, instead of address and port: the suffix of a Unix socket beside the worker's. */
+  socket?: string;
   port?: number;
   weight?: number | null;
   state?: "ready" | "maint" | "drain";

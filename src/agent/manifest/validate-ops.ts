@@ -16,7 +16,7 @@ const NEEDED: Readonly<Partial<Record<OpKind, readonly Field[]>>> = {
   backend_publish: ["backend"],
   backend_unpublish: ["backend"],
   backend_del: ["backend"],
-  server_add: [...SERVER, "address"],
+  server_add: SERVER,
   server_enable: SERVER,
   server_disable: SERVER,
   server_set_addr: [...SERVER, "address"],
@@ -50,6 +50,7 @@ const TEXTS: readonly Field[] = [
   "mode",
   "guid",
   "address",
+  "socket",
   "state",
   "path",
   "key",
@@ -82,7 +83,9 @@ export function checkOp(op: Op, reserved: ReadonlySet<string>): void {
     if (!condition) throw invalid(`operation ${op.kind}: ${field} ${what}`);
   };
   for (const field of NEEDED[op.kind] ?? []) need(op[field] !== undefined, field, "is missing");
+  need(op.kind !== "server_add" || (op.address ?? op.socket) !== undefined, "address", "is missing");
   for (const field of TEXTS) need(op[field] === undefined || isText(op[field]), field, "is not a text");
+  need(op.socket === undefined || /^[\w-]+$/.test(op.socket), "socket", "is not one word");
   need(op.port === undefined || isWhole(op.port, 65_535), "port", "is not a whole number to 65535");
   need(
     op.weight === undefined || op.weight === null || isWhole(op.weight, 256),

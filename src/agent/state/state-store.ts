@@ -372,8 +372,9 @@ export class StateStore {
     const content = (path: string): Promise<Buffer | undefined> => this.contentOf(path, changes);
     const session = this.session!;
     const { revived, lingering } = this.removals;
+    const { workerSocket } = this.options;
     const run = (): Promise<OpOutcome[]> =>
-      runOps(session, ops, { nameOf: this.nameOf, content, redo, isInPlace, revived, lingering });
+      runOps(session, ops, { nameOf: this.nameOf, workerSocket, content, redo, isInPlace, revived, lingering });
     const outcomes = await (this.options.aroundOperations?.(session, ops, run) ?? run()).catch((error: unknown) => {
       // Every operation that passed manifest validation should be expressible as a command.
       if (error instanceof RuntimeTokenError) this.note({ what: "broken", invariant: "ops_executable" });

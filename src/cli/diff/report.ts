@@ -66,6 +66,7 @@ export function opText(op: Op): string {
     subject,
     profile === undefined ? "" : `from ${profile}`,
     address === undefined ? "" : `${address.includes(":") ? `[${address}]` : address}:${port}`,
+    op.socket === undefined ? "" : `socket ${op.socket}`,
     weight === undefined || weight === null ? "" : `weight ${weight}`,
     state ?? "",
     ...(keywords ?? []).map(({ name, args }) => [name, ...args].join(" ")),

@@ -38,8 +38,9 @@ export function decodeRoute(value: string): RouteValue {
 }
 
 /**
- * The name prefix of a relay: a backend that forwards to another through a frontend of its own.
- * gateway/haproxy/frontends.yaml renders both.
+ * The name prefix of a relay: a backend that forwards to another through an internal frontend. A deadline's relay
+ * (gateway/haproxy/deadlines.yaml) has the next backend in its name. Any other (frontends.yaml) has a frontend of its
+ * own.
  */
 export const RELAY_PREFIX = "gateway-relay-";
 const RELAY = new RegExp(String.raw`^frontend (${RELAY_PREFIX}\w+)-next [^]*?use_backend %\[str\((.+)\)\]`, "gm");
@@ -80,7 +81,7 @@ export class RouteData {
   podBackend(backend: string): string {
     if (!backend.startsWith(RELAY_PREFIX)) return backend;
     this.#relays ??= new Map(Array.from(this.#read("haproxy.cfg").matchAll(RELAY), ([, from, to]) => [from!, to!]));
-    const next = this.#relays.get(backend);
+    const next = this.#relays.get(backend) ?? /\.(.+)/.exec(backend)?.[1];
     return next === undefined ? backend : this.podBackend(next);
   }
 

@@ -16,6 +16,8 @@ export interface OpsContext {
   readonly nameOf: (path: string) => string;
   /** Reads a file's new content; undefined if a later change removed the file. */
   readonly content: (path: string) => Promise<Uint8Array | undefined>;
+  /** The path of the worker's socket, which the paths of internal sockets extend. */
+  readonly workerSocket?: string;
   /** The operations may have run before. */
   readonly redo: boolean;
   /** A reload is pending anyway, so a rejected certificate does not stop the other operations. */
@@ -84,10 +86,19 @@ function weightOf(weight: number): number {
   return weight;
 }
 
-function addServer(op: Op): Step {
-  const name = serverName(op);
+/** The address for `add server`, and the commands that give it to a server that exists already. */
+function targetOf(op: Op, { workerSocket }: OpsContext): { readonly target: string; readonly moves: string[] } {
+  if (op.socket !== undefined)
+    return { target: `unix@${safeWord("worker socket", workerSocket)}.${safeWord("socket", op.socket)}`, moves: [] };
   const { address, port } = endpoint(op);
-  const words = [`add server ${name} ${isIP(address) === 6 ? `[${address}]` : address}:${port}`];
+  const moves = [`set server ${serverName(op)} addr ${address} port ${port}`];
+  return { target: `${isIP(address) === 6 ? `[${address}]` : address}:${port}`, moves };
+}
+
+function addServer(op: Op, context: OpsContext): Step {
+  const name = serverName(op);
+  const { target, moves } = targetOf(op, context);
+  const words = [`add server ${name} ${target}`];
   const weight = op.weight ?? undefined;
   if (weight !== undefined) words.push(`weight ${weightOf(weight)}`);
   if (op.guid !== undefined) words.push(`guid ${safeWord("guid", op.guid)}`);
@@ -98,7 +109,7 @@ function addServer(op: Op): Step {
   if (op.health === true) lines.push(`enable health ${name}`);
   // Enable the agent check at once, as for a server in the configuration: it may take the server out of maintenance.
   if (op.keywords?.some((keyword) => keyword.name === "agent-check") === true) lines.push(`enable agent ${name}`);
-  const again = [`set server ${name} addr ${address} port ${port}`];
+  const again = [...moves];
   if (weight !== undefined) again.push(`set server ${name} weight ${weight}`);
   return {
     lines,
@@ -106,7 +117,7 @@ function addServer(op: Op): Step {
       const [reply] = replies;
       if (reply?.text.startsWith("Already exists a server") !== true)
         return expectReply("New server registered.")(replies);
-      return { next: async (session) => addressSet(await session.batch(again)) };
+      return { next: async (session) => (moves.length > 0 ? addressSet(await session.batch(again)) : done) };
     },
   };
 }
@@ -267,7 +278,7 @@ function compile(op: Op, context: OpsContext): Step {
   if (context.lingering?.has(op.backend ?? "") === true && STOPS_TRAFFIC.has(op.kind)) return QUEUED;
   switch (op.kind) {
     case "server_add":
-      return addServer(op);
+      return addServer(op, context);
     case "server_enable": {
       const name = serverName(op);
       return {

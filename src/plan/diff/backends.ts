@@ -143,7 +143,7 @@ function newServer(
   const owner = server.guid === undefined ? undefined : guids.get(server.guid);
   if (owner !== undefined)
     return { what: `its guid ${server.guid} is still that of ${owner}`, rule: "server-guid", key: "guid" };
-  const ops = addServerOps(record, server, profileText, builder.version);
+  const ops = addServerOps(record, server, profileText, builder);
   if (!Array.isArray(ops)) return ops;
   return loadServerFiles(ops, next, builder) ?? ops;
 }

@@ -46,6 +46,8 @@ export type Stage = (typeof STAGES)[number];
 
 export interface DiffBuilderOptions {
   readonly version: number;
+  /** Whether the agent can add a server on an internal socket. */
+  readonly takesSockets: boolean;
   readonly supported: ReadonlySet<OpKind>;
   readonly loaded: LoadedFiles | undefined;
   readonly waitMs: number;
@@ -53,6 +55,7 @@ export interface DiffBuilderOptions {
 
 export class DiffBuilder {
   readonly version: number;
+  readonly takesSockets: boolean;
   readonly waitMs: number;
   /** The number of added and removed backends. Each is slow when HAProxy has many backends. */
   backendChanges = 0;
@@ -67,8 +70,9 @@ export class DiffBuilder {
   #count = 0;
   #reloadCount = 0;
 
-  constructor({ version, supported, loaded, waitMs }: DiffBuilderOptions) {
+  constructor({ version, takesSockets, supported, loaded, waitMs }: DiffBuilderOptions) {
     this.version = version;
+    this.takesSockets = takesSockets;
     this.#supported = supported;
     this.#loaded = loaded;
     this.waitMs = waitMs;

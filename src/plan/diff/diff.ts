@@ -62,6 +62,7 @@ export function diffPlans(next: RenderPlan, baseline: RenderPlan | undefined, op
 export function createDiffBuilder(options: DiffOptions): DiffBuilder {
   return new DiffBuilder({
     version: versionNumber(options.haproxyVersion),
+    takesSockets: options.features?.has("socket_servers") !== false,
     supported: options.agentOps,
     loaded: options.loaded,
     waitMs: options.waitMs ?? 10_000,

@@ -38,10 +38,12 @@ export class InPlaceBackends {
     this.#next = next;
     this.#editor = new BackendEditor(next, view.running, differences, builder);
     this.guards = new BackendGuards(next, view);
-    for (const name of new Set([...view.backends.keys(), ...differences.map(({ key }) => key)])) {
+    const names = [...new Set([...view.backends.keys(), ...differences.map(({ key }) => key)])];
+    const isRelay = (name: string): number => Number(next.backends.get(name)?.record.forwardsTo !== undefined);
+    for (const name of names.toSorted((a, b) => isRelay(a) - isRelay(b))) {
       const [loaded, planned] = [backendOf(view, name), next.backends.get(name)?.record];
       if (planned === undefined) this.#record(name, loaded);
-      else if (loaded === undefined) this.#record(name, this.#editor.add(planned) ? planned : undefined);
+      else if (loaded === undefined) this.#record(name, this.#add(planned) ? planned : undefined);
       else this.updateServers(withUpstream(loaded, planned), planned, this.guards.hasRules([loaded], [planned]));
     }
   }
@@ -76,6 +78,12 @@ export class InPlaceBackends {
     }
     for (const server of remaining.values()) if (!this.#editor.removeServer(loaded, server)) servers.push(server);
     this.#record(loaded.name, { ...loaded, servers });
+  }
+
+  /** A relay is of no use until the backend behind it is loaded. */
+  #add(planned: BackendRecord): boolean {
+    const { forwardsTo } = planned;
+    return (forwardsTo === undefined || this.get(forwardsTo) !== undefined) && this.#editor.add(planned);
   }
 
   /** Changes what the runtime API can change of a server, or at least its state. */

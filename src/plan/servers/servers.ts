@@ -139,6 +139,9 @@ export function addressReloadCause(server: ServerRecord): ReloadCause | undefine
   return undefined;
 }
 
+/** The address of a listener inside HAProxy, as the base library's `InternalSocket` writes it. */
+const INTERNAL_SOCKET = /^"unix@\$\{HAPTIC_WORKER_SOCKET-[^}]*\}\.([\w-]+)"$/;
+
 /** Whether the name is valid in the runtime API of every HAProxy version. */
 export function isPlainName(name: string): boolean {
   return /^[A-Za-z0-9_.:-]+$/.test(name);
@@ -152,7 +155,7 @@ export function addServerOps(
   record: BackendRecord,
   server: ServerRecord,
   profileText: string,
-  version: VersionNumber,
+  { version, takesSockets }: { readonly version: VersionNumber; readonly takesSockets: boolean },
 ): ServerOps {
   if (!isPlainName(server.name))
     return {
@@ -160,7 +163,9 @@ export function addServerOps(
       rule: "backend-name",
       key: "name",
     };
-  const cause = balanceReloadCause(record, profileText) ?? addressReloadCause(server);
+  const socket = takesSockets ? INTERNAL_SOCKET.exec(server.address)?.[1] : undefined;
+  const cause =
+    balanceReloadCause(record, profileText) ?? (socket === undefined ? addressReloadCause(server) : undefined);
   if (cause !== undefined) return cause;
   const defaults = [...directiveLines(profileText, "default-server"), record.defaultServer ?? ""];
   const keywords: Keyword[] = [];
@@ -184,8 +189,7 @@ export function addServerOps(
     kind: "server_add",
     backend: record.name,
     server: server.name,
-    address: server.address,
-    port: server.port,
+    ...(socket === undefined ? { address: server.address, port: server.port } : { socket }),
   };
   if (weight !== undefined) add.weight = weight;
   if (server.guid !== undefined) add.guid = server.guid;

@@ -1,4 +1,5 @@
 // runner: limit 240 s
+import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -124,8 +125,11 @@ test("the private HAProxy gets no password, key or secret file", () =>
     assert.not.match(given.get("haproxy.cfg"), "$2y$04$");
     assert.match(real("maps/annotation-credentials.map"), SECRET);
     assert.is(given.get("maps/annotation-credentials.map"), "");
-    const verification = [...given.keys()].find((path) => path.includes("jwt-"));
-    assert.not.match(real(verification), given.get(verification).split("\n")[1]);
+    const verification = [...given.keys()].find((path) => path.endsWith(".jwt.pem"));
+    const [hidden, shown] = [real(verification), given.get(verification)].map(
+      (pem) => new X509Certificate(pem).publicKey,
+    );
+    assert.not.ok(hidden.equals(shown));
     for (const text of given.values()) assert.not.match(text, /PRIVATE KEY-----\s+\w/);
   }));
 

@@ -78,6 +78,7 @@ const WITHOUT_RELOAD = [
   ...[
     { timeouts: { request: "5s", backendRequest: "2s" } },
     { retry: {} },
+    { retry: { attempts: 2 }, timeouts: { request: "5s", backendRequest: "2s" } },
     { retry: { attempts: 2, codes: [503] } },
     { retry: { attempts: 5, codes: [504, 502, 503] }, timeouts: { backendRequest: "1s" } },
     { sessionPersistence: {} },
@@ -106,7 +107,6 @@ const WITH_RELOAD = {
   "`forwardfor`": annotations({ forwardfor: "update" }),
   "`access-log`": annotations({ "access-log": false }),
   ExternalName: rule({ backendRefs: [backendRef("external")] }),
-  "`timeouts.request`": rule({ retry: { attempts: 2 }, timeouts: { request: "5s" } }),
 };
 
 test("ordinary edits cause no reload", async () => {

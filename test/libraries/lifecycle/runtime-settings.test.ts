@@ -8,6 +8,7 @@ import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
 import { native, opaque, repeat } from "../annotations/fixtures.ts";
+import { gateway, listener, withGatewayClass } from "../gateway/objects.ts";
 import { ingress, Libraries, service, startBackend, workload } from "../harness/index.ts";
 import { httpRoute, podSuite } from "./pod.ts";
 
@@ -84,6 +85,22 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.is(response.resume().statusCode, 200);
   });
 
+  test("a deadline for all attempts comes, changes and goes without a reload on HAProxy 3.4", async (pod, version) => {
+    if (version !== "3.4") return;
+    const get = (path) => pod.get("deadline.gateway.test", { path, headers: { "x-haptic-next": "internal_error" } });
+    for (const [timeout, outcome] of [
+      ["200ms", 504],
+      ["30s", "web"],
+      ["200ms", 504],
+      [undefined, "web"],
+    ]) {
+      const rule = { retry: { attempts: 2 }, timeouts: timeout && { request: timeout } };
+      assert.is(await pod.deploy(httpRoute("deadline", "web", rule)), "runtime");
+      assert.is((await get("/slow")).outcome, outcome);
+      if (timeout !== undefined) assert.not.match(Object.keys((await get("/")).echo.headers).join(), "x-haptic");
+    }
+  });
+
   test("a new key works at once on HAProxy 3.4, and before that gives 503 until the reload", async (pod, version) => {
     const isRuntime = version === "3.4";
     assert.is(await pod.deploy(keys(first, second)), isRuntime ? "runtime" : "scheduled");
@@ -98,6 +115,13 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.equal(await answers(pod, rsa, third), ["web", 401]);
   });
 
+  test("a deadline waits for its backend, whose retries are not preloaded", async (pod) => {
+    await pod.deploy(httpRoute("waiting", "web"));
+    const rule = { retry: { attempts: 9 }, timeouts: { request: "1s" } };
+    assert.is(await pod.deploy(httpRoute("waiting", "web", rule)), "scheduled");
+    assert.is(await pod.outcome("waiting.gateway.test"), "web");
+  });
+
   test("a key is loaded while a reload is pending on HAProxy 3.4", async (pod, version) => {
     if (version !== "3.4") return;
     assert.is(await pod.deploy(site("compressed", { "compress-enable": true })), "scheduled");
@@ -110,6 +134,14 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
       assert.equal(await answers(pod, now, former), ["web", 401]);
     }
   });
+});
+
+plain("an agent that cannot add a server on a socket reloads for a deadline", async () => {
+  const live = withGatewayClass({}).put(gateway("edge", [listener("http", "HTTP", 80)]), service("web"));
+  const planOf = async (rule) => (await live.put(httpRoute("app", "web", rule)).render()).result.plan;
+  const [before, after] = [await planOf({}), await planOf({ retry: {}, timeouts: { request: "1s" } })];
+  const options = { haproxyVersion: "3.4", agentOps: new Set(agentOpsForVersion("3.4")), features: new Set() };
+  assert.is(diffPlans(after, before, options).verdict, "reload");
 });
 
 plain("an agent without the operations for keys reloads for a new key, and keeps a removed one loaded", async () => {

@@ -18,10 +18,13 @@ templateSnippets:
 
         var serverLine = func(server any) string {
           address := tostring(server.address)
-          if address contains ":" {
+          if not isNil(server.port) and address contains ":" {
             address = "[" + address + "]"
           }
-          line := "server " + tostring(server.name) + " " + address + ":" + tostring(server.port)
+          line := "server " + tostring(server.name) + " " + address
+          if not isNil(server.port) {
+            line += ":" + tostring(server.port)
+          }
           if not isNil(server.weight) {
             line += " weight " + tostring(server.weight)
           }

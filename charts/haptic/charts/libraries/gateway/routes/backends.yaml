@@ -45,7 +45,7 @@ templateSnippets:
             return nil
           }
           settings := map[string]any{"timeout server": milliseconds(rule.timeouts.request) + "ms"}
-          return map[string]any{"profile": []string{"retries 0"}, "settings": settings}
+          return map[string]any{"settings": settings}
         }
       %%}
 
@@ -55,6 +55,7 @@ templateSnippets:
       {%- import "util-backend-protocols" for IsHTTP2, ProtocolFlags, HTTP2Rules -%}
       {%- import "util-gateway" -%}
       {%- import "util-gateway-attach" for Attachment -%}
+      {%- import "util-gateway-deadlines" for UseDeadline -%}
       {%- import "util-gateway-retries" for AttemptOptions, DeadlineOptions -%}
       {%- import "util-route-sessions" for WithSessions -%}
       {%- import "util-service-backend" for UseService -%}
@@ -194,7 +195,7 @@ templateSnippets:
             name = relay(use(pods), "tcp", http2, withSettings(route, target.Name, rule, "http", options))
           }
           if deadline := DeadlineOptions(rule); deadline {
-            name = relay(name, "http", http2, withSettings(route, target.Name, rule, "deadline", deadline))
+            name = UseDeadline(name, http2, withSettings(route, target.Name, rule, "deadline", deadline))
           }
           return name, podBackend
         }

@@ -1,0 +1,58 @@
+# HAProxy's timeouts apply to each attempt. To limit all attempts together, a request first passes a relay: a backend
+# without retries, whose one server leads back into HAProxy and to the backend that retries. All relays share one
+# frontend and one profile, so HAProxy 3.4 adds them at run time.
+templateSnippets:
+  util-gateway-deadlines:
+    template: |
+      {%%
+        // Requests a relay to `next` and returns its name. With `options.client`, it passes on the client's address.
+        var UseDeadline = func(next string, http2 bool, options map[string]any) string {
+          request := map[string]any{"next": next, "http2": http2, "options": options}
+          name := "gateway-relay-" + sha256(toJSON(request))[:16] + "." + next
+          shared.Publish("gateway-deadlines", name, merge(request, map[string]any{"name": name}))
+          return name
+        }
+      %%}
+
+  internal-hops-510-gateway-deadlines:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: "1"
+
+  backends-610-gateway-deadlines:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {% import "util-backend" for Backend, Profile %}
+      {% import "util-internal-socket" for InternalSocket %}
+      {%%
+        // A relay's name ends with that of the next backend.
+        profile := []string{
+          "retries 0",
+          "http-request set-header x-haptic-next %[be_name,field(2,.,0)] # haptic:no-guard",
+          "http-request set-header x-haptic-hash-key %[var(txn.hash_key),hex] # haptic:no-guard",
+        }
+        Profile("", map[string]any{"profile": profile})
+      %%}
+
+      frontend gateway-relay-deadlines from haptic-base
+          bind {{ InternalSocket("deadline") }}
+          bind {{ InternalSocket("deadline-p") }} accept-proxy
+          http-request set-var(txn.next) req.fhdr(x-haptic-next)
+          http-request set-var(txn.hash_key,ifnotempty) req.fhdr(x-haptic-hash-key)
+          http-request del-header x-haptic-next
+          http-request del-header x-haptic-hash-key
+          use_backend %[var(txn.next)]
+
+      {%%
+        for relay in incremental_values("routes", "gateway-deadlines") {
+          socket, keywords := "deadline", []string{}
+          if relay.options.client {
+            socket, keywords = "deadline-p", []string{"send-proxy-v2"}
+          }
+          if relay.http2 {
+            keywords = append(keywords, "proto h2")
+          }
+          server := map[string]any{"name": "relay", "address": InternalSocket(socket), "extra": join(keywords, " ")}
+          options := merge(relay.options, map[string]any{"profile": profile, "forwardsTo": relay.next})
+          show Backend(relay.name, []any{server}, options)
+        }
+      %%}
