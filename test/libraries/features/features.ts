@@ -3,7 +3,7 @@
  *
  * | Field | Meaning |
  * |---|---|
- * | `annotations`, `policy`, `filter` | The forms: annotations, an HAProxyRoutePolicy's spec, an HTTPRoute filter |
+ * | `annotations`, `policy`, `filter`, `rule` | The forms: annotations, a policy's spec, a filter, fields of an HTTPRoute's rule |
  * | `isIngressOnly` | HTTPRoutes and Gateways do not take the annotations |
  * | `request` | What every request needs to pass. `routes.ts` lists the fields |
  * | `rejects` | Requests that get `status`. `prepare` first sends others as the same client, and may return a cleanup |
@@ -12,13 +12,14 @@
  * | `replyEffects` | The same, also for routes that answer themselves |
  * | `service`, `objects` | The rule's Service, and further objects for a host |
  * | `excludes` | Names or patterns of rows that contradict this one, besides those with an annotation in common |
- * | `isReported` | Whether HAPTIC reports the combination with another placed row and closes the route |
+ * | `isReported` | Whether HAPTIC reports the combination with another placed row and no request passes |
  */
 import { guards } from "./guards.ts";
 import { backends, changes, replies } from "./traffic.ts";
 
 export const features = Object.entries({ ...guards, ...replies, ...changes, ...backends }).map(([name, feature]) => ({
   name,
+  annotations: {},
   ...feature,
 }));
 
@@ -26,6 +27,7 @@ export const featureNamed = (name) => features.find((feature) => feature.name ==
 
 /** The ways to give a feature to a route of this kind. */
 export function formsOf(feature, kind) {
+  if (feature.rule) return kind === "HTTPRoute" ? ["rule"] : [];
   if (kind === "Ingress") return ["annotation"];
   return [
     ...(feature.isIngressOnly ? [] : ["annotation", "Gateway annotation"]),
@@ -49,6 +51,9 @@ export const pairsOf = (rows) =>
       .filter((other) => canCombine(one, other))
       .map((other) => [one, other]),
   );
+
+export const isReported = (placed) =>
+  placed.some((row) => placed.some((other) => other !== row && row.isReported?.(row, other)));
 
 export const isOnGateway = ({ form }) => form.startsWith("Gateway");
 

@@ -1,7 +1,7 @@
 // runner: tier ci
 /** A feature behaves the same as an annotation and as a field of an HAProxyRoutePolicy, and guards keep their order. */
 import * as assert from "uvu/assert";
-import { featureNamed, features, pairsOf, placementsOf } from "./features.ts";
+import { featureNamed, features, isReported, pairsOf, placementsOf } from "./features.ts";
 import { collectFaults, faultsOf, featureSuite, isRejection, sendTo, sitesOf, violate } from "./routes.ts";
 import { preflight } from "./traffic.ts";
 
@@ -53,7 +53,9 @@ function isDecisive([first, second]) {
 const ordered = ORDERS.flatMap(([kind, order]) => {
   const rows = order.flatMap(([form, names]) => names.map((name) => ({ ...featureNamed(name), form })));
   return pairsOf(rows.filter((row) => kind === "Ingress" || !row.isIngressOnly))
-    .filter((placed) => isDecisive(placed) && !placed.every(({ form }) => form === "Gateway policy"))
+    .filter(
+      (placed) => isDecisive(placed) && !isReported(placed) && !placed.every(({ form }) => form === "Gateway policy"),
+    )
     .map((placed) => ({ kind, placed }));
 });
 const single = features.flatMap((row) => ["Ingress", "HTTPRoute"].flatMap((kind) => placementsOf([row], kind)));

@@ -16,6 +16,7 @@ const jwt = {
   policy: { secretRef: { name: "issuer" }, algorithm: "ES256" },
 };
 const token = (claims) => header("authorization", bearer({ realm: { roles: ["staff"] }, ...claims }));
+const readsBearerToken = (_, other) => other.annotations["jwt-secret"];
 const spendBudget = (request) => async (send) => {
   await send(request);
   await send(request);
@@ -135,14 +136,14 @@ export const guards = {
     policy: { authentication: { basic: { secretRef: { name: "users" }, realm: "Staff" } } },
     request: basic("ann"),
     rejects: [{ request: basic("ann", "wrong"), status: 401, challenge: /^Basic realm="Staff"/ }],
-    excludes: ["JWT", "JWT with groups", "rate limit by consumer"],
+    isReported: readsBearerToken,
   },
   "basic authentication with one key per user": {
     annotations: { "auth-secret": "user-map", "auth-secret-type": "auth-map" },
     policy: { authentication: { basic: { secretRef: { name: "user-map" }, format: "auth-map" } } },
     request: basic("ann"),
     rejects: [{ request: basic("bob"), status: 401, challenge: /^Basic/ }],
-    excludes: ["JWT", "JWT with groups", "rate limit by consumer"],
+    isReported: readsBearerToken,
   },
   "API key": {
     annotations: { "api-key-secret": "keys", "api-key-header": "X-Key", "api-key-consumer-header": "X-Consumer" },

@@ -4,7 +4,7 @@ import { certificates, filter, gateway, listener, podPort, route, rule, withGate
 import { ingress, issue, reasons, secret, trafficSuite } from "../harness/index.ts";
 import { KIND, policy, target } from "../policies/fixtures.ts";
 import { annotated } from "../routes/site.ts";
-import { isOnGateway } from "./features.ts";
+import { isOnGateway, isReported } from "./features.ts";
 import { arrivals, copies, dependencies } from "./pods.ts";
 
 const defaultCertificate = secret("default-certificate", await issue(["default"]));
@@ -49,7 +49,10 @@ function routeObjects(site) {
     filters.push(filter("ExtensionRef", { group: "haproxy-haptic.org", kind: KIND, name }));
   }
   const spec = { hostnames: [host], parentRefs: [{ name: gatewayName(site) }] };
-  return [annotated(route(name, [rule("/", service, { filters })], spec), annotations), ...objects];
+  return [
+    annotated(route(name, [rule("/", service, merge({ filters }, ...inForm("rule", "rule")))], spec), annotations),
+    ...objects,
+  ];
 }
 
 let [clients, probes] = [0, 0];
@@ -116,8 +119,8 @@ export async function faultsOf(context, site) {
   const { kind, name, host, placed } = site;
   const events = reasons(context.rendered, `${kind} default/${name}`);
   const { status } = await sendTo(context, site);
-  if (placed.some((row) => placed.some((other) => other !== row && row.isReported?.(row, other))))
-    return status === 503 && events.length > 0 ? [] : [`is not closed and reported: ${status}`];
+  if (isReported(placed))
+    return [401, 503].includes(status) && events.length > 0 ? [] : [`is not closed and reported: ${status}`];
 
   const answer = placed.find((row) => row.answers)?.answers;
   if (status !== (answer ?? 200) || events.length > 0)

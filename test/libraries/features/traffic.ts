@@ -24,6 +24,11 @@ const countPods = async (send, request) => {
   return pods.size;
 };
 
+async function countPodsOfSession({ send }) {
+  const cookie = (await send()).headers["set-cookie"].map((each) => each.split(";")[0]).join("; ");
+  return countPods(send, { headers: { cookie } });
+}
+
 const origin = { origin: "https://app.test" };
 export const preflight = { method: "OPTIONS", headers: { ...origin, "access-control-request-method": "PUT" } };
 
@@ -155,6 +160,12 @@ export const changes = {
     // The header would bypass the Gateway's guards.
     isReported: (own, other) => own.form === "annotation" && other.form === "Gateway policy" && other.rejects,
   },
+  "dot segments": {
+    request: { path: "/files/a/../b" },
+    // Such a path could climb out of a new prefix.
+    excludes: [/^(path|prefix) rewrite/, "redirect to another host"],
+    effects: [[async ({ send }) => (await send()).echo.url, "/files/a/../b"]],
+  },
   "error pages": {
     annotations: { "default-backend": "errors:80", "custom-errors": 404 },
     policy: { errorPages: { service: { name: "errors", port: 80 }, statusCodes: [404] } },
@@ -234,14 +245,19 @@ export const backends = {
     },
     effects: [
       [atClient("set-cookie"), /pod=(?=.*; Max-Age=60)(?=.*; SameSite=Lax)(?=.*; Secure)/],
-      [
-        async ({ send }) => {
-          const cookie = (await send()).headers["set-cookie"].map((each) => each.split(";")[0]).join("; ");
-          return countPods(send, { headers: { cookie } });
-        },
-        1,
-      ],
+      [countPodsOfSession, 1],
     ],
+  },
+  "session persistence": {
+    rule: { sessionPersistence: { type: "Cookie", sessionName: "session" } },
+    // The rule's own field replaces that of a policy.
+    excludes: ["affinity", "default backend"],
+    effects: [[countPodsOfSession, 1]],
+  },
+  "timeouts and retry of a rule": {
+    rule: { timeouts: { request: "40s" }, retry: { attempts: 2, codes: [502] } },
+    excludes: ["default backend"],
+    effects: [[async ({ send }) => (await send(action("fail-once"))).status, 200]],
   },
   retry: {
     isIngressOnly: true,
