@@ -162,8 +162,8 @@ export const changes = {
   },
   "dot segments": {
     request: { path: "/files/a/../b" },
-    // Such a path could climb out of a new prefix.
-    excludes: [/^(path|prefix) rewrite/, "redirect to another host"],
+    // Such a path could climb out of a new prefix, or out of the path of an ExternalAuth filter.
+    excludes: [/^(path|prefix) rewrite/, "redirect to another host", "external authentication"],
     effects: [[async ({ send }) => (await send()).echo.url, "/files/a/../b"]],
   },
   "error pages": {
