@@ -204,15 +204,18 @@ export const guards = {
     rejects: [{ request: token({ realm: { roles: ["guests"] } }), status: 403, challenge: /insufficient_scope/ }],
   },
   "external authentication": {
-    annotations: { "auth-url": "http://auth.default.svc/check", "auth-headers-succeed": "X-Email" },
+    annotations: { "auth-url": "http://auth.default.svc/check", "auth-headers-succeed": "X-Email, Content-Language" },
     filter: filter("ExternalAuth", {
       protocol: "HTTP",
       backendRef: backendRef("auth"),
-      http: { allowedHeaders: ["X-Session"], allowedResponseHeaders: ["X-Email"] },
+      http: { allowedHeaders: ["X-Session"], allowedResponseHeaders: ["X-Email", "Content-Language"] },
     }),
     request: header("x-session", "valid"),
     rejects: [{ request: header("x-session", "expired"), status: 401 }],
-    effects: [[forwarded("x-email"), "ann@shop.test"]],
+    effects: [
+      [forwarded("x-email"), "ann@shop.test"],
+      [forwarded("content-language"), "de"],
+    ],
   },
   "rate limit by consumer": {
     annotations: {

@@ -29,7 +29,8 @@ const pod = async (name, options = { handle }) => [await startBackend(name, opti
 const mirror = await pod("mirror", { handle: ({ headers }) => copies.add(headers["x-probe"]) });
 const auth = await pod("auth", {
   handle({ headers }, response) {
-    if (headers["x-session"] === "valid") response.setHeader("x-email", "ann@shop.test");
+    if (headers["x-session"] === "valid")
+      response.setHeader("x-email", "ann@shop.test").setHeader("content-language", "de");
     else response.writeHead(401, { "www-authenticate": "Session" }).end();
   },
 });

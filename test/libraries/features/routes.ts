@@ -65,8 +65,8 @@ function addressOf(client, { isDenied, isOutside, isElsewhere }) {
 
 /**
  * Returns `send` for a new client, whose requests pass all guards of the site unless the changes say otherwise.
- * Besides those of the harness, a request has the fields of `addressOf`, `addressHeader`, `identity`, `hasBody` and
- * `hostPrefix`.
+ * Besides those of the harness, a request has the fields of `addressOf`, `addressHeader`, `identity`, `hasBody`,
+ * `isChunked` and `hostPrefix`.
  */
 function newClient({ proxy, rendered }, site) {
   const client = ++clients;
@@ -77,7 +77,8 @@ function newClient({ proxy, rendered }, site) {
     const { tls, identity, addressHeader, hasBody, hostPrefix = "", body = hasBody && "{}" } = request;
     const address = addressOf(client, request);
     const headers = { ...request.headers, ...(addressHeader && { [addressHeader]: address }) };
-    if (body) headers["content-length"] = body.length;
+    if (request.isChunked) headers["transfer-encoding"] = "chunked";
+    else if (body) headers["content-length"] = body.length;
     const response = await proxy.request({
       host: hostPrefix + site.host,
       path: request.path ?? "/page",
@@ -157,12 +158,14 @@ export async function collectFaults(sites, find) {
 export const sitesOf = (placements) =>
   placements.map((placement, index) => ({ ...placement, name: `site-${index}`, host: `site-${index}.test` }));
 
-export function featureSuite(name, sites, define) {
+/** All the objects that serve the sites. */
+export function objectsOf(sites) {
   const gateways = new Map(sites.map((site) => [gatewayName(site), site.placed.find(isOnGateway)]));
   const objects = [...[...gateways].map((entry) => gatewayObjects(...entry)), ...sites.map(routeObjects)];
-  trafficSuite(
-    name,
-    (version) => withGatewayClass({ version }).put(defaultCertificate, ...dependencies, objects),
-    define,
-  );
+  return [defaultCertificate, ...dependencies, objects];
+}
+
+export function featureSuite(name, sites, define) {
+  const objects = objectsOf(sites);
+  trafficSuite(name, (version) => withGatewayClass({ version }).put(...objects), define);
 }

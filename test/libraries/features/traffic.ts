@@ -1,8 +1,8 @@
 /** The features that answer, change or direct requests. `features.ts` describes the fields. */
+import { untilEqual } from "../../support/poll.ts";
 import { native } from "../annotations/fixtures.ts";
 import { backendRef, filter } from "../gateway/objects.ts";
 import { ingress } from "../harness/index.ts";
-import { eventually } from "../policies/fixtures.ts";
 import { copies } from "./pods.ts";
 
 const action = (name) => ({ headers: { "x-action": name } });
@@ -187,8 +187,8 @@ export const changes = {
     effects: [
       [
         async ({ send }) => {
-          const { id } = await send();
-          await eventually(() => copies.has(id), true);
+          const { id } = await send({ body: "{}", isChunked: true });
+          await untilEqual(() => copies.has(id), true);
           return copies.has(id);
         },
         true,
