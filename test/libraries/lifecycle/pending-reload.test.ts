@@ -232,6 +232,14 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     assert.equal([...new Set(outcomes)].sort(), version === "3.4" ? ["app-2", "app-3"] : ["app-2"]);
   });
 
+  test("the backends of a route that is too long for one map entry get stand-ins too", async (pod) => {
+    const filters = [filter("ResponseHeaderModifier", { set: [{ name: "x-long", value: "x".repeat(900) }] })];
+    const backendRefs = Array.from({ length: 16 }, () => backendRef("web", { filters }));
+    await defer(pod, httpRoute("long", "", { backendRefs, retry: { attempts: 9 } }));
+    const outcomes = await Promise.all(Array.from({ length: 60 }, () => pod.outcome("long.gateway.test")));
+    assert.equal([...new Set(outcomes)], ["app-1"]);
+  });
+
   test("a step or a value with the name of a backend is not replaced", async (pod) => {
     const value = "default_canary_80";
     const header = filter("ResponseHeaderModifier", { set: [{ name: "x-name", value }] });

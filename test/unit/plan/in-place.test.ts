@@ -78,6 +78,33 @@ test("only declared fields are replaced, and in an undeclared map every word", (
   assert.equal([change({ fields }), change({})], ["loaded:planned", `loaded:${CLOSED}`]);
 });
 
+test("a stand-in keeps its revocation list for new servers, but takes no route that never had it", () => {
+  const verified = (crl: string, ...names: string[]) =>
+    app({ servers: names.map((name) => server(name, "10.0.0.1", { extra: `ssl crl-file ${crl}` })) });
+  const [before, after] = [
+    plan({ backends: { old: verified("old.pem", "s") }, maps: { [ROUTES]: "own old\n" } }),
+    plan({ backends: { planned: verified("new.pem", "s", "t") }, maps: { [ROUTES]: "new planned\nown planned\n" } }),
+  ];
+  const none = new Set<string>();
+  const loaded = {
+    maps: new Set([ROUTES]),
+    crlFiles: new Set(["old.pem"]),
+    certs: none,
+    caFiles: none,
+    crtLists: none,
+  };
+  const { ops } = diffInPlace(after, workerView(before), { ...options, loaded });
+  const added = ops.find(({ kind }) => kind === "server_add");
+  assert.equal(
+    [added?.backend, added?.keywords?.find(({ name }) => name === "crl-file")],
+    ["old", { name: "crl-file", args: ["old.pem"] }],
+  );
+  assert.equal(
+    ops.filter(({ path }) => path === ROUTES),
+    [{ kind: "map_add", path: ROUTES, key: "new", value: CLOSED }],
+  );
+});
+
 test("a stored view gives the same operations, and only for its own worker and plan", () => {
   const world = (name: string, address: string): World => ({
     backends: { [name]: app({ servers: [server("s", address)] }) },
