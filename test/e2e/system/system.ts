@@ -271,7 +271,9 @@ export class System {
     const kind = `$([ "$(nice)" = 19 ] && echo full || echo reduced)`;
     const isHeld = `[ -e ${this.root}/hold-all ] || [ -e "${this.root}/hold-${kind}" ]`;
     const wait = `case "$*" in *.pipe) ;; *) for _ in $(seq 1200); do ${isHeld} || break; sleep 0.1; done ;; esac`;
-    writeFileSync(join(this.root, "haproxy"), `#!/bin/sh\n${wait}\nexec ${this.#binary} "$@"\n`, { mode: 0o755 });
+    // In a session of its own, a check gets CPU time although the test's clients never rest.
+    const interpreter = "#!/usr/bin/env -S setsid --wait sh";
+    writeFileSync(join(this.root, "haproxy"), `${interpreter}\n${wait}\nexec ${this.#binary} "$@"\n`, { mode: 0o755 });
   }
 
   #connect(): KubeClient {
