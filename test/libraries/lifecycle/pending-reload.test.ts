@@ -2,7 +2,7 @@
 import * as assert from "uvu/assert";
 import { until } from "../../support/poll.ts";
 import { createRevokedClient } from "../annotations/revocation.ts";
-import { backendRef, caBundle, filter, gateway, listener, resource } from "../gateway/objects.ts";
+import { backendRef, caBundle, certificates, filter, gateway, listener, resource } from "../gateway/objects.ts";
 import { ingress, issue, secret, service, startBackend, workload } from "../harness/index.ts";
 import { agent, annotated, basicAuth, defer, PASSWORD_HASHES, passwords } from "./pending.ts";
 import { httpRoute, podSuite } from "./pod.ts";
@@ -269,6 +269,19 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     assert.is(await pod.outcome("later.test", { tls: true }), 503);
     await defer(pod, annotated("login", "web", { "auth-url": "http://auth.default.svc/" }));
     assert.ok([503, ...(version === "3.4" ? ["app-1"] : [])].includes(await pod.outcome("login.test")));
+  });
+
+  test("a first rate limit applies at once", async (pod) => {
+    await defer(pod, annotated("exact", "web", { "rate-limit-rpm": "1" }));
+    const outcomes = [];
+    for (let i = 0; i < 12; i++) outcomes.push(await pod.outcome("exact.test"));
+    assert.equal([outcomes[0], outcomes.at(-1)], ["app-1", 429]);
+  });
+
+  test("a listener that changes to HTTPS serves no route in plain text", async (pod) => {
+    const secured = gateway("edge", [listener("http", "HTTPS", 80, { tls: certificates("mutual") })]);
+    await defer(pod, secured, httpRoute("private", "web"));
+    assert.is(await pod.outcome("private.gateway.test"), 503);
   });
 });
 

@@ -41,6 +41,14 @@ test("a backend of the same upstream stands in only with the same guards and the
   }
 });
 
+test("a relay is not added before the backend behind it, and gets a stand-in", () => {
+  const [relay, structural] = [{ forwardsTo: "planned" }, app({ shape: "structural" })];
+  const before = plan({ backends: { loaded: app() }, maps: { [ROUTES]: "" } });
+  const after = plan({ backends: { loaded: app(), relay, planned: structural }, maps: { [ROUTES]: "new relay\n" } });
+  const { ops } = diffInPlace(after, workerView(before), OPTIONS);
+  assert.equal(ops, [{ kind: "map_add", path: ROUTES, key: "new", value: "loaded" }]);
+});
+
 test("a stand-in needs the map entries that may guard the planned backend", () => {
   const path = "maps/haptic-setting-limit.map";
   const lookUp = `http-request set-var(txn.limit) be_name,map_str(${path})`;

@@ -9,6 +9,9 @@ templateSnippets:
       {% import "util-quic-bind" for QuicBind %}
       {% import "util-route-phases" for ClientKey %}
       {%%
+        // The listener has changed to TLS, and its bind waits for the reload.
+        const AwaitsTLS = "!{ ssl_fc } { var(txn.gateway_listener) -m end :tls }"
+
         var tlsOptions = func(bind any, alpn string) string {
           if not bind.crtList {
             return ""
@@ -100,6 +103,7 @@ templateSnippets:
       {{ render "frontend-request" }}
       {{ SelectListener("http-request") }}
           http-request set-var(txn.listener_port) var(txn.gateway_listener),field(2,:)
+          http-request deny deny_status 503 if {{ AwaitsTLS }}
           # A connection that was opened for one listener must not carry requests for another.
       {{ LookUpHost("http-request", "txn.gateway_sni_listener", "ssl_fc_sni,lower", "sess.gateway_port") }}
           acl has_listener var(txn.gateway_listener) -m found
@@ -151,6 +155,7 @@ templateSnippets:
           tcp-request inspect-delay 5s
           tcp-request content set-var(txn.host) ssl_fc_sni,lower
       {{ SelectListener("tcp-request content") }}
+          tcp-request content reject if {{ AwaitsTLS }}
       {{ RouteStream() }}
       {% end %}
 

@@ -1,5 +1,5 @@
 # gateway-hosts.map has exact hostnames. gateway-wildcards.map has suffixes: ".example.com", or nothing for any host.
-#   HOST|POD PORT      LISTENER ID:LISTENER PORT:RELAY BACKEND
+#   HOST|POD PORT      LISTENER ID:LISTENER PORT:RELAY BACKEND[:tls]
 #   HOST|LISTENER ID   SCOPE (the key itself) or "conditional" for HTTP; ROUTE for TLS and TCP
 # gateway-paths.map has the matches on a path alone:
 #   =SCOPE/exact/path  ROUTE
@@ -15,7 +15,7 @@ templateSnippets:
       {%- import "util-register-map" for RegisterMap -%}
       {%- import "util-route-fields" for RouteFields -%}
       {%%-
-        const relayBackend = `^\w+:\d+:([^:]+)$`
+        const relayBackend = `^\w+:\d+:([^:]+)`
         fields := RouteFields(relayBackend)
         register := func(name string, ordered bool) string {
           planRegistry.MapFields(name, fields)

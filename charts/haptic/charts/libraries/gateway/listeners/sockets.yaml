@@ -33,7 +33,11 @@ templateSnippets:
             if listener.mode != "Passthrough" {
               shared.Publish("gateway-binds/" + frontends[listener.mode], port, bind)
             }
-            HostEntry(hostname, port, listener.id + ":" + listener.port + ":" + tostring(bind.relay), "0")
+            entry := listener.id + ":" + listener.port + ":" + tostring(bind.relay)
+            if listener.mode != "HTTP" and listener.mode != "TCP" {
+              entry += ":tls"
+            }
+            HostEntry(hostname, port, entry, "0")
           }
         }
 
