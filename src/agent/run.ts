@@ -96,6 +96,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       session: () => store.session,
       monotonic,
       note: (note) => monitor.note(note),
+      loadedMaps: () => store.inventory.maps,
       file: new EjectionFile(paths.workerSocket),
     });
     const store = new StateStore({

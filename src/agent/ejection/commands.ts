@@ -34,8 +34,11 @@ export function commandsFor(name: string, { kind, maxconn, configuredMaxconn }: 
   }
 }
 
-/** Starts or stops sampling a backend. Rules read the pattern list; the map's key tells later rounds and agents. */
-export function samplingCommands(verb: "add" | "del", backend: string): string[] {
-  const key = verb === "add" ? `${backend}? 1` : `${backend}?`;
-  return [`${verb} map ${MAP} ${key}`, `${verb} acl virt@haptic-sampled ${backend}`];
+/** The map file in which rules look up whether to sample a backend. The plan has it empty. */
+export const isSampledMap = (name: string): boolean => name.endsWith("/haptic-sampled.map");
+
+/** Starts or stops sampling a backend. The key in `MAP` tells later rounds and agents, without a further command. */
+export function samplingCommands(verb: "add" | "del", backend: string, sampledMap: string): string[] {
+  const value = verb === "add" ? " 1" : "";
+  return [`${verb} map ${MAP} ${backend}?${value}`, `${verb} map ${sampledMap} ${backend}${value}`];
 }

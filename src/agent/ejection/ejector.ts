@@ -8,7 +8,7 @@ import type { RuntimeSession, WorkerIdentity } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { Note } from "../telemetry/events.ts";
 import { BackendHealth } from "./backend-health.ts";
-import { commandsFor, MAP, NAME, samplingCommands, TCP_FAILURE } from "./commands.ts";
+import { commandsFor, isSampledMap, MAP, NAME, samplingCommands, TCP_FAILURE } from "./commands.ts";
 import type { EjectionFile } from "./ejection-file.ts";
 import { probe, type ProbeResult } from "./probe.ts";
 import { parseSample, type Sample } from "./samples.ts";
@@ -29,6 +29,8 @@ export interface EjectorDeps {
   readonly session: () => RuntimeSession | undefined;
   readonly monotonic: () => number;
   readonly note: Note;
+  /** The worker's names of its map files. */
+  readonly loadedMaps?: () => readonly string[];
   readonly file?: EjectionFile;
 }
 
@@ -168,9 +170,11 @@ export class Ejector {
     const now = this.#deps.monotonic();
     const wanted = new Set([...this.#watched].flatMap(([name, { health }]) => (health.needsSamples(now) ? name : [])));
     const sampled = new Set(this.#sampled.keys());
+    const map = wanted.size + sampled.size > 0 ? this.#deps.loadedMaps?.().find(isSampledMap) : undefined;
+    if (map === undefined) return [];
     return [
-      ...[...wanted.difference(sampled)].flatMap((name) => samplingCommands("add", name)),
-      ...[...sampled.difference(wanted)].flatMap((name) => samplingCommands("del", name)),
+      ...[...wanted.difference(sampled)].flatMap((name) => samplingCommands("add", name, map)),
+      ...[...sampled.difference(wanted)].flatMap((name) => samplingCommands("del", name, map)),
     ];
   }
 

@@ -25,12 +25,20 @@ templateSnippets:
           http-request set-var(txn.unused) be_name,map_str(virt@haptic-ejection)
       {% end %}
 
+  # The agent also adds the sampled backends to this map, in the worker only. It is a file because HAProxy 3.0 allows
+  # only one lookup in an in-memory map, and an ACL's pattern list in an unused profile crashes 3.0 and 3.2.
+  features-130-sampled-backends:
+    template: |
+      {% import "util-register-map" for RegisterMap %}
+      {% if extraContext.ejection.enabled %}
+      {% planRegistry.MapFields(RegisterMap("haptic-sampled.map", "", false), map[string]any{}) %}
+      {% end %}
+
   # The states are a server error (S), a server timeout (s), and a client that gave up waiting (CH).
-  # The sampled backends are also in a pattern list, because HAProxy 3.0 allows only one lookup in an in-memory map.
   backend-profile-900-ejection:
     template: |
       {% if extraContext.ejection.enabled %}
-      {% isSampled := "{ be_name -m str -f virt@haptic-sampled }" %}
+      {% isSampled := "{ be_name,map_str(" + pathResolver.GetPath("haptic-sampled.map", "map") + ") -m found }" %}
       {% sample := "%[method],%[src,ipmask(32,64)],%[path,sha1,hex],%[url,sha1,hex]%[req.hdrs,sha1,hex]" %}
       http-request set-var-fmt(txn.sample) {{ sample }} if {{ isSampled }}
       {% failed := "{ txn.conn_retries gt 0 } || { txn.sess_term_state -m beg S s CH }" %}
