@@ -1,6 +1,7 @@
 /** What the catalog of route features promises for bundled features and for a user's own. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { loadCatalog } from "../../../tools/generate/annotation-coverage.ts";
 import { client, native, opaque, repeat, site as ingressSite } from "../annotations/fixtures.ts";
 import { backendRef, filter, gateway, listener, route, routeProblems, statusOf } from "../gateway/objects.ts";
 import { ingress, reasons, trafficSuite } from "../harness/index.ts";
@@ -197,6 +198,27 @@ test("admission denies an option without its authentication, and admits a limit 
     ["routePolicies", "unused"],
   ])
     assert.is(await verdict(alias, name), "admitted");
+});
+
+test("every implemented annotation belongs to a feature, which says what kinds of route take it", () => {
+  const { features, dialects } = loadCatalog();
+  const names = new Set(features.map(({ name }) => name));
+  const implemented = dialects
+    .flatMap(({ annotations }) => annotations)
+    .filter(({ status }) => status !== "unsupported");
+  assert.equal(
+    implemented
+      .filter(({ feature, kinds }) => !names.has(feature) || !kinds.includes("Ingress"))
+      .map(({ name }) => name),
+    [],
+  );
+});
+
+test("the catalog leads from another controller's annotation to its policy field", () => {
+  const { features, dialects } = loadCatalog();
+  const { annotations } = dialects.find(({ library }) => library === "nginx-ingress");
+  const { field, feature } = annotations.find(({ name }) => name === "whitelist-source-range");
+  assert.equal([field, features.find(({ name }) => name === feature).isGuard], ["sourceAddress.allow", true]);
 });
 
 test.run();
