@@ -63,3 +63,40 @@ _policySchema:
   backend.affinity.strategy:
     description: "Whether HAProxy adds the cookie, which is the default, or changes the application's."
   backend.affinity.keywords: {description: "Replaces HAProxy's cookie keywords indirect, nocache and httponly."}
+
+templateSnippets:
+  annotation-backend-500-affinity:
+    template: |
+      {%%-
+        if s.affinity and serverOpts.mode != "tcp" {
+          _ = render "annotation-affinity" inherit_context
+        }
+      -%%}
+
+  # A separate snippet, so that other backends do not pay for its import.
+  annotation-affinity:
+    template: |
+      {%- import "util-route-sessions" for Affinity, WithAffinity -%}
+      {%%-
+        affinity := Affinity{
+          Cookie: s["session-cookie-name"],
+          Strategy: s | dig_string("insert", "session-cookie-strategy"),
+          ShowsPodName: not fallback(s["session-cookie-dynamic"], true),
+          Keywords: toStringSlice(s["session-cookie-keywords"] | fallback([]string{"indirect", "nocache", "httponly"})),
+          Path: s["session-cookie-path"],
+          Domain: s["session-cookie-domain"],
+          SameSite: s["session-cookie-samesite"],
+          MaxAge: toint(s["session-cookie-max-age"]),
+        }
+        for keyword in []string{"preserve", "secure"} {
+          if s["session-cookie-" + keyword] {
+            affinity.Keywords = append(affinity.Keywords, keyword)
+          }
+        }
+        if affinity.Path == "" and regex_search(tostring(path.path), `^/[-.~\w/]+$`) {
+          affinity.Path = trimSuffix(path.path, "/")
+        }
+        for option, value := range WithAffinity(serverOpts, affinity) {
+          serverOpts[option] = value
+        }
+      -%%}

@@ -43,3 +43,37 @@ _policySchema:
   backend.compression.types: {description: The default is the common text types.}
   backend.bandwidth: {description: Limits for each request., minProperties: 1}
   backend.bandwidth.download: {description: "Bytes per second for a response, such as 1m."}
+
+templateSnippets:
+  annotation-backend-600-bodies:
+    template: |
+      {%%-
+        if serverOpts.mode == "tcp" {
+          return
+        }
+        if s["request-buffering"] {
+          serverOpts["buffersRequests"] = true
+        }
+        addFilter := func(line string) { add("body", line + " # haptic:no-guard") }
+        if s["compress-enable"] {
+          types := "text/html text/plain text/css text/javascript application/javascript" +
+            " application/json application/xml image/svg+xml"
+          if s["compress-types"] {
+            types = join(s["compress-types"], " ")
+          }
+          if s["upload-bandwidth-limit"] or s["download-bandwidth-limit"] {
+            addFilter("filter compression")
+          }
+          add("body", "compression algo " + dig_string(s, "gzip", "compress-algorithm"))
+          add("body", "compression type " + types)
+        }
+        if limit := toint(s["upload-bandwidth-limit"]); limit > 0 {
+          addFilter(sprintf("filter bwlim-in upload default-limit %d default-period 1s", min(limit, 1 << 30)))
+          addFilter("http-request set-bandwidth-limit upload")
+        }
+        if limit := toint(s["download-bandwidth-limit"]); limit > 0 {
+          addFilter(sprintf("filter bwlim-out download default-limit %d default-period 1s", min(limit, 1 << 30)))
+          const throttle = "http-response set-bandwidth-limit download unless { res.hdr_val(content-length) le %d }"
+          addFilter(sprintf(throttle, toint(s["download-bandwidth-threshold"])))
+        }
+      -%%}
