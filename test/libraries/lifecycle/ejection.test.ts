@@ -26,6 +26,8 @@ function giveUp(pod: LivePod, host: string, path = "/", cookie = ""): Promise<st
   return Promise.all([one(), one(), one()]);
 }
 
+// Before 3.3, HAProxy notices a client that has left only with this option.
+const ABORTS = { "haproxy-haptic.org/abort-on-close": "true" };
 const STICKY = { "haproxy-haptic.org/affinity": "cookie" };
 const cookieOf = async (pod: LivePod, host: string) => (await pod.get(host)).headers["set-cookie"][0].split(";")[0];
 
@@ -92,7 +94,7 @@ const cases: Record<string, Case> = {
     (app) => app.refuse(),
   ),
   "a hanging pod whose clients give up before the timeout": {
-    routes: (name) => [site(name)],
+    routes: (name) => [site(name, ABORTS)],
     async run(pod, [bad], name) {
       hang(bad);
       await untilDown(pod, name, [bad.name], () => giveUp(pod, `${name}.test`));
@@ -171,7 +173,7 @@ const cases: Record<string, Case> = {
   },
   "never a pod for a probe that its healthy peers leave unanswered too": {
     pods: 2,
-    routes: (name) => [site(name, STICKY)],
+    routes: (name) => [site(name, { ...STICKY, ...ABORTS })],
     async run(pod, apps, name) {
       for (const app of apps) app.ignoresProbes = true;
       const cookie = await cookieOf(pod, `${name}.test`);

@@ -80,12 +80,12 @@ templateSnippets:
           use_backend %[var(txn.backend_name)]
       {%- end %}
 
-  # A port that several protocols share adds a hop, and a backend can need two relays.
+  # A port that several protocols share adds a hop, and so does the relay that checks subjectAltNames.
   internal-hops-500-gateway:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {{ min(1, incremental_value_count("routes", "gateway-binds/tls")) }}
-      {{ min(2, incremental_value_count("routes", "gateway-relays")) }}
+      {{ min(1, incremental_value_count("routes", "gateway-relays")) }}
 
   frontends-500-gateway-http:
     requires: [gatewayClasses, gateways, referenceGrants]
