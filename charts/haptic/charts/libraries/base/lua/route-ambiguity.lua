@@ -1,76 +1,26 @@
--- Decides about a path that applications read in different ways: they decode it, drop ";parameters", treat "\" as "/"
--- or resolve dot segments. The pod gets the path as the client sent it, so every reading must be harmless.
+-- Decides about a path that has several readings (route-readings.lua). The pod gets the path as the client sent it,
+-- so every reading must be harmless.
 --   With dot segments, all readings must select the request's own route, which must not rewrite the path.
 --   Otherwise, the request must also pass the guards of the routes that its other readings select.
 -- Rules that guard routes by their id or path are invisible here, so they set txn.all_routes_guarded.
 
 local R = Routes
-local MAX_READINGS, MAX_DECODINGS = 24, 2
 local CLOSED_BACKENDS = { internal_error = true, service_unavailable = true, ["haptic-reload-pending"] = true }
 -- Any other flag may select a guard in a user's snippet. The flags of a WAF count together.
 local UNGUARDING_FLAGS = { hsts = true, nginx = true, silent = true, ["external-auth"] = true }
 local WAF_EXEMPTIONS = { "waf-detect", "waf-no-body" }
-
-local function drop_parameters(path) return (path:gsub(";[^/]*", "")) end
-local function truncate(path) return path:match("^[^;?#\0]*") end
-local function convert_backslashes(path) return (path:gsub("\\", "/")) end
-local function merge_slashes(path) return (path:gsub("//+", "/")) end
-
--- RFC 3986, section 5.2.4. Also returns whether the path climbs above the root.
-local function resolve(path)
-  local segments, climbs = {}, false
-  for segment in path:gmatch("/([^/]*)") do
-    if segment == ".." then
-      climbs = not table.remove(segments) or climbs
-    elseif segment ~= "." then
-      segments[#segments + 1] = segment
-    end
-  end
-  if path:find("/%.%.?$") then segments[#segments + 1] = "" end
-  return "/" .. table.concat(segments, "/"), climbs
-end
-
-local READERS = { R.decode, drop_parameters, truncate, convert_backslashes }
-local DOT_READERS = { merge_slashes, resolve, table.unpack(READERS) }
-
--- The form of map keys has no empty segments, and only printable ASCII.
-local function map_key(path) return R.encode(merge_slashes(path), "[^!-~]") end
-
--- Returns what any sequence of the readers makes of the path, starting with the path itself.
-local function readings_of(path, readers)
-  local readings, decodings = { path }, { [path] = 0 }
-  for _, current in ipairs(readings) do
-    if #readings > MAX_READINGS then R.fail("ambiguous_path", 400) end
-    for _, read in ipairs(readers) do
-      local reading, count = read(current), decodings[current] + (read == R.decode and 1 or 0)
-      if not decodings[reading] and count <= MAX_DECODINGS then
-        readings[#readings + 1], decodings[reading] = reading, count
-      end
-    end
-  end
-  return readings
-end
-
--- A literal "." does not count, because routing and rewriting both skip it.
-function R.has_dot_segments(txn)
-  if (txn.sf:path() .. "/"):find("/%%2[eE]/") then return true end
-  for _, reading in ipairs(readings_of(txn:get_var("txn.path"), READERS)) do
-    if (reading .. "/"):find("/../", 1, true) then return true end
-  end
-  return false
-end
 
 -- txn.path becomes the path that the segments lead to, for the rules and steps that test it.
 local function admit_dot_segments(txn, route_of, own)
   if own == "" or CLOSED_BACKENDS[R.decode_route(own).backend] or txn:get_var("txn.all_routes_guarded") then
     return false
   end
-  for _, reading in ipairs(readings_of(txn.sf:path(), DOT_READERS)) do
-    local _, climbs = resolve(reading)
-    if climbs or route_of(map_key(reading)) ~= own then return false end
+  local readings = R.dot_readings(txn)
+  if not readings then return false end
+  for _, path in ipairs(readings) do
+    if route_of(path) ~= own then return false end
   end
-  local resolved = resolve(merge_slashes(convert_backslashes(drop_parameters(R.decode(txn.sf:path())))))
-  R.set_var(txn, "txn.path", map_key(R.encode(resolved, "[%%?#]")))
+  R.set_var(txn, "txn.path", R.resolved_path(txn))
   R.set_var(txn, "txn.dot_segments", 1)
   return true
 end
@@ -140,8 +90,7 @@ end
 -- Each line of txn.other_routes has a reading and its route. The own route then runs all its phases in Lua.
 local function admit_with_guards(txn, route_of, value)
   local seen, counts_connections = { [""] = true, [value] = true }, false
-  for _, reading in ipairs(readings_of(txn:get_var("txn.path"), READERS)) do
-    local path = map_key((resolve(reading)))
+  for _, path in ipairs(R.path_readings(txn)) do
     local other_value = route_of(path)
     if not seen[other_value] then
       seen[other_value] = true

@@ -78,6 +78,7 @@ templateSnippets:
         show LoadLua("route-subrequests.lua", render "route-subrequests.lua")
         show LoadLua("route-candidates.lua", render "route-candidates.lua")
         show LoadLua("route-match.lua", render "route-match.lua")
+        show LoadLua("route-readings.lua", render "route-readings.lua")
         show LoadLua("route-ambiguity.lua", render "route-ambiguity.lua")
         show LoadLua("route-headers.lua", render "route-headers.lua")
         show LoadLua("route-paths.lua", render "route-paths.lua")
