@@ -10,7 +10,7 @@ import type { Endpoint } from "./isolate.ts";
 import type { Certificate } from "./keys.ts";
 import type { Listener } from "./listeners.ts";
 import { findMentions, findOwner, listWarnings, nameOf, type Warning } from "./objects.ts";
-import { RouteData, type Step } from "../route-maps/route-data.ts";
+import { decodeRoute, RouteData, type Step } from "../route-maps/route-data.ts";
 import { listRules, type Rule } from "./rules.ts";
 import type { Observation, Probe, Sandbox } from "./sandbox.ts";
 import { stepDescription } from "../route-maps/step-descriptions.ts";
@@ -58,6 +58,17 @@ export interface Explanation {
     | { readonly name: string; readonly source: string | undefined; readonly endpoints: readonly Endpoint[] }
     | undefined;
   readonly events: readonly Warning[];
+}
+
+/** The route's steps, after the guards that ran because the path can also be read as that of another route. */
+function listSteps(data: RouteData, { log, steps: ran }: Observation): ReturnType<RouteData["steps"]> {
+  // Each line has a reading and its route.
+  const others = (log.other_routes?.trim().split("\n") ?? []).map((line) => decodeRoute(line.split(" ")[1] ?? ""));
+  return [
+    ...others.flatMap(({ chain }) => data.steps(chain)).filter(({ text }) => ran.has(text)),
+    ...data.steps(log.policy ?? ""),
+    ...data.steps(log.filters ?? ""),
+  ];
 }
 
 /** The route's own backend. Skips the internal backends that only send fixed responses or error pages. */
@@ -126,7 +137,7 @@ export async function explain(
       nameOf(each) === listenerOwner ||
       (mentions.includes(each) && each.metadata.annotations?.["haproxy-haptic.org/host-defaults"] === "true"),
   );
-  const steps = [...data.steps(log.policy ?? ""), ...data.steps(log.filters ?? "")];
+  const steps = listSteps(data, observed);
   const policies = owner === undefined ? [] : findPolicies(objects, id!, owner, listenerOwner);
   const sources = owner && (await findStepSources(data, { id: id!, owner, layers, policies }, renderWith));
 

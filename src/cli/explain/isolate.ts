@@ -46,6 +46,7 @@ export const VARIABLES = [
   "reason",
   "policy",
   "filters",
+  "other_routes",
   "gateway_listener_id",
   "gateway_scope",
   "explain_agent",

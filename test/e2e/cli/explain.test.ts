@@ -69,6 +69,8 @@ folder.write({
     secret("shop", identity),
     { ...service("users"), kind: "Secret", spec: undefined, data: { auth: btoa("ann:{PLAIN}hunter2") } },
     ingress("shop", { "shop.test/app": "web", "shop.test/empty": "empty", "shop.test/gone": "absent" }, { tls }),
+    ingress("registry", { "npm.test/": "web" }),
+    ingress("scope", { "npm.test/@acme": "web" }, {}, { [`${NGINX}whitelist-source-range`]: "10.0.0.0/8" }),
     ingress("newer", { "shop.test/app": "empty" }),
     ingress("foreign", { "foreign.test/": "web" }, { ingressClassName: "other" }),
     ingress("raw", { "raw.test/": "web" }, {}, { [`${NGINX}ssl-passthrough`]: "true" }),
@@ -212,6 +214,12 @@ test("each failure has its cause, a fix and the Events behind it", async () => {
     assert.equal([url, explanation.status, explanation.cause?.reason], [url, status, reason]);
     assert.match(formatExplanation(explanation), mentions);
   }
+});
+
+test("the steps include the guards of a path's other reading", async () => {
+  const { status, rule: chosen, steps } = await ask("http://npm.test/@acme%2flib");
+  const answering = steps.find(({ answered }) => answered === 403);
+  assert.equal([status, chosen.object, answering.name], [403, "Ingress default/registry", "allow"]);
 });
 
 test("the client's address and headers decide", async () => {

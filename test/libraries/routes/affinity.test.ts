@@ -4,7 +4,7 @@ import { native } from "../annotations/fixtures.ts";
 import { route, rule } from "../gateway/objects.ts";
 import { endpointSlice, ingress, service, startBackend } from "../harness/index.ts";
 import { type LivePod, podSuite } from "../lifecycle/pod.ts";
-import { policy, uses } from "../policies/fixtures.ts";
+import { policy, target, uses } from "../policies/fixtures.ts";
 
 function handle({ url }, response) {
   if (url === "/login") response.setHeader("set-cookie", ["pod=own", "b=1, 2"]);
@@ -158,5 +158,14 @@ podSuite("cookie affinity", {}, (test) => {
     assert.match(headers["set-cookie"]!.join(), /^pod=\w{16}; Path=\/$/);
     const cookie = headers["set-cookie"]![0]!.split(";")[0];
     assert.is((await pod.get(hostOf("post"), { headers: { cookie } })).echo!.headers.cookie, cookie);
+  });
+
+  test("a Gateway's policy keeps one pod for each Service of a host", async (pod) => {
+    await pod.deploy(
+      policy("all", { ...target("edge"), backend: { affinity: { cookieName: "pod" } } }),
+      route("inherited", [rule("/a", "blue"), rule("/b", "green")], { hostnames: ["inherited.gateway.test"] }),
+    );
+    const visit = browser(pod, "inherited.gateway.test");
+    assert.is((await distinct(async () => `${await visit("/a")} ${await visit("/b")}`)).length, 1);
   });
 });
