@@ -46,12 +46,17 @@ templateSnippets:
     template: |
       {%- import "util-annotations" for Report -%}
       {%%-
+        if not options.passthrough {
+          return
+        }
         const rejects = `^\s*http-request\s+(deny|reject|tarpit|silent-drop|auth|return)\b`
         lines := append(toStringSlice(serverOpts.body), toStringSlice(serverOpts.profile)...)
-        if options.passthrough and lines | filter(line => regex_search(line, rejects)) {
+        if lines | filter(line => regex_search(line, rejects)) {
           origin := merge(a.sources["ssl-passthrough"], map[string]any{"security": true})
           problem := "an http-request rule of the backend cannot be enforced on encrypted traffic. Remove it"
           Report(a, origin, "InvalidAnnotationValue", problem, false)
+          // The backend stays unused, but HAProxy would warn about its rules.
+          serverOpts["body"], serverOpts["profile"] = []any{}, []any{}
         }
       -%%}
 
