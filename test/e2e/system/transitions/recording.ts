@@ -55,7 +55,7 @@ export class Recording {
   #probes: readonly Probe[] = [];
   #settled = 0;
   #clients: Promise<void>[] = [];
-  #isRunning = true;
+  readonly #stop = new AbortController();
 
   constructor(system: TestedSystem) {
     this.system = system;
@@ -66,7 +66,7 @@ export class Recording {
     this.#probes = probes;
     const bySite = Map.groupBy(probes, ({ site }) => site);
     this.#clients = this.system.pods.map(async (_, pod) => {
-      for (let turn = 0; this.#isRunning; turn++) {
+      for (let turn = 0; !this.#stop.signal.aborted; turn++) {
         const recent = bySite.get(this.writes.at(-1)?.site ?? "") ?? probes;
         await this.#request(pod, probes[turn % probes.length]!);
         await this.#request(pod, recent[turn % recent.length]!);
@@ -75,7 +75,7 @@ export class Recording {
   }
 
   async stopClients(): Promise<void> {
-    this.#isRunning = false;
+    this.#stop.abort();
     await Promise.all(this.#clients);
   }
 
