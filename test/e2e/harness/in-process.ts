@@ -55,8 +55,8 @@ export class InProcessCluster {
   readonly #pods: Pod[] = [];
 
   /** Installs HAPTIC's CRDs on `server`: a running API server, or a loopback address for an embedded one. */
-  async open(server: string | Plane): Promise<this> {
-    if (typeof server === "string") this.api = await startEmbeddedApi({ host: server });
+  async open(server: string | Plane, embeddedOptions = {}): Promise<this> {
+    if (typeof server === "string") this.api = await startEmbeddedApi({ host: server, ...embeddedOptions });
     else this.plane = server;
     this.url = this.api?.url ?? `${server.scheme}://${server.host}:${server.port}`;
     this.admin = this.connect();

@@ -3,30 +3,20 @@
  * agents with a real HAProxy each. The libraries' validation tests are left out, because they would add seconds to every restart
  * and do not depend on watched objects.
  */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pino } from "pino";
-import { parseAllDocuments } from "yaml";
 import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
-import { type ControllerHandle, startController } from "../../../src/controller/index.ts";
-import { type EmbeddedApi, startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
+import type { ControllerHandle } from "../../../src/controller/index.ts";
+import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { type AddressBlock, takeAddresses } from "../../../src/devcluster/host/addresses.ts";
-import { writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import { WebhookRegistration } from "../../../src/devcluster/workloads/webhook-registration.ts";
-import { createKubeClient, directConnection, type KubeClient } from "../../../src/kube/index.ts";
+import type { KubeClient } from "../../../src/kube/index.ts";
 import { send } from "../../libraries/harness/index.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
-import {
-  type Identities,
-  makeIdentities,
-  type Pod,
-  removeScratch,
-  scratch,
-  SERVER_NAME,
-  startPod,
-} from "../agent/harness.ts";
-import { until } from "../harness/cluster.ts";
-import { CONFIG, ROOT } from "../harness/configuration.ts";
+import { eventually as poll } from "../../support/poll.ts";
+import type { Pod } from "../agent/harness.ts";
+import { CONFIG } from "../harness/configuration.ts";
+import { InProcessCluster, readObjects } from "../harness/in-process.ts";
 import { POISON_SNIPPET } from "./objects.ts";
 
 const LEASE_TIMES = { leaseDuration: "4s", renewDeadline: "3s", retryPeriod: "500ms" };
@@ -34,10 +24,7 @@ const POD = { apiVersion: "v1", kind: "Pod", namespace: "default" };
 /** The timeout for waits. It is generous, because only a failing test reaches it. */
 const LIMIT_MS = Number(process.env["HAPTIC_WAIT_MS"] ?? 60_000);
 
-// Each HAProxy runs in its pod's directory.
-process.env["HAPTIC_WORKER_SOCKET"] = "/proc/self/cwd/haproxy-worker.sock";
-
-export const eventually = <T>(what: string, condition: () => T | Promise<T>) => until(what, condition, LIMIT_MS, 75);
+export const eventually = <T>(what: string, condition: () => T | Promise<T>) => poll(what, condition, LIMIT_MS, 75);
 
 export interface Replica {
   readonly name: string;
@@ -61,11 +48,11 @@ export class System {
   /** The pods that have been ready. */
   readonly pods: Pod[] = [];
   readonly replicas = new Map<string, Replica>();
-  readonly root = scratch("system");
+  readonly #cluster = new InProcessCluster();
+  readonly root = this.#cluster.root;
   readonly #options: SystemOptions;
   readonly #binary: string;
   #addresses!: AddressBlock;
-  #identities!: Identities;
   #webhook!: WebhookRegistration;
   readonly #started: Pod[] = [];
 
@@ -78,21 +65,16 @@ export class System {
   async start(objects: readonly object[], snippets: object = {}): Promise<void> {
     this.#writeCheckWrapper();
     this.#addresses = await takeAddresses();
-    this.#identities = await makeIdentities(this.root);
-    const { authority } = this.#identities;
-    writeIdentity(join(this.root, "webhook-tls"), await authority.issue([this.#addresses.api], "server"), authority);
-    this.api = await startEmbeddedApi({ host: this.#addresses.api, now: this.#options.now });
-    this.client = this.#connect();
-    const crds = readdirSync(join(ROOT, "crds")).map((name) => `crds/${name}`);
-    for (const file of [...crds, "examples/gateway/crds.yaml"])
-      for (const crd of parseAllDocuments(readFileSync(join(ROOT, file), "utf8"))) this.put(crd.toJS());
-    await eventually("the CRDs are served", () => this.api.objects.serves("gateway.networking.k8s.io/v1", "HTTPRoute"));
+    await this.#cluster.open(this.#addresses.api, { now: this.#options.now });
+    this.api = this.#cluster.api;
+    this.client = this.#cluster.admin;
+    await this.#cluster.define(...readObjects("examples/gateway/crds.yaml"));
     this.configure(snippets);
     this.put(...objects);
     this.#webhook = new WebhookRegistration(
       this.api,
       { name: CONFIG.name, namespace: "default" },
-      authority.certificate,
+      this.#cluster.identities.authority.certificate,
     );
     const names = ["a", "b"].slice(0, this.#options.size);
     await Promise.all(names.flatMap((name) => [this.addPod(), this.startReplica(name)]));
@@ -131,18 +113,10 @@ export class System {
     const [name, address] = [`haproxy-${index}`, this.#addresses.pod(index)];
     this.#started.length += 1;
     const { reloadIntervalMs } = this.#options;
-    const pod = await startPod({ binary: this.#binary, address, identities: this.#identities, name, reloadIntervalMs });
+    const pod = await this.#cluster.startPod(name, address, { binary: this.#binary, reloadIntervalMs });
     this.#started[index] = pod;
-    this.api.objects.create({
-      apiVersion: "v1",
-      kind: "Pod",
-      metadata: { name, namespace: "default", labels: { "app.kubernetes.io/component": "loadbalancer" } },
-      spec: { containers: [{ name: "agent", image: "haptic", ports: [{ name: "agent", containerPort: 5555 }] }] },
-    });
-    this.api.objects.patch({ ...POD, name }, { status: { phase: "Running", podIP: address } }, "status");
     await eventually(`${name} serves`, () => send(address, {}));
-    const conditions = [{ type: "Ready", status: "True" }];
-    this.api.objects.patch({ ...POD, name }, { status: { conditions } }, "status");
+    await this.#cluster.setPodStatus(name, { conditions: [{ type: "Ready", status: "True" }] });
     this.pods.push(pod);
   }
 
@@ -155,20 +129,14 @@ export class System {
 
   /** Starts a controller and waits until it is ready, unless `isReady` is false. */
   async startReplica(name: string, isReady = true): Promise<void> {
-    const kube = this.#connect();
-    const handle = await startController({
-      kube,
+    const handle = await this.#cluster.startReplica({
       identity: name,
-      namespace: "default",
-      configName: CONFIG.name,
-      agents: { tls: { dir: this.#identities.controllerDir, serverName: SERVER_NAME } },
       haproxyBinary: join(this.root, "haproxy"),
       relativeBaseDir: true,
       leaseTimes: LEASE_TIMES,
-      webhook: { certDir: join(this.root, "webhook-tls"), host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
-      log: pino({ level: process.env["TEST_LOG"] ?? "silent", base: { replica: name } }),
+      webhook: { certDir: this.#cluster.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
     });
-    this.replicas.set(name, { name, handle, kube });
+    this.replicas.set(name, { name, handle, kube: handle.kube });
     if (!isReady) return;
     await eventually(`controller ${name} is ready`, () => {
       if (!handle.ready()) throw new Error(JSON.stringify(handle.faults()));
@@ -184,7 +152,6 @@ export class System {
     this.#webhook.setReady(this.#webhookUrl(handle), false);
     if (how === "kill") await kube.close();
     await handle.close();
-    await kube.close();
   }
 
   /** Admission requests go to the replica that has been ready for the longest time. */
@@ -258,12 +225,8 @@ export class System {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.replicas.keys()].map((name) => this.stopReplica(name)));
-    await Promise.allSettled(this.#started.map((pod) => pod.close()));
-    await this.client?.close();
-    await this.api?.close();
+    await this.#cluster.close();
     this.#addresses?.release();
-    removeScratch(this.root);
   }
 
   #writeCheckWrapper(): void {
@@ -274,10 +237,6 @@ export class System {
     // In a session of its own, a check gets CPU time although the test's clients never rest.
     const interpreter = "#!/usr/bin/env -S setsid --wait sh";
     writeFileSync(join(this.root, "haproxy"), `${interpreter}\n${wait}\nexec ${this.#binary} "$@"\n`, { mode: 0o755 });
-  }
-
-  #connect(): KubeClient {
-    return createKubeClient(directConnection({ server: this.api.url }));
   }
 
   #webhookUrl(handle: ControllerHandle): string {
