@@ -10,6 +10,7 @@ import { WebSocket } from "ws";
 import * as assert from "uvu/assert";
 import { type DevCluster, startDevCluster } from "../../src/devcluster/cluster.ts";
 import { testHaproxy } from "../support/parts.ts";
+import { until } from "../support/poll.ts";
 import { needing } from "../support/skip.ts";
 import { findChromium, launch, watchPage } from "./chromium.ts";
 import { reserveRelay } from "../support/inspector-relay.ts";
@@ -77,13 +78,8 @@ async function follow(url: string): Promise<void> {
 }
 
 /** Polls a condition. The page's Content Security Policy blocks Playwright's own waitForFunction. */
-async function until(what: string, condition: string, limitMs = 10_000): Promise<void> {
-  const end = performance.now() + limitMs;
-  while ((await page.evaluate(condition)) !== true) {
-    if (performance.now() > end) throw new Error(`not within ${limitMs} ms: ${what}`);
-    await new Promise((wake) => setTimeout(wake, 30));
-  }
-}
+const untilPage = (what: string, expression: string, limitMs?: number) =>
+  until(what, async () => (await page.evaluate(expression)) === true, limitMs, 30);
 
 async function open(
   width: number,
@@ -159,7 +155,7 @@ test.after(async () => {
   await cluster.stop();
 });
 
-test("the page opens on `haptic dev` and shows who leads, pods, stores and every chart", async () => {
+test("the live page of `haptic dev` shows the leader, pods, stores and every state machine", async () => {
   const text = (selector: string): Promise<string> => page.locator(selector).innerText();
   assert.match(await text("#who"), "default/ingress");
   await page.locator("#chips", { hasText: "leading" }).waitFor();
@@ -170,7 +166,7 @@ test("the page opens on `haptic dev` and shows who leads, pods, stores and every
   assert.ok(actors >= 15, `${actors} actors`);
   await page.keyboard.press("a");
   await page.locator('figure[data-actor="renderGate"] svg [data-id]').first().waitFor();
-  await until("every chart is drawn", `document.querySelectorAll("#chart figure svg").length === ${actors}`);
+  await untilPage("every chart is drawn", `document.querySelectorAll("#chart figure svg").length === ${actors}`);
   const lit = page.locator('figure[data-actor="controller"] .on[data-id="controller.term.leading"]');
   assert.is(await lit.count(), 1, "the present state of a chart is lit");
   await page.keyboard.press("a");
@@ -227,14 +223,14 @@ test("a change of a Service is followed across the page, from watcher to pods", 
   await page.keyboard.press("Escape");
   assert.is(await page.locator("#following").isVisible(), false);
   // A follow-up change may still be on its way to one of the pods.
-  await until(
+  await untilPage(
     "both pods hold the same plan",
     `new Set([...document.querySelectorAll("#pods li")].map((pod) => pod.dataset.applied)).size === 1`,
   );
   assert.equal(complaints, []);
 });
 
-test("components and edges light as events pass, and states that last no time are seen", async () => {
+test("components and edges light up as events pass, including states that are left at once", async () => {
   await page.keyboard.press("Escape");
   await page.locator('[data-component="coordinator"]').focus();
   await page.keyboard.press("Enter");
@@ -263,7 +259,7 @@ test("components and edges light as events pass, and states that last no time ar
     "passed coordinator.rendering",
     "taken coordinator.rendering#0",
   ])
-    await until(mark, `window.seen.has(${JSON.stringify(mark)})`);
+    await untilPage(mark, `window.seen.has(${JSON.stringify(mark)})`);
   assert.equal(complaints, []);
   await page.keyboard.press("Escape");
   await page.evaluate("document.activeElement.blur()");
@@ -307,7 +303,7 @@ test("a planted Secret is nowhere on the page and nowhere in the streams of both
   await page.keyboard.press("a");
 });
 
-test("what is held is named, its message is shown only when somebody asks", async () => {
+test("a faulty object is named, and its message is shown only on request", async () => {
   const { objects } = cluster.session.api;
   const ingress = { apiVersion: "networking.k8s.io/v1", kind: "Ingress", name: "broken", namespace: "default" };
   objects.create({
@@ -358,7 +354,7 @@ test("the Routes view lists the routes of custom templates on both replicas, and
   }
 });
 
-test("the leader is killed: the other's components light as soon as it has the Lease, and a change goes its way", async () => {
+test("after the leader is killed, the standby's page shows it leading and deploying a change", async () => {
   const other = await open(1440, 1000, "light", follower);
   await other.locator("#chips", { hasText: `following ${leader.podName}` }).waitFor();
   assert.ok(
@@ -399,13 +395,13 @@ test("the leader is killed: the other's components light as soon as it has the L
   await other.close();
 });
 
-test("the killed one's page comes back by itself, and follows", async () => {
+test("the page of a killed controller reconnects after its restart, as a standby", async () => {
   await page.waitForSelector('body[data-connection="live"]', { timeout: 60_000 });
   await page.locator("#chips", { hasText: `following ${follower.podName}` }).waitFor({ timeout: 20_000 });
   [leader, follower] = [follower, leader];
 });
 
-test("laptop and phone, light and dark: nothing runs over, keys reach everything", async () => {
+test("no content overflows on a laptop or phone in either theme, and the keyboard reaches everything", async () => {
   for (const [width, height, scheme, name] of [
     [1280, 800, "dark", "live-dark"],
     [390, 844, "light", "live-phone"],

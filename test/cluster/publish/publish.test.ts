@@ -136,7 +136,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
   });
   test.after(() => api.close());
 
-  test("a set is published with the rights that the page names, read back by a new leader, and changed", async () => {
+  test("a set is published with the documented permissions, read back by a new leader, and updated", async () => {
     const first = whole("global\n", "a b\n");
     await publish(await open(), first);
     assert.is((await published()).length, 5);
@@ -154,7 +154,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     );
   });
 
-  test("what others wrote on the object stays, and what they changed of ours is put right", async () => {
+  test("publishing keeps other managers' fields and repairs its own", async () => {
     const desk = await open();
     const map = (await api.admin.list(MAPS)).items[0]!;
     await api.admin.mergePatch(CFGS, "main-haproxycfg", { metadata: { labels: { team: "edge" } } });
@@ -168,7 +168,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is((await published()).length, 5);
   });
 
-  test("who was overtaken overwrites nothing", async () => {
+  test("a former leader overwrites nothing", async () => {
     const former = await open();
     const leader = await open();
     await publish(leader, whole("leader\n", "c d\n"));
@@ -182,7 +182,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is((await cfg()).spec.content, "leader\n");
   });
 
-  test("the largest that is not refused is taken, with many pods beside it; what is larger is told", async () => {
+  test("the largest allowed set is published with 150 pods in its status, and a larger one is reported", async () => {
     pods = 150;
     const desk = await open();
     for (let index = 0; index < pods; index += 1) {
@@ -205,7 +205,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is((await cfg()).status?.conditions?.find(({ type }) => type === "Synced")?.reason, "TooLarge");
   });
 
-  test("when the configuration is gone the files go by themselves, or may be deleted by name", async () => {
+  test("published files are owned by their HAProxyCfg, which is owned by the configuration", async () => {
     for (const { kind, metadata } of await published()) {
       const owners = metadata["ownerReferences"] as { kind: string; uid: string }[];
       assert.equal(

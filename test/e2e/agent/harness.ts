@@ -155,8 +155,6 @@ export async function startPod(options: PodOptions): Promise<Pod> {
   return pod;
 }
 
-export { until };
-
 /** A file as the controller represents it, split into blocks. */
 export interface TestFile {
   readonly path: string;

@@ -456,5 +456,3 @@ export class Cluster {
     await this.supervisor.clear(GRACE_MS);
   }
 }
-
-export { eventually as until };

@@ -197,13 +197,16 @@ trafficSuite(
       assert.is((await get("snippet/a")).status, 403);
     });
 
-    both("backend protocols and certificate verification", async (get) => {
-      assert.is((await get("grpc")).echo.httpVersion, "2.0");
-      assert.match((await get("proxy-protocol", { from: "127.0.1.1" })).body, /^PROXY TCP4 127\.0\.1\.1 /);
-      assert.equal((await get("verified")).echo.tls, [true, "pod.internal", "TLSv1.2"]);
-      const names = ["annotated", "guarded", "any-name", "wrong-name", "wrong-ca", "tls-auth"];
-      assert.equal(await repeat(6, (i) => get(names[i])), ["secure", 503, "secure", 503, 503, "web"]);
-    });
+    both(
+      "backends are reached over gRPC, the PROXY protocol and TLS, and a wrong certificate gives 503",
+      async (get) => {
+        assert.is((await get("grpc")).echo.httpVersion, "2.0");
+        assert.match((await get("proxy-protocol", { from: "127.0.1.1" })).body, /^PROXY TCP4 127\.0\.1\.1 /);
+        assert.equal((await get("verified")).echo.tls, [true, "pod.internal", "TLSv1.2"]);
+        const names = ["annotated", "guarded", "any-name", "wrong-name", "wrong-ca", "tls-auth"];
+        assert.equal(await repeat(6, (i) => get(names[i])), ["secure", 503, "secure", 503, 503, "web"]);
+      },
+    );
 
     test("passthrough reaches the pod's certificate and keeps access rules", async ({ proxy }) => {
       const get = client(proxy, true);

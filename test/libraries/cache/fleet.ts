@@ -25,8 +25,6 @@ const START = resolve(import.meta.dirname, "../../../charts/haptic/files/varnish
 export const cached = (id, annotations = {}, ...rest) =>
   site(id, { "cache-enable": "true", "cache-ttl": "600", ...annotations }, ...rest);
 
-export { eventually };
-
 /**
  * Response handlers of the origin, by path. They run after it has numbered the response in X-Serial and set the status
  * and headers from the query.

@@ -119,7 +119,7 @@ trafficSuite(
       assert.equal([outcome, echo.headers.cookie], [first.outcome, cookie]);
     });
 
-    test("a header does the same, even if a filter hides it from the pod", async (get) => {
+    test("a session header keeps a client on its pod, even if a filter hides it from the pod", async (get) => {
       const first = await get("header");
       assert.is(first.headers["set-cookie"], undefined);
       const resumed = { headers: { "x-cart": first.headers["x-cart"] } };
@@ -204,7 +204,9 @@ trafficSuite(
       }
     });
 
-    test("the fields of other CRD versions", async (get, { rendered }) => {
+    test("session fields of other CRD versions take effect or are reported as unsupported", async (get, {
+      rendered,
+    }) => {
       assert.match((await get("later")).headers["set-cookie"][0], /^new=[\w-]+; Path=\/shop;/);
       assert.equal(reasons(rendered, "HTTPRoute default/later"), ["UnsupportedField"]);
     });

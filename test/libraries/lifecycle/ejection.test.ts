@@ -5,10 +5,11 @@ import { once } from "node:events";
 import { request } from "node:http";
 import { connect, createServer } from "node:net";
 import * as assert from "uvu/assert";
+import { until } from "../../support/poll.ts";
 import { backendRef, gateway, listener, route } from "../gateway/objects.ts";
 import { ingress, issue, startBackend } from "../harness/index.ts";
 import { burst, down, everDown, served, untilDown } from "./ejections.ts";
-import { httpRoute, type LivePod, podSuite, until } from "./pod.ts";
+import { httpRoute, type LivePod, podSuite } from "./pod.ts";
 import { type App, serving, startApps, startBlackHole } from "./services.ts";
 
 const SHORT = { "haproxy-haptic.org/timeout-server": "1s" };

@@ -1,6 +1,7 @@
 /** Sends requests to a live pod and reads which servers it has ejected. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type LivePod, until } from "./pod.ts";
+import { until } from "../../support/poll.ts";
+import { type LivePod } from "./pod.ts";
 
 /** The servers that HAProxy has marked as down, in the backends of a Service. */
 export async function down(pod: LivePod, service: string): Promise<string[]> {

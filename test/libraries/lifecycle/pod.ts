@@ -25,8 +25,6 @@ import { haproxyVersions } from "../../support/tier.ts";
 import { backendRef, gateway, listener, podPort, route, withGatewayClass } from "../gateway/objects.ts";
 import { type Libraries, type Rendered, send } from "../harness/index.ts";
 
-export { until } from "../../e2e/agent/harness.ts";
-
 type Options = ConstructorParameters<typeof Libraries>[0] & { readonly agent?: Partial<PodOptions> };
 export type LivePod = Awaited<ReturnType<typeof startLivePod>>;
 

@@ -82,7 +82,7 @@ oracleSuite(
       assert.is((await same("windows.test/")).headers["x-b"], "b");
     });
 
-    test("rewrite redirects", async ({ same }) => {
+    test("a redirecting rewrite gives the same location as NGINX", async ({ same }) => {
       assert.is((await same("moved.test/old/a%20b?c")).headers.location, "http://moved.test/new/a%20b?c");
     });
 
@@ -110,7 +110,7 @@ oracleSuite(
       assert.is((await same("any.test/", signedIn)).outcome, "web");
     });
 
-    test("limit_except and expires", async ({ same }) => {
+    test("limit_except and expires behave as in NGINX", async ({ same }) => {
       assert.is((await same("read.test/", { method: "POST" })).status, 403);
       assert.is((await same("read.test/")).outcome, "web");
       const { headers } = await same("cached.test/", { ignore: ["expires"] });

@@ -116,5 +116,3 @@ export const onKinds =
         return run({ ...context, kind, get, outcome: async (...args) => (await get(...args)).outcome });
       });
   };
-
-export { untilEqual as eventually } from "../../support/poll.ts";

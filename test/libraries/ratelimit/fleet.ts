@@ -123,5 +123,3 @@ export async function startFleet({ version, failClosed = false, stores = 1, obje
     },
   };
 }
-
-export { until as eventually };

@@ -3,10 +3,11 @@ import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
+import { until } from "../../support/poll.ts";
 import { native, repeat } from "../annotations/fixtures.ts";
 import { route, rule } from "../gateway/objects.ts";
 import { ingress, Libraries, service, startBackend, workload } from "../harness/index.ts";
-import { podSuite, until } from "../lifecycle/pod.ts";
+import { podSuite } from "../lifecycle/pod.ts";
 import { annotated } from "./site.ts";
 
 const backends = await Promise.all(["web", "other", "tenant/web"].map((name) => startBackend(name)));

@@ -234,7 +234,7 @@ explainedSuite(
       assert.equal(reasons(rendered, `${api} old/cart`), []);
     });
 
-    test("another namespace cannot provide its certificate", async ({ proxy }) =>
+    test("another namespace cannot provide the certificate of a claimed host", async ({ proxy }) =>
       assert.is((await proxy.request({ host: "shop.test", tls: true })).certificate, "default"));
   },
 );

@@ -60,7 +60,7 @@ test("a blob holds no content of certificates", async () => {
   assert.is(back.files.get("maps/m")?.blocks[0]?.bytes.length, back.files.get("maps/m")?.size);
 });
 
-test("bytes that are cut, changed or something else are refused", async () => {
+test("a truncated, corrupted or foreign blob is rejected", async () => {
   const blob = (await encodePlan(plan(50), pause)) as Buffer;
   const refused = async (bytes: Uint8Array): Promise<void> => {
     try {
@@ -78,7 +78,7 @@ test("bytes that are cut, changed or something else are refused", async () => {
   await refused(other);
 });
 
-test("who made a backend, and that a crt-list has no default certificate, are read back; the former is no part of the identity", async () => {
+test("a backend's source and a crt-list's missing default are read back, and the source is not part of the plan id", async () => {
   const trees = emptyTrees();
   const backend = planBackend({ name: "a", servers: [], shape: "dynamic" }, "backend a\n");
   const of = (origin: string): RenderPlan =>

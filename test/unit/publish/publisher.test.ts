@@ -127,7 +127,7 @@ test("nothing is published before HAProxy has accepted something", async () => {
   assert.equal(api.counters.writes, {});
 });
 
-test("every kind of file has its object, owned and named; keys are in Secrets alone", async () => {
+test("every kind of file gets an owned object, and private keys appear only in Secrets", async () => {
   const it = await scene();
   const { api } = it;
   it.accept(plan("global\n", WHOLE));
@@ -177,7 +177,7 @@ test("every kind of file has its object, owned and named; keys are in Secrets al
   assert.is(condition(it.cfg(), "Ready"), "True OnEveryPod");
 });
 
-test("the same again writes nothing, neither by this leader nor by the next", async () => {
+test("publishing the same set again writes nothing, also after a leader change", async () => {
   const it = await scene();
   it.accept(plan("global\n", WHOLE));
   await it.pass();
@@ -190,7 +190,7 @@ test("the same again writes nothing, neither by this leader nor by the next", as
   assert.equal(it.writes(), before);
 });
 
-test("another plan of the same bytes writes nothing either", async () => {
+test("another plan with the same content writes nothing", async () => {
   const it = await scene();
   it.accept(plan("global\n", [planFile("general/a", "general", cutBlocks("a"), { reloadOnChange: true })]));
   await it.pass();
@@ -202,7 +202,7 @@ test("another plan of the same bytes writes nothing either", async () => {
   assert.equal({ ...it.writes(), "haproxycfgs/status": 0 }, { ...before, "haproxycfgs/status": 0 });
 });
 
-test("a file that did not change keeps its object; another content is another object, and the former one goes", async () => {
+test("an unchanged file keeps its object, and changed content replaces the object", async () => {
   const it = await scene();
   it.accept(plan("global\n", [file("maps/host.map", "map", "a b\n"), file("maps/path.map", "map", "c d\n")]));
   await it.pass();
@@ -217,7 +217,7 @@ test("a file that did not change keeps its object; another content is another ob
   assert.equal(it.names(), [], "what belongs to no file is gone");
 });
 
-test("the files of a set are there before its configuration names them, and the former ones as long as it names those", async () => {
+test("files are created before the configuration names them, and deleted only after it stops", async () => {
   const it = await scene();
   it.accept(plan("one\n", [file("maps/host.map", "map", "a b\n")]));
   await it.pass();
@@ -237,7 +237,7 @@ test("the files of a set are there before its configuration names them, and the 
   ]);
 });
 
-test("what was lost or left by a leader that ended in the middle is put right by the next", async () => {
+test("a new leader completes an interrupted publication and removes its leftovers", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   await it.pass();
@@ -255,7 +255,7 @@ test("what was lost or left by a leader that ended in the middle is put right by
   assert.is(it.desk.differs(), false);
 });
 
-test("an object that somebody deleted or changed is made again when it is looked at", async () => {
+test("a deleted or modified object is restored at the next check", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -293,7 +293,7 @@ test("above the threshold content is compressed, and the checksum stays that of 
   assert.is(other.cfg().spec.checksum, checksum);
 });
 
-test("HAProxy's refusal is told and what was accepted stays published; that it is pinned, too", async () => {
+test("HAProxy's rejection and the pinned state are reported, and the accepted set stays published", async () => {
   const it = await scene();
   it.accept(plan("good\n"));
   await it.pass();
@@ -313,7 +313,7 @@ test("HAProxy's refusal is told and what was accepted stays published; that it i
   assert.is(condition(it.cfg(), "ConfigPinned"), "False NotPinned");
 });
 
-test("a set that no object can hold is not published; it is named, nothing of the former one is touched, and a smaller one heals", async () => {
+test("an oversized set is reported and leaves the previous one untouched, until a smaller one follows", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -344,7 +344,7 @@ for (const [status, reason, what] of [
   [409, "Conflict", "apply haproxycfgs"],
   [503, "Unavailable", "create secrets"],
 ] as const) {
-  test(`an answer ${status} to ${what} is told as ${reason}, and the next attempt heals`, async () => {
+  test(`status ${status} for ${what} is reported as ${reason}, and the next attempt recovers`, async () => {
     const it = await scene();
     it.accept(plan("one\n", []));
     await it.pass();
@@ -363,7 +363,7 @@ for (const [status, reason, what] of [
   });
 }
 
-test("who was overtaken by another leader writes nothing over it", async () => {
+test("a former leader does not overwrite the new leader's objects", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -379,7 +379,7 @@ test("who was overtaken by another leader writes nothing over it", async () => {
   assert.is(it.cfg().spec.content, "two\n");
 });
 
-test("given up in the middle it ends at once, and says nothing of trouble", async () => {
+test("an aborted publication stops at once and reports no error", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   const abort = new AbortController();
@@ -392,7 +392,7 @@ test("given up in the middle it ends at once, and says nothing of trouble", asyn
   assert.ok(it.names().length < WHOLE.length);
 });
 
-test("a refused plan that is rendered again and again keeps nothing from being told", async () => {
+test("a rejected plan that is rendered repeatedly does not block status updates", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -404,7 +404,7 @@ test("a refused plan that is rendered again and again keeps nothing from being t
   assert.is(it.desk.differs(), true);
 });
 
-test("who does not lead any more waits for nothing and knows of nothing", async () => {
+test("a former leader has no pending work or state", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -429,7 +429,7 @@ const fileStatuses = (it: Scene): string[] =>
 const fileWrites = (it: Scene): number =>
   Object.entries(it.writes()).reduce((sum, [what, count]) => sum + (what.endsWith("files/status") ? count : 0), 0);
 
-test("each file says which pods have it, in one write for all of them; a file that stayed is not told again", async () => {
+test("each file's status lists its pods in one write, and an unchanged file is not rewritten", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   await it.pass();
@@ -449,7 +449,7 @@ test("each file says which pods have it, in one write for all of them; a file th
   assert.is(it.desk.differs(), false);
 });
 
-test("a pod that took something else is told of the files that it lacks, with its error; then it has them", async () => {
+test("a pod with other content is reported on the files that it lacks, with its error, until it has them", async () => {
   const it = await scene();
   const first = plan("one\n", WHOLE);
   it.accept(first);
@@ -474,7 +474,7 @@ test("a pod that took something else is told of the files that it lacks, with it
   assert.not.match(JSON.stringify(it.api.all("haproxymapfiles")), "connection refused");
 });
 
-test("a status of a file that somebody changed is put right when it is looked at; one that did not change is not read again", async () => {
+test("a modified file status is repaired at the next check, and an unchanged one is not read again", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   await it.pass();
@@ -493,7 +493,7 @@ test("a status of a file that somebody changed is put right when it is looked at
   assert.is(fileStatuses(it)[2], "maps/host.map one this 0 OnEveryPod");
 });
 
-test("statuses of files that may not be written are told of, and hold nothing up but themselves", async () => {
+test("forbidden writes of file statuses are reported and block nothing else", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -510,7 +510,7 @@ test("statuses of files that may not be written are told of, and hold nothing up
   assert.equal(fileStatuses(it), ["maps/host.map one this 0 OnEveryPod"]);
 });
 
-test("what pods say is not told while HAProxy judges a render", async () => {
+test("pod statuses are not written while HAProxy checks a render", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();

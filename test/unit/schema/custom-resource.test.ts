@@ -16,7 +16,7 @@ const texts = (schema: StructuralSchema, value: unknown, old?: unknown): readonl
     (error) => `${error.field}: ${error.message}`,
   );
 
-test("unknown fields are pruned and told, declared and free ones stay", () => {
+test("unknown fields are pruned and reported, and declared and free-form ones stay", () => {
   const schema = within({
     type: "object",
     properties: { a: { type: "string" }, free: { type: "object", "x-kubernetes-preserve-unknown-fields": true } },
@@ -27,7 +27,7 @@ test("unknown fields are pruned and told, declared and free ones stay", () => {
   assert.equal(unknown, ["spec.b"]);
 });
 
-test("defaults fill what is absent or null, not inside of what is absent", () => {
+test("defaults fill absent or null fields, but not fields of an absent parent", () => {
   const schema: StructuralSchema = {
     type: "object",
     properties: {
@@ -41,7 +41,7 @@ test("defaults fill what is absent or null, not inside of what is absent", () =>
   assert.equal(value, { n: 1, made: { x: "z" } });
 });
 
-test("a wrong type, a limit and a missing field are told in the API server's words", () => {
+test("a wrong type, a violated limit and a missing field get the API server's messages", () => {
   const schema: StructuralSchema = {
     type: "object",
     required: ["name"],
@@ -68,7 +68,7 @@ test("a wrong type, a limit and a missing field are told in the API server's wor
   ]);
 });
 
-test("a rule computes with integers and is skipped when the schema found worse", () => {
+test("a CEL rule computes with integers, and is skipped after a blocking schema error", () => {
   const schema: StructuralSchema = {
     type: "object",
     properties: { min: { type: "integer" }, max: { type: "integer" } },
@@ -79,7 +79,7 @@ test("a rule computes with integers and is skipped when the schema found worse",
   assert.is(texts(schema, { min: "x", max: 2 }).length, 2);
 });
 
-test("a rule on the old value holds on updates only", () => {
+test("a transition rule applies only to updates", () => {
   const schema: StructuralSchema = {
     type: "object",
     properties: {
@@ -115,7 +115,7 @@ test("a schema that is not structural is refused with the place", () => {
   );
 });
 
-test("rules judge maps whose keys are names of JavaScript's own", () => {
+test("CEL rules handle map keys that are names of JavaScript built-ins", () => {
   const schema: StructuralSchema = {
     type: "object",
     "x-kubernetes-validations": [

@@ -11,7 +11,7 @@ const plan = (text: string): RenderPlan =>
   });
 const plans = Array.from({ length: 30 }, (_, index) => plan(`${index}\n`));
 
-test("the oldest that nobody asked for goes first", () => {
+test("the least recently used plan is evicted first", () => {
   const cache = new PlanCache(2);
   for (const each of plans.slice(0, 2)) cache.put(each);
   assert.is(cache.get(plans[0]?.id ?? ""), plans[0]);

@@ -46,7 +46,7 @@ function rig() {
 }
 const turn = (): Promise<void> => new Promise((done) => setImmediate(done));
 
-test("what is seen is told two turns later, with the moment in which it was seen", async () => {
+test("observations are recorded two turns later, with their original time", async () => {
   const { clock, observation, change, bus } = rig();
   change();
   assert.equal(observation.history.last(10), [], "nobody waits for it");
@@ -77,7 +77,7 @@ test("what is seen is told two turns later, with the moment in which it was seen
   observation.close();
 });
 
-test("what is not on a change's way to its pods is told at once, after all that was seen before it", () => {
+test("an event outside the deployment path is recorded at once, after all earlier ones", () => {
   const { bus, observation, change } = rig();
   change();
   bus.publish({ type: "TERM.BEGAN", epoch: 7 }, "leaderElection");
@@ -88,7 +88,7 @@ test("what is not on a change's way to its pods is told at once, after all that 
   observation.close();
 });
 
-test("who asks for the events is told what has been seen so far", () => {
+test("reading the history flushes pending observations", () => {
   const { observation, change } = rig();
   change();
   const [newest] = observation.events(10, undefined);
@@ -97,7 +97,7 @@ test("who asks for the events is told what has been seen so far", () => {
   observation.close();
 });
 
-test("one thing that cannot be told keeps nothing else from being told", async () => {
+test("an observation that fails does not block the others", async () => {
   const { observation, change, errors } = rig();
   const add = observation.history.add.bind(observation.history);
   let failed = 0;

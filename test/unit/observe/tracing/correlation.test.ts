@@ -7,7 +7,7 @@ const triggered = () => ({ type: "RECONCILE.TRIGGERED", reason: "resource_change
 const rendered = (planId: string, seq: number) =>
   ({ type: "PLAN.RENDERED", planId, seq, iteration: 1, reasons: ["resource_change"] }) as const;
 
-test("an event said in another's delivery has its id, one that comes by itself a fresh one", () => {
+test("an event published during another's delivery inherits its id, and any other gets a new one", () => {
   const correlator = new Correlator("t");
   const first = changed();
   assert.is(correlator.note(first, undefined), "t-1");
@@ -27,7 +27,7 @@ test("a render has the id of the trigger that it answers, also when others came 
   assert.equal(correlator.renderStarted(), { id: "t-2", merged: [] });
 });
 
-test("what pods, the gate and deployments say later belongs to the render whose numbers they name", () => {
+test("later events of pods, the gate and deployments get the id of the render that they name", () => {
   const correlator = new Correlator("t");
   const first = changed();
   correlator.note(first, undefined);
@@ -52,7 +52,7 @@ test("a pod's answer belongs to the deployed render, not to a later render of th
   assert.is(correlator.note({ type: "POD.APPLIED", pod: "x", planId: "p", mode: "reload" }, undefined), id);
 });
 
-test("triggers that nothing renders are not kept without end", () => {
+test("triggers that cause no render are not kept forever", () => {
   const correlator = new Correlator("t");
   for (let number = 0; number < 5_000; number += 1) correlator.note(triggered(), undefined);
   const { id, merged } = correlator.renderStarted();

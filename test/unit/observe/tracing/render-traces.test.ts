@@ -50,7 +50,7 @@ function begin(limit?: number) {
   };
 }
 
-test("a life tells each step in milliseconds after its trigger, and how every pod took it", () => {
+test("a trace has the time of each step since its trigger, and each pod's result", () => {
   const { traces, ended, at, render, schedule, complete, trace } = begin();
   render(1_000, "c1", "p1", 1);
   schedule(1_006, "c1", "p1", 1);
@@ -93,7 +93,7 @@ test("a life tells each step in milliseconds after its trigger, and how every po
   );
 });
 
-test("what was overtaken, what changed nothing and what was refused end as that, each once", () => {
+test("superseded, unchanged and rejected renders each end their trace once, with that outcome", () => {
   const { ended, at, render, schedule, complete } = begin();
   render(1_000, "c1", "p1", 1);
   schedule(1_005, "c1", "p1", 1);
@@ -144,7 +144,7 @@ test("pods that answer after the deployment stopped waiting complete each render
   );
 });
 
-test("only so many lives are kept, the newest, and whoever looks again gets what changed", () => {
+test("only the newest traces are kept, and a repeated query returns those that changed", () => {
   const { traces, at, render } = begin(3);
   for (let number = 1; number <= 5; number += 1) render(1_000 + number * 10, `c${number}`, `p${number}`, number);
   const ids = (after?: number): string[] => traces.list(after).map(({ id }) => id);
@@ -155,7 +155,7 @@ test("only so many lives are kept, the newest, and whoever looks again gets what
   assert.equal(ids(seen), ["c4"]);
 });
 
-test("a life is one log line: constant message, durations by key, no message of anybody", () => {
+test("a trace is logged as one line with a constant message and durations, and without error texts", () => {
   const { ended, at, render, schedule, complete } = begin();
   render(1_000, "c1", "p1".repeat(10), 1);
   schedule(1_006, "c1", "p1".repeat(10), 1);

@@ -53,7 +53,7 @@ test("a registered file may be registered again only with the same content", () 
   );
 });
 
-test("a profile is named by its content, and refuses what kills HAProxy", () => {
+test("a profile is named by its content, and rejects directives that crash HAProxy", () => {
   const plan = recorder();
   const name = plan.profile({ mode: "http", balance: "roundrobin", body: "timeout server 5s\n  retries 3\n" });
   assert.match(name, /^haptic-be-[0-9a-f]{16}$/);
@@ -79,7 +79,7 @@ test("a profile is named by its content, and refuses what kills HAProxy", () => 
   assert.throws(() => plan.profile({ balnace: "x" }), /unknown/);
 });
 
-test("a setting that a rule can say is read from a map, so that all values share a profile", () => {
+test("a setting that a rule can express is read from a map, so that all values share a profile", () => {
   const plan = recorder();
   const of = (backend: string, value: string, more: object = {}): string =>
     plan.profile({ backend, body: "timeout server 60s", settings: { "timeout server": value, ...more } });
@@ -103,7 +103,7 @@ test("a setting that a rule can say is read from a map, so that all values share
   assert.equal([...plan.declared().settings], ["timeout-server"]);
 });
 
-test("rules of a template's own take the value where they say $value, and keep their conditions", () => {
+test("a template's own rules get the value at $value, and keep their conditions", () => {
   const plan = recorder();
   const rules = "http-response set-header X-Frame-Options %[$value]\nhttp-request deny if { $value -m str NO }";
   const name = plan.profile({ backend: "a", settings: { "frame-options": { value: "DENY all", rules } } });
@@ -117,7 +117,7 @@ test("rules of a template's own take the value where they say $value, and keep t
   assert.throws(() => plan.profile({ backend: "a", settings: { x: { value: "1", rule: "$value" } } }), /key "rule"/);
 });
 
-test("what no rule can say becomes text of the profile: another directive, tcp, or a HAProxy before 3.4", () => {
+test("a setting becomes profile text for other directives, in TCP mode, or before HAProxy 3.4", () => {
   const text = (record: object, latest = true): string => {
     const plan = recorder(new Tokens("n"), latest);
     return plan.declared().profiles.get(plan.profile(record))?.text ?? [...plan.declared().profiles.values()][0]!.text;
@@ -130,7 +130,7 @@ test("what no rule can say becomes text of the profile: another directive, tcp, 
   assert.equal(lines({ settings: { retries: "" } }), []);
 });
 
-test("a setting's value that could leave its place is refused", () => {
+test("a setting value that could inject a directive is rejected", () => {
   const of = (settings: object, backend?: string) => () => recorder().profile({ settings, backend });
   for (const value of ["5 s", "-1s", "1y", "0", "25d", "5s\nerrorfiles x"])
     assert.throws(of({ "timeout server": value }, "a"), /has the value/, value);
@@ -143,7 +143,7 @@ test("a setting's value that could leave its place is refused", () => {
   assert.throws(of([]), /must be a map/);
 });
 
-test("a backend that is not built from its profile alone is structural, whatever it says", () => {
+test("a backend with text beyond its profile is structural, whatever shape it declares", () => {
   const shape = (record: object, text: string): string | undefined => {
     const plan = recorder();
     plan.backend(
@@ -180,7 +180,7 @@ test("records are checked key by key", () => {
   assert.throws(() => recorder().backend({ name: "b" }, "backend other\n"), /no section header/);
 });
 
-test("a declaration's text stands where its token stood, and leaves no empty line when it loses", () => {
+test("a declaration's text replaces its token, and a losing declaration leaves no empty line", () => {
   const tokens = new Tokens("secret");
   const plan = recorder(tokens);
   const one = plan.backend({ name: "one" }, "backend one\n    server s 10.0.0.1:80\n");
@@ -195,7 +195,7 @@ test("a declaration's text stands where its token stood, and leaves no empty lin
   assert.is(text("one"), "# head\n  backend two\n# tail\n");
 });
 
-test("text that imitates a token is text", () => {
+test("text that imitates a token stays literal", () => {
   const tokens = new Tokens("secret");
   tokens.make({ kind: "profiles" });
   assert.equal(tokens.split("a \u0001haptic:guess:0\u0001 b"), ["a \u0001haptic:guess:0\u0001 b"]);

@@ -57,7 +57,7 @@ const now = Date.parse("2026-11-30T00:00:00Z");
 const good = await selfSigned();
 const other = await selfSigned();
 
-test("a pair that belongs together is valid, and everything about it is told", () => {
+test("a matching certificate and key are valid, and all their details are returned", () => {
   assert.equal(certificateInfo(good.crt, good.key, now), {
     valid: true,
     reason: "",
@@ -84,7 +84,7 @@ test("a chain and a key in SEC1 form are read too", () => {
   );
 });
 
-test("expired is told by the given instant only, and does not make a pair invalid", () => {
+test("expiry is computed from the given time, and does not make a pair invalid", () => {
   const late = certificateInfo(good.crt, good.key, Date.parse("2027-01-02T00:00:00Z"));
   assert.ok(late.expired && late.valid);
   assert.ok(certificateInfo(good.crt, good.key, Date.parse("2025-01-01T00:00:00Z")).expired);
@@ -144,14 +144,14 @@ const cases: readonly (readonly [name: string, crt: string, key: string, reason:
   ["a key that OpenSSL finds too small", small.crt, small.key, "the RSA key has 1024 bits, fewer than 2048"],
 ];
 for (const [name, crt, key, reason] of cases) {
-  test(`${name} is judged, not thrown: ${reason}`, () => {
+  test(`${name} is reported as invalid without an exception: ${reason}`, () => {
     const info = certificateInfo(crt, key, now);
     assert.is(info.reason, reason);
     assert.not(info.valid);
   });
 }
 
-test("templates judge values of any kind, and no key appears in the answer", () => {
+test("certificate_info accepts values of any type, and never returns the key", () => {
   const text = render("{{ toJSON(certificate_info(crt, key)) }}|{{ certificate_info(nil, map[string]any{}).reason }}", {
     data: good as unknown as Record<string, unknown>,
   });
