@@ -8,8 +8,6 @@ import type { Pod } from "../agent/harness.ts";
 import { emptyConfig, exampleConfig, withLibraries } from "../harness/configuration.ts";
 import { InProcessCluster } from "../harness/in-process.ts";
 
-export type Stage = Awaited<ReturnType<typeof startStage>>;
-
 export interface Counters {
   readonly applies: number;
   readonly reloads: number;

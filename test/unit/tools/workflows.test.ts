@@ -32,7 +32,8 @@ test("a release is built only after the checks and the full tier, in which no te
   const commands = jobs.build.needs
     .flatMap((name: string) => Object.values(read(jobs[name].uses).jobs))
     .flatMap(({ steps }) => steps.map(({ run }) => run));
-  for (const command of [".ci/run", "npm run test:full -- --strict"]) assert.ok(commands.includes(command), command);
+  const required = new Set([".ci/run", "npm run test:full -- --strict"]);
+  assert.deepEqual(required.difference(new Set(commands)), new Set());
 });
 
 test.run();
