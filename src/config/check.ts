@@ -2,6 +2,7 @@
 import { checkAnnotationReads } from "./annotation-reads.ts";
 import { checkArguments } from "./argument-checks.ts";
 import { type Assembled, assemble, hasIsolatedTests, type Held } from "./assemble.ts";
+import { checkDeclarations } from "./declarations.ts";
 import { checkOverrides } from "./overrides.ts";
 import { type ConfigProblem, objectName } from "./problems.ts";
 import { checkSettingReads } from "./setting-reads.ts";
@@ -31,6 +32,7 @@ export function assembleAndCheck(
     ...checkSettingReads(assembled, bundled),
     ...checkAnnotationReads(assembled, bundled),
     ...checkTemplateWarnings(assembled, bundled),
+    ...checkDeclarations(assembled, bundled),
     ...checkArguments(assembled, bundled),
     ...checkUnreadGroups(assembled, bundled),
   ];

@@ -156,7 +156,8 @@ function plainObject(value: unknown, what: string): Plain {
 
 function list(value: unknown, what: string): readonly unknown[] {
   if (value === undefined || value === null) return [];
-  if (!Array.isArray(value)) throw new TemplateFault(`${what} is not a list`);
+  if (!Array.isArray(value))
+    throw new TemplateFault(`${what} is not a list`, "write a list even for one item, as in []string{…} or []any{…}");
   return value;
 }
 

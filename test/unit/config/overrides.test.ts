@@ -3,6 +3,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { checkAnnotationReads } from "../../../src/config/annotation-reads.ts";
 import { checkArguments } from "../../../src/config/argument-checks.ts";
+import { checkDeclarations } from "../../../src/config/declarations.ts";
 import { assembleAndCheck, EMPTY_CONFIG, readCatalog, withBundledLibraries } from "../../../src/config/index.ts";
 import { checkUnreadGroups } from "../../../src/config/unread-groups.ts";
 
@@ -268,6 +269,44 @@ test("misspelled options, maps and groups get a warning", () => {
   assert.equal(warnings({}, ownMap), []);
 });
 
+/** The warnings about a snippet with these lines, each with its line number. */
+function lineWarnings(...lines) {
+  const templateSnippets = { "frontend-filters-300-a": { template: lines.join("\n") } };
+  const spec = { ...bundled.config.spec, templateSnippets, maps: { "routes.map": { template: "#" } } };
+  const checked = assembleAndCheck({ ...bundled.config, spec }, libraries);
+  assert.equal(checked.problems, []);
+  return checked.warnings.map(({ templateLine, message }) => `${templateLine}: ${message}`);
+}
+
+test("a misspelled marker gets a warning with its line and a suggestion", () => {
+  assert.equal(lineWarnings("a # haptic:no-guard", "b # haptic:noguard", "c # haptic:safe", "d #haptic:deferred"), [
+    '2: the marker "# haptic:noguard" is unknown; did you mean "no-guard"?',
+    '3: the marker "# haptic:safe" is unknown; use one of no-guard, removable, deferred',
+    '4: the marker "#haptic:deferred" has no effect; write "# haptic:deferred"',
+  ]);
+});
+
+test("a rule that rejects requests gets a warning if it is marked as no guard", () => {
+  const found = lineWarnings(
+    "http-request deny if { path /a } # haptic:removable",
+    "http-request set-header deny a # haptic:no-guard",
+    "http-request deny if { path /b } # haptic:no-guard",
+    "tcp-request connection reject # haptic:no-guard # haptic:removable",
+  );
+  assert.equal(
+    found.map((text) => text.split(",")[0]),
+    ['3: "http-request deny" rejects requests', '4: "tcp-request connection reject" rejects requests'],
+  );
+});
+
+test("fields of a map that no template has get a warning", () => {
+  const declare = (name) => `{% planRegistry.MapFields("${name}", map[string]any{}) %}`;
+  const names = ["rotues.map", "routes.map", "maps/routes.map", "own.map", "path-exact.map"];
+  assert.equal(lineWarnings(...names.map(declare), '{{ fileRegistry.Register("map", "own.map", "") }}'), [
+    '1: planRegistry.MapFields declares "rotues.map", but no template has this map; did you mean "routes.map"?',
+  ]);
+});
+
 test("the bundled libraries follow their own rules", () => {
   const all = withBundledLibraries(readCatalog().map(({ name }) => name));
   const objects = all.libraries.map(({ object }) => object);
@@ -278,6 +317,7 @@ test("the bundled libraries follow their own rules", () => {
   const isReal = ({ message }) => !/^"(cors-|waf-|proxy-ssl-secret)/.test(message);
   assert.equal(assembleAndCheck({ ...all.config, spec }, objects).warnings.filter(isReal), []);
   assert.equal([...checkArguments(assembled, new Set()), ...checkUnreadGroups(assembled, new Set())], []);
+  assert.equal(checkDeclarations(assembled, new Set()), []);
 });
 
 test("the manual lists every annotation type and backend option", () => {

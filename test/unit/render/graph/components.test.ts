@@ -196,6 +196,15 @@ test("backendPlan outside haproxy.cfg is a warning", () => {
   assert.match(compile({ "haproxy.cfg": "", "map:m": ALL, "c-a": ["", PLAN] }).warnings[0].text, "no effect outside");
 });
 
+test("a field pattern outside a list is an error that says how to write one", async () => {
+  const service = serviceOf({
+    "haproxy.cfg": '{{ planRegistry.MapFields("a.map", map[string]any{"backends": "(.+)"}) }}',
+  });
+  const { problems } = await service.render(context(cluster(0)), never);
+  assert.match(problems[0].message, "backends is not a list");
+  assert.match(problems[0].hint, "[]string{");
+});
+
 const PAIR = { "c-a": ['{{ shared.Publish("c", "k", map[string]any{}) }}', PUBLISH], "c-b": ["", PUBLISH] };
 const whenAny = (keys) => [
   `{{ planRegistry.BackendWhenAny(map[string]any{"name": "b"}, "backend b", "c", []string{${keys}}) }}`,
