@@ -8,6 +8,10 @@ interface ReloadRule {
   readonly hint: string;
 }
 
+/** Application teams cause these reloads with annotations and policies, and cannot change the templates. */
+const SEE_EDITS = 'see "Edits that still reload" in docs/concepts/reloads.md';
+const PRELOAD = `use preloaded values (for retries, extraContext.preloadedRetries); ${SEE_EDITS}`;
+
 export const RELOAD_RULES = {
   "unknown-baseline": {
     when: "the pod is new, or has no stored plan",
@@ -59,7 +63,7 @@ export const RELOAD_RULES = {
   },
   "profile-new": {
     when: "a profile is added",
-    hint: "declare it in haproxy.cfg before a backend needs it, and use settings for values that differ between backends",
+    hint: `${PRELOAD}. In your own templates, declare the profile in advance, and use settings for values that differ`,
   },
   "profile-text": {
     when: "the text of a named profile (`planRegistry.Section`) changed",
@@ -79,11 +83,11 @@ export const RELOAD_RULES = {
   },
   "backend-structural": {
     when: "a backend with its own directives is added or removed",
-    hint: "declare it dynamic, with all its text in a profile",
+    hint: `do without features such as affinity or compression; ${SEE_EDITS}. In your own templates, declare it dynamic, with all its text in a profile`,
   },
   "backend-profile-unloaded": {
     when: "a backend is added whose profile is not loaded",
-    hint: "use a profile that another backend has already, or declare it in haproxy.cfg before a backend needs it",
+    hint: `${PRELOAD}. In your own templates, declare the profile in advance`,
   },
   "backend-name": {
     when: "a backend or server name is invalid in the runtime API",

@@ -388,4 +388,11 @@ test("seven reload reasons are listed, with a count of the rest", () => {
   assert.is(reasons.at(-1), "and 13 more");
 });
 
+test("the reason for a new backend that reloads points to the list of such edits", () => {
+  for (const backend of [{ body: "cookie a insert", shape: "structural" as const }, { profile: "unloaded" }]) {
+    const { reloads: told } = diff({ backends: { a: backend } }, {});
+    assert.match(told[0]!.hint, '"Edits that still reload"');
+  }
+});
+
 test.run();
