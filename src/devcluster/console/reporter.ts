@@ -206,6 +206,6 @@ export function formatRollout({ objects, pods, tookMs, mode }: CompletedRollout)
         : `${first} and ${second}`;
   const where = `on ${pods} ${pods === 1 ? "pod" : "pods"} after ${tookMs < 10 ? tookMs.toFixed(1) : Math.round(tookMs)} ms`;
   return mode === "scheduled"
-    ? `${what}: ready ${where}, active after the next reload`
+    ? `${what}: deployed ${where}, except for anything that needs the pending reload`
     : `${what}: deployed ${where}, ${mode === "reload" ? "with a reload" : "no reload"}`;
 }

@@ -123,7 +123,10 @@ test("a reload that one pod has deferred is reported ahead of one that another h
   ledger.applied({ pod: "1", plan: "p1", mode: "scheduled" }, 5);
   const reached = ledger.applied({ pod: "2", plan: "p1", mode: "reload" }, 6)!;
   assert.is(reached.mode, "scheduled");
-  assert.match(formatRollout(reached), /^Service a: ready on 2 pods after 6\.0 ms, active after the next reload/);
+  assert.match(
+    formatRollout(reached),
+    /^Service a: deployed on 2 pods after 6\.0 ms, except for anything that needs the pending reload$/,
+  );
 });
 
 test.run();
