@@ -42,6 +42,13 @@ const objects = [
   site("named", { "/": "blue" }, { "session-cookie-dynamic": false }, { dynamic: false }),
   site("prefix", { "/": "blue" }, { "session-cookie-strategy": "prefix" }, { strategy: "prefix" }),
   site("post", { "/": "blue" }, { "session-cookie-keywords": "postonly" }, { keywords: ["postonly"] }),
+  route(
+    "mixed",
+    [rule("/", "blue", uses("one")), rule("/b", "green", { sessionPersistence: { sessionName: "pod" } })],
+    {
+      hostnames: ["mixed.gateway.test"],
+    },
+  ),
   route("session", [rule("/", "blue", { sessionPersistence: { sessionName: "pod" } })], {
     hostnames: ["session.gateway.test"],
   }),
@@ -81,6 +88,19 @@ podSuite("cookie affinity", {}, (test) => {
     for (const [host, value] of issued) {
       const visit = browser(pod, host, `pod=${value}`);
       assert.equal([await distinct(visit), visit.cookie()], [["blue-2"], `pod=${value}`], host);
+    }
+  });
+
+  test("affinity and sessionPersistence keep both sessions in one cookie", async (pod) => {
+    for (const paths of [
+      ["/", "/b"],
+      ["/b", "/"],
+    ]) {
+      const visit = browser(pod, "mixed.gateway.test");
+      const first = [await visit(paths[0]), await visit(paths[1])];
+      const cookie = visit.cookie();
+      assert.equal(await distinct(async () => [await visit(paths[0]), await visit(paths[1])]), [String(first)]);
+      assert.is(visit.cookie(), cookie);
     }
   });
 

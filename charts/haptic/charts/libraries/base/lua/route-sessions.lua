@@ -9,10 +9,12 @@
 --            nor pick a pod, and no other route accepts the token. Dots separate these tokens.
 --   backend  The server's cookie value, so every route to that pod accepts it. "|" separates these tokens. One that
 --            joins others ends with ":" and a tag of its backend, by which its successor finds and replaces it.
+-- If both scopes share a cookie, the tokens of routes come first, and "|" separates them from those of backends.
 
 local R = Routes
 local MAX_TOKENS, MAX_TOKEN_LENGTH = 8, 420
 local NONCE_BYTES, TAG_BYTES = 12, 16
+local MIN_SEALED_LENGTH = (NONCE_BYTES + TAG_BYTES) * 4 // 3
 -- The fields of a choice, after its weight.
 local BACKEND, STEPS, ID, POD_BACKEND, WIDTH = 1, 2, 3, 4, 5
 
@@ -34,6 +36,19 @@ local function list_tokens(text, pattern)
     if #token <= MAX_TOKEN_LENGTH then tokens[#tokens + 1] = token end
   end
   return tokens
+end
+
+-- Returns the tokens of routes and those of backends. A hash or a pod's name has no capital letter.
+local function split_tokens(text)
+  local sealed, plain = {}, {}
+  for part in (text or ""):gmatch("[^|]+") do
+    table.insert(#part >= MIN_SEALED_LENGTH and part:find("%u") and sealed or plain, part)
+  end
+  return list_tokens(table.concat(sealed, "."), "[%w_-]+"), list_tokens(table.concat(plain, "|"), "%w[%w._:-]*")
+end
+
+local function join_scopes(of_routes, of_backends)
+  return of_routes .. (of_routes ~= "" and of_backends ~= "" and "|" or "") .. of_backends
 end
 
 -- The backend uses the first of the pods that it has. A client must not pick one by sending the internal cookie itself.
@@ -100,7 +115,7 @@ end
 -- Returns the text of this route's token, or nil, and the tokens of other routes.
 local function read_tokens(txn, step)
   local own, others = nil, {}
-  for _, token in ipairs(list_tokens(txn:get_var("txn.session_tokens") or "", "[%w_-]+")) do
+  for _, token in ipairs((split_tokens(txn:get_var("txn.session_tokens")))) do
     local text = not own and unseal(txn, step.key, token)
     if text then own = text else others[#others + 1] = token end
   end
@@ -156,6 +171,8 @@ function R.response_edits.session(txn, id, others)
   local token = seal(txn, step.key, ("%d %s %s"):format(R.milliseconds(), id, pod))
   local tokens = join_tokens(token, list_tokens(others, "[^.]+"), ".")
   if step.is_header then return R.response_edits.set(txn, step.name, tokens) end
+  local _, of_backends = split_tokens(txn:get_var("txn.session_tokens"))
+  tokens = join_scopes(tokens, table.concat(of_backends, "|"))
   return R.add_response_header(txn, "set-cookie", step.name .. "=" .. tokens .. cookie_attributes(txn, step))
 end
 
@@ -165,9 +182,9 @@ end
 local function resume_in_backend(txn, name, mode)
   local values, pods = {}, {}
   for value in request_cookies(txn):gmatch(cookie_pattern(name)) do values[#values + 1] = value end
-  local tokens = list_tokens(table.concat(values, "|"), "%w[%w._:-]*")
+  local of_routes, tokens = split_tokens(table.concat(values, "|"))
   for i, token in ipairs(tokens) do pods[i] = token:match("^[^:]*") end
-  R.set_var(txn, "txn.backend_tokens", table.concat(tokens, "|"))
+  R.set_var(txn, "txn.backend_tokens", join_scopes(table.concat(of_routes, "."), table.concat(tokens, "|")))
   request_pods(txn, pods, mode == "hide" and name)
 end
 
@@ -181,10 +198,11 @@ core.register_action("session_start", { "http-after-res" }, function(txn, name, 
   if not fits then return act.ERROR end
   if not pod or txn.f:res_cook_cnt(name) > 0 then return end
   local tag, others = ":" .. R.sha256(txn, txn.sf:be_name()):sub(1, 6), {}
-  for _, token in ipairs(list_tokens(txn:get_var("txn.backend_tokens") or "", "[^|]+")) do
+  local of_routes, of_backends = split_tokens(txn:get_var("txn.backend_tokens"))
+  for _, token in ipairs(of_backends) do
     if token:sub(-#tag) ~= tag then others[#others + 1] = token end
   end
-  local tokens = join_tokens(others[1] and pod .. tag or pod, others, "|")
+  local tokens = join_scopes(table.concat(of_routes, "."), join_tokens(others[1] and pod .. tag or pod, others, "|"))
   if not R.add_response_header(txn, "set-cookie", name .. "=" .. tokens .. R.decode(attributes)) then
     return act.ERROR
   end
