@@ -20,7 +20,7 @@ events:
   blocked: 'return 503\.$'
   optIn: 'extraContext\.(annotations\.allow\w+|externalName\.enabled)'
   # These say nothing about the migration.
-  ignoredReasons: [IngressClassNotFound, CertificateExpiring, CertificateExpired]
+  ignoredReasons: [IngressClassNotFound, CertificateExpiring, CertificateExpired, AnnotationUnused]
   # Requests go to another route, which may lack this one's access rules.
   reroutingReasons: [InvalidHost, InvalidPath, LiteralPath, RouteConflict]
 

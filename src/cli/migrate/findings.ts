@@ -40,18 +40,19 @@ export function applyEvents(
 ): Finding[] {
   const id = describeObject(subject);
   const { ignoredReasons, reroutingReasons } = rules.events;
-  const own = notices.get(id) ?? [];
+  const noticesOf = (object: string): readonly Notice[] =>
+    notices.get(object)?.filter(({ reason }) => !ignoredReasons.includes(reason)) ?? [];
+  const own = noticesOf(id);
   const explained = new Set<Notice>();
   const findings = subject.findings.flatMap((finding) => {
     const prefix = `${finding.key}: `;
-    const matching = notices.get(finding.object)?.filter(({ message }) => message.startsWith(prefix)) ?? [];
+    const matching = noticesOf(finding.object).filter(({ message }) => message.startsWith(prefix));
     for (const notice of matching) explained.add(notice);
     if (matching.length === 0) return [finding];
     return matching.map(({ message }) => classify(finding, message.slice(prefix.length), rules, input));
   });
   const isProtected = subject.findings.some(({ security }) => security);
   for (const { reason, message } of own.filter((notice) => !explained.has(notice))) {
-    if (ignoredReasons.includes(reason)) continue;
     const security = isProtected && reroutingReasons.includes(reason);
     findings.push(classify({ object: id, key: reason, status: "lost", message: "", security }, message, rules, input));
   }

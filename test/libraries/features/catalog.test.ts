@@ -1,7 +1,12 @@
 /** What the catalog of route features promises for bundled features and for a user's own. */
+import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { parse } from "yaml";
+import { applyEvents } from "../../../src/cli/migrate/findings.ts";
+import { runTests } from "../../../src/cli/validate/run-tests.ts";
 import { loadCatalog } from "../../../tools/generate/annotation-coverage.ts";
+import { config, failures, loadText, toYaml } from "../../unit/validation/suite.ts";
 import { client, native, opaque, repeat, site as ingressSite } from "../annotations/fixtures.ts";
 import { backendRef, filter, gateway, listener, route, routeProblems, statusOf } from "../gateway/objects.ts";
 import { ingress, reasons, trafficSuite } from "../harness/index.ts";
@@ -51,6 +56,17 @@ const own = (name, annotations) =>
     Object.fromEntries(Object.entries(annotations).map(([key, value]) => [`example.com/${key}`, value])),
   );
 
+const OPTIONS = {
+  "rate-limit-period": "1m",
+  "rate-limit-burst": 5,
+  "fixed-response-code": 403,
+  "redirect-code": 301,
+  "redirect-query": "drop",
+  "cors-max-age": 9,
+  satisfy: "any",
+};
+const eventsOf = ({ events }, object) => events.filter((each) => each.includes(` ${object}: `)).join("\n");
+
 const askAuth = [filter("ExternalAuth", { protocol: "HTTP", backendRef: backendRef("missing"), http: {} })];
 const objects = [
   serviceOf("web", await startPod("web")),
@@ -91,6 +107,27 @@ const objects = [
     route("filtered", [{ filters: askAuth, backendRefs: [backendRef("web")] }], on("edge", "filtered")),
     native({ "permanent-redirect": "https://secret.test/" }),
   ),
+
+  withAnnotations(bothApis("prefix"), { "exmaple.com/badge": "X-Badge" }),
+  withAnnotations(bothApis("native-prefix"), { "haproxy-haptik.org/allowed-methods": "PUT" }),
+  withAnnotations(bothApis("harmless-prefix"), { "exmaple.com/team": "a", "exmaple.com/mutual": "false" }),
+  withAnnotations(bothApis("foreign-prefix"), { "other.io/badge": "X-Badge", "exmaple.com/owner": "ann" }),
+  bothApis("options", OPTIONS),
+  bothApis("switched-off", { "fixed-response": false, "fixed-response-code": 403 }),
+  bothApis("cookie", { "session-cookie-name": "s" }),
+  ingress(
+    "base",
+    { "layers.test/base": "web" },
+    {},
+    native({ "host-defaults": true, "rate-limit-rpm": 9, ...OPTIONS }),
+  ),
+  ingress("layered", { "layers.test/layered": "web" }, {}, native({ "rate-limit-burst-multiplier": 2 })),
+  opaque("twice", { keys: "key1:ann\nkey1:bob\nkey1:ann" }),
+  bothApis("twice", { "api-key-secret": "twice" }),
+  bothApis("no-secret", { "api-key-secret": "absent" }),
+  bothApis("wrong-secret", { "api-key-secret": "users" }),
+  bothApis("limit-key", { "rate-limit-rpm": 1, "rate-limit-key": "consumr" }),
+  withAnnotations([ingressSite("tunnel", {})], { ...native({ "ssl-passthrough": true }), "example.com/badge": "X-B" }),
 
   own("badge", { badge: "X-Badge" }),
   own("labelled", { team: "payments" }),
@@ -169,6 +206,44 @@ trafficSuite("the catalog of route features", build, (suite) => {
     assert.equal(reasons(rendered, "HTTPRoute default/two-schemes"), ["AuthenticationConflict"]);
   });
 
+  both("a misspelled prefix is reported, and closes the route only if a guard is lost", async (get, context) => {
+    for (const [name, outcome, expected] of [
+      ["prefix", 503, ["UnknownAnnotation"]],
+      ["native-prefix", 503, ["UnknownAnnotation"]],
+      ["harmless-prefix", "web", ["UnknownAnnotation"]],
+      ["foreign-prefix", "web", []],
+    ]) {
+      const seen = [...new Set(reasons(context.rendered, `${context.api} default/${name}`))];
+      assert.equal([name, (await get(name)).outcome, seen], [name, outcome, expected]);
+    }
+  });
+
+  both("an option without its main annotation is served with a warning", async (get, { rendered, api }) => {
+    assert.is((await get("options")).outcome, "web");
+    for (const name of Object.keys(OPTIONS))
+      assert.match(eventsOf(rendered, `${api} default/options`), `/${name}: it has no effect without`);
+    assert.match(eventsOf(rendered, "Ingress default/cookie"), /^AnnotationUnused .* for affinity\./);
+    for (const object of [`${api} default/switched-off`, "Ingress default/base", "Ingress default/layered"])
+      assert.is(eventsOf(rendered, object), "");
+  });
+
+  both("an API key with two consumers works and is reported by its line", async (get, { rendered, api }) => {
+    assert.is((await get("twice", { headers: { "x-api-key": "key1" } })).outcome, "web");
+    assert.match(eventsOf(rendered, `${api} default/twice`), /^UnsupportedAPIKey .* lines: 2\. /);
+    assert.not.match(eventsOf(rendered, `${api} default/twice`), "key1");
+  });
+
+  suite("Events name the cause and the fix", ({ rendered }) => {
+    for (const [object, text] of [
+      ["Ingress default/no-secret", "default/absent does not exist. Create it"],
+      ["Ingress default/wrong-secret", 'default/users has no usable API key under the key "keys". Add one'],
+      ["Ingress default/limit-key", "Use ip, consumer or"],
+      ["Ingress default/tunnel", "of example.com/badge cannot be enforced"],
+      ["HTTPRoute default/cookie", "Use spec.backend.affinity.cookieName of an HAProxyRoutePolicy"],
+    ])
+      assert.match(eventsOf(rendered, object), text);
+  });
+
   both("a user's annotations add steps and change the backend", async (get, { rendered, api }) => {
     assert.is((await get("badge")).outcome, 400);
     assert.is((await get("badge", { headers: { "x-badge": "1" } })).outcome, "web");
@@ -189,15 +264,37 @@ test("admission denies an option without its authentication, and admits a limit 
   const live = build().put(policy("unused", byConsumer));
   const verdict = (alias, name) => live.render({ alias, id: `default/${name}` }).then(() => "admitted", String);
   assert.match(await verdict("ingresses", "realm"), "auth-realm: it needs a valid annotation for auth-secret");
-  assert.match(await verdict("httpRoutes", "signin"), "for auth-url or oauth");
+  assert.match(await verdict("httpRoutes", "signin"), /HTTPRoute default\/signin: .* for auth-url or oauth/);
+  assert.match(await verdict("ingresses", "prefix"), "Ingress default/prefix: exmaple.com/badge");
   assert.match(await verdict("httpRoutes", "anonymous"), "Add spec.authentication");
   for (const [alias, name] of [
     ["ingresses", "heir"],
     ["ingresses", "canary"],
+    ["ingresses", "options"],
+    ["ingresses", "harmless-prefix"],
+    ["ingresses", "twice"],
     ["routePolicies", "team"],
     ["routePolicies", "unused"],
   ])
     assert.is(await verdict(alias, name), "admitted");
+});
+
+test("the dialects' validation tests pass with a new guard between the bundled ones", async () => {
+  const template = `{%- import "util-route-filters" for Filter -%}
+    {%- if s["require-content-type"] %}{{ Filter("require_headers", "x-new") }}{% end -%}`;
+  const spec = { templateSnippets: { "route-guard-request-499-new": { template } } };
+  const bundled = ["default", "nginx-ingress", "haproxytech", "haproxy-ingress"];
+  const result = await runTests(loadText(toYaml({ ...config(), spec }), { bundled }), { patterns: ["*-coverage"] });
+  assert.equal([failures(result), result.passedTests], [{}, 4]);
+});
+
+test("migrate-check does not count an unused option as lost protection", () => {
+  const rules = parse(
+    readFileSync(new URL("../../../charts/haptic/files/migrate-check.yaml", import.meta.url), "utf8"),
+  );
+  const findings = [{ object: "Ingress a/b", key: "satisfy", status: "same", security: true }];
+  const notices = new Map([["Ingress a/b", [{ reason: "AnnotationUnused", message: "satisfy: it has no effect" }]]]);
+  assert.equal(applyEvents({ kind: "Ingress", namespace: "a", name: "b", findings }, notices, rules, {}), findings);
 });
 
 test("every implemented annotation belongs to a feature, which says what kinds of route take it", () => {

@@ -18,7 +18,7 @@ templateSnippets:
             message = origin.layer + ": " + message
           }
           if renderMode == "admission" and not tolerated and not a.isService and not origin.layer {
-            fail(message)
+            fail(sprint(a.object.kind, " ", a.object.metadata.namespace, "/", a.object.metadata.name, ": ", message))
           }
           a["reported"] = append(toStringSlice(a.reported), tostring(origin.setting))
           if origin.security {
@@ -98,7 +98,12 @@ templateSnippets:
         }
 
         var UnusableSecret = func(a map[string]any, setting string, content string) {
-          Unresolved(a, setting, "Secret " + a.settings[setting] + " does not exist or has no usable " + content)
+          id := split(a.settings[setting], "/")
+          problem := " has no usable " + content + ". Add one, or name another Secret"
+          if isNil(resources.secrets.GetSingle(id[0], id[1])) {
+            problem = " does not exist. Create it, or correct the name"
+          }
+          Unresolved(a, setting, "Secret " + a.settings[setting] + problem)
         }
 
         // The keywords that verify a peer against the Secret's CA, or "".

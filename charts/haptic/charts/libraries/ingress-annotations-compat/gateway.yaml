@@ -39,7 +39,12 @@ templateSnippets:
         }
 
         var reportUnsupported = func(a map[string]any, setting string) {
-          origin, problem := a.sources[setting], "the annotation is not supported on " + a.kind + "s. Remove it"
+          origin, advice := a.sources[setting], "Remove it"
+          // A policy is no alternative for a setting that this kind of route cannot have at all.
+          if origin.field and not IsStreamRoute(a.object) and not AppliesTo(origin, "HTTPRoute") {
+            advice = "Use spec." + origin.field + " of an HAProxyRoutePolicy"
+          }
+          problem := "the annotation is not supported on " + a.kind + "s. " + advice
           // Defaults that a route's kind cannot use are meant for other routes.
           if origin.layer == "extraContext.routeDefaults" or origin.layer and not origin.security {
             return

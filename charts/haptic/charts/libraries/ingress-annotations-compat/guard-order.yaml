@@ -69,6 +69,38 @@ templateSnippets:
   annotation-policy-430-filter-guards:
     template: '{{- route.filterGuards -}}'
 
+  # A default is meant for the routes that have the main annotation. A closed route has a more urgent Event.
+  annotation-policy-990-unused-options:
+    template: |
+      {%- import "util-route-features" for MissingSettings -%}
+      {%%-
+        if a.closed or s["host-defaults"] {
+          return
+        }
+        for name in keys(s) | filter(name => s[name] and a.sources[name].setting == name) {
+          if not a.sources[name].layer and MissingSettings(a, name) {
+            _ = render "annotation-unused-option" inherit_context
+          }
+        }
+      -%%}
+
+  annotation-unused-option:
+    template: |
+      {%- import "util-read-annotations" for ReadAnnotations -%}
+      {%- import "util-route-features" for MissingSettings -%}
+      {%%-
+        missing := MissingSettings(a, name)
+        // Some dialects read the main annotation from the Service.
+        if serviceName := path.backend.service.name; serviceName {
+          own := ReadAnnotations(resources.services.GetSingle(ingress.metadata.namespace, serviceName), true)
+          if missing | filter(each => own.settings[each]) {
+            return
+          }
+        }
+        problem := ": it has no effect without an annotation for " + join(missing, " or ") + ". Add one, or remove it."
+        recordEvent(a.object, "AnnotationUnused", tostring(a.sources[name].key) + problem)
+      -%%}
+
   route-authorization-conflict:
     template: |
       {%%-

@@ -24,22 +24,6 @@ templateSnippets:
           return entry
         }
 
-        // The limit keeps out the prefixes of other products, such as alb.ingress.kubernetes.io/.
-        var misspelledPrefix = func(key string, prefix string) map[string]any {
-          for library, dialect := range extraContext.migrationCoverage {
-            for _, known := range toStringSlice(dialect.detect.annotationPrefixes) {
-              distance := editDistance(prefix, known)
-              lacksSlash := prefix == "" and hasPrefix(key, trimSuffix(known, "/"))
-              isShortened := prefix == "haptic.org/" and known == "haproxy-haptic.org/"
-              if lacksSlash or isShortened or distance <= 3 and distance * 6 <= len(known) {
-                entry := map[string]any{"key": key, "library": library, "status": "unknown", "security": true}
-                return merge(entry, map[string]any{"suggestion": known})
-              }
-            }
-          }
-          return nil
-        }
-
         var entryOf = func(key string, library string, known any, name string) map[string]any {
           entry := known[name]
           if isNil(entry) {
@@ -107,6 +91,36 @@ templateSnippets:
           return best
         }
 
+        // The limit keeps out the prefixes of other products, such as alb.ingress.kubernetes.io/.
+        var resembles = func(prefix string, known string) bool {
+          distance := editDistance(prefix, known)
+          isShortened := prefix == "haptic.org/" and known == "haproxy-haptic.org/"
+          return isShortened or distance <= 3 and distance * 6 <= len(known)
+        }
+
+        // The entry for a dialect's annotation, or a likely access rule, whose prefix is nearly that dialect's.
+        var misspelledPrefix = func(key string, text string) map[string]any {
+          var found map[string]any
+          for library, dialect := range extraContext.migrationCoverage {
+            for _, known := range toStringSlice(dialect.detect.annotationPrefixes) {
+              prefix, name := splitKey(key)
+              if domain := trimSuffix(known, "/"); prefix == "" and hasPrefix(key, domain) {
+                name = regexp(`^[-._]`).ReplaceAll(key[len(domain):], "")
+              } else if not resembles(prefix, known) {
+                continue
+              }
+              meant := entryOf(key, library, dialect.annotations, name)
+              isOff := meant["type"] == "bool" and regex_search(text, `^(?i)(false|off|0)$`)
+              isSecurity := looksProtective(name) or (meant.security or meant.guard) and not isOff
+              if not found.security and (isSecurity or meant.status != "unknown") {
+                found = map[string]any{"key": key, "library": library, "status": "unknown", "suggestion": known}
+                found["security"] = isSecurity
+              }
+            }
+          }
+          return found
+        }
+
         // Returns nil if no library reads the key.
         var AnnotationEntry = func(key string, annotations map[string]string) map[string]any {
           prefix, name := splitKey(key)
@@ -123,10 +137,7 @@ templateSnippets:
           if library and (not isShared or looksProtective(name)) {
             return map[string]any{"key": prefix + "*", "library": library, "status": "disabled"}
           }
-          if looksProtective(name) {
-            return misspelledPrefix(key, prefix)
-          }
-          return nil
+          return misspelledPrefix(key, strip(annotations[key]))
         }
 
         // The entry for a key of extraContext.routeDefaults.

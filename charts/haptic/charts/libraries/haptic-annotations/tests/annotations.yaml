@@ -276,6 +276,7 @@ validationTests:
               haproxy-haptic.org/ssl-passthrough: 'true'
               haproxy-haptic.org/ssl-passthrough-http-port: '81'
           spec: {rules: [{host: passthrough.test, http: *root}]}
+    # Patterns allow other steps between those that they name, so that a new annotation can join an Ingress above.
     assertions:
       - type: haproxy_valid
       - {type: match_count, target: events, pattern: 'Annotation\w* ', expected: "1"}
@@ -294,21 +295,21 @@ validationTests:
       - {type: contains, pattern: '(?s)spread-checks 9.*option tcpka.*option nolinger.*option allbackups'}
       - {type: contains, pattern: '(?s)algo deflate\s+compression type text/csv.*upload default-limit 1024.*download default-limit 2048.* le 3072'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/backend/.*canary,[-\w]+,X-C,v,p,c,3,9,!'}
-      - {type: contains, target: "map:candidate-entries.map", pattern: 'web_80_.*https_redirect,301,9!.*redirect_url,307,%2ft!redirect_url,308,%2fp!respond,410,gone,text%2fx!'}
+      - {type: contains, target: "map:candidate-entries.map", pattern: 'web_80_.*https_redirect,301,9!.*redirect_url,307,%2ft!.*redirect_url,308,%2fp!.*respond,410,gone,text%2fx!'}
       - {type: contains, target: "map:host.map", pattern: www.redirects.test}
       - {type: contains, target: "map:path-prefix.map", pattern: 'old.test/ .*redirect_url,301,'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*root_redirect,%2fr!redirect_url,303,%2fd!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*root_redirect,%2fr!.*redirect_url,303,%2fd!'}
       - {type: contains, target: "map:host.map", pattern: alias.test}
       - {type: contains, target: "map:candidate-entries.map", pattern: 'if_unclaimed_host,[^!]*preview'}
       - {type: contains, target: "crt-list:certificates.list", pattern: 'ciphers HIGH ciphersuites TLS_AES_128_GCM_SHA256 alpn h2'}
       - {type: contains, target: "map:hsts.map", pattern: 'max-age%3d9.*includeSubDomains.*preload'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*silent.*capture,9,src!.*X-Map,m!.*X-Out,o!cookie_domain,a,b!cookie_path,c,d!location,e,f!cors,[^!]*,o!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*silent.*capture,9,src!.*X-Map,m!.*X-Out,o!.*cookie_domain,a,b!.*cookie_path,c,d!.*location,e,f!.*cors,[^!]*,o!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9,'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*hash_key,%24uri!error_pages,haptic-test_web_81,404.*X-In,i!.*Connection,close!.*Host,v!.*Prefix,%2fx!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*request_id,X-ID,true!forwarded_for,append!rewrite,%2fa,%2fb,.*rewrite,[^!]*%2fc,true!mirror,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*hash_key,%24uri!.*error_pages,haptic-test_web_81,404.*X-In,i!.*Connection,close!.*Host,v!.*Prefix,%2fx!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*request_id,X-ID,true!.*forwarded_for,append!.*rewrite,%2fa,%2fb,.*rewrite,[^!]*%2fc,true!.*mirror,'}
       - {type: contains, pattern: '(?s)set-header Host .copy.test.*maxconn 77'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*external_auth,.*%2fo%2fauth,.*X-O'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*X-IP!deny,[\w.]+!body_size,1024!allowed_methods,GET!require_headers,x-h!require_content_type,text%2fcsv!allow,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*X-IP!.*deny,[\w.]+!.*body_size,1024!.*allowed_methods,GET!.*require_headers,x-h!.*require_content_type,text%2fcsv!.*allow,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*connection_limit,%24host,[\w.]+,1,403!.*rps.*,20,.*rpm.*,30,.*,90000,%24host,[\w.]+,40,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*basic_auth,[-\w]+,r!.*POST,auth.test,%2fa,%2fs[^,]*,X-R,X-S,X-F,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,\w*,%2fe,true!'}

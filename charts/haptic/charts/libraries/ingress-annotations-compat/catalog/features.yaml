@@ -19,6 +19,19 @@ templateSnippets:
           return toStringSlice(kinds | fallback([]string{"Ingress", "HTTPRoute", "GRPCRoute"})) contains kind
         }
 
+        // The settings of which one must be present for this one to have an effect, if none is.
+        var MissingSettings = func(a any, name string) []string {
+          feature := FeatureOf(extraContext.annotationSettings[name])
+          wanted := toStringSlice(coalesce(a.sources[name].enabledBy, feature.enabledBy))
+          for other in wanted {
+            // One that is turned off is deliberate, and a faulty one has its own Event.
+            if a.sources[other] or a.settings[other] or toStringSlice(a.reported) contains other {
+              return nil
+            }
+          }
+          return wanted
+        }
+
         // The settings of a context that a user has declared.
         var UserSettings = func(a any) map[string]any {
           own := map[string]any{}

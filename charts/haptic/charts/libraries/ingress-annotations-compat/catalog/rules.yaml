@@ -11,7 +11,7 @@ templatingSettings:
       routeFeatures.*:
         fields:
           {title: "", doc: "", kinds: [], inherited: true, authenticates: false, identifiesConsumer: false,
-           skipsStreams: false}
+           skipsStreams: false, enabledBy: []}
       migrationCoverage: {open: true}
       migrationCoverage.*:
         fields: {source: "", detect: {}, annotations: {}, controllerDefaults: {}, readsServices: false}
@@ -21,7 +21,8 @@ templatingSettings:
         fields:
           {status: "", note: "", doc: "", setting: "", type: "", values: "*", replace: {}, reject: "", defaults: {},
            needs: "", security: false, optional: false, lenient: false, yields: false, accepts: [], service: false,
-           feature: "", guard: false, kinds: [], native: true, field: "", fieldValue: "*", fieldPrefix: "", section: ""}
+           feature: "", guard: false, kinds: [], native: true, field: "", fieldValue: "*", fieldPrefix: "", section: "",
+           enabledBy: []}
       migrationCoverage.*.annotations.*.status: {values: [supported, different, unsupported]}
       migrationCoverage.*.annotations.*.type: &type {keyOf: annotationTypes}
       migrationCoverage.*.annotations.*.setting: &setting {keyOf: annotationSettings, orOwn: true}

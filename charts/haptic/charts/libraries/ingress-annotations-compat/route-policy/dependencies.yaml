@@ -108,8 +108,8 @@ templateSnippets:
           }
           a := map[string]any{"settings": policy.guards}
           if method == "apiKey" {
-            if ParseAPIKeys(SecretData(a, "api-key-secret")["keys"]).IsAmbiguous {
-              return "has a key with two consumers. Give each consumer its own"
+            if lines := ParseAPIKeys(SecretData(a, "api-key-secret")["keys"]).Ambiguous; lines {
+              return "has a key with two consumers in line " + lines[0] + ". Give each consumer its own"
             }
           } else if method == "jwt" {
             publicKeys := VerificationKeys(SecretData(a, "jwt-secret")["pubkey.pem"], policy.guards["jwt-algorithm"])

@@ -5,6 +5,7 @@ templatingSettings:
         title: Session affinity
         doc: Keeps a client on one pod.
         kinds: [Ingress]
+        enabledBy: [affinity]
     annotationSettings:
       affinity:
         feature: affinity

@@ -11,11 +11,13 @@ templatingSettings:
         feature: bodies
         values: [gzip, deflate]
         field: backend.compression.algorithm
+        enabledBy: [compress-enable]
         doc: The default is gzip.
       compress-types:
         feature: bodies
         type: media-types
         field: backend.compression.types
+        enabledBy: [compress-enable]
         doc: "The default is HTML, CSS, JavaScript, JSON, XML, SVG and plain text."
       request-buffering:
         feature: bodies

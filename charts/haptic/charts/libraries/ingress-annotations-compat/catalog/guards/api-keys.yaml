@@ -52,8 +52,8 @@ templateSnippets:
         type APIKeys struct {
           // By key. A key's first consumer counts.
           Consumers map[string]string
-          // A key has several consumers.
-          IsAmbiguous bool
+          // The numbers of the lines that give a key another consumer.
+          Ambiguous []int
           // The numbers of the lines that are neither a key, a comment nor empty.
           Skipped []int
         }
@@ -72,8 +72,9 @@ templateSnippets:
             key, consumer := parts[1], strip(parts[2])
             if parsed.Consumers not contains key {
               parsed.Consumers[key] = consumer
+            } else if parsed.Consumers[key] != consumer {
+              parsed.Ambiguous = append(parsed.Ambiguous, position + 1)
             }
-            parsed.IsAmbiguous = parsed.IsAmbiguous or parsed.Consumers[key] != consumer
           }
           return parsed
         }
@@ -93,12 +94,17 @@ templateSnippets:
         list := Once(a, "api-key-secret", func() string {
           parsed := ParseAPIKeys(SecretData(a, "api-key-secret")["keys"])
           if not parsed.Consumers {
-            UnusableSecret(a, "api-key-secret", "keys")
+            UnusableSecret(a, "api-key-secret", `API key under the key "keys"`)
           } else if parsed.Skipped {
             lines := abbreviate(join(parsed.Skipped, ", "), 100)
             problem := "Secret " + s["api-key-secret"] + " has unusable API keys in these lines: " + lines + ". "
             format := "Use KEY or KEY:CONSUMER, with no space in the key and up to 256 ASCII characters as consumer."
             recordEvent(a.object, "UnsupportedAPIKey", problem + format)
+          }
+          if parsed.Ambiguous {
+            lines := abbreviate(join(parsed.Ambiguous, ", "), 100)
+            problem := "Secret " + s["api-key-secret"] + " repeats a key with another consumer in these lines: " + lines
+            recordEvent(a.object, "UnsupportedAPIKey", problem + ". The first counts. Give each consumer its own key.")
           }
           return APIKeyList(CredentialsOf(a, "api-key-secret", guard.Rank), parsed.Consumers)
         })

@@ -51,7 +51,8 @@ templatingSettings:
         security: true
         needs: jwt-secret
         field: authentication.jwt.forwardClaims
-        doc: Sends claims to pods as headers.
+        doc: "Sends claims to pods as headers. In an annotation, the header follows the last colon, as in
+          `cognito:username:X-User`."
       jwt-allowed-groups:
         feature: jwt
         type: groups
@@ -74,6 +75,7 @@ _policySchema:
     required: [name]
   authentication.jwt.algorithm: {description: The default is RS256.}
   authentication.jwt.forwardClaims:
+    description: Sends claims to pods as headers.
     items: {type: object, required: [claim, header], properties: {claim: {type: string}, header: {type: string}}}
   authentication.jwt.allowedGroups: {items: {type: string, maxLength: 256, pattern: '^\S(.*\S)?$'}}
   authentication.jwt.groupsClaim: {description: Has a group or a list of them. The default is groups.}

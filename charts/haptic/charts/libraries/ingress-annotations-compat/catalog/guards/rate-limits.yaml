@@ -5,6 +5,7 @@ templatingSettings:
         title: Rate limits
         doc: Limits the rate and the concurrency of a client's requests.
         kinds: [Ingress, HTTPRoute, GRPCRoute]
+        enabledBy: [rate-limit-requests, rate-limit-rps, rate-limit-rpm, rate-limit-connections]
     annotationSettings:
       rate-limit-rps:
         feature: rate-limits
@@ -31,6 +32,7 @@ templatingSettings:
         type: duration
         security: true
         field: rateLimit.period
+        enabledBy: [rate-limit-requests]
         doc: The default is 1s. A bare number is milliseconds.
       rate-limit-burst-multiplier: {feature: rate-limits, type: weight, doc: Multiplies both the limit and its period.}
       rate-limit-algorithm:
@@ -42,6 +44,7 @@ templatingSettings:
         feature: rate-limits
         type: number
         field: rateLimit.burst
+        enabledBy: [rate-limit-requests, rate-limit-rps, rate-limit-rpm]
         doc: Requests that a shared limit admits at once. The default is the limit. Implies `token-bucket`.
       rate-limit-connections:
         feature: rate-limits
@@ -100,7 +103,8 @@ templateSnippets:
           problem := "consumer needs basic authentication, API keys or JWT, and cannot limit concurrent requests"
           Invalid(a, "rate-limit-key", problem)
         } else if key != "" and not regex_search(key, `\$|^(ip|consumer)$`) {
-          Invalid(a, "rate-limit-key", "all clients would share one limit. Use ip or a variable such as $http_x_tenant")
+          problem := "all clients would share one limit. Use ip, consumer or a variable such as $http_x_tenant"
+          Invalid(a, "rate-limit-key", problem)
         }
         periods := map[string]int{"rps": 1000, "rpm": 60000, "requests": toint(s["rate-limit-period"])}
         for name in []string{"connections", "rps", "rpm", "requests"} | filter(each => s["rate-limit-" + each]) {

@@ -5,6 +5,7 @@ templatingSettings:
         title: Shared cache
         doc: Serves responses from a cache that all HAProxy pods share.
         kinds: [Ingress, HTTPRoute, GRPCRoute]
+        enabledBy: [cache-enable]
     annotationTypes:
       cache-ttl: {pattern: 'auto|[1-9]\d{0,8}', expected: a number of seconds or auto}
       cache-key:

@@ -5,6 +5,7 @@ templatingSettings:
         title: CORS
         doc: Lets scripts of other origins use the route.
         kinds: [Ingress, HTTPRoute, GRPCRoute]
+        enabledBy: [cors-enable]
     annotationSettings:
       cors-enable:
         feature: cors

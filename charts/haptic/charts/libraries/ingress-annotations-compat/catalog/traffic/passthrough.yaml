@@ -114,6 +114,7 @@ templateSnippets:
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-route-access" for AllowStep, DenyStep -%}
       {%- import "util-route-backends" for RespondStep, Response -%}
+      {%- import "util-route-features" for UserSettings -%}
       {%- import "util-route-filters" for GuardsOfStream -%}
       {%%-
         var a map[string]any = options.annotations
@@ -121,8 +122,18 @@ templateSnippets:
         allowed, denied := Networks(a, "allowlist-source-range"), Networks(a, "denylist-source-range")
         lists := []string{AllowStep(allowed), DenyStep(denied)}
         if lost := GuardsOfStream(route.policy) | reject(step => lists contains step); lost and not route.closed {
-          problem := "the guard " + regexp(`\w+`).Find(lost[0]) + " cannot be enforced on encrypted traffic"
-          Report(a, a.sources["ssl-passthrough"], "InvalidAnnotationValue", problem + ". Remove one of the two", false)
+          // Steps do not record their hook, so this names the user's annotations that may have caused it.
+          own := keys(UserSettings(a)) | filter(name => a.settings[name] and a.sources[name].key)
+          likely := own | filter(name => a.sources[name].security or a.sources[name].guard)
+          if likely {
+            own = likely
+          }
+          problem := "the guard " + regexp(`\w+`).Find(lost[0])
+          if own {
+            problem += " of " + join(own | map(name => tostring(a.sources[name].key)), " or ")
+          }
+          problem += " cannot be enforced on encrypted traffic. Use allowlist-source-range or denylist-source-range"
+          Report(a, a.sources["ssl-passthrough"], "InvalidAnnotationValue", problem + ", or remove passthrough", false)
         }
 
         // The host's shortest path provides the Service.

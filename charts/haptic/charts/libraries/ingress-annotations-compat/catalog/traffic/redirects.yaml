@@ -21,13 +21,21 @@ templatingSettings:
         type: location
         defaults: {permanent-redirect-code: 301}
         doc: Redirects every request.
-      permanent-redirect-code: {feature: redirects, type: redirect, doc: The default is 301.}
+      permanent-redirect-code:
+        feature: redirects
+        type: redirect
+        enabledBy: [permanent-redirect]
+        doc: The default is 301.
       temporary-redirect:
         feature: redirects
         type: location
         defaults: {temporary-redirect-code: 302}
         doc: Redirects every request.
-      temporary-redirect-code: {feature: redirects, type: redirect, doc: The default is 302.}
+      temporary-redirect-code:
+        feature: redirects
+        type: redirect
+        enabledBy: [temporary-redirect]
+        doc: The default is 302.
       root-redirect: {feature: redirects, type: location, doc: "Redirects `/`, unless another Ingress serves it."}
       default-backend-redirect:
         feature: redirects
@@ -35,7 +43,12 @@ templatingSettings:
         defaults: {default-backend-redirect-code: 302}
         kinds: [Ingress]
         doc: Redirects unmatched paths on the hosts of this Ingress.
-      default-backend-redirect-code: {feature: redirects, type: redirect, kinds: [Ingress], doc: The default is 302.}
+      default-backend-redirect-code:
+        feature: redirects
+        type: redirect
+        kinds: [Ingress]
+        enabledBy: [default-backend-redirect]
+        doc: The default is 302.
       fixed-response:
         feature: redirects
         type: bool
@@ -46,16 +59,23 @@ templatingSettings:
         field: fixedResponse
         fieldValue: true
         doc: Responds without contacting a pod.
-      fixed-response-code: {feature: redirects, type: status, field: fixedResponse.statusCode, doc: The default is 503.}
+      fixed-response-code:
+        feature: redirects
+        type: status
+        field: fixedResponse.statusCode
+        enabledBy: [fixed-response]
+        doc: The default is 503.
       fixed-response-body:
         feature: redirects
         type: lines
         field: fixedResponse.body
+        enabledBy: [fixed-response]
         doc: Body of the fixed response.
       fixed-response-content-type:
         feature: redirects
         type: text
         field: fixedResponse.contentType
+        enabledBy: [fixed-response]
         doc: The default is text/plain.
 
 _policySchema:

@@ -14,8 +14,16 @@ templatingSettings:
         type: path
         kinds: [Ingress, HTTPRoute]
         doc: Redirects to the request's URL with this in place of the prefix that the rule matched.
-      redirect-query: {feature: redirects, values: [keep, drop], doc: Whether that redirect keeps the query (default).}
-      redirect-code: {feature: redirects, type: redirect, doc: Status of that redirect. The default is 302.}
+      redirect-query:
+        feature: redirects
+        values: [keep, drop]
+        enabledBy: &targets [redirect-scheme, redirect-host, redirect-port, redirect-path, redirect-path-prefix]
+        doc: Whether that redirect keeps the query (default).
+      redirect-code:
+        feature: redirects
+        type: redirect
+        enabledBy: *targets
+        doc: Status of that redirect. The default is 302.
 
 templateSnippets:
   # A change of the scheme alone is the HTTPS redirect, which precedes the guards and lets ACME challenges pass.
