@@ -18,8 +18,10 @@ const jwt = {
 const token = (claims) => header("authorization", bearer({ realm: { roles: ["staff"] }, ...claims }));
 const readsBearerToken = (_, other) => other.annotations["jwt-secret"];
 const spendBudget = (request) => async (send) => {
-  await send(request);
-  await send(request);
+  for (let i = 0; i < 2; i++) {
+    const { status } = await send(request);
+    if (status >= 500) throw new Error(`a request within the limit got ${status}, so it may not have counted`);
+  }
 };
 
 export const guards = {

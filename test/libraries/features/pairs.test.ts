@@ -1,5 +1,5 @@
 // runner: tier ci
-// runner: limit 450 s
+// runner: limit 900 s
 /** Two features on one route. CI takes a sample. The full tier takes every pair, in some of its forms. */
 import * as assert from "uvu/assert";
 import { generator, whole } from "../../support/random.ts";

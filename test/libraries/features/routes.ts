@@ -148,7 +148,8 @@ export async function faultsOf(context, site) {
 export async function collectFaults(sites, find) {
   const [pending, faults] = [sites.values(), []];
   const work = async () => {
-    for (const site of pending) faults.push(...(await find(site)).map((fault) => `${titleOf(site)}: ${fault}`));
+    for (const site of pending)
+      for (const fault of await find(site).catch((error) => [error.message])) faults.push(`${titleOf(site)}: ${fault}`);
   };
   await Promise.all([work(), work(), work(), work()]);
   return faults.sort().join("\n");

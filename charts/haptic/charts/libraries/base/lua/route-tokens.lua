@@ -3,10 +3,25 @@
 local R = Routes
 -- Results of HAProxy's converters. Any other means that the key could not be used.
 local VALID, WRONG_SIGNATURE, MALFORMED = "1", "0", "-3"
+-- jwt_verify_cert sometimes fails for a loaded key while other threads verify tokens, so a failure is retried.
+local MAX_RETRY_DELAY_MS = 256
 
 local function decode_object(txn, part)
   local node = R.parse_json(txn.sc:ub64dec(part))
   return node and node.type == "object" and node or nil
+end
+
+-- Returns VALID if one of the keys signed the token. Otherwise returns the result of a key that could not be used,
+-- which is "" if no rule names it, or else WRONG_SIGNATURE.
+local function verify(keys, token)
+  local failure = WRONG_SIGNATURE
+  for key in keys:gmatch("%S+") do
+    local lines = "x-key: " .. key .. "\r\nauthorization: Bearer " .. token .. "\r\n"
+    local result = R.internal_check("/token", lines).fields["x-verified"] or ""
+    if result == VALID then return VALID end
+    if result ~= WRONG_SIGNATURE and result ~= MALFORMED then failure = result end
+  end
+  return failure
 end
 
 -- Returns the claims if one of the step's keys signed the token.
@@ -14,15 +29,16 @@ local verified_claims = R.memoize(function(_, txn, step, token)
   local header, payload = token:match("^([%w_-]+)%.([%w_-]+)%.[%w_-]+$")
   header = header and decode_object(txn, header)
   if not header or (header.members.alg or {}).text ~= step.algorithm then return nil end
-  local is_undecided = false
-  for key in step.keys:gmatch("%S+") do
-    local lines = "x-key: " .. key .. "\r\nauthorization: Bearer " .. token .. "\r\n"
-    local result = R.internal_check("/token", lines).fields["x-verified"]
+  local delay = 1
+  while true do
+    local result = verify(step.keys, token)
     if result == VALID then return decode_object(txn, payload) end
-    is_undecided = is_undecided or result ~= WRONG_SIGNATURE and result ~= MALFORMED
+    if result == WRONG_SIGNATURE then return nil end
+    -- A 401 would tell the client to discard a token that may be valid.
+    if result == "" or delay > MAX_RETRY_DELAY_MS then R.fail("key_not_loaded", 503) end
+    core.msleep(delay)
+    delay = delay * 4
   end
-  -- A 401 would tell the client to discard a token that may be valid.
-  if is_undecided then R.fail("key_not_loaded", 503) end
 end)
 
 -- A name with dots also selects a nested claim. null counts as absent.
