@@ -29,6 +29,7 @@ templateSnippets:
           "retries 0",
           "http-request set-header x-haptic-next %[be_name,field(2,.,0)] # haptic:no-guard",
           "http-request set-header x-haptic-hash-key %[var(txn.hash_key),hex] # haptic:no-guard",
+          "http-request set-header x-haptic-connection %[req.fhdr(connection)] # haptic:no-guard",
         }
         Profile("", map[string]any{"profile": profile})
       %%}
@@ -38,6 +39,10 @@ templateSnippets:
           bind {{ InternalSocket("deadline-p") }} accept-proxy
           http-request set-var(txn.next) req.fhdr(x-haptic-next)
           http-request set-var(txn.hash_key,ifnotempty) req.fhdr(x-haptic-hash-key)
+          # HAProxy removes these values when it receives a request, so only the route can have set them.
+          acl sets_connection req.fhdr(x-haptic-connection) -i close keep-alive
+          http-request set-header connection %[req.fhdr(x-haptic-connection)] if sets_connection
+          http-request del-header x-haptic-connection
           http-request del-header x-haptic-next
           http-request del-header x-haptic-hash-key
           use_backend %[var(txn.next)]

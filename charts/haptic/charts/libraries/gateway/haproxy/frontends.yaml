@@ -193,9 +193,6 @@ templateSnippets:
           {% if client.hasHashKey %}
           tcp-request content set-var(txn.hash_key,ifnotempty) fc_pp_tlv(0xE0)
           {% end %}
-          {% if relay.options.connection %}
-          http-request set-header connection {{ relay.options.connection }}
-          {% end %}
           use_backend %[str({{ relay.next }})]
 
       {% body := append(toStringSlice(relay.options.body), server) %}
