@@ -10,7 +10,8 @@ import { Recording, TestedSystem } from "./recording.ts";
 import { replay } from "./reference.ts";
 import { Site } from "./site.ts";
 
-const RELOAD_INTERVAL_MS = 2_000;
+/** The default. A shorter one can end before a reload does on a busy machine, and no reload would then be pending. */
+const RELOAD_INTERVAL_MS = 5_000;
 /** Short pauses let changes coalesce, and long ones deploy each alone. */
 const PAUSES_MS = [0, 20, 150, 250];
 
