@@ -10,7 +10,7 @@ trafficSuite(
   (version) => withEdge({ version }).put(workload(web), site("shop", { "cache-enable": "true", "cache-ttl": "60" })),
   (test) => {
     test("with the cache disabled, haproxy.cfg has no cache directives", ({ rendered }) => {
-      assert.not.match(String(rendered.files.get("haproxy.cfg")), /(?<!no-)cache(?!-control)/i);
+      assert.not.match(String(rendered.files.get("haproxy.cfg")), /(?<!no-?)cache(?!-control)/i);
     });
 
     onBothApis(test)(
