@@ -13,7 +13,7 @@ const running = (podName: string, planId = "p1"): DeployedToPod => ({
   consecutiveErrors: 0,
 });
 const parts = (more: Partial<StatusParts> = {}): StatusParts => ({
-  gate: { refusal: "", isPinned: false },
+  gate: { rejection: "", isPinned: false },
   problem: undefined,
   planId: "p1",
   pods: [running("a")],
@@ -38,21 +38,21 @@ test("in a healthy state every condition reports success for the current generat
 });
 
 test("a rejection is reported with HAProxy's message, and so are repeated rejections", () => {
-  const status = made({ gate: { refusal: "[ALERT] unknown keyword", isPinned: true } });
+  const status = made({ gate: { rejection: "[ALERT] unknown keyword", isPinned: true } });
   assert.match(said(status, "ConfigValidated"), /^False HAProxyRefused .*\[ALERT\] unknown keyword$/);
   assert.match(said(status, "ConfigPinned"), /^True RefusedRepeatedly /);
-  const long = made({ gate: { refusal: "x".repeat(100_000), isPinned: false } });
+  const long = made({ gate: { rejection: "x".repeat(100_000), isPinned: false } });
   assert.ok(said(long, "ConfigValidated").length < 5_000, "it must fit beside the configuration");
 });
 
 test("a new term keeps the previous term's status until it has its own data", () => {
-  const before = made({ gate: { refusal: "no", isPinned: true } });
-  const after = made({ gate: { refusal: undefined, isPinned: undefined } }, before, LATER);
+  const before = made({ gate: { rejection: "no", isPinned: true } });
+  const after = made({ gate: undefined }, before, LATER);
   assert.equal(
     after.conditions?.filter(({ type }) => type.startsWith("Config")),
     before.conditions?.filter(({ type }) => type.startsWith("Config")),
   );
-  assert.is(said(made({ gate: { refusal: undefined, isPinned: undefined } }), "ConfigPinned"), "");
+  assert.is(said(made({ gate: undefined }), "ConfigPinned"), "");
 });
 
 test("Ready names the first five pods that do not run the configuration", () => {
