@@ -1,4 +1,5 @@
 /** The features that answer, change or direct requests. `features.ts` describes the fields. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { untilEqual } from "../../support/poll.ts";
 import { native } from "../annotations/fixtures.ts";
 import { backendRef, filter } from "../gateway/objects.ts";
@@ -147,8 +148,14 @@ export const changes = {
     replyEffects: [
       [
         async ({ send, host, proxy }) => {
-          await send({ path: `/logged/${host}`, headers: { "x-logged": "12345" } });
-          return JSON.parse(await proxy.logLine(`/logged/${host}`)).capture;
+          const logged = proxy.logLine(`/logged/${host}`);
+          // HAProxy drops a line when its standard output is busy, so repeat the request until one is logged.
+          let line;
+          while (line === undefined) {
+            await send({ path: `/logged/${host}`, headers: { "x-logged": "12345" } });
+            line = await Promise.race([logged, sleep(1_000)]);
+          }
+          return JSON.parse(line).capture;
         },
         "1234",
       ],

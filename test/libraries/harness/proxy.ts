@@ -117,7 +117,7 @@ export async function serve({ files, version }: Rendered, environment: Record<st
     request: (options) => send(address, options),
     logLine: (part) =>
       until(
-        () => `${part} is logged:\n${stdout}`,
+        () => `${part} is logged. The log ends with:\n${stdout.slice(-4_000)}`,
         () =>
           stdout
             .split("\n")
