@@ -168,7 +168,7 @@ trafficSuite(
         assert.is((await get(name, basic("apr1"))).status, 503, name);
         assert.match(rendered.events.join("\n"), new RegExp(`default/${name}: .* return 503`));
       }
-      assert.match(rendered.events.join("\n"), /default\/absent-secret: .* under the key "auth"/);
+      assert.match(rendered.events.join("\n"), /default\/absent-secret: .*absent does not exist\. Create it/);
       assert.is((await get("bad-list/public")).outcome, "web");
       assert.is((await get("harmless")).outcome, "web");
       assert.equal(reasons(rendered, "Ingress default/harmless"), ["InvalidAnnotationValue"]);
