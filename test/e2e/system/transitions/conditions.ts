@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { awaitAnswers } from "../answers.ts";
 import { ingress, secret, tlsSecret, WITH_TLS, workload } from "../objects.ts";
-import { eventually, type System } from "../system.ts";
+import { eventually } from "../system.ts";
 import type { Pick } from "./edits.ts";
 import type { Recording } from "./recording.ts";
 import { OFFICE } from "./site.ts";
@@ -33,17 +33,11 @@ export const conditionObjects = () => [
   lateIngress(),
 ];
 
-async function hasPendingReload({ pods }: System): Promise<boolean> {
-  // A lagging pod's agent does not respond.
-  const states = await Promise.allSettled(pods.map(({ client }) => client.state()));
-  return states.some((state) => state.status === "fulfilled" && state.value.reload_pending_at);
-}
-
 export const CONDITIONS: Record<string, Condition> = {
   pendingReload: ({ system }, edits) =>
     edits(async () => {
       await eventually("a reload is pending", async () => {
-        if (await hasPendingReload(system)) return true;
+        if (await system.hasPendingReload()) return true;
         system.put(nextPassword());
         await sleep(100);
         return false;

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { HaproxyVersion } from "../../../support/parts.ts";
 import { awaitAnswers } from "../answers.ts";
 import { endpoints } from "../objects.ts";
-import { System, type SystemOptions } from "../system.ts";
+import { eventually, System, type SystemOptions } from "../system.ts";
 import { type Outcome, outcomeOf, type Probe } from "./probes.ts";
 
 /** State N of the cluster is the one after N writes. */
@@ -37,6 +37,12 @@ export class TestedSystem extends System {
   constructor(version: HaproxyVersion, options: SystemOptions) {
     const start = Date.now();
     super({ version, now: () => start, ...options });
+  }
+
+  async hasPendingReload(): Promise<boolean> {
+    // A lagging pod's agent does not respond.
+    const states = await Promise.allSettled(this.pods.map(({ client }) => client.state()));
+    return states.some((state) => state.status === "fulfilled" && state.value.reload_pending_at);
   }
 
   /** Waits until the controller has seen all writes so far, by sending another one after them. */
@@ -94,6 +100,9 @@ export class Recording {
   async settle(): Promise<void> {
     await this.system.catchUp();
     await this.system.settle();
+    await eventually("no reload is pending", async () => !(await this.system.hasPendingReload()));
+    // The agent responds during a reload, but applies this change only after it.
+    await this.system.catchUp();
     [this.#settled, this.conditions] = [this.writes.length, []];
     for (const probe of this.#probes) await Promise.all(this.system.pods.map((_, pod) => this.#request(pod, probe)));
   }
