@@ -106,7 +106,9 @@ function findWriter(
   preferred: readonly TemplateLine[] = [],
 ): TemplateLine | undefined {
   const wanted = collapseSpaces(line).trim();
-  const scores = candidates.map(({ text }) => overlap(text, wanted));
+  // Scoring all lines of the bundled libraries would block the event loop, and few contain the start of the keyword.
+  const start = wanted.split(" ")[0]!.slice(0, 3);
+  const scores = candidates.map(({ text }) => (text.includes(start) ? overlap(text, wanted) : 0));
   const best = scores.reduce((most, score) => Math.max(most, score), SHORTEST);
   const winners = candidates.filter((_, index) => scores[index] === best);
   const isUnique = winners.every(({ source }) => source === winners[0]!.source);
