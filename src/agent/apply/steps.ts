@@ -154,8 +154,8 @@ function entryOf(store: StateStore, manifest: Manifest, set: StagedSet, mode: En
 }
 
 /**
- * Writes a staged change to the journal, and returns its entry. A large set is checkpointed at once, with a reload marked as pending until its
- * operations finish. After this step, crash recovery arrives at the new set.
+ * Writes a staged change to the journal, and returns its entry. A large set is checkpointed at once, with a reload
+ * marked as pending until its operations finish. After this step, crash recovery arrives at the new set.
  */
 export async function writeEntry(
   store: StateStore,

@@ -7,7 +7,7 @@ import type { RenderPlan } from "../../plan/types.ts";
 import type { RenderContext, TransactionSource } from "../../render/types.ts";
 import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
 import { entriesOf, findObject, type Input, type InputCatalog, isClosed } from "../isolation/inputs.ts";
-import { agreesWithTarget, classifyDifference, type Difference } from "./structure.ts";
+import { agreesWithTarget, altersOnlyData, classifyDifference, type Difference } from "./structure.ts";
 
 export interface LaneOptions {
   readonly catalog: InputCatalog;
@@ -45,7 +45,6 @@ type Acceptance = (difference: Difference, plan: RenderPlan) => boolean;
 /** Maximum number of changes in one pass, so that a new endpoint change does not wait for thousands of others. */
 const PASS_SIZE = 32;
 
-const altersOnlyData = (difference: Difference): boolean => difference !== "structure" && difference !== "certificates";
 const namespaceOf = ({ object }: Input): string => object.metadata.namespace ?? "";
 
 export class Lane {

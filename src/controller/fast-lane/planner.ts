@@ -9,7 +9,7 @@ import type { Iteration } from "../config/iteration.ts";
 import { UnclosedQuotes } from "../gate/unclosed-quotes.ts";
 import type { ControllerServices } from "../services.ts";
 import { Lane } from "./lane.ts";
-import { hasSameStructure } from "./structure.ts";
+import { altersOnlyData, classifyDifference } from "./structure.ts";
 
 type PlannerDeps = Pick<ControllerServices, "iterations" | "plans" | "planState" | "planChecker">;
 
@@ -73,7 +73,8 @@ export class FastLanePlanner {
     const baseline = planChecker.changes.baselineOf(plan);
     if (baseline === undefined || this.#quotes.of(plan) || planChecker.of(plan.id)?.passed === false) return NOTHING;
     this.#whole = plan.id;
-    if (!hasSameStructure(baseline, plan) && !(await serving.checkChange(plan, signal)).passed) return NOTHING;
+    const needsCheck = !altersOnlyData(classifyDifference(baseline, plan));
+    if (needsCheck && !(await serving.checkChange(plan, signal)).passed) return NOTHING;
     signal.throwIfAborted();
     return { ...this.#offer(plan), isWhole: true };
   }

@@ -27,8 +27,8 @@ export function classifyDifference(a: RenderPlan, b: RenderPlan): Difference {
 }
 
 /** The plans differ only in map entries and in the servers of backends that both have. */
-export const hasSameStructure = (a: RenderPlan, b: RenderPlan): boolean =>
-  ["servers", "removals", "entries"].includes(classifyDifference(a, b));
+export const altersOnlyData = (difference: Difference): boolean =>
+  difference !== "structure" && difference !== "certificates";
 
 /** Whether every map entry that changes from `base` to `next` then has the value that it has in `target`. */
 export function agreesWithTarget(base: RenderPlan, next: RenderPlan, target: RenderPlan): boolean {

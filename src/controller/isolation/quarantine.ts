@@ -16,8 +16,16 @@ export interface Attempt {
 const lookUp = ({ input, related }: Rejection, observed: StoreSnapshot): Attempt["seen"] =>
   [...input.fallback, ...related].map(({ alias, id }) => observed.alias(alias)?.get(id));
 
+const generationOf = ({ metadata }: KubeObject): string => `${metadata.uid} ${metadata.generation}`;
+const generationsOf = ({ rejection, seen }: Attempt): string[] =>
+  seen
+    .slice(0, rejection.input.fallback.length)
+    .flatMap((object) => (object === undefined ? [] : generationOf(object)));
+
 export class Quarantine {
   readonly #entries = new Map<string, Attempt>();
+  /** An index for `holds`, built on demand. */
+  #generations: Set<string> | undefined;
   /** Increases whenever the accepted inputs or the reported causes change. */
   revision = 0;
   /** Increases whenever a rejection is confirmed after its object or a related one changed. */
@@ -36,12 +44,9 @@ export class Quarantine {
   }
 
   /** Whether this generation of the object failed its last attempt. */
-  holds({ metadata: { uid, generation } }: KubeObject): boolean {
-    const isSame = (seen: KubeObject | undefined): boolean =>
-      seen !== undefined && seen.metadata.uid === uid && seen.metadata.generation === generation;
-    return this.#entries
-      .values()
-      .some(({ rejection, seen }) => seen.slice(0, rejection.input.fallback.length).some(isSame));
+  holds(object: KubeObject): boolean {
+    this.#generations ??= new Set(this.#entries.values().flatMap(generationsOf));
+    return this.#generations.has(generationOf(object));
   }
 
   /** Records an attempt that failed on `observed`. */
@@ -51,10 +56,11 @@ export class Quarantine {
     if (before?.rejection.input !== input || before.rejection.message !== message) this.revision += 1;
     else if (seen.some((object, index) => object !== before.seen[index])) this.attemptCount += 1;
     this.#entries.set(input.key, { rejection, seen });
+    this.#generations = undefined;
   }
 
   release(key: string): void {
-    if (this.#entries.delete(key)) this.revision += 1;
+    if (this.#entries.delete(key)) [this.revision, this.#generations] = [this.revision + 1, undefined];
   }
 
   /**
