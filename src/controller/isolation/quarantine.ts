@@ -16,11 +16,10 @@ export interface Attempt {
 const lookUp = ({ input, related }: Rejection, observed: StoreSnapshot): Attempt["seen"] =>
   [...input.fallback, ...related].map(({ alias, id }) => observed.alias(alias)?.get(id));
 
-const generationOf = ({ metadata }: KubeObject): string => `${metadata.uid} ${metadata.generation}`;
+const generationOf = (object?: KubeObject): string =>
+  object ? `${object.metadata.uid} ${object.metadata.generation}` : "";
 const generationsOf = ({ rejection, seen }: Attempt): string[] =>
-  seen
-    .slice(0, rejection.input.fallback.length)
-    .flatMap((object) => (object === undefined ? [] : generationOf(object)));
+  seen.slice(0, rejection.input.fallback.length).map(generationOf);
 
 export class Quarantine {
   readonly #entries = new Map<string, Attempt>();
