@@ -15,6 +15,7 @@ export const PARTS = [
   "helm",
   "node",
   "aioquic",
+  "xds-protos",
   "spop",
   "valkey",
   "varnish",

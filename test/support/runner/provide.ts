@@ -9,6 +9,7 @@ import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
 import { provideNode } from "../../parts/real-node.ts";
 import { provideSpop } from "../../parts/spop.ts";
 import { provideVarnish } from "../../parts/varnish.ts";
+import { provideXdsProtos } from "../../parts/xds-protos.ts";
 import { type HaproxyVersion, haproxyVariable, testHaproxy } from "../parts.ts";
 import { clusterVersion } from "../tier.ts";
 import { type Part, PARTS, type Tier } from "./directives.ts";
@@ -39,6 +40,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     varnish: () => provideVarnish(console.log),
     nginx: () => provideNginx(console.log),
     aioquic: () => provideAioquic(console.log),
+    "xds-protos": () => provideXdsProtos(console.log),
   };
   for (const part of PARTS) if (needed.has(part)) await providers[part]();
 }
