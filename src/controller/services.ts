@@ -104,7 +104,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     isWatched: (watch) => pool.holds(watch),
   });
   const configWarnings = new ConfigWarnings(log);
-  const http = new HttpSources(() => clock.now(), ports.httpAllowList);
+  const http = new HttpSources(() => clock.now(), ports.httpAllowList, ports.wallClock);
   const planState = (): PlanState => (actors.context("planStore") as PlanState | undefined) ?? EMPTY_PLAN_STATE;
   const plans = new PlanCache();
   const planChecker = new PlanChecker(ports, (planId, { passed, tookMs }) => {

@@ -5,10 +5,12 @@ import { isIP, type LookupFunction } from "node:net";
 import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { Client, type Dispatcher } from "undici";
-import type { HttpBody, HttpRequest } from "../render/index.ts";
+import { type HttpBody, type HttpRequest, redactUrl } from "../render/index.ts";
 import type { AllowList } from "./allow-list.ts";
+import { toKeySet } from "./key-set.ts";
 
 const MAX_BYTES = 10 * 1024 * 1024;
+const MAX_KEY_SET_BYTES = 1024 * 1024;
 const MAX_REDIRECTS = 10;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 /**
@@ -91,6 +93,8 @@ async function fetchWithRedirects(
         return { body: await readBody(response, request), conditions: conditionsOf(response), href: url.href };
       if (!REDIRECTS.has(status)) throw new StatusError(response);
       const next = redirectTarget(url, headers["location"]);
+      if (request.redirects?.some((allowed) => URL.parse(allowed)?.href === next.href) === false)
+        throw new Error(`redirect to ${redactUrl(next.href)}, which is not one of the allowed URLs`);
       if (next.origin !== url.origin) credentials = undefined;
       url = next;
     } finally {
@@ -136,14 +140,15 @@ async function readBody({ headers, body }: Dispatcher.ResponseData, { call }: Ht
   const stream: Readable = encoding === "gzip" ? pipeline(body, createGunzip(), () => {}) : body;
   const hash = createHash("sha256");
   const chunks: Buffer[] = [];
+  const maxBytes = call === "http.KeySet" ? MAX_KEY_SET_BYTES : MAX_BYTES;
   let size = 0;
   for await (const chunk of stream as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > MAX_BYTES) throw new Error(`response body exceeds maximum size of ${MAX_BYTES} bytes`);
+    if (size > maxBytes) throw new Error(`response body exceeds maximum size of ${maxBytes} bytes`);
     hash.update(chunk);
     chunks.push(chunk);
   }
   const bytes = Buffer.concat(chunks);
   const data = call === "blob.Fetch" ? bytes.toString("latin1") : new TextDecoder().decode(bytes);
-  return { digest: hash.digest("hex"), data };
+  return call === "http.KeySet" ? toKeySet(data) : { digest: hash.digest("hex"), data };
 }

@@ -72,6 +72,12 @@ export class Downloads {
     return latest === undefined && error === undefined;
   }
 
+  /** Discards the source's response. If it is still requested, the next `schedule` downloads it again. */
+  forget(source: string): void {
+    this.#sources.get(source)?.running?.abort();
+    this.#sources.delete(source);
+  }
+
   /**
    * Starts due downloads and drops sources that are no longer requested. Returns the milliseconds until the next
    * download is due, or Infinity.
@@ -79,11 +85,7 @@ export class Downloads {
   schedule(requests: readonly HttpRequest[], isServed: (source: string) => boolean): number {
     const now = this.#deps.now();
     const wanted = Map.groupBy(requests, ({ source }) => source);
-    for (const [key, { running }] of this.#sources) {
-      if (wanted.has(key)) continue;
-      running?.abort();
-      this.#sources.delete(key);
-    }
+    for (const key of this.#sources.keys()) if (!wanted.has(key)) this.forget(key);
     const busy = [...this.#sources.values()].filter(({ running }) => running !== undefined);
     const queue = [...wanted].map(([key, group]) => {
       const request = group.reduce((a, b) => (intervalOf(a) < intervalOf(b) ? a : b));

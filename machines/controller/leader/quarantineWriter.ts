@@ -1,6 +1,7 @@
 /**
  * Stores the list of quarantined objects (those kept out of renders because they break the configuration) after it
- * changes, so that a restarted or newly elected controller excludes the same objects.
+ * changes, so that a restarted or newly elected controller excludes the same objects. The last good key sets of
+ * `http.KeySet` are stored with it.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RENDERED, RENDER.FAILED. Every change of the quarantine leads to one of them. A new leader's first render

@@ -3,6 +3,7 @@ import type { TrialReply } from "../../../machines/controller/controller.ts";
 import type { RejectionReason } from "../../../machines/controller/events.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
 import { type AcceptedContent, mentionsFetch } from "../http/accepted-content.ts";
+import { restoreKeySets } from "../http/stored-key-sets.ts";
 import { type FirstRender, type FirstRenderOptions, renderFirst } from "../isolation/first-render.ts";
 import { Iteration } from "./iteration.ts";
 import type { IterationDeps } from "./iteration.ts";
@@ -85,7 +86,12 @@ async function renderAndCheck(
   await iteration.loadDeployedState(signal);
   if (history.http !== undefined) iteration.http.store.inherit(history.http.store);
   const { quarantineStore } = deps;
-  const { validated, records = [] } = history.previous === undefined ? await quarantineStore.read(signal) : {};
+  const {
+    validated,
+    records = [],
+    keySets = [],
+  } = history.previous === undefined ? await quarantineStore.read(signal) : {};
+  restoreKeySets(deps.http, keySets);
   const wasValidated = validated === quarantineStore.markOf(iteration.config.version);
   const render = (): Promise<FirstRender> =>
     renderFirst({ ...history, wasValidated, records, inputs: iteration.inputs, check: iteration.check }, signal);

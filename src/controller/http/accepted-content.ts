@@ -11,6 +11,7 @@ import type { StoreSnapshot } from "../../stores/types.ts";
 import type { FirstRender } from "../isolation/first-render.ts";
 import { findObject } from "../isolation/inputs.ts";
 import type { HttpSources } from "./sources.ts";
+import { keySetsOf, type StoredKeySet } from "./stored-key-sets.ts";
 import { ContentTrials, requestsOf, type TrialDeps } from "./trials.ts";
 
 export interface AcceptedContentDeps extends TrialDeps {
@@ -78,6 +79,10 @@ export class AcceptedContent {
     this.#confirmed = this.#rendered.get(plan) ?? this.#confirmed;
   }
 
+  get keySets(): StoredKeySet[] {
+    return keySetsOf(this.store, this.#reads !== undefined);
+  }
+
   get isPromotionDue(): boolean {
     return [...this.#openRequests()].some(([request, state]) => this.#decided.get(request) !== state);
   }
@@ -100,7 +105,9 @@ export class AcceptedContent {
       const transaction = await service.begin(inputs.context(), signal);
       transaction.commit();
       const needed = requestsOf(transaction.externalReads("failed")).filter(({ source }) => !before.has(source));
-      const recent = [...readBy(transaction)].filter(
+      // Tenants choose the key sets, and one tenant's issuer must not delay a configuration.
+      const awaited = requestsOf(transaction.externalReads()).filter(({ call }) => call !== "http.KeySet");
+      const recent = [...sourcesOf(awaited)].filter(
         (source) => (sources.downloads.get(source)?.createdAt ?? Infinity) > sources.now() - PRELOAD_MS,
       );
       deadline ??= AbortSignal.timeout(PRELOAD_MS);

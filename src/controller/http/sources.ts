@@ -18,12 +18,15 @@ export class HttpSources extends EventEmitter<SourceEvents> {
   readonly now: () => number;
   #isNotifying = false;
 
-  constructor(now: () => number, allowList = new AllowList()) {
+  constructor(now: () => number, allowList = new AllowList(), wallClock = now) {
     super();
     this.now = now;
     this.downloads = new Downloads({
       now,
-      download: (request, previous, signal) => download(request, { allowList, previous, signal }),
+      async download(request, previous, signal) {
+        const next = await download(request, { allowList, previous, signal });
+        return request.call === "http.KeySet" ? { ...next, body: { ...next.body, fetchedAt: wallClock() } } : next;
+      },
       onFinished: (source, result) => {
         this.emit("fetched", source, result);
         this.notify();

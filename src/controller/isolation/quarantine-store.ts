@@ -1,6 +1,7 @@
 /**
  * Keeps the leader's quarantine in one Secret: the rejected objects, and the earlier revisions that are served in their
- * place. See docs/adr/0025-rejected-objects-fail-closed.md.
+ * place. See docs/adr/0025-rejected-objects-fail-closed.md. The Secret also has the last good key sets, which a new
+ * leader needs at the same moment.
  */
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
@@ -9,12 +10,15 @@ import { KubeError } from "../../common/errors.ts";
 import { isRecord } from "../../common/json.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import { sha256 } from "../../plan/index.ts";
+import type { StoredKeySet } from "../http/stored-key-sets.ts";
 import type { QuarantineRecord } from "./records.ts";
 
 export interface StoredQuarantine {
   /** Identifies the configuration that was validated (see `QuarantineStore.markOf`); "" when nothing is stored. */
   readonly validated: string;
   readonly records: readonly QuarantineRecord[];
+  /** Absent if there are none. */
+  readonly keySets?: readonly StoredKeySet[] | undefined;
 }
 
 interface Ports {
@@ -30,10 +34,21 @@ const FORMAT = 1;
 const KEY = "quarantine.json.gz";
 /** A Secret holds 1 MiB. */
 const MAX_BYTES = 1_000_000;
+/** The share of the key sets, before compression. */
+const MAX_KEY_SET_BYTES = 500_000;
 const NOTHING: StoredQuarantine = { validated: "", records: [] };
 
-const serialize = ({ validated, records }: StoredQuarantine): string =>
-  JSON.stringify({ format: FORMAT, validated, records });
+const serialize = ({ validated, records, keySets }: StoredQuarantine): string =>
+  JSON.stringify({ format: FORMAT, validated, records, keySets: keySets?.length === 0 ? undefined : keySets });
+
+/** Small items go first, so that a large one cannot displace the others. */
+const sortBySize = <T>(items: readonly T[]): { item: T; size: number }[] =>
+  items.map((item) => ({ item, size: Buffer.byteLength(JSON.stringify(item)) })).sort((a, b) => a.size - b.size);
+
+function fittingKeySets(keySets: readonly StoredKeySet[]): StoredKeySet[] {
+  let total = 0;
+  return sortBySize(keySets).flatMap(({ item, size }) => ((total += size) <= MAX_KEY_SET_BYTES ? [item] : []));
+}
 
 export class QuarantineStore {
   readonly #ports: Ports;
@@ -81,21 +96,23 @@ export class QuarantineStore {
     }
   }
 
-  /** Returns how many records did not fit. Small ones go first, so that one large object cannot displace the others. */
-  async write({ validated, records }: StoredQuarantine, configUid: string, signal: AbortSignal): Promise<number> {
-    const sorted = records
-      .map((record) => ({ record, size: JSON.stringify(record).length }))
-      .sort((a, b) => a.size - b.size)
-      .map(({ record }) => record);
+  /** Returns how many records and key sets did not fit. */
+  async write(
+    { validated, records, keySets = [] }: StoredQuarantine,
+    configUid: string,
+    signal: AbortSignal,
+  ): Promise<number> {
+    const sorted = sortBySize(records).map(({ item }) => item);
+    const fitting = fittingKeySets(keySets);
     for (let count = sorted.length; ; count = Math.floor(count * 0.75)) {
-      const text = serialize({ validated, records: sorted.slice(0, count) });
+      const text = serialize({ validated, records: sorted.slice(0, count), keySets: fitting });
       if (sha256(text) !== this.#stored) {
         const packed = await promisify(gzip)(text);
         if (packed.length > MAX_BYTES) continue;
         await this.#apply(packed, configUid, signal);
         this.#stored = sha256(text);
       }
-      return sorted.length - count;
+      return sorted.length - count + keySets.length - fitting.length;
     }
   }
 

@@ -1,6 +1,6 @@
 /**
- * Runs the `quarantineWriter` state machine, which saves the active configuration's rejected objects for the next
- * leader.
+ * Runs the `quarantineWriter` state machine, which saves the active configuration's rejected objects and key sets
+ * for the next leader.
  */
 import { fromPromise } from "xstate";
 import {
@@ -18,7 +18,8 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
     faultReporter.warnOnConfig("quarantineStore", "QuarantineNotStored", message);
   const currentState = (): string => {
     const quarantine = iterations.serving?.inputs.quarantine;
-    return `${term.epoch} ${iterations.count} ${quarantine?.revision} ${quarantine?.attemptCount}`;
+    const keySets = iterations.serving?.http.keySets.map(({ source, body }) => source + body.digest).join();
+    return `${term.epoch} ${iterations.count} ${quarantine?.revision} ${quarantine?.attemptCount} ${keySets}`;
   };
   let savedState = "";
 
@@ -26,9 +27,10 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
     const [{ serving }, uid, state] = [iterations, source.config?.metadata.uid, currentState()];
     if (serving !== undefined && uid !== undefined) {
       const validated = store.markOf(serving.config.version);
-      const stored = { validated, records: serving.inputs.quarantine.attempts().map(toRecord) };
+      const records = serving.inputs.quarantine.attempts().map(toRecord);
+      const stored = { validated, records, keySets: serving.http.keySets };
       const omitted = await store.write(stored, uid, signal);
-      const message = `${omitted} quarantined objects do not fit into a Secret and lose their earlier revisions at a restart`;
+      const message = `${omitted} quarantined objects or key sets do not fit into a Secret and lose their earlier revisions at a restart`;
       warn(omitted === 0 ? undefined : message);
     }
     savedState = state;
@@ -37,7 +39,7 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
     actors: { write: fromPromise(({ signal }) => write(signal)) },
     actions: {
       reportFailure: (_, { error }) =>
-        warn(`quarantined objects would lose their earlier revisions at a restart: ${String(error)}`),
+        warn(`quarantined objects and key sets would lose their earlier revisions at a restart: ${String(error)}`),
     },
   });
   bus.subscribe("quarantineWarning", ["TERM.ENDED"], () => warn());

@@ -7,6 +7,8 @@ import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
+import type { HttpSources } from "../http/sources.ts";
+import { restoreKeySets } from "../http/stored-key-sets.ts";
 import type { QuarantineStore } from "../isolation/quarantine-store.ts";
 import type { PlanCache } from "./plan-cache.ts";
 import type { ControllerObserver } from "../telemetry/observer.ts";
@@ -24,6 +26,7 @@ export interface CoordinatorDeps {
   readonly iterations: IterationManager;
   readonly term: Term;
   readonly quarantineStore: QuarantineStore;
+  readonly http: HttpSources;
   readonly plans: PlanCache;
   readonly faultReporter: FaultReporter;
   readonly observation: Pick<ControllerObserver, "renderStarted" | "renderMeasured">;
@@ -32,12 +35,15 @@ export interface CoordinatorDeps {
 
 /**
  * Loads the objects that the previous leader rejected, with the earlier revisions that it served instead. This replica
- * lacks such a revision if it started after the object broke.
+ * lacks such a revision if it started after the object broke. The same goes for the keys of an issuer that is down.
  */
 async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Promise<void> {
   try {
-    const { records } = await deps.quarantineStore.read(AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]));
+    const { records, keySets = [] } = await deps.quarantineStore.read(
+      AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]),
+    );
     deps.iterations.serving?.inputs.restore(records);
+    restoreKeySets(deps.http, keySets);
   } catch (error) {
     signal.throwIfAborted();
     deps.log.warn({ event: "quarantine.read_failed", err: error }, "Failed to read the stored quarantine");

@@ -70,6 +70,7 @@ export function hostTypes(
     Http: {
       methods: {
         Fetch: "func(url string, optionsAndAuth ...any) (any, error)",
+        KeySet: "func(url string, options ...any) string",
         Pending: "func(url string) bool",
       },
     },

@@ -1,4 +1,4 @@
-/** Parses the arguments of `http.Fetch` and `blob.Fetch`. */
+/** Parses the arguments of `http.Fetch`, `http.KeySet` and `blob.Fetch`. */
 import { hash } from "node:crypto";
 import { isRecord } from "../../common/json.ts";
 import { durationOf, TemplateFault } from "../../templating/index.ts";
@@ -7,10 +7,12 @@ export interface HttpBody {
   readonly digest: string;
   /** Text for `http.Fetch`; one character per byte for `blob.Fetch`. */
   readonly data: string;
+  /** Only for a key set: the wall-clock milliseconds at which a controller first received it. */
+  readonly fetchedAt?: number;
 }
 
 interface Caller {
-  readonly call: "http.Fetch" | "blob.Fetch";
+  readonly call: "http.Fetch" | "http.KeySet" | "blob.Fetch";
   readonly url: string;
   /** Identifies the calling template and, for an incremental snippet, the object that it runs for. */
   readonly reader: string;
@@ -34,6 +36,8 @@ export interface HttpRequest extends Caller {
   /** Status codes whose body is content, in addition to 2xx. */
   readonly acceptStatus: readonly number[];
   readonly auth: HttpAuth | undefined;
+  /** The URLs that a redirect may lead to. Undefined allows any. */
+  readonly redirects: readonly string[] | undefined;
 }
 
 const DEFAULT_TIMEOUT_MS = 30_000;
@@ -142,7 +146,7 @@ export function parseRequest(caller: Caller, rest: readonly unknown[]): HttpRequ
   const { call, url, isAdmission } = caller;
   checkUrl(url, call);
   try {
-    const { auth, acceptStatus, ...options } = parseOptions(rest);
+    const { auth, acceptStatus, ...options } = call === "http.KeySet" ? parseKeySetOptions(rest) : parseOptions(rest);
     const source = hash("sha256", JSON.stringify([call, url, acceptStatus, auth?.headers()]));
     const key = [source, isAdmission, ...Object.values(options)].join(" ");
     return { ...caller, ...options, auth, acceptStatus, source, key };
@@ -151,7 +155,24 @@ export function parseRequest(caller: Caller, rest: readonly unknown[]): HttpRequ
   }
 }
 
-function parseOptions(rest: readonly unknown[]): Omit<HttpRequest, keyof Caller | "source" | "key"> {
+type Options = Omit<HttpRequest, keyof Caller | "source" | "key">;
+
+/** A key set is public and must not delay a configuration, so it has neither credentials nor `critical`. */
+function parseKeySetOptions([options = {}, ...more]: readonly unknown[]): Options {
+  if (!isRecord(options) || more.length > 0) throw new TemplateFault("takes a URL and a map of options");
+  const { redirects = [], ...common } = options;
+  const unknown = Object.keys(common).find((name) => !["interval", "timeout", "retries"].includes(name));
+  if (unknown !== undefined)
+    throw new TemplateFault(
+      `unknown option ${JSON.stringify(unknown)}`,
+      "known are interval, timeout, retries and redirects",
+    );
+  if (!Array.isArray(redirects) || !redirects.every((url) => typeof url === "string"))
+    throw new TemplateFault("redirects must be a list of URLs");
+  return { ...parseOptions([common]), redirects: [...redirects] };
+}
+
+function parseOptions(rest: readonly unknown[]): Options {
   if (rest.length > 2) throw new TemplateFault(`takes a URL, options and auth, not ${rest.length + 1} arguments`);
   const [options, auth] = rest;
   if (options !== undefined && options !== null && !isRecord(options)) throw new TemplateFault("options must be a map");
@@ -182,6 +203,7 @@ function parseOptions(rest: readonly unknown[]): Omit<HttpRequest, keyof Caller 
     critical,
     acceptStatus,
     auth: auth === undefined || auth === null ? undefined : authOf(auth),
+    redirects: undefined,
   };
 }
 

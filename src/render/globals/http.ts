@@ -27,6 +27,8 @@ export function httpGlobals(current: () => Run): Record<"http" | "blob", HostObj
   return {
     http: hostObject("Http", {
       Fetch: (url: string, ...rest: readonly unknown[]): string => read(current(), "http.Fetch", url, rest)?.data ?? "",
+      KeySet: (url: string, ...rest: readonly unknown[]): string =>
+        read(current(), "http.KeySet", url, rest)?.data ?? "",
       Pending(url: string): boolean {
         checkUrl(url, "http.Pending");
         return current().external("httpPending", current().recorder.requests.sourceOf(url) ?? url, { url }) !== false;

@@ -21,6 +21,7 @@ import { timeFunctions } from "./time/times.ts";
 import { valueFunctions } from "./values.ts";
 import { urlFunctions } from "./codecs/urls.ts";
 import { jwtFunctions } from "./codecs/jwt.ts";
+import { verificationKeyFunctions } from "./codecs/verification-keys.ts";
 
 /** The groups of functions, in the order of the reference. */
 export const families: readonly { readonly title: string; readonly functions: readonly TemplateFunction[] }[] = [
@@ -35,7 +36,10 @@ export const families: readonly { readonly title: string; readonly functions: re
   { title: "Archives", functions: archiveFunctions },
   { title: "Dates and times", functions: timeFunctions },
   { title: "Networks", functions: [...networkFunctions, ...urlFunctions] },
-  { title: "Certificates and keys", functions: [...certificateFunctions, ...jwtFunctions] },
+  {
+    title: "Certificates and keys",
+    functions: [...certificateFunctions, ...jwtFunctions, ...verificationKeyFunctions],
+  },
   { title: "Conditions", functions: conditionFunctions },
 ];
 

@@ -7,10 +7,10 @@ import type { Runtime } from "../../runtime/runtime.ts";
 import { define, type TemplateFunction } from "../define.ts";
 
 const MAX_DOCUMENT = 1024 * 1024;
-const MAX_KEYS = 128;
+export const MAX_KEYS = 128;
 const CURVES: Readonly<Record<string, string>> = { ES256: "P-256", ES384: "P-384", ES512: "P-521" };
 
-type Jwk = Record<string, unknown>;
+export type Jwk = Record<string, unknown>;
 
 function reject(reason: string): never {
   throw new TemplateFault(`jwks_public_keys: ${reason}`);
@@ -28,7 +28,7 @@ function parseKeySet(document: string): Jwk[] {
   return keys as Jwk[];
 }
 
-function canVerify({ kty, crv, alg, use, key_ops: operations }: Jwk, algorithm: string): boolean {
+export function canVerify({ kty, crv, alg, use, key_ops: operations }: Jwk, algorithm: string): boolean {
   const curve = CURVES[algorithm];
   if (curve === undefined ? kty !== "RSA" : kty !== "EC" || crv !== curve) return false;
   return (
@@ -36,6 +36,12 @@ function canVerify({ kty, crv, alg, use, key_ops: operations }: Jwk, algorithm: 
     (use || "sig") === "sig" &&
     (!Array.isArray(operations) || operations.includes("verify"))
   );
+}
+
+/** Whether the key is not RSA, or else has at least 2048 bits and an odd exponent above 1. */
+export function isStrong({ asymmetricKeyType, asymmetricKeyDetails }: KeyObject): boolean {
+  const { modulusLength = 0, publicExponent = 0n } = asymmetricKeyDetails ?? {};
+  return asymmetricKeyType !== "rsa" || (modulusLength >= 2048 && publicExponent >= 3n && publicExponent % 2n === 1n);
 }
 
 function toPem(jwk: Jwk, label: string): string {
@@ -46,9 +52,7 @@ function toPem(jwk: Jwk, label: string): string {
   } catch {
     reject(`${label} is malformed`);
   }
-  const { modulusLength = 0, publicExponent = 0n } = key.asymmetricKeyDetails ?? {};
-  if (jwk["kty"] === "RSA" && (modulusLength < 2048 || publicExponent < 3n || publicExponent % 2n === 0n))
-    reject(`${label} needs at least 2048 bits and an odd exponent above 1`);
+  if (!isStrong(key)) reject(`${label} needs at least 2048 bits and an odd exponent above 1`);
   return String(key.export({ type: "spki", format: "pem" }));
 }
 

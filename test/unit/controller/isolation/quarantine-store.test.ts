@@ -49,6 +49,14 @@ test("a record that does not fit displaces no smaller one", async () => {
   assert.equal((await open("config").read(signal)).records, [records[1]]);
 });
 
+test("key sets and records do not displace each other", async () => {
+  const keySets = [600_000, 10].map((size) => ({ source: `${size}`, url: "", body: { data: "k".repeat(size) } }));
+  const records = [record("huge", 1_100_000), record("small")];
+  assert.is(await open("config").write({ validated: "", records, keySets }, uid, signal), 2);
+  const stored = await open("config").read(signal);
+  assert.equal([stored.records, stored.keySets], [[records[1]], [keySets[1]]]);
+});
+
 test("a damaged Secret counts as empty, and its content is not logged", async () => {
   const stringData = { "quarantine.json.gz": "private" };
   api.objects.apply({ apiVersion: "v1", kind: "Secret", metadata: { name: "damaged-quarantine" }, stringData });

@@ -1,9 +1,10 @@
-import { generateKeyPairSync } from "node:crypto";
+import { createPublicKey, generateKeyPairSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
+import { createAuthority } from "../../../../src/devcluster/host/certificates.ts";
 import { testSeed } from "../../../support/tier.ts";
 import { compile, render } from "../engine.ts";
 
@@ -116,6 +117,23 @@ test("jwks_public_keys returns verification keys by ID and rejects unsafe sets",
   assert.match(read("ES256", ...both, ...both), "unique kid");
   assert.match(read("ES256", jwk(ec.privateKey)), "private key");
   assert.match(read("RS256", { ...both[1], e: "AQ" }), "exponent");
+});
+
+test("jwt_keys takes a certificate's key but not that of its CA, and skips what it cannot use", async () => {
+  const read = (text, algorithm = "ES256") =>
+    render('{% for key in jwt_keys(text, algorithm) %}{{ key["id"] }}{{ key["pem"] }}{% end %}', {
+      data: { text, algorithm },
+    });
+  const pem = (key) => createPublicKey(key).export({ type: "spki", format: "pem" });
+  const ca = await createAuthority("ca", new Date());
+  const { certificate, key } = await ca.issue(["signer"], "server");
+  const broken = "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----";
+  assert.is(read([broken, key, certificate, ca.certificate].join("\n")), pem(certificate));
+  assert.is(read(ca.certificate), pem(ca.certificate));
+  assert.is(read(certificate, "RS256"), "");
+  const jwk = { ...createPublicKey(key).export({ format: "jwk" }), kid: "k" };
+  assert.is(read(JSON.stringify({ keys: [null, { ...jwk, d: "AA" }, { ...jwk, x: "AA" }, jwk] })), `k${pem(key)}`);
+  assert.is(read("{ broken"), "");
 });
 
 test("toSlice of a scalar is a nil list", () => {

@@ -1,0 +1,94 @@
+/** Downloads key sets from a real server, and hands them from one replica to another. */
+import { once } from "node:events";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { HttpSources } from "../../../../src/controller/http/sources.ts";
+import { keySetsOf, restoreKeySets } from "../../../../src/controller/http/stored-key-sets.ts";
+import { AllowList } from "../../../../src/httpcontent/index.ts";
+import { parseRequest } from "../../../../src/render/globals/http-request.ts";
+import { startSource } from "../../httpcontent/server.ts";
+
+const server = await startSource();
+test.after(server.close);
+
+const url = `${server.url}/keys`;
+const keySet = (...ids) => JSON.stringify({ keys: ids.map((kid) => ({ kty: "EC", kid })) });
+const redirect = (location) => (response) => response.writeHead(302, { location }).end();
+let now = 0;
+
+function replica(options = {}) {
+  const request = parseRequest({ call: "http.KeySet", url }, [{ interval: "1m", retries: 0, ...options }]);
+  const sources = new HttpSources(() => now, new AllowList("127.0.0.1"));
+  const store = sources.open();
+  for (const requests of [store.requests, store.used]) requests.set(request.key, request);
+  return {
+    sources,
+    store,
+    keys: () => store.accepted.get(request.source)?.body.data,
+    hasCandidate: () => sources.hasCandidate(store, request.source),
+    /** Downloads and accepts the response. Returns the error, or else the keys. */
+    async refresh(response) {
+      server.routes["/keys"] = response;
+      now += 300_000;
+      sources.schedule(store);
+      await once(sources, "fetched");
+      const { latest, error } = sources.downloads.get(request.source);
+      if (latest !== undefined) store.accepted = new Map([[request.source, { url, body: latest.body }]]);
+      return error ?? latest.body.data;
+    },
+  };
+}
+
+test("a key set keeps only public keys, in a stable order", async () => {
+  const keys = [
+    { kty: "EC", kid: "b", x5c: ["long"] },
+    { kty: "EC", kid: "leaked", d: "private" },
+    { kty: "EC", kid: "a" },
+  ];
+  assert.is(await replica().refresh(JSON.stringify({ keys, generated: 1 })), keySet("a", "b"));
+});
+
+test("no other document replaces the keys, but an empty key set does", async () => {
+  const own = replica();
+  await own.refresh(keySet("a"));
+  for (const text of ["", "<html>", "null", "{}", '{"keys": [1]}'])
+    assert.match(await own.refresh(text), /not a JSON Web/);
+  assert.match(await own.refresh(keySet("x".repeat(70_000))), /exceed 65536 bytes/);
+  assert.match(await own.refresh(" ".repeat(1_100_000)), /exceeds maximum size/);
+  assert.is(own.keys(), keySet("a"));
+  assert.is(await own.refresh(keySet()), keySet());
+});
+
+test("every redirect must lead to a listed URL", async () => {
+  Object.assign(server.routes, { "/moved": keySet("a"), "/hop": redirect("/moved?token=s3cret") });
+  const own = replica({ redirects: ["/moved", "/hop"].map((path) => server.url + path) });
+  assert.match(await replica().refresh(redirect("/moved")), /not one of the allowed URLs/);
+  assert.match(await own.refresh(redirect("/hop")), /redirect to \S+\/moved\?\*\*\*, which is not one/);
+  assert.is(await own.refresh(redirect("/moved")), keySet("a"));
+});
+
+test("a new leader keeps the newer of its own and the stored keys", async () => {
+  const [behind, leader, ahead, fresh] = [replica(), replica(), replica(), replica()];
+  await behind.refresh(keySet("1"));
+  await leader.refresh(keySet("2"));
+  await ahead.refresh(keySet("3"));
+  const stored = JSON.parse(JSON.stringify(keySetsOf(leader.store, true)));
+  const restored = [behind, ahead, fresh].map(({ sources, keys, hasCandidate }) => {
+    restoreKeySets(sources, stored);
+    return [keys(), hasCandidate()];
+  });
+  assert.equal(restored, [
+    [keySet("2"), false],
+    [keySet("3"), false],
+    [keySet("2"), false],
+  ]);
+});
+
+test("unused key sets are stored only until a render has shown that", async () => {
+  const own = replica();
+  await own.refresh(keySet("a"));
+  own.store.used.clear();
+  assert.equal([keySetsOf(own.store, false).length, keySetsOf(own.store, true).length], [1, 0]);
+});
+
+test.run();
