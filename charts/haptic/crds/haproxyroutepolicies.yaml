@@ -219,6 +219,31 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 253
+                    oidc:
+                      type: object
+                      description: Sign-in with OpenID Connect.
+                      required:
+                        - secretRef
+                      properties:
+                        allowedGroups:
+                          type: array
+                          description: Signed-in users with none of them get 403.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            maxLength: 256
+                            pattern: ^\S(.*\S)?$
+                        secretRef:
+                          type: object
+                          description: An immutable Secret in the policy's namespace, with issuer, client-id, client-secret and cookie-secret.
+                          required:
+                            - name
+                          properties:
+                            name:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
                     satisfy:
                       type: string
                       description: Whether this policy's allow list and methods must all pass, which is the default, or just one.

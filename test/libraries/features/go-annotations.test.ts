@@ -10,8 +10,6 @@ import { basic, BCRYPT, httpRoute, onBothApis, site, withEdge } from "../routes/
 const web = await startBackend("web", { handle: (_, response) => response.setHeader("x-powered-by", "node") });
 const tls = certificates("default-certificate");
 const UNSUPPORTED = [
-  ["sso-auth", 503, /auth-url/],
-  ["sso-auth-allowed-groups", 503, /auth-url/],
   ["jwt-jwks-url", 503, /jwt-secret/],
   ["upstream-authorization-secret", 503, /auth-headers-succeed/],
   ["jwt-resource-metadata-configmap", "web", /resourceMetadata/],

@@ -88,7 +88,7 @@ const forwards = (...headers) => jwt({ forwardClaims: headers.map((header) => ({
 for (const [index, [message, spec]] of [
   [/allow\[1\] is invalid/, { sourceAddress: { allow: ["10.0.0.1", "10.0.0.0/33"] } }],
   [/both lists and a configMapRef/, { sourceAddress: { deny: ["10.0.0.1"], configMapRef: { name: "a" } } }],
-  [/needs basic, apiKey or jwt/, { authentication: { satisfy: "any" } }],
+  [/needs oidc, basic, apiKey or jwt/, { authentication: { satisfy: "any" } }],
   [/header Authorization/, forwards("Authorization")],
   [/header x_user/, forwards("X-User", "x_user")],
   [/Add allowedGroups/, jwt({ groupsClaim: "roles" })],

@@ -7,6 +7,7 @@ import * as assert from "uvu/assert";
 import { parse } from "yaml";
 import { caBundle, gateway, listener, certificates, resource, route, backendRef } from "../gateway/objects.ts";
 import { issue, secret, service } from "../harness/index.ts";
+import { clientEntries, signInContext } from "../routes/sessions.ts";
 import { BCRYPT, withEdge } from "../routes/site.ts";
 import { immutable, immutableMap, on, policy, serviceOf, uses } from "./fixtures.ts";
 
@@ -27,6 +28,7 @@ const SPECS = [
       satisfy: or("all", "any"),
       basic: { secretRef, realm: or("a", "b"), format: or("auth-file", "auth-map") },
       apiKey: { secretRef, header, consumerHeader: or("X-C", "X-D"), queryParameter: or("a", "b") },
+      oidc: { secretRef, allowedGroups: or(["a"], ["b"]) },
       jwt: {
         secretRef,
         algorithm: or("ES256", "ES384"),
@@ -168,6 +170,7 @@ const credentials = (name) =>
     auth: `${name}:${BCRYPT}`,
     ann: BCRYPT,
     keys: name,
+    ...clientEntries({ "client-id": name }),
     "pubkey.pem": generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey.export({ type: "spki", format: "pem" }),
   });
 const configMaps = (name, text) => [1, 2].map((n) => immutableMap(`${name}-${n}`, { a: text(n), b: text(n + 2) }));
@@ -178,6 +181,7 @@ test("changing any one field changes what HAProxy gets", async () => {
     spoaHub: { allowCatalogs: true },
     sharedCache: { enabled: true, service: "web" },
     sharedRateLimit: { enabled: true },
+    ...signInContext,
   };
   const live = withEdge({ libraries: ["spoa-hub"], extraContext }).put(
     ["web", "pages"].map((name) => serviceOf(name)),

@@ -62,7 +62,6 @@ templatingSettings:
         accepts: [default]
         hint: the order of matches is fixed; replace the snippet frontend-routing to change it
       shardCountOverride: {hint: "rendering is incremental and has no shards, so remove it"}
-      ssoAuth: {hint: run a sign-in proxy and use the annotation haproxy-haptic.org/auth-url}
       statusPatches.enabled:
         accepts: [true]
         hint: to delay a DNS cutover, set statusAddresses to the old controller's addresses

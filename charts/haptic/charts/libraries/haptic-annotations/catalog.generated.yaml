@@ -191,6 +191,8 @@ templatingSettings:
           cache-exclude-paths: {}
           cache-exclude-content-types: {}
           cache-strip-set-cookie: {}
+          sso-auth: {}
+          sso-auth-allowed-groups: {}
           config-backend: {}
           config-frontend: {}
           config-defaults: {}

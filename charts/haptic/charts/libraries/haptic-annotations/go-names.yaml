@@ -5,16 +5,6 @@ templatingSettings:
       haptic-annotations:
         annotations:
           auth-tls-match-subject: {setting: auth-tls-match-cn}
-          sso-auth:
-            feature: external-auth
-            status: unsupported
-            security: true
-            note: Run a sign-in proxy such as oauth2-proxy, and use auth-url and auth-signin.
-          sso-auth-allowed-groups:
-            feature: external-auth
-            status: unsupported
-            security: true
-            note: Let the sign-in proxy behind auth-url check the groups.
           jwt-jwks-url:
             feature: jwt
             status: unsupported

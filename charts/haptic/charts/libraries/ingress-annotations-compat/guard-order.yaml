@@ -107,7 +107,7 @@ templateSnippets:
         // An authorize step requires all the checks since the previous one, or with "any" one of them.
         required, checks := []string{}, []string{}
         for step in split(route.policy, "!") {
-          if name := split(step, ",")[0]; regex_search(name, `^(allow|api_key|jwt|\w+_auth|nginx_allow)$`) {
+          if name := split(step, ",")[0]; regex_search(name, `^(allow|api_key|jwt|sign_in|\w+_auth|nginx_allow)$`) {
             checks = append(checks, name)
           } else if name == "authorize" {
             if step != "authorize,any" or len(checks) == 1 {

@@ -49,19 +49,32 @@ function request.require_content_type(context, step)
   return has_body and not R.has_word(step.types, media_type) and { status = 415 }
 end
 
+-- route-sign-in.lua replaces this. A route can get the step before the reload that loads that file.
+function check.sign_in() return { status = 503, reason = "reload_pending" } end
+
+-- The checks since the previous authorize step, with `reserved`: the patterns of their identity headers. A lone "*"
+-- would remove every header, so it only overwrites.
 local function checks_before(chain, authorize)
   local checks = {}
   for _, step in ipairs(chain) do
-    if step == authorize then return checks end
+    if step == authorize then break end
     if step.step == "authorize" then checks = {} elseif check[step.step] then checks[#checks + 1] = step end
   end
+  local reserved, positions = "", {}
+  for i, step in ipairs(checks) do
+    reserved, positions[step.step] = reserved .. (" " .. (step.identity or "") .. " "):gsub(" %* ", " "), i
+  end
+  -- A client needs either a session or a token, so the sign-in check runs the JWT check.
+  if positions.sign_in and positions.jwt then
+    local sign_in = checks[positions.sign_in]
+    sign_in.jwt = table.remove(checks, positions.jwt)
+  end
+  checks.reserved = reserved
   return checks
 end
 
--- Only an access check may set its identity headers. A lone "*" would remove every header, so it only overwrites.
-local function set_identity(txn, checks, identity)
-  local reserved = ""
-  for _, step in ipairs(checks) do reserved = reserved .. (" " .. (step.identity or "") .. " "):gsub(" %* ", " ") end
+-- Only an access check may set its identity headers.
+local function set_identity(txn, reserved, identity)
   for _, header in ipairs(identity) do reserved = reserved .. " " .. header[1] end
   if reserved:find("%S") then R.remove_request_headers(txn, reserved) end
   for _, header in ipairs(identity) do
@@ -71,17 +84,18 @@ end
 
 -- Runs the checks since the previous authorize step. Those that pass add headers to context.identity.
 function request.authorize(context, step)
-  local checks, rejection = checks_before(context.running, step), nil
+  step.checks = step.checks or checks_before(context.running, step)
+  local rejection
   context.identity = {}
-  for _, each in ipairs(checks) do
+  for _, each in ipairs(step.checks) do
     local reply = check[each.step](context, each) or nil
     if reply then reply.reason = reply.reason or each.step end
     if reply and step.satisfy ~= "any" then return reply end
     -- Prefer the reply that lets the client sign in.
-    if not reply or not rejection or rejection.status == 403 then rejection = reply end
+    if not reply or not rejection or rejection.status == 403 or reply.is_preferred then rejection = reply end
     if not reply and step.satisfy == "any" then break end
   end
-  return rejection or set_identity(context.txn, checks, context.identity)
+  return rejection or set_identity(context.txn, step.checks.reserved, context.identity)
 end
 
 local function forward_certificate(txn, subject, whole)

@@ -56,11 +56,12 @@ function R.append_line(txn, name, line) R.set_var(txn, name, (txn:get_var(name) 
 function R.sha256(txn, text) return txn.c:hex(txn.c:sha2(text, 256)):lower() end
 
 -- Records who has passed an access check. txn.consumer is the last named identity, and txn.consumers lists all.
-function R.identify(txn, identity, is_anonymous)
-  local digest = R.sha256(txn, identity)
+function R.set_consumer(txn, digest, is_anonymous)
   R.append_line(txn, "txn.consumers", digest)
   if not is_anonymous then R.set_var(txn, "txn.consumer", digest) end
 end
+
+function R.identify(txn, identity, is_anonymous) R.set_consumer(txn, R.sha256(txn, identity), is_anonymous) end
 
 -- A route id is KIND/NAMESPACE/NAME/SUFFIX.
 function R.namespace_of(route_id) return (route_id or ""):match("^[^/]*/([^/]*)") or "" end

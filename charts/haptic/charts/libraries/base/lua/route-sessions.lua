@@ -102,21 +102,22 @@ local function seal(txn, key, text)
   return c:ub64enc(nonce .. c:b64dec(txn:get_var("txn.session_tag")) .. sealed)
 end
 
--- Returns nil for a token of another route, or a forged one.
-local function unseal(txn, key, token)
+-- The key is in hex. Returns nil for a token of another key, or a forged one. The tag has a fixed length, because
+-- HAProxy 3.0 accepts a shortened one.
+function R.unseal(txn, key, token)
   local c = txn.c
   local bytes = c:ub64dec(token) or ""
   if #bytes <= NONCE_BYTES + TAG_BYTES then return nil end
   local nonce, tag = bytes:sub(1, NONCE_BYTES), bytes:sub(NONCE_BYTES + 1, NONCE_BYTES + TAG_BYTES)
   local sealed = bytes:sub(NONCE_BYTES + TAG_BYTES + 1)
-  return c:aes_gcm_dec(sealed, 128, c:base64(nonce), c:base64(bytes_of(key)), c:base64(tag))
+  return c:aes_gcm_dec(sealed, #key * 4, c:base64(nonce), c:base64(bytes_of(key)), c:base64(tag))
 end
 
 -- Returns the text of this route's token, or nil, and the tokens of other routes.
 local function read_tokens(txn, step)
   local own, others = nil, {}
   for _, token in ipairs((split_tokens(txn:get_var("txn.session_tokens")))) do
-    local text = not own and unseal(txn, step.key, token)
+    local text = not own and R.unseal(txn, step.key, token)
     if text then own = text else others[#others + 1] = token end
   end
   return own, others

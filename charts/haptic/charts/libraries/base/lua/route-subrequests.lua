@@ -65,7 +65,7 @@ local function read_head(socket)
 end
 
 -- Returns the response's head, and its body if it has one. The caller must close that.
-local function open(address, method, target, header_lines)
+function R.open_request(address, method, target, header_lines)
   local socket = core.tcp()
   socket:settimeout(TIMEOUT_SECONDS)
   local head = method .. " " .. target .. " HTTP/1.1\r\ncontent-length: 0\r\n" .. header_lines .. "\r\n"
@@ -79,7 +79,7 @@ end
 
 -- Returns status, headers and fields, or nil, and a Body to close. An empty backend routes by host and path.
 function R.open_subrequest(backend, method, target, header_lines)
-  return open(R.sockets.subrequest, method, target, "x-haptic-target: " .. backend .. "\r\n" .. header_lines)
+  return R.open_request(R.sockets.subrequest, method, target, "x-haptic-target: " .. backend .. "\r\n" .. header_lines)
 end
 
 -- Like R.open_subrequest. The response has the field body if that is wanted, complete and not too large.
@@ -96,7 +96,7 @@ end
 
 -- Runs native rules that would otherwise be evaluated for every request, or block Lua on all threads.
 function R.internal_check(path, header_lines)
-  local response = open(R.sockets.check, "HEAD", path, "host: check\r\n" .. header_lines)
+  local response = R.open_request(R.sockets.check, "HEAD", path, "host: check\r\n" .. header_lines)
   return response or R.fail("internal_check_failed", 503)
 end
 

@@ -167,6 +167,13 @@ templatingSettings:
         fields: algorithm keys issuer audience required forwarded identity metadata claim groups:rest
         public: algorithm issuer audience
         guard: true
+      sign_in:
+        doc: "Checks an OpenID Connect session, and sends browsers without one to the provider"
+        label: sign-in
+        fields: client identity groups:rest
+        guard: true
+      sign_in_callback: {doc: Completes a sign-in, label: sign-in, guard: true}
+      sign_out: {doc: Ends the host's OpenID Connect sessions, label: sign-out, guard: true}
       external_auth:
         doc: Asks an auth service
         fields: backend method authority path signin forwarded identity relayed headers:rest

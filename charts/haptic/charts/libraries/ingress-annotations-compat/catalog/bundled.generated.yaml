@@ -27,6 +27,7 @@ templatingSettings:
       - rewrites
       - affinity
       - cache
+      - sign-in
       - snippets
       - timeouts
       - passthrough
