@@ -5,7 +5,7 @@ const path = require("node:path");
 const layers = [
   ["cli", "devcluster"],
   ["controller"],
-  ["admission", "publish", "agent", "kube", "observe", "telemetry", "ratelimit"],
+  ["admission", "publish", "agent", "kube", "observe", "telemetry", "ratelimit", "signin"],
   ["validation", "httpcontent"],
   ["render"],
   ["plan", "haproxy"],

@@ -22,6 +22,7 @@ import { displayName, isPublished } from "./console/object-names.ts";
 import { WebhookRegistration } from "./workloads/webhook-registration.ts";
 import { startSharedCache } from "./workloads/shared-cache.ts";
 import { startSharedLimits } from "./workloads/shared-limits.ts";
+import { startSignIn } from "./workloads/sign-in.ts";
 import { Workloads } from "./workloads/deployments.ts";
 
 export interface DevOptions {
@@ -253,6 +254,7 @@ export class DevSession {
       start: (source: string, spec: Omit<ProcessSpec, "onLine">) => this.#startService(source, spec),
     };
     startSharedLimits(config["spec"] as object, { ...services, pods: this.pods });
+    startSignIn(config["spec"] as object, { ...services, pods: this.pods });
     startSharedCache(config["spec"] as object, {
       ...services,
       originAddress: this.#required(this.#addresses).pod(0),

@@ -6,6 +6,7 @@ export const commands: CommandTable = {
   agent: { summary: "Run or query the HAProxy sidecar agent", load: () => import("../agent.ts") },
   telemetry: { summary: "Run the sidecar for per-route metrics and traces", load: () => import("../telemetry.ts") },
   "rate-limiter": { summary: "Run the sidecar for shared rate limits", load: () => import("../rate-limiter.ts") },
+  "sign-in": { summary: "Run the sidecar for OpenID Connect sign-in", load: () => import("../sign-in.ts") },
   dev: { summary: "Run HAPTIC locally, without a cluster", load: () => import("../dev.ts") },
   playground: { summary: "Edit and render a configuration in the browser", load: () => import("../playground.ts") },
   validate: { summary: "Run the validation tests of a configuration", load: () => import("../validate.ts") },

@@ -149,7 +149,9 @@ test("a pod that is gone leaves no series behind", async () => {
 });
 
 test("the component map shows the controller's state machines, and an edge for every event that one reads", async () => {
-  const charts = (await loadMachines()).filter(({ file }) => !/^(agent|dev|ratelimit|telemetry)|supervisor/.test(file));
+  const charts = (await loadMachines()).filter(
+    ({ file }) => !/^(agent|dev|ratelimit|signin|telemetry)|supervisor/.test(file),
+  );
   const shown = nodes.filter((node) => node.outside === undefined).map((node) => node.id);
   assert.equal(shown.toSorted(), charts.map(({ machine }) => machine.id).toSorted());
   for (const { machine, reads } of charts) {

@@ -1,0 +1,25 @@
+/** Runs a sign-in sidecar for each HAProxy pod of `haptic dev`, if the configuration enables sign-in. */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import type { ProcessSpec } from "../host/process-supervisor.ts";
+import { hapticCommand } from "../host/self-command.ts";
+
+interface ConfigSpec {
+  readonly templatingSettings?: { readonly extraContext?: { readonly ssoAuth?: { readonly enabled?: boolean } } };
+}
+
+interface SignInOptions {
+  readonly pods: readonly { readonly spec: { readonly name: string }; readonly baseDir: string }[];
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly start: (name: string, process: Omit<ProcessSpec, "onLine">) => void;
+}
+
+export function startSignIn(spec: ConfigSpec, { pods, environment, start }: SignInOptions): void {
+  if (!spec.templatingSettings?.extraContext?.ssoAuth?.enabled) return;
+  for (const pod of pods) {
+    mkdirSync(pod.baseDir, { recursive: true });
+    const socket = join(pod.baseDir, "haproxy-worker.sock.sign-in");
+    const [command, ...args] = hapticCommand(["sign-in", `--socket=${socket}`]);
+    start(`${pod.spec.name}/sign-in`, { command, args, channel: true, environment });
+  }
+}

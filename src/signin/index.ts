@@ -1,0 +1,2 @@
+export { sealSession } from "./session.ts";
+export { runSignIn } from "./sidecar.ts";

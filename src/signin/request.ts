@@ -1,0 +1,59 @@
+/** Reads the requests of HAProxy's Lua code. Clients cannot reach the sidecar, but they choose the origin, URI and cookies. */
+import type { IncomingHttpHeaders } from "node:http";
+
+/** One sign-in policy, as the template library renders it. It holds secrets, so log only `name` and `issuer`. */
+export interface Settings {
+  readonly id: string;
+  /** The Secret or HAProxyRoutePolicy. */
+  readonly name: string;
+  readonly issuer: string;
+  readonly clientId: string;
+  readonly clientSecret: string;
+  /** AES-256 keys in hex. The first seals, and any opens. */
+  readonly keys: readonly string[];
+  readonly scopes: string;
+  readonly groupsClaim: string;
+  readonly claims: readonly { readonly claim: string; readonly header: string }[];
+  readonly passToken: boolean;
+  readonly callbackPath: string;
+  readonly lifetimeSeconds: number;
+}
+
+export interface ClientRequest {
+  /** Normalized, such as `https://app.example.com`. */
+  readonly origin: string;
+  /** The host to which cookies are bound. */
+  readonly host: string;
+  /** Starts with a slash, so that `origin + uri` stays on the host. */
+  readonly uri: string;
+  readonly query: URLSearchParams;
+  readonly cookies: ReadonlyMap<string, string>;
+  /** When the request arrived, as Unix time in seconds. */
+  readonly now: number;
+}
+
+const ORIGIN = /^https?:\/\/([\w.-]+|\[[\da-f:.]+\])(:\d*)?$/i;
+const COOKIE = /(?<=^|;) *((?:__Host-)?haptic-sso-[\w-]+)=([^;]*)/g;
+
+/** Returns undefined if the client's Host header is no valid host. */
+export function parseRequest(headers: IncomingHttpHeaders, nowMs: number): ClientRequest | undefined {
+  const read = (name: string): string => String(headers[name] ?? "");
+  const origin = URL.parse(ORIGIN.exec(read("x-haptic-origin"))?.[0] ?? "")?.origin;
+  if (origin === undefined) return undefined;
+  const uri = read("x-haptic-uri").startsWith("/") ? read("x-haptic-uri") : "/";
+  return {
+    origin,
+    host: read("x-haptic-host"),
+    uri,
+    now: Math.floor(nowMs / 1_000),
+    query: new URL(origin + uri).searchParams,
+    cookies: new Map(Array.from(read("cookie").matchAll(COOKIE), ([, name, value]) => [name!, value!])),
+  };
+}
+
+/** Only sign-out has several policies, or none. */
+export const parseSettings = (headers: IncomingHttpHeaders): Settings[] =>
+  String(headers["x-haptic-settings"] ?? "")
+    .split(",")
+    .filter((text) => text !== "")
+    .map((text) => JSON.parse(Buffer.from(text, "base64").toString()) as Settings);
