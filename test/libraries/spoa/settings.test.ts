@@ -31,7 +31,14 @@ test("admission denies a policy that does not exist or is not a name", async () 
   }
 });
 
-for (const settings of [{ failOpen: "false" }, { routes: { "Ingress/shop": "default" } }, { files: { "../x": "" } }]) {
+for (const settings of [
+  { failOpen: "false" },
+  { largeBodies: "deny" },
+  { maxFrameSize: "64k" },
+  { extraArgs: "a=src\nb" },
+  { routes: { "Ingress/shop": "default" } },
+  { files: { "../x": "" } },
+]) {
   test(`${JSON.stringify(settings)} is rejected by name`, () =>
     assert.rejects(build(settings).render(), new RegExp(`spoaHub.${Object.keys(settings)[0]} has`)));
 }

@@ -1,9 +1,11 @@
 // runner: needs haproxy, spop
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { connect } from "node:http2";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { WebSocketServer } from "ws";
 import { Folder } from "../../e2e/cli/harness.ts";
 import { spopPython } from "../../parts/spop.ts";
 import { missingHaproxy } from "../../support/parts.ts";
@@ -12,9 +14,15 @@ import { haproxyVersions } from "../../support/tier.ts";
 import { gateway, listener, podPort, route, rule, withGatewayClass } from "../gateway/objects.ts";
 import { assertRoutes, ingress, issue, secret, startBackend, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
+import { FRAMINGS, sendFramed } from "./clients.ts";
 
 const NGINX = "nginx.ingress.kubernetes.io/";
 const web = await startBackend("web");
+web.server.on("upgrade", (request, socket) =>
+  new WebSocketServer({ noServer: true }).handleUpgrade(request, socket, Buffer.alloc(0), (client) =>
+    client.terminate(),
+  ),
+);
 const site = (name, annotations = {}, prefix = "haproxy-haptic.org/") =>
   ingress(
     name,
@@ -31,6 +39,7 @@ const objects = [
   ingress("sibling", { "closed.test/public": "web" }),
   site("open", { "waf-policy": "open" }),
   site("stream", { "waf-policy": "stream" }),
+  site("whole", { "waf-policy": "whole" }),
   site("detect", { "waf-mode": "detect" }),
   site("unknown", { "waf-policy": "other" }),
   site("forced", { "waf-policy": "open", "waf-mode": "detect" }),
@@ -62,7 +71,7 @@ for (const version of haproxyVersions) {
     const spoaHub = {
       address: `127.0.0.1:${Number(String(await once(agent.stdout, "data")))}`,
       timeout: "2s",
-      policies: { open: { failOpen: true }, stream: { inspectBody: false } },
+      policies: { open: { failOpen: true }, stream: { inspectBody: false }, whole: { largeBodies: "reject" } },
       routes: { "ingress/default/forced": "default", httproute: "default", "httproute/default/exempt": "" },
       files: { words: "forbidden" },
     };
@@ -119,6 +128,39 @@ for (const version of haproxyVersions) {
       const { echo } = await proxy.request({ host: "closed.test", method: "POST", headers, body: padding });
       assert.is(echo.body.length, padding.length);
     }
+  });
+
+  test("a long method does not overflow the frame", async () => {
+    const request = { host: "open.test", method: "M".repeat(2_000), body: `forbidden${"x".repeat(20_000)}` };
+    assert.is(await outcome(request), 403);
+  });
+
+  test("a policy can reject the bodies that the agent would not see whole", async () => {
+    for (const framing of FRAMINGS) {
+      const send = async (host, body) => {
+        const { status, echo, log } = await sendFramed(proxy, framing, { host, body });
+        const { waf_body, reason } = await log();
+        return [framing, status, waf_body, reason, echo?.headers["x-haptic-truncated"]];
+      };
+      for (const body of ["", "x", "x".repeat(15_000)])
+        assert.equal(await send("whole.test", body), [framing, 200, "", "", undefined]);
+      assert.is((await send("whole.test", `${"x".repeat(15_000)}forbidden`))[1], 403);
+      // One body exceeds only the frame, the other also the buffer.
+      for (const body of ["x".repeat(17_000), "x".repeat(40_000)]) {
+        assert.equal(await send("whole.test", body), [framing, 413, "truncated", "waf_body_too_large", undefined]);
+        assert.equal(await send("closed.test", body), [framing, 200, "truncated", "", undefined]);
+      }
+    }
+  });
+
+  test("a WebSocket over HTTP/2 is not taken for a large body", async () => {
+    const session = connect(`http://${proxy.address}:8080`).on("error", () => {});
+    await once(session, "remoteSettings");
+    const head = { ":method": "CONNECT", ":protocol": "websocket", ":authority": "whole.test", ":path": "/" };
+    const stream = session.request({ ...head, "sec-websocket-version": "13" }).on("error", () => {});
+    const [response] = await once(stream, "response");
+    session.destroy();
+    assert.is(response[":status"], 200);
   });
 
   test("a policy can skip bodies", async () => {

@@ -13,7 +13,7 @@ files:
           use-backend spoa_hub
 
       spoe-message {{ extraContext.spoaHub.message }}
-          args {{ extraContext.spoaHub.args | replace("\n", " ") }}
+          args {{ extraContext.spoaHub.args | replace("\n", " ") }} {{ strip(extraContext.spoaHub.extraArgs) }}
 
       spoe-group request
           messages {{ extraContext.spoaHub.message }}
@@ -62,45 +62,91 @@ templateSnippets:
       {% hub := extraContext.spoaHub %}
           filter spoe engine spoa-hub config {{ pathResolver.GetPath("spoe.conf", "file") }}
           acl waf_fail_open always_false
+          acl waf_rejects_large always_false
           acl waf_skip_body var(txn.waf_no_body) -m found
           acl waf_detect var(txn.waf_detect) -m found
           acl waf_agent_down nbsrv(spoa_hub) eq 0
-      {# Only the policies of catalogs have a slash. #}
-      {% if hub.allowCatalogs and hub.failOpen %}
-          acl waf_fail_open var(txn.waf_policy) -m sub /
-      {% end %}
-      {% if hub.allowCatalogs and not hub.inspectBody %}
-          acl waf_skip_body var(txn.waf_policy) -m sub /
-      {% end %}
-      {% for name, policy := range hub.policies %}
-          {% if merge(hub, policy).failOpen %}
-          acl waf_fail_open var(txn.waf_policy) -m str {{ name }}
-          {% end %}
-          {% if not merge(hub, policy).inspectBody %}
-          acl waf_skip_body var(txn.waf_policy) -m str {{ name }}
-          {% end %}
-      {% end %}
-          {% wait := "wait-for-body time " + extraContext.timeouts.client %}
-          http-request {{ wait }} if waf_selected !waf_skip_body !waf_agent_down
-          # A message must fit one 16 KiB frame. The body gets what the URL and the headers leave.
-          http-request set-var(txn.waf_body_limit) url,length if waf_selected
-          {% remainder := "req.hdrs,length,add(txn.waf_body_limit),neg,add(15800)" %}
-          http-request set-var(txn.waf_body_limit) {{ remainder }} if waf_selected
-          http-request deny deny_status 400 if { var(txn.waf_body_limit) -m int le 0 } !waf_detect
-          http-request unset-var(txn.waf_body_limit) if waf_skip_body
-          # While the agent is down, a request fails at once instead of waiting for the timeout.
-          http-request set-var(txn.waf) str(pass) if waf_selected
-          http-request set-var(txn.waf) str(error) if waf_selected waf_agent_down
+      {%%
+        declare := func(policy any, matches string) string {
+          lines := ""
+          for acl, applies := range map[string]bool{
+            "waf_fail_open": policy.failOpen == true,
+            "waf_rejects_large": policy.largeBodies == "reject",
+            "waf_skip_body": policy.inspectBody == false,
+          } {
+            if applies {
+              lines += sprintf("    acl %s var(txn.waf_policy) -m %s\n", acl, matches)
+            }
+          }
+          return lines
+        }
+        // Only the policies of catalogs have a slash.
+        if hub.allowCatalogs {
+          show declare(hub, "sub /")
+        }
+        for name, policy := range hub.policies {
+          show declare(merge(hub, policy), "str " + name)
+        }
+      %%}
+      {{ render "spoa-hub-body" }}
+          # Only HAProxy may set this header, and only the agent sees it.
+          acl waf_truncated var(txn.waf_body) -m str truncated
+          http-request del-header x-haptic-truncated if waf_selected
+          http-request set-header x-haptic-truncated 1 if waf_truncated
+          http-request set-var(txn.waf,ifnotset) str(pass) if waf_selected
           http-request send-spoe-group spoa-hub request if { var(txn.waf) -m str pass }
+          http-request del-header x-haptic-truncated if waf_truncated
           http-request set-var(txn.waf) str(error) if { var(txn.spoa.error) -m int gt 0 }
           http-request set-var(txn.waf) str(deny) if waf_selected {{ strip(hub.denyIf) }}
       {{- on_own_lines(render_glob "frontend-spoe-filters-*") }}
           http-request deny deny_status 403 if { var(txn.waf) -m str deny } !waf_detect
           http-request deny deny_status 503 if { var(txn.waf) -m str error } !waf_detect !waf_fail_open
 
+  # Waits for the body until it ends or fills the buffer. txn.waf_body_limit is how much of it fits the message, and
+  # txn.waf_body tells whether that is all of it. A message must fit one frame, and a frame must fit one buffer.
+  spoa-hub-body:
+    template: |
+      {%%
+        frame := min(toint(extraContext.spoaHub.maxFrameSize), toint(extraContext.buffers.size) - 4)
+        // The frame's header, the names of the arguments, the policy and the addresses.
+        const overhead = 580
+      %%}
+          # While the agent is down, a request fails at once instead of waiting for its body and the timeout.
+          http-request set-var(txn.waf) str(error) if waf_selected waf_agent_down
+          http-request set-var(txn.waf_body_limit) url,length if waf_selected
+          http-request set-var(txn.waf_body_limit) method,length,add(txn.waf_body_limit) if waf_selected
+          {% remainder := sprintf("req.hdrs,length,add(txn.waf_body_limit),neg,add(%d)", frame - overhead) %}
+          http-request set-var(txn.waf_body_limit) {{ remainder }} if waf_selected
+          acl waf_has_no_room var(txn.waf_body_limit) -m int le 0
+          http-request set-var(txn.reason) str(waf_headers_too_large) if waf_has_no_room !waf_detect
+          http-request deny deny_status 400 if waf_has_no_room !waf_detect
+          http-request unset-var(txn.waf_body_limit) if waf_skip_body || { var(txn.waf) -m found }
+          acl waf_reads_body var(txn.waf_body_limit) -m found
+          http-request wait-for-body time {{ extraContext.timeouts.client }} if waf_reads_body
+          # No other fetch tells whether a body without Content-Length has ended.
+          acl waf_body_is_large internal.htx.has_eom -m int 0
+          acl waf_body_is_large req.body_len,sub(txn.waf_body_limit) gt 0
+          http-request set-var(txn.waf_body) str(truncated) if waf_reads_body waf_body_is_large
+          {% rejects := "{ var(txn.waf_body) -m found } waf_rejects_large !waf_detect" %}
+          http-request set-var(txn.reason) str(waf_body_too_large) if {{ rejects }}
+          http-request deny deny_status 413 if {{ rejects }}
+
+  # A field of the same name in accessLog.fields replaces one of these.
   log-fields-950-spoa-hub:
     template: |
       %(waf)[var(txn.waf)]
+      {%%
+        items := map[string]string{
+          "waf_body": "var(txn.waf_body)",
+          "waf_rule_id": "var(txn.spoa.ruleid)",
+          "waf_rule_ids": "var(txn.spoa.rule_ids)",
+        }
+        for name, value := range items {
+          if isNil(extraContext.accessLog.fields[name]) {
+            show "%(" + name + ")[" + value + "]\n"
+          }
+        }
+      %%}
 
   backends-950-spoa-hub:
     template: |

@@ -7,7 +7,11 @@ templatingSettings:
       # Whether requests pass while the agent fails.
       failOpen: false
       inspectBody: true
-      # The names that routes may select. Each may override failOpen and inspectBody.
+      # For a body that does not fit the buffer or the frame: truncate sends its start, reject answers 413.
+      largeBodies: truncate
+      # The largest SPOP frame that the agent accepts.
+      maxFrameSize: 16380
+      # The names that routes may select. Each may override failOpen, inspectBody and largeBodies.
       policies: {default: {}}
       # For annotations that name no policy.
       defaultPolicy: default
@@ -22,10 +26,11 @@ templatingSettings:
       args: >-
         app=var(txn.waf_policy) src-ip=src src-port=src_port dst-ip=dst dst-port=dst_port method=method path=path
         query=query version=req.ver headers=req.hdrs body=req.body,bytes(0,txn.waf_body_limit)
+      extraArgs: ""
       denyIf: "{ var(txn.spoa.action) -m str deny drop redirect }"
     settingRules:
       spoaHub.policies: {open: true}
-      spoaHub.policies.*: {fields: {failOpen: false, inspectBody: true}}
+      spoaHub.policies.*: {fields: {failOpen: false, inspectBody: true, largeBodies: truncate}}
 
 templateSnippets:
   features-950-spoa-hub:
@@ -46,7 +51,15 @@ templateSnippets:
         check("timeout", hub.timeout, IsDuration(tostring(hub.timeout)), "a duration such as 500ms")
         check("message", hub.message, regex_search(tostring(hub.message), name), "the name of an SPOE message")
         check("defaultPolicy", hub.defaultPolicy, policies contains tostring(hub.defaultPolicy), "a key of policies")
+        isFrameSize := isdigit(tostring(hub.maxFrameSize)) and toint(hub.maxFrameSize) >= 4096
+        check("maxFrameSize", hub.maxFrameSize, isFrameSize, "a number of bytes, at least 4096")
+        check("extraArgs", hub.extraArgs, regex_search(toJSON(hub.extraArgs), `^"[^\\]*"$`), "NAME=SAMPLE on one line")
+        checkLargeBodies := func(value any) {
+          check("largeBodies", value, value == "truncate" or value == "reject", "truncate or reject")
+        }
+        checkLargeBodies(hub.largeBodies)
         for policy in policies {
+          checkLargeBodies(merge(hub, hub.policies[policy]).largeBodies)
           check("policies", policy, regex_search(policy, name), "letters, digits, dots, dashes and underscores")
           for key in []string{"failOpen", "inspectBody"} {
             value := merge(hub, hub.policies[policy])[key]
