@@ -41,6 +41,9 @@ But its files arrive only once HAProxy runs, and a native sidecar that exits wit
 {{- if and (or $values.agent $values.validator) (not (has "spoa-hub" .haptic.libraries)) -}}
   {{- fail "spoaHub needs its library, or no request is inspected. Set controller.templateLibraries.spoaHub.enabled=true." -}}
 {{- end -}}
+{{- if and (.haptic.context.spoaHub).allowCatalogs (contains "corazawaf/coraza-spoa" (toString ($values.agent).image)) -}}
+  {{- fail "Coraza SPOA loads no catalogs, so their policies would get its default rules or fail. Remove extraContext.spoaHub.allowCatalogs." -}}
+{{- end -}}
 {{- if $values.validator -}}
   {{- $validator := dict "name" "spoa-hub" "socketPath" "/var/run/haptic-validators/spoa-hub.sock" -}}
   {{- range $name, $_ := .haptic.context.spoaHub.files -}}

@@ -1,6 +1,8 @@
 // runner: tier ci
 import assert from "node:assert/strict";
+import { basename, dirname } from "node:path";
 import { test as base } from "uvu";
+import { recipeValues } from "../../libraries/spoa/recipe.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { renderChart } from "./render.ts";
@@ -44,6 +46,20 @@ test("an agent with files reads them, outlives the drain and has them validated"
       dataFiles: ["general/spoa-hub-rules.conf"],
     },
   ]);
+});
+
+test("the Coraza recipe gives the agent its configuration and a writable /tmp, and excludes catalogs", async () => {
+  const { pod, get } = await renderChart(recipeValues);
+  const { initContainers, volumes } = pod("haproxy");
+  const { volumeMounts, command } = initContainers.find(({ name }) => name === "spoa-hub");
+  const volumeAt = (path) =>
+    volumes.find(({ name }) => name === volumeMounts.find((each) => each.mountPath === path).name);
+  const file = command[command.indexOf("-config") + 1];
+  assert.ok(get("ConfigMap", volumeAt(dirname(file)).configMap.name).data[basename(file)]);
+  assert.ok(volumeAt("/tmp").emptyDir);
+  const withCatalogs = structuredClone(recipeValues);
+  withCatalogs.controller.config.templatingSettings.extraContext.spoaHub.allowCatalogs = true;
+  await assert.rejects(renderChart(withCatalogs), /loads no catalogs/);
 });
 
 test("sidecars that would do nothing are rejected", async () => {

@@ -17,6 +17,7 @@ export const PARTS = [
   "aioquic",
   "xds-protos",
   "spop",
+  "coraza",
   "valkey",
   "varnish",
   "nginx",

@@ -4,6 +4,7 @@
  */
 import { installableVersions, locateHaproxy } from "../../../src/haproxy/index.ts";
 import { provideAioquic } from "../../parts/aioquic.ts";
+import { provideCoraza } from "../../parts/coraza.ts";
 import { provideNginx } from "../../parts/nginx.ts";
 import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
 import { provideNode } from "../../parts/real-node.ts";
@@ -37,6 +38,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     node: () => provideNode(),
     valkey: () => providePrograms(["valkey-server", "valkey-cli"], { compile: false }),
     spop: () => provideSpop(console.log),
+    coraza: () => provideCoraza(console.log),
     varnish: () => provideVarnish(console.log),
     nginx: () => provideNginx(console.log),
     aioquic: () => provideAioquic(console.log),
