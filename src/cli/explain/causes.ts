@@ -36,6 +36,10 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
     "If that is not intended, correct what the Events below report.",
   ],
   auth_service_unavailable: ["The auth service has no ready endpoint.", "Check its Service and its pods."],
+  auth_body_size: [
+    "The body is larger than the route may send to its auth service.",
+    "Send a smaller body, or raise forwardBody.maxSize or auth-forward-body.",
+  ],
   nginx_return: [
     "An NGINX snippet answers, or its location has no proxy_pass.",
     "If that is not intended, change the snippet that the steps below name.",
@@ -120,7 +124,7 @@ export function findCause(
 }
 
 const CONDITIONS: readonly (readonly [RegExp, string])[] = [
-  [/^(external|strict)_auth$/, "The auth service was not asked. The result holds if it allows the request."],
+  [/^(external|strict|body|grpc)_auth$/, "The auth service was not asked. The result holds if it allows the request."],
   [/_limit$/, "The result holds while the client is within the route's limits."],
   [/^shared_rate_limit$/, "The store of the shared limit was not asked. The result holds while it is available."],
   [/^cache$/, "The shared cache was not asked. It may answer in place of the pod."],

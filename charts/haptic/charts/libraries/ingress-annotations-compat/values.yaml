@@ -70,7 +70,7 @@ templateSnippets:
             return trimSuffix(text, "/"), true
           case "regex":
             return ToPCRE(text), IsRegex(text)
-          case "template", "location", "url":
+          case "template", "location", "url", "auth-url":
             return text, IsTemplate(text)
           case "header":
             return text, IsModifiableHeader(text)

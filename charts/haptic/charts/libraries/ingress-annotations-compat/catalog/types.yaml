@@ -61,6 +61,9 @@ templatingSettings:
       template: {pattern: ".+", expected: text with supported variables}
       location: {pattern: '(/|(https?|\$scheme)://)[!-~]*', expected: a URL or path with supported variables}
       url: {pattern: '(https?|svc|service|\$scheme)://[!-~]+', expected: an http or https URL with supported variables}
+      auth-url:
+        pattern: '(https?|svc|service|\$scheme)://[!-~]+|grpcs?://[-.\w]+(:[-\w]+)?/?'
+        expected: an http or https URL with supported variables, or a grpc or grpcs URL without a path
       reference: {pattern: '(secret://)?([a-z\d][-a-z\d]*/)?[a-z\d][-a-z\d.]*', expected: a name or namespace/name}
       service:
         pattern: '[a-z\d][-a-z\d]*(:[-a-z\d]+)?'
