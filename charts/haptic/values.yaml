@@ -346,10 +346,17 @@ rateLimit:
     externalStore:
       # One URL, redis://[USER@]HOST[:PORT][/DB] or rediss:// for TLS. It replaces the managed store.
       urls: []
+      ca:
+        # Secret with the CAs to trust for rediss:// instead of the public ones.
+        secretName: ""
+        # A ConfigMap instead of the Secret.
+        configMapName: ""
+        # The key that holds the PEM certificates.
+        key: ca.crt
     managedStore:
       # Runs Valkey with Sentinel, unless there is an external store.
       enabled: true
-      # An image with Valkey, a shell and getent.
+      # An image with Valkey, a shell, coreutils, sed and grep.
       image: valkey/valkey:9.1.5
       # At least 3. Applies at creation; use `kubectl scale` afterwards.
       replicas: 3
@@ -364,6 +371,10 @@ rateLimit:
         port: 26379
         # The Sentinels that must agree that the primary is down.
         quorum: 2
+        # Resources of the Sentinel container.
+        resources:
+          requests: {cpu: 10m, memory: 16Mi}
+          limits: {memory: 64Mi}
       # Resources of the Valkey container.
       resources:
         requests: {cpu: 50m, memory: 128Mi}

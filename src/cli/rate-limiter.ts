@@ -44,19 +44,22 @@ export const command = defineCommand({
       help: "Socket on which HAProxy connects with SPOP",
     },
     store: { value: "url", help: "Valkey or Redis server: redis://[USER@]HOST[:PORT][/DB], or rediss:// for TLS" },
+    "store-ca-file": { value: "file", help: "PEM file with the CAs of a rediss:// store (default: the public CAs)" },
     sentinel: { value: "host:port", multiple: true, help: `Sentinel that monitors the primary "${PRIMARY_NAME}"` },
     timeout: { value: "duration", default: "50ms", parse: milliseconds, help: "Time to wait for the store" },
   },
   epilog: `Give either --store or --sentinel. ${PASSWORD_VARIABLE} holds the password of the store and its Sentinels.`,
-  async run({ socket, store, sentinel, timeout }) {
+  async run({ socket, store, "store-ca-file": caFile, sentinel, timeout }) {
     if ((store === undefined) === (sentinel.length === 0)) throw new UsageError("give either --store or --sentinel");
     const password = process.env[PASSWORD_VARIABLE];
-    const connection = {
+    const connection: StoreOptions["connection"] = {
       ...(store === undefined ? { name: PRIMARY_NAME, sentinels: sentinel.map(parseSentinel) } : parseStore(store)),
       ...(password && { password, sentinelPassword: password }),
     };
+    if (caFile !== undefined && connection.tls === undefined)
+      throw new UsageError("--store-ca-file needs a store with TLS", "give --store a rediss:// URL");
     const log = pino({ level: process.env["LOG_LEVEL"]?.toLowerCase() ?? "info" });
-    const limiter = await runRateLimiter(socket, { connection, timeoutMs: timeout, log });
+    const limiter = await runRateLimiter(socket, { connection, caFile, timeoutMs: timeout, log });
     await stopSignal();
     limiter.close();
     return 0;

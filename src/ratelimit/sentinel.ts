@@ -8,6 +8,9 @@ export interface Address {
   readonly port: number;
 }
 
+/** Resolves names to IPv4 and IPv6 addresses. The Valkey client's default is IPv4 alone. */
+export const ANY_FAMILY = 0;
+
 const RESUBSCRIBE_MS = 1_000;
 
 /**
@@ -22,6 +25,7 @@ export function watchFailovers(
     const subscriber = new Redis({
       ...sentinel,
       ...(sentinelPassword && { password: sentinelPassword }),
+      family: ANY_FAMILY,
       enableReadyCheck: false,
       autoResubscribe: false,
       keepAlive: 10_000,

@@ -2,6 +2,7 @@
  * The shared rate-limit budgets in Valkey. The `rateLimitStore` state machine decides when to reconnect, so the Valkey
  * client's own retries are off.
  */
+import { readFile } from "node:fs/promises";
 import { Redis, type RedisOptions } from "iovalkey";
 import type { Logger } from "pino";
 import { delay, firstValueFrom, mergeMap, race, throwError, timer } from "rxjs";
@@ -9,13 +10,15 @@ import { createActor, fromPromise } from "xstate";
 import { exponentialBackoff } from "../common/backoff.ts";
 import { rateLimitStoreMachine } from "../../machines/ratelimit/rateLimitStore.ts";
 import type { Limit, TakeTokens } from "./buckets.ts";
-import { type Address, isConnectedTo, watchFailovers } from "./sentinel.ts";
+import { type Address, ANY_FAMILY, isConnectedTo, watchFailovers } from "./sentinel.ts";
 
 export interface StoreOptions {
   readonly connection: Pick<
     RedisOptions,
     "host" | "port" | "db" | "tls" | "username" | "password" | "sentinels" | "sentinelPassword" | "name"
   >;
+  /** The CAs to trust instead of the public ones. It is read for each connection, so it can be replaced. */
+  readonly caFile?: string | undefined;
   readonly timeoutMs: number;
   readonly log: Logger;
 }
@@ -46,7 +49,8 @@ function withTimeout<T>(response: Promise<T>, timeoutMs: number): Promise<T> {
   return firstValueFrom(race(response, expiry));
 }
 
-export function openStore({ connection, timeoutMs, log }: StoreOptions): { take: TakeTokens; close(): void } {
+export function openStore(options: StoreOptions): { take: TakeTokens; close(): void } {
+  const { connection, caFile, timeoutMs, log } = options;
   let client: Client | undefined;
   let lastError: string | undefined;
   let reported: string | undefined;
@@ -64,10 +68,15 @@ export function openStore({ connection, timeoutMs, log }: StoreOptions): { take:
     throw error;
   };
 
-  async function connect(): Promise<void> {
+  async function connect(signal: AbortSignal): Promise<void> {
     lastError = undefined;
+    const { db = 0, ...server } = connection;
+    const ca = caFile === undefined ? undefined : await readFile(caFile);
+    signal.throwIfAborted();
     client = new Redis({
-      ...connection,
+      ...server,
+      ...(ca && { tls: { ...server.tls, ca, allowPartialTrustChain: true } }),
+      family: ANY_FAMILY,
       lazyConnect: true,
       enableOfflineQueue: false,
       retryStrategy: () => null,
@@ -78,13 +87,15 @@ export function openStore({ connection, timeoutMs, log }: StoreOptions): { take:
       scripts: { take: { lua: TAKE_SCRIPT, numberOfKeys: 1 } },
     }) as Client;
     client.on("error", recordError).on("end", () => actor.send({ type: "CONNECTION.CLOSED" }));
-    await client.connect().catch(recordAndThrow);
+    await client.connect();
+    // The client's own `db` option would continue on database 0 if this fails.
+    if (db !== 0) await client.select(db);
   }
 
   const actor = createActor(
     rateLimitStoreMachine.provide({
       actors: {
-        connect: fromPromise(connect),
+        connect: fromPromise(({ signal }) => connect(signal).catch(recordAndThrow)),
         probe: fromPromise(async () => {
           await client!.take("haptic:probe", 1, 1_000, 1).catch(recordAndThrow);
         }),

@@ -1,13 +1,24 @@
-# Starts Valkey ($1 is "server") or Sentinel. Nothing is stored, so each start asks the Sentinels for the primary.
-# If none answers, the first of PEERS is the primary.
+# Starts Valkey ($1 is "server") or Sentinel. PEERS are the first three pods, which scaling never removes.
 set -eu
 export REDISCLI_AUTH="$PASSWORD"
-primary=${PEERS%% *}
-for peer in $PEERS; do
-  found=$(timeout 2 valkey-cli -e -h "$peer" -p "$SENTINEL_PORT" sentinel get-master-addr-by-name haptic 2>/dev/null) || continue
-  primary=$(echo "$found" | head -n 1)
-  break
+self=${BIND:-127.0.0.1}
+ask() (
+  host=$1
+  shift
+  timeout 2 valkey-cli -e -h "$host" -p "$SENTINEL_PORT" sentinel "$@" haptic 2>/dev/null
+)
+id_of() { echo "$1" | sha1sum | cut -c 1-40; }
+
+# Nothing is stored, so take the primary from the Sentinel that knows the latest failover. If none answers, assume the
+# first pod: the Sentinels replace it if it is absent.
+primary=${PEERS%% *} epoch=-1
+for peer in $self $PEERS; do
+  # The epoch is read first, so that it is never newer than the address.
+  known=$(ask "$peer" master | sed -n '/^config-epoch$/{n;p;}')
+  [ "${known:--1}" -gt "$epoch" ] && found=$(ask "$peer" get-master-addr-by-name) || continue
+  primary=$(echo "$found" | head -n 1) epoch=$known
 done
+echo "Starting with $primary as the primary"
 
 quoted=\"$(printf %s "$PASSWORD" | sed 's/[\\"]/\\&/g')\"
 umask 077
@@ -26,18 +37,63 @@ END
   exec valkey-server server.conf ${BIND:+--bind "$BIND"}
 fi
 
-# Sentinel exits if it cannot resolve the primary.
-until getent ahosts "$primary" >/dev/null; do sleep 1; done
+# Elections continue from the clock, so that they outrank any that this Sentinel has missed.
+advance_epoch() { echo "sentinel current-epoch $(date +%s)"; }
+
 # With a stable id, the others do not count a restarted Sentinel twice.
 cat >>sentinel.conf <<END
 port $SENTINEL_PORT
-sentinel myid $(echo "$HOST" | sha1sum | cut -c 1-40)
+sentinel myid $(id_of "$HOST")
 sentinel resolve-hostnames yes
 sentinel announce-hostnames yes
 sentinel announce-ip $HOST
 sentinel monitor haptic $primary $PORT $QUORUM
-sentinel auth-pass haptic $quoted
 sentinel down-after-milliseconds haptic 3000
 sentinel failover-timeout haptic 10000
 END
-exec valkey-server sentinel.conf --sentinel ${BIND:+--bind "$BIND"}
+{
+  if [ "$epoch" -ge 0 ]; then echo "sentinel config-epoch haptic $epoch"; else advance_epoch; fi
+  # Sentinel would discover the other pods only through a running primary.
+  for peer in $PEERS; do
+    [ "$peer" = "$primary" ] || echo "sentinel known-replica haptic $peer $PORT"
+    [ "$peer" = "$HOST" ] || echo "sentinel known-sentinel haptic $peer $SENTINEL_PORT $(id_of "$peer")"
+  done
+} >>sentinel.conf
+
+# Lists the hosts of the "sentinels" or "replicas" that have been down for over $2 ms.
+down() {
+  ask "$self" "$1" | while read -r key && read -r value; do
+    [ "$key" != ip ] || host=$value
+    [ "$key" != s-down-time ] || [ "$value" -le "$2" ] || echo "$host"
+  done
+}
+
+# Lists the pods that scaling has removed. They must be forgotten, or they count against the majority for a failover.
+# A Sentinel that misses two of PEERS may be cut off itself, and forgets nothing.
+removed() {
+  peers=$(printf '%s\n' $PEERS)
+  [ "$(down sentinels 0 | grep -cxF "$peers")" -lt 2 ] || return 1
+  { down sentinels 5000; down replicas 5000; } | sort -u | grep -vxF "$peers"
+}
+
+# Sentinel restarts without them. SENTINEL RESET would also forget the replicas, for good if the primary is down.
+pid=
+trap '[ -z "$pid" ] || { kill "$pid"; wait "$pid"; }; exit 0' TERM INT
+while :; do
+  # Sentinel rewrites this line without its quotes.
+  sed -i '/^sentinel auth-pass /d' sentinel.conf
+  printf 'sentinel auth-pass haptic %s\n' "$quoted" >>sentinel.conf
+  valkey-server sentinel.conf --sentinel ${BIND:+--bind "$BIND"} &
+  pid=$! gone=
+  while [ -z "$gone" ]; do
+    sleep 3 &
+    wait $!
+    kill -0 "$pid" 2>/dev/null || exit 1
+    gone=$(removed) || :
+  done
+  echo Forgetting $gone
+  kill "$pid"
+  wait "$pid" || :
+  for host in $gone; do sed -i "/^sentinel known-[a-z]* haptic $host /d" sentinel.conf; done
+  advance_epoch >>sentinel.conf
+done

@@ -43,6 +43,29 @@ test("the controller applies the store and keeps its replicas, unless the chart 
   assert.deepEqual(bare.get("StatefulSet"), storeOf(release.get("HAProxyTemplateConfig")));
 });
 
+test("the sidecar mounts the store's CA from a Secret or a ConfigMap, and only for TLS", async () => {
+  const urls = ["rediss://store"];
+  const items = [{ key: "roots.pem", path: "ca.crt" }];
+  for (const [ca, source] of [
+    [{ secretName: "roots" }, { secret: { secretName: "roots", items } }],
+    [{ configMapName: "roots" }, { configMap: { name: "roots", items } }],
+  ]) {
+    const release = await render({ externalStore: { urls, ca: { ...ca, key: "roots.pem" } } });
+    const { args, volumeMounts } = sidecar(release);
+    const { name, mountPath } = volumeMounts.at(-1);
+    assert.ok(args.includes(`--store-ca-file=${mountPath}/ca.crt`));
+    assert.partialDeepStrictEqual(release.pod("haproxy").volumes, [{ name, ...source }]);
+  }
+  await assert.rejects(render({ externalStore: { ca: { secretName: "roots" } } }), /needs a store with TLS/);
+});
+
+test("Sentinel has resources of its own", async () => {
+  const release = await render({ managedStore: { sentinel: { resources: { limits: { memory: "100Mi" } } } } });
+  const { containers } = storeOf(release.get("HAProxyTemplateConfig")).spec.template.spec;
+  const limits = containers.map(({ name, resources }) => `${name} ${resources.limits.memory}`);
+  assert.deepEqual(limits, ["sentinel 100Mi", "server 256Mi"]);
+});
+
 test("a password in the URL is rejected", async () => {
   await assert.rejects(render({ externalStore: { urls: ["redis://:secret@store"] } }), /Put a password in/);
 });

@@ -164,6 +164,9 @@ spec:
           emptyDir: {}
         - name: agent-tmp
           emptyDir: {}
+        {{- with include "haptic.storeCAVolume" . }}
+        - {{ . }}
+        {{- end }}
         {{- with $values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

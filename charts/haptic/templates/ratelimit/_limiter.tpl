@@ -12,6 +12,12 @@
 {{- else if ge (int $store.sentinel.quorum) (int $store.replicas) -}}
   {{- fail "rateLimit.shared.managedStore.sentinel.quorum must be below replicas, or the loss of a pod causes no failover." -}}
 {{- end -}}
+{{- $ca := $values.externalStore.ca -}}
+{{- if and $ca.secretName $ca.configMapName -}}
+  {{- fail "rateLimit.shared.externalStore.ca has two sources. Set secretName or configMapName." -}}
+{{- else if and (or $ca.secretName $ca.configMapName) (not (regexMatch "^(redis|valkey)s:" (join "" $values.externalStore.urls))) -}}
+  {{- fail "rateLimit.shared.externalStore.ca needs a store with TLS. Put a rediss:// URL in externalStore.urls." -}}
+{{- end -}}
 {{- toYaml $values -}}
 {{- end -}}
 
@@ -26,11 +32,22 @@
 {{- range until 3 }}{{ if . }} {{ end }}{{ $name }}-{{ . }}.{{ $name }}.{{ $.Release.Namespace }}.svc{{ end -}}
 {{- end -}}
 
+{{/* The volume with the external store's CA, if there is one. */}}
+{{- define "haptic.storeCAVolume" -}}
+{{- if ((.Values.rateLimit).shared).enabled -}}
+{{- $ca := (include "haptic.rateLimitValues" . | fromYaml).externalStore.ca -}}
+{{- $items := list (dict "key" $ca.key "path" "ca.crt") | toJson -}}
+{{- with $ca.secretName }}{name: store-ca, secret: {secretName: {{ quote . }}, items: {{ $items }}}}{{ end -}}
+{{- with $ca.configMapName }}{name: store-ca, configMap: {name: {{ quote . }}, items: {{ $items }}}}{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* A native sidecar, so that it outlives HAProxy. It has no probe: a store outage must not take pods out of service. */}}
 {{- define "haptic.rateLimiter" -}}
 {{- if ((.Values.rateLimit).shared).enabled -}}
 {{- $values := include "haptic.rateLimitValues" . | fromYaml -}}
 {{- $secret := $values.existingSecret -}}
+{{- $hasCA := include "haptic.storeCAVolume" . -}}
 - name: rate-limiter
   restartPolicy: Always
   image: {{ include "haptic.image" . }}
@@ -38,6 +55,9 @@
   args:
     - rate-limiter
     - --timeout={{ int $values.timeoutMs }}ms
+    {{- if $hasCA }}
+    - --store-ca-file=/etc/haptic/store-ca/ca.crt
+    {{- end }}
     {{- range $values.externalStore.urls }}
     - {{ print "--store=" . | quote }}
     {{- else }}
@@ -55,5 +75,8 @@
   securityContext: {{ toJson .Values.haproxy.securityContext }}
   volumeMounts:
     - {name: tree, mountPath: /etc/haproxy}
+    {{- if $hasCA }}
+    - {name: store-ca, mountPath: /etc/haptic/store-ca, readOnly: true}
+    {{- end }}
 {{- end -}}
 {{- end -}}

@@ -63,11 +63,7 @@ spec:
           readinessProbe:
             tcpSocket: {port: {{ $role }}}
             periodSeconds: 5
-          {{- if eq $role "server" }}
-          resources: {{ toJson $store.resources }}
-          {{- else }}
-          resources: {requests: {cpu: 10m, memory: 16Mi}, limits: {memory: 64Mi}}
-          {{- end }}
+          resources: {{ eq $role "server" | ternary $store.resources $store.sentinel.resources | toJson }}
           securityContext: {{ toJson $.Values.controller.securityContext }}
           volumeMounts:
             - {name: data, mountPath: /data}
