@@ -15,6 +15,7 @@ import type {
   ListOptions,
   OpenApiResult,
   PatchOptions,
+  PodPort,
   ResourceTarget,
   ServedResource,
   WatchOptions,
@@ -166,6 +167,14 @@ class Client implements KubeClient {
 
   openApi(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiResult>> {
     return this.#openApi.read(apiVersions, signal);
+  }
+
+  async podMetrics({ namespace, name, port }: PodPort, signal: AbortSignal): Promise<string> {
+    this.#count("get");
+    const target = { apiVersion: "v1", resource: "pods", namespace };
+    const path = `${resourcePath(target, `${name}:${port}`, "proxy")}/metrics`;
+    const what = `get ${objectName(target, name, "proxy")}`;
+    return (await this.#transport.stream({ method: "GET", path, accept: "*/*", signal, what })).text();
   }
 
   close(): Promise<void> {

@@ -50,6 +50,12 @@ export interface PatchOptions {
   readonly signal?: AbortSignal;
 }
 
+export interface PodPort {
+  readonly namespace: string;
+  readonly name: string;
+  readonly port: number;
+}
+
 export interface ServedResource {
   readonly group: string;
   readonly version: string;
@@ -92,6 +98,8 @@ export interface KubeClient {
    * identity. Rejects only if aborted.
    */
   openApi(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiResult>>;
+  /** The text of `/metrics` on a pod's port, through the API server's proxy. Only the signal limits the time. */
+  podMetrics(pod: PodPort, signal: AbortSignal): Promise<string>;
   /** Counts of requests by verb and of writes, for `/debug/vars`. */
   readonly counters: {
     readonly requests: Readonly<Record<string, number>>;

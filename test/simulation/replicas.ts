@@ -79,6 +79,7 @@ class ReplicaApi implements KubeClient {
   readonly get: KubeClient["get"] = (target, name) => this.#ask(() => this.#api.get(target, name));
   readonly list: KubeClient["list"] = (target) => this.#ask(() => this.#api.list(target));
   readonly discover: KubeClient["discover"] = () => this.#ask(() => this.#api.discover());
+  readonly podMetrics: KubeClient["podMetrics"] = () => this.#api.podMetrics();
   readonly openApi = (): Promise<ReadonlyMap<string, never>> => Promise.resolve(new Map<string, never>());
 
   create(target: ResourceTarget, object: KubeObject): Promise<KubeObject> {

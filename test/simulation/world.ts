@@ -196,6 +196,10 @@ export class FakeApi implements KubeClient {
     return Promise.resolve([]);
   }
 
+  podMetrics(): Promise<string> {
+    return Promise.reject(new Error("a simulation has no pod proxy"));
+  }
+
   openApi(apiVersions: readonly string[]): Promise<ReadonlyMap<string, OpenApiResult>> {
     return Promise.resolve(
       new Map(apiVersions.map((apiVersion) => [apiVersion, { missing: "a simulation has none" }])),

@@ -102,3 +102,31 @@
   annotations:
     summary: A pod uses more than 80% of maxconn.
     description: Add replicas, or raise the memory limit or haproxy.maxconn.
+# One brief failure, such as a failover, stays in the rate for 5m. Only a lasting or repeated one outlasts `for`.
+- alert: HAProxyRateLimitsPerPod
+  expr: sum(rate(haptic_degraded_requests_total{RELEASE,feature="rate-limit",mode="open"}[5m])) > 0
+  for: 6m
+  labels: {severity: warning}
+  annotations:
+    summary: Shared rate limits count in each pod, so clients get a multiple of the limit.
+    description: Check the Valkey pods, and read the log of the rate-limiter container.
+- alert: HAProxyCacheBypassed
+  expr: sum(rate(haptic_degraded_requests_total{RELEASE,feature="cache",mode="open"}[5m])) > 0
+  for: 6m
+  labels: {severity: warning}
+  annotations:
+    summary: Requests bypass the shared cache, so applications get more load.
+    description: Check the Varnish pods.
+- alert: HAProxyWAFFailingOpen
+  expr: sum(rate(haptic_degraded_requests_total{RELEASE,feature="waf",mode="open"}[5m])) > 0
+  labels: {severity: warning}
+  annotations:
+    summary: Requests passed without a verdict of the WAF.
+    description: Check the SPOP agent and spoaHub.timeout.
+- alert: HAProxyFailingClosed
+  expr: sum by (feature) (rate(haptic_degraded_requests_total{RELEASE,mode="closed"}[5m])) > 0
+  for: 6m
+  labels: {severity: critical}
+  annotations:
+    summary: Requests get 503 because the rate limit store or the WAF is unavailable.
+    description: Run haptic doctor. The label feature names the service.

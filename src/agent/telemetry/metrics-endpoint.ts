@@ -4,6 +4,7 @@ import { exportCertificateExpiry } from "../../common/certificate-metric.ts";
 import { startMetricsServer } from "../../common/metrics-server.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { parseListen } from "../http/listen-address.ts";
+import { readDegraded } from "./degraded.ts";
 import { AgentMetrics } from "./metrics.ts";
 import { readOldWorkers, type ReloadLimiter } from "../reload/rate-limit.ts";
 
@@ -38,6 +39,7 @@ export async function exposeMetrics(options: MetricsEndpointOptions): Promise<Me
     }),
     reloadIntervalMs: () => pacer.intervalMs,
     oldWorkers: () => readOldWorkers(store.options.masterSocket, store.session?.info.pid).catch(() => undefined),
+    degraded: async () => (store.session === undefined ? [] : readDegraded(store.session).catch(() => [])),
   });
   metrics.addProcess();
   if (options.tlsDir !== undefined) exportCertificateExpiry(metrics.registry, options.tlsDir);

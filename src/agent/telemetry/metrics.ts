@@ -2,6 +2,7 @@
  * The agent's Prometheus metrics: event counters, and gauges read at scrape time. Imported only if metrics are enabled.
  */
 import { Counter, Gauge, Registry } from "prom-client";
+import type { DegradedCount } from "./degraded.ts";
 import type { AgentNote } from "./events.ts";
 import type { OldWorkers } from "../reload/rate-limit.ts";
 import type { AgentResponse } from "../apply/context.ts";
@@ -19,6 +20,8 @@ export interface AgentMetricSources {
   readonly reloadIntervalMs: () => number;
   /** Queries HAProxy's master; undefined if it does not respond. */
   readonly oldWorkers: () => Promise<OldWorkers | undefined>;
+  /** Queries the worker; empty if it does not respond. */
+  readonly degraded?: () => Promise<readonly DegradedCount[]>;
 }
 
 /** The `stage` label for a response that rejects an update from the controller; undefined if the update succeeded. */
@@ -114,6 +117,29 @@ export class AgentMetrics {
       "haptic_agent_old_workers_memory_bytes",
       "Memory of old workers, if their processes are visible",
       ({ bytes }) => bytes,
+    );
+    const labelNames = ["feature", "mode"] as const;
+    this.registry.registerMetric(
+      new Counter({
+        name: "haptic_degraded_requests_total",
+        help: "Requests handled without the service that a feature depends on",
+        labelNames,
+        registers: [],
+        async collect() {
+          const counts = (await sources.degraded?.()) ?? [];
+          this.reset();
+          for (const { feature, mode, count } of counts) this.inc({ feature, mode }, count);
+        },
+      }),
+    );
+    gauge(
+      "haptic_degraded_last_timestamp_seconds",
+      "Unix time of the last degraded request",
+      async (to) => {
+        for (const { feature, mode, lastSeconds } of (await sources.degraded?.()) ?? [])
+          if (lastSeconds > 0) to.set({ feature, mode }, lastSeconds);
+      },
+      labelNames,
     );
   }
 

@@ -114,12 +114,12 @@ export class Release {
     return deployment;
   });
 
-  readonly controllerPods = once(async () => this.#pods((await this.controller()).spec.selector.matchLabels));
+  readonly controllerPods = once(async () => this.pods((await this.controller()).spec.selector.matchLabels));
 
-  readonly haproxyPods = once(async () => this.#pods((await this.resolved()).assembled.spec.podSelector?.matchLabels));
+  readonly haproxyPods = once(async () => this.pods((await this.resolved()).assembled.spec.podSelector?.matchLabels));
 
   /** Lists pods, except those that are terminating or have finished, such as evicted ones. */
-  async #pods(labels: Readonly<Record<string, string>> | undefined): Promise<Pod[]> {
+  async pods(labels: Readonly<Record<string, string>> | undefined): Promise<Pod[]> {
     return (await this.list<Pod>(this.target("v1", "pods"), labels)).filter(
       ({ metadata, status }) =>
         metadata["deletionTimestamp"] === undefined && status?.phase !== "Failed" && status?.phase !== "Succeeded",

@@ -4,9 +4,11 @@ import { checkCertificates } from "./checks/certificates.ts";
 import { checkClasses } from "./checks/classes.ts";
 import { checkConfig, checkQuarantine } from "./checks/config.ts";
 import { checkCrds } from "./checks/crds.ts";
+import { checkDegraded } from "./checks/degraded.ts";
 import { checkFleet } from "./checks/fleet.ts";
 import { checkController, checkLeader, checkVersions } from "./checks/pods.ts";
 import { checkRbac } from "./checks/rbac.ts";
+import { checkCache, checkStore } from "./checks/shared-services.ts";
 import { checkWebhook } from "./checks/webhook.ts";
 import type { Finding } from "./finding.ts";
 import type { Release } from "./release.ts";
@@ -23,6 +25,9 @@ const CHECKS: Readonly<Record<string, (release: Release) => AsyncIterable<Findin
   versions: checkVersions,
   classes: checkClasses,
   quarantine: checkQuarantine,
+  store: checkStore,
+  cache: checkCache,
+  degraded: checkDegraded,
 };
 
 /** Text output shows this many findings of one code. */

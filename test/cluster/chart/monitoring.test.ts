@@ -32,6 +32,9 @@ const HEALTHY = {
   "haproxy-a haproxy_frontend_limit_sessions": 100,
 };
 const RISING = "0+1x30";
+const degraded = (feature, mode, values = RISING) => ({
+  [`haproxy-a haptic_degraded_requests_total ,feature="${feature}",mode="${mode}"`]: values,
+});
 const FAULTS = {
   HAProxyControllerNoLeader: { "controller-a haptic_leader_election_is_leader": 0 },
   HAProxyControllerMultipleLeaders: { "controller-b haptic_leader_election_is_leader": 1 },
@@ -48,14 +51,18 @@ const FAULTS = {
   HAProxyAgentReloadsDelayed: { "haproxy-a haptic_agent_reload_pending": 1 },
   HAProxyAgentCertificateExpiring: { "haproxy-a haptic_transport_certificate_expiry_timestamp_seconds": 86_400 },
   HAProxyConnectionsNearLimit: { "haproxy-a haproxy_frontend_current_sessions": 90 },
+  HAProxyRateLimitsPerPod: degraded("rate-limit", "open"),
+  HAProxyCacheBypassed: degraded("cache", "open"),
+  HAProxyWAFFailingOpen: degraded("waf", "open", "0x22 1x8"),
+  HAProxyFailingClosed: degraded("waf", "closed"),
 };
 
 const seriesOf = (release, values) =>
   Object.entries(values).map(([key, value]) => {
-    const [pod, metric] = key.split(" ");
+    const [pod, metric, labels = ""] = key.split(" ");
     return {
-      series: `${metric}{namespace="edge",pod="${release}-${pod}"}`,
-      values: value === RISING ? value : `${value}+0x30`,
+      series: `${metric}{namespace="edge",pod="${release}-${pod}"${labels}}`,
+      values: typeof value === "string" ? value : `${value}+0x30`,
     };
   });
 
@@ -96,6 +103,14 @@ test("a healthy release fires nothing, and each fault fires exactly its alert", 
     Object.keys(FAULTS),
   );
   promtool(groups, [scenario({}, []), ...Object.entries(FAULTS).map(([name, fault]) => scenario(fault, [name]))]);
+});
+
+test("a failover of the rate limit store fires nothing", () => {
+  const failovers = [17, 18, 19, 20, 21].map((minute) => degraded("rate-limit", "open", `0x${minute} 500x10`));
+  promtool(
+    get("PrometheusRule").spec.groups,
+    failovers.map((fault) => scenario(fault, [])),
+  );
 });
 
 test("dashboard queries are valid PromQL, and they and the alerts use documented metrics", () => {

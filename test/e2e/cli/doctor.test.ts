@@ -119,7 +119,7 @@ test.after(async () => {
 test("a healthy release has no findings", async () => {
   assert.deepEqual(await doctor("--strict"), {
     code: 0,
-    out: "No problems found in namespace edge (11 checks).\n",
+    out: "No problems found in namespace edge (14 checks).\n",
     err: "",
   });
 });
@@ -157,7 +157,7 @@ test("missing permissions, a wrong namespace and a wrong context are never repor
     "json",
   );
   const { healthy, complete, incomplete } = JSON.parse(denied.out);
-  assert.deepEqual([denied.code, healthy, complete, incomplete.length], [1, false, false, 11]);
+  assert.deepEqual([denied.code, healthy, complete, incomplete.length], [1, false, false, 14]);
   const elsewhere = await doctor("-n", "default");
   assert.equal(elsewhere.code, 1);
   assert.match(elsewhere.out, /^error ConfigMissing: Namespace default\n.*\n {2}fix: .*kubectl get htplcfg -A/);

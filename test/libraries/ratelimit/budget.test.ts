@@ -23,6 +23,11 @@ for (const version of haproxyVersions) {
     assert.is(JSON.parse(await fleet.proxies[0].logLine("small.test")).rate_limit_degraded, "true");
   });
 
+  test("every request that a pod counts alone is counted as degraded", async () => {
+    await fleet.count("exact", 40, { parallel: 8 });
+    assert.equal(await fleet.degraded(), { open: 48, closed: 0 });
+  });
+
   test("limits become shared once the sidecars and the store run", async () => {
     for (const pod of [0, 1]) fleet.startLimiter(pod);
     store = fleet.startValkey("server");
@@ -50,8 +55,11 @@ for (const version of haproxyVersions) {
     await until("a request passes", async () => (await send()).web);
   });
 
-  test("a limit without an algorithm stays in each pod", async () => {
+  test("a limit without an algorithm stays in each pod, and neither it nor a shared one counts as degraded", async () => {
+    const before = await fleet.degraded();
     assert.equal(await fleet.count("local", 8), { web: 6, 429: 2 });
+    assert.equal(await fleet.count("small", 8), { web: 3, 429: 5 });
+    assert.equal(await fleet.degraded(), before);
   });
 
   test("each pod counts alone while the store is dead, and sharing resumes", async () => {

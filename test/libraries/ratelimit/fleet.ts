@@ -1,10 +1,12 @@
 /** Two HAProxy pods with their rate limiters, and Valkey processes that start as they do in the chart's pods. */
 import { execFile, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { promisify } from "node:util";
+import { readDegraded } from "../../../src/agent/telemetry/degraded.ts";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { RuntimeSession } from "../../../src/haproxy/index.ts";
 import { kubernetesFolder, programPath } from "../../parts/programs.ts";
 import { until } from "../../support/poll.ts";
 import { startBackend, workload } from "../harness/index.ts";
@@ -23,13 +25,30 @@ const limit = (requests, algorithm, more = {}) => ({
   ...more,
 });
 
-export async function startFleet({ version, failClosed = false, stores = 1, objects = [] }) {
+/** Signals a process and its children, as if they were one container. */
+export function signalAll(child, signal) {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  const children = readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, "utf8").match(/\d+/g) ?? [];
+  child.kill(signal);
+  for (const pid of children) {
+    try {
+      process.kill(Number(pid), signal);
+    } catch {
+      // It has ended meanwhile.
+    }
+  }
+}
+
+/** `names` has the address of each Valkey pod by host name. By default, `stores` pods have only an address. */
+export async function startFleet({ version, failClosed = false, stores = 1, names, objects = [] }) {
   const folder = mkdtempSync(join(tmpdir(), "haptic-limits-"));
   const block = await takeAddresses();
-  const hosts = Array.from({ length: stores }, (_, i) => block.pod(i));
+  const hosts = names ? Object.keys(names) : Array.from({ length: stores }, (_, i) => block.pod(i));
+  const peers = hosts.slice(0, 3);
+  const addressOf = (host) => names?.[host] ?? host;
   const children = [];
   let output = "";
-  const kill = () => children.forEach((child) => child.kill("SIGKILL"));
+  const kill = () => children.forEach((child) => signalAll(child, "SIGKILL"));
   process.on("exit", kill);
   function start(program, args, env) {
     const child = spawn(program, args, { cwd: mkdtempSync(join(folder, "pod-")), env: { ...process.env, ...env } });
@@ -43,15 +62,15 @@ export async function startFleet({ version, failClosed = false, stores = 1, obje
       PATH: kubernetesFolder() + delimiter + process.env.PATH,
       PASSWORD,
       HOST: host,
-      BIND: host,
-      PEERS: hosts.join(" "),
+      BIND: addressOf(host),
+      PEERS: peers.join(" "),
       PORT: "16379",
       SENTINEL_PORT: "26379",
       QUORUM: "2",
       MAX_MEMORY: "96mb",
     });
   const cli = (host, port, command, password = PASSWORD) =>
-    promisify(execFile)(programPath("valkey-cli"), ["-h", host, "-p", String(port), ...command.split(" ")], {
+    promisify(execFile)(programPath("valkey-cli"), ["-h", addressOf(host), "-p", String(port), ...command.split(" ")], {
       env: password ? { REDISCLI_AUTH: password } : {},
     }).then(
       ({ stdout }) => stdout,
@@ -59,12 +78,13 @@ export async function startFleet({ version, failClosed = false, stores = 1, obje
     );
 
   const socket = (pod) => join(folder, `${pod}.sock`);
-  const store = stores > 1 ? hosts.map((host) => `--sentinel=${host}:26379`) : [`--store=redis://${hosts[0]}:16379`];
+  const store =
+    peers.length > 1 ? peers.map((host) => `--sentinel=${host}:26379`) : [`--store=redis://${hosts[0]}:16379`];
   // The timeout is long, so that a busy machine does not look like an outage.
-  const startLimiter = (pod) =>
+  const startLimiter = (pod, flags = store) =>
     start(
       process.execPath,
-      [join(root, "bin/haptic.mjs"), "rate-limiter", `--socket=${socket(pod)}.limiter`, "--timeout=2s", ...store],
+      [join(root, "bin/haptic.mjs"), "rate-limiter", `--socket=${socket(pod)}.limiter`, "--timeout=2s", ...flags],
       { HAPTIC_STORE_PASSWORD: PASSWORD, HAPTIC_EXEC: "1" },
     );
 
@@ -100,10 +120,24 @@ export async function startFleet({ version, failClosed = false, stores = 1, obje
     return counts;
   }
 
+  /** The degraded requests of both pods, as their agents would export them. */
+  async function degraded() {
+    const totals = { open: 0, closed: 0 };
+    for (const pod of [0, 1]) {
+      const session = await RuntimeSession.connect(socket(pod));
+      for (const { mode, count } of await readDegraded(session)) totals[mode] += count;
+      session.close();
+    }
+    return totals;
+  }
+
   return {
+    folder,
+    degraded,
     hosts,
     proxies,
     rendered,
+    start,
     startValkey,
     startLimiter,
     cli,

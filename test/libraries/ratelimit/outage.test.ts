@@ -8,7 +8,7 @@ import { missingPrograms } from "../../parts/programs.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
-import { startFleet } from "./fleet.ts";
+import { signalAll, startFleet } from "./fleet.ts";
 
 const version = "3.4";
 const missing = missingPrograms("valkey-server", "valkey-cli") ?? missingHaproxy(version);
@@ -23,14 +23,17 @@ for (const [failClosed, degraded] of [
 
   test("the fleet starts", async () => {
     fleet = await startFleet({ version, failClosed });
-    parts = { store: [fleet.startValkey("server")], sidecar: [0, 1].map(fleet.startLimiter) };
+    parts = { store: [fleet.startValkey("server")], sidecar: [0, 1].map((pod) => fleet.startLimiter(pod)) };
     await fleet.untilShared();
   });
 
   for (const name of ["store", "sidecar"]) {
     test(`requests are answered while the ${name} hangs, and sharing resumes`, async () => {
       for (const child of parts[name]) child.kill("SIGSTOP");
+      const mode = failClosed ? "closed" : "open";
+      const before = await fleet.degraded();
       assert.equal(await fleet.count("small", 8, { parallel: 8 }), degraded);
+      assert.equal(await fleet.degraded(), { ...before, [mode]: before[mode] + 8 });
       assert.equal(await fleet.count("local", 2), { web: 2 });
       for (const child of parts[name]) child.kill("SIGCONT");
       await fleet.untilShared();
@@ -55,10 +58,9 @@ test("three pods form one primary, two replicas and a quorum", async () => {
   fleet = await startFleet({ version, failClosed: true, stores: 3 });
   pods = fleet.hosts.map((host) => ["server", "sentinel"].map((role) => fleet.startValkey(role, host)));
   for (const pod of [0, 1]) fleet.startLimiter(pod);
-  for (const host of fleet.hosts)
-    await until("the Sentinels know all pods", async () =>
-      (await fleet.cli(host, 26379, "info sentinel")).includes("slaves=2,sentinels=3"),
-    );
+  await until("both replicas follow", async () =>
+    /slave1:.*state=online/.test(await fleet.cli(fleet.hosts[0], 16379, "info replication")),
+  );
   await fleet.untilShared();
 });
 
@@ -79,7 +81,8 @@ test("a used budget survives the loss of the primary's pod", async () => {
   const written = await offset(fleet.hosts[0]);
   for (const host of fleet.hosts) await until("it is replicated", async () => (await offset(host)) >= written);
 
-  await Promise.all(pods[0].map((child) => child.kill("SIGKILL") && once(child, "exit")));
+  for (const child of pods[0]) signalAll(child, "SIGKILL");
+  await Promise.all(pods[0].map((child) => once(child, "exit")));
   assert.equal(await fleet.count("small", 2), { 503: 2 });
   await fleet.untilShared();
   await untilSentinelsAgree(fleet.hosts.slice(1), fleet.hosts[0]);
@@ -98,7 +101,7 @@ test("sidecars follow a planned failover, and a Sentinel that announces it late 
   const former = await primaryOf(others[0]);
   await untilSentinelsAgree(fleet.hosts);
   const [, sentinel] = pods[0];
-  sentinel.kill("SIGSTOP");
+  signalAll(sentinel, "SIGSTOP");
   await until("a failover starts", async () =>
     /OK/.test(await fleet.cli(others[0], 26379, "sentinel failover haptic")),
   );
@@ -109,7 +112,7 @@ test("sidecars follow a planned failover, and a Sentinel that announces it late 
   await fleet.untilShared();
 
   const before = await scriptClients();
-  sentinel.kill("SIGCONT");
+  signalAll(sentinel, "SIGCONT");
   await untilSentinelsAgree([late], former);
   assert.equal(await fleet.count("small", 8), { web: 3, 429: 5 });
   assert.equal(await scriptClients(), before);
