@@ -75,11 +75,13 @@ end
 
 -- Only an access check may set its identity headers.
 local function set_identity(txn, reserved, identity)
-  for _, header in ipairs(identity) do reserved = reserved .. " " .. header[1] end
-  if reserved:find("%S") then R.remove_request_headers(txn, reserved) end
+  local added = {}
   for _, header in ipairs(identity) do
-    if not R.is_framing(header[1]) then R.add_request_header(txn, header[1], header[2]) end
+    reserved = reserved .. " " .. header[1]
+    if not R.is_framing(header[1]) then added[#added + 1] = header end
   end
+  if reserved:find("%S") then R.remove_request_headers(txn, reserved) end
+  if added[1] then R.add_request_headers(txn, added) end
 end
 
 -- Runs the checks since the previous authorize step. Those that pass add headers to context.identity.

@@ -3,10 +3,13 @@
 local R = Routes
 local prepare, request, response = R.prepare, R.request, R.response
 
-function R.is_framing(name)
-  local names = "host connection content-length transfer-encoding keep-alive upgrade te trailer expect"
-  return R.has_word(names, name:lower())
-end
+local FRAMING = {
+  ["host"] = true, ["connection"] = true, ["content-length"] = true, ["transfer-encoding"] = true,
+  ["keep-alive"] = true, ["upgrade"] = true, ["te"] = true, ["trailer"] = true, ["expect"] = true,
+}
+local MAX_CACHED_LENGTH = 1024
+
+function R.is_framing(name) return FRAMING[name:lower()] == true end
 
 local function matches_wildcard(pattern, name)
   local first, rest = pattern:match("^([^*]*)(.*)")
@@ -29,11 +32,16 @@ function R.matches_header(patterns, name)
   return false
 end
 
-function R.add_request_header(txn, name, value)
-  local before = txn.f:req_fhdr_cnt(name)
-  txn.http:req_add_header(name, (value:gsub("[%z\1-\8\10-\31\127]", " ")))
-  if txn.f:req_fhdr_cnt(name) == before then R.fail("request_headers_too_large") end
+-- Each header is a name and a value.
+function R.add_request_headers(txn, headers)
+  local expected = txn.f:req_fhdr_cnt() + #headers
+  for _, header in ipairs(headers) do
+    txn.http:req_add_header(header[1], (header[2]:gsub("[%z\1-\8\10-\31\127]", " ")))
+  end
+  if txn.f:req_fhdr_cnt() ~= expected then R.fail("request_headers_too_large") end
 end
+
+function R.add_request_header(txn, name, value) R.add_request_headers(txn, { { name, value } }) end
 
 function R.set_request_header(txn, name, value)
   -- A native rule sets Host, because it also updates the authority of the URI.
@@ -42,10 +50,22 @@ function R.set_request_header(txn, name, value)
   R.add_request_header(txn, name, value)
 end
 
-function R.remove_request_headers(txn, patterns)
-  for name in pairs(txn.http:req_get_headers()) do
-    if not R.is_framing(name) and R.matches_header(patterns, name) then txn.http:req_del_header(name) end
+local function matching_names(_, patterns, names)
+  local matching = {}
+  for name in names:gmatch("[^,]+") do
+    if not R.is_framing(name) and R.matches_header(patterns, name) then matching[#matching + 1] = name end
   end
+  return matching
+end
+
+-- Most requests have one of a few lists of header names.
+local cached_matching_names = R.memoize(matching_names)
+
+function R.remove_request_headers(txn, patterns)
+  local names = txn.f:req_hdr_names() or R.fail("request_headers_too_large")
+  local key = patterns .. "\n" .. names
+  local find = #key <= MAX_CACHED_LENGTH and cached_matching_names or matching_names
+  for _, name in ipairs(find(key, patterns, names)) do txn.http:req_del_header(name) end
 end
 
 -- Returns whether the header fit.
