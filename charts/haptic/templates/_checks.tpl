@@ -58,6 +58,7 @@
 {{- with .haptic.telemetry -}}
 {{- $_ := merge $ports (dict "haproxy.telemetry.port" .port "haproxy.telemetry.metricsPort" .metricsPort) -}}
 {{- end -}}
+{{- with .haptic.signIn }}{{ $_ := set $ports "signIn.metricsPort" .metricsPort }}{{ end -}}
 {{- include "haptic.checkPorts" $ports -}}
 {{- include "haptic.checkPorts" (dict "controller.healthPort" $controller.healthPort "controller.metricsPort" $controller.metricsPort "controller.webhook.port" (ternary $controller.webhook.port 0 $controller.webhook.enabled)) -}}
 {{- end -}}

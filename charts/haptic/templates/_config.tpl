@@ -8,6 +8,7 @@ Every template starts with this. It computes .haptic once:
   roles      Role rules by namespace, for resources that are not watched everywhere
   webhook    webhook rules; empty if there is no webhook
   telemetry  the values of the telemetry sidecar; empty if it is off
+  signIn     the same for the sign-in sidecar
 */}}
 {{- define "haptic.init" -}}
 {{- if not .haptic -}}
@@ -15,9 +16,11 @@ Every template starts with this. It computes .haptic once:
   {{- include "haptic.fillDefaults" . -}}
   {{- include "haptic.moveWebhookPort" . -}}
   {{- include "haptic.initTelemetry" . -}}
+  {{- include "haptic.initSignIn" . -}}
   {{- include "haptic.checks" . -}}
   {{- if .Values.config.create -}}
     {{- include "haptic.buildConfig" . -}}
+    {{- include "haptic.checkSignIn" . -}}
     {{- include "haptic.checkSizes" . -}}
   {{- end -}}
   {{- $webhook := .Values.controller.webhook -}}
@@ -102,6 +105,9 @@ templatingSettings:
     {{- if ((.Values.rateLimit).shared).enabled }}
     sharedRateLimit: {{ pick (include "haptic.rateLimitValues" . | fromYaml) "enabled" "failClosed" "timeoutMs" | toJson }}
     {{- end }}
+    {{- with .haptic.signIn }}
+    ssoAuth: {{ pick . "enabled" "allowedIssuers" | toJson }}
+    {{- end }}
     {{- with include "haptic.cacheValues" . | fromYaml }}
     sharedCache: {{ merge (dict "enabled" true "service" .name "originPort" .varnish.loopbackPort) .haproxy | toJson }}
     {{- end }}
@@ -122,6 +128,9 @@ templatingSettings:
         {{- with .haptic.telemetry }}
         telemetry: {{ int .port }}
         telemetryMetrics: {{ int .metricsPort }}
+        {{- end }}
+        {{- with .haptic.signIn }}
+        signInMetrics: {{ int .metricsPort }}
         {{- end }}
     {{- end }}
 {{- if and (has "ingress" .haptic.libraries) .haptic.spec.watchedResources.ingressClasses }}

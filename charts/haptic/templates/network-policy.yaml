@@ -39,7 +39,7 @@ spec:
               {{- include "haptic.selector" (list . "controller") | nindent 14 }}
       ports: [{port: {{ $haproxy.agent.port }}}]
     - from: {{ toJson $values.monitoringFrom }}
-      ports: [{port: {{ $haproxy.ports.status }}}, {port: {{ $haproxy.agent.metricsPort }}}{{ with .haptic.telemetry }}, {port: {{ .metricsPort }}}{{ end }}]
+      ports: [{port: {{ $haproxy.ports.status }}}, {port: {{ $haproxy.agent.metricsPort }}}{{ with .haptic.telemetry }}, {port: {{ .metricsPort }}}{{ end }}{{ with .haptic.signIn }}, {port: {{ .metricsPort }}}{{ end }}]
     - from: {{ toJson $values.trafficFrom }}
       ports:
         - {port: {{ $haproxy.ports.http }}}

@@ -5,6 +5,7 @@
   (dict "name" "controller" "component" "controller" "ports" (dict "metrics" .Values.controller.metricsPort))
   (dict "name" "haproxy" "component" "loadbalancer" "ports" (dict "status" $haproxy.ports.status "agent-metrics" $haproxy.agent.metricsPort)) }}
 {{- with .haptic.telemetry }}{{ $_ := set (last $targets).ports "route-metrics" .metricsPort }}{{ end }}
+{{- with .haptic.signIn }}{{ $_ := set (last $targets).ports "sign-in-metrics" .metricsPort }}{{ end }}
 {{- range $target := $targets }}
 {{- range $key, $values := pick $.Values.monitoring "podMonitor" "serviceMonitor" }}
 {{- if $values.enabled }}

@@ -1,0 +1,46 @@
+{{/* Sets .haptic.signIn. After `helm upgrade --reuse-values`, the values may lack the defaults. */}}
+{{- define "haptic.initSignIn" -}}
+{{- $values := dict -}}
+{{- if (.Values.signIn).enabled -}}
+  {{- $values = deepCopy .Values.signIn -}}
+  {{- if not $values.metricsPort }}{{ $values = merge $values (.Files.Get "files/defaults.yaml" | fromYaml).signIn }}{{ end -}}
+  {{- if .Values.config.spec -}}
+    {{- fail "signIn needs the bundled libraries, which config.spec replaces. Move its content to controller.config." -}}
+  {{- end -}}
+{{- end -}}
+{{- $_ := set .haptic "signIn" $values -}}
+{{- end -}}
+
+{{/* Without the sidecar, nobody could sign in. */}}
+{{- define "haptic.checkSignIn" -}}
+{{- $settings := default dict .haptic.context.ssoAuth -}}
+{{- if and $settings.enabled (not .haptic.signIn) -}}
+  {{- fail "extraContext.ssoAuth.enabled does not add the sign-in sidecar. Set signIn.enabled instead." -}}
+{{- else if and .haptic.signIn (not $settings.allowedIssuers) -}}
+  {{- fail "signIn.allowedIssuers is empty, so no route could use sign-in. List the issuer URLs of your providers." -}}
+{{- end -}}
+{{- end -}}
+
+{{/* A native sidecar, so that it outlives HAProxy. It has no probes, because sessions work without it. */}}
+{{- define "haptic.signInContainer" -}}
+{{- $values := .haptic.signIn -}}
+- name: sign-in
+  restartPolicy: Always
+  image: {{ include "haptic.image" . }}
+  imagePullPolicy: {{ .Values.image.pullPolicy }}
+  args: [sign-in, --metrics-port={{ int $values.metricsPort }}]
+  {{- $env := default list $values.extraEnv }}
+  {{- if $values.caConfigMap }}
+  {{- $env = prepend $env (dict "name" "NODE_EXTRA_CA_CERTS" "value" "/etc/haptic/sign-in-ca/ca.crt") }}
+  {{- end }}
+  env: {{ toJson $env }}
+  ports:
+    - {name: sign-in-metrics, containerPort: {{ int $values.metricsPort }}}
+  resources: {{ toJson $values.resources }}
+  securityContext: {{ toJson .Values.haproxy.securityContext }}
+  volumeMounts:
+    - {name: tree, mountPath: /etc/haproxy}
+    {{- if $values.caConfigMap }}
+    - {name: sign-in-ca, mountPath: /etc/haptic/sign-in-ca, readOnly: true}
+    {{- end }}
+{{- end -}}
