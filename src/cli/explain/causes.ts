@@ -25,6 +25,15 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
   basic_auth: ["The route requires a user name and password.", SEND_CREDENTIALS],
   api_key: ["The route requires a valid API key.", SEND_CREDENTIALS],
   jwt: ["The route requires a valid token.", SEND_CREDENTIALS],
+  sign_in: [
+    "The route requires a session. Browsers are sent to the identity provider, and other clients get 401.",
+    "Sign in with a browser, and send its haptic-sso- cookies with -H.",
+  ],
+  sign_in_unavailable: [
+    "The sign-in sidecar answers this request, and was not asked.",
+    "To follow a signed-in request, send the browser's haptic-sso- cookies with -H.",
+  ],
+  group_denied: ["The signed-in user has none of the route's groups.", "Change the allowed groups, or the user's."],
   client_certificate: ["The route requires a client certificate.", "Connect with a certificate from the route's CA."],
   ambiguous_path: [
     "An application could read this path as that of another route, and no guard can decide about it.",

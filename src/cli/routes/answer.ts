@@ -19,6 +19,8 @@ const PAGE_FIXES: Readonly<Record<string, string>> = {
   basic_auth: NO_CREDENTIALS,
   api_key: NO_CREDENTIALS,
   jwt: NO_CREDENTIALS,
+  sign_in: NO_CREDENTIALS,
+  sign_in_unavailable: NO_CREDENTIALS,
 };
 
 function describeCause({ reason, message, fix, location }: Cause): Cause {

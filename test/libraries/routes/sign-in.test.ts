@@ -9,6 +9,9 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
+import { explain } from "../../../src/cli/explain/explanation.ts";
+import { startSandbox } from "../../../src/cli/explain/sandbox.ts";
+import { testHaproxy } from "../../support/parts.ts";
 import { native, opaque } from "../annotations/fixtures.ts";
 import { gateway, listener, statusOf } from "../gateway/objects.ts";
 import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
@@ -301,6 +304,26 @@ function define(test) {
         rendered.events.find((event) => event.includes(` ${api} default/${name}: `)),
         advice,
       );
+    }
+  });
+
+  test("explain shows the step, and checks a cookie", async ({ rendered: { result, version } }) => {
+    const sandbox = await startSandbox(result.plan, testHaproxy(version), false);
+    const subject = { outcome: { result, problems: [], isolated: [] }, objects: [], renderWith() {}, locate() {} };
+    const listeners = sandbox.config.binds.filter(({ port }) => port === 8080).map((bind) => ({ bind }));
+    const ask = ({ headers }) => {
+      const probe = { tls: false, hostname: "twin.test", method: "GET", target: "/", client: "127.0.0.1" };
+      return explain(subject, sandbox, listeners, { ...probe, headers: { host: "twin.test", ...headers } });
+    };
+    try {
+      const [script, page, user] = [await ask({}), await ask({ headers: PAGE }), await ask(signedIn("twin"))];
+      assert.equal(
+        [script.cause.reason, page.cause.reason, user.outcome],
+        ["sign_in", "sign_in_unavailable", "forwarded"],
+      );
+      assert.ok(user.steps.some(({ name }) => name === "sign_in"));
+    } finally {
+      await sandbox.close();
     }
   });
 
