@@ -329,6 +329,22 @@ haproxy:
       requests: {cpu: 50m, memory: 96Mi}
       limits: {memory: 256Mi}
 
+signIn:
+  # Adds the sidecar for OpenID Connect sign-in to each HAProxy pod.
+  enabled: false
+  # Issuer URLs of the identity providers that routes may use. The HAProxy pods connect to them.
+  allowedIssuers: []
+  # ConfigMap whose key `ca.crt` has further CAs for the providers' certificates.
+  caConfigMap: ""
+  # Port of /metrics.
+  metricsPort: 5561
+  # Environment variables, such as LOG_LEVEL.
+  extraEnv: []
+  # Resources of the sidecar.
+  resources:
+    requests: {cpu: 10m, memory: 64Mi}
+    limits: {memory: 256Mi}
+
 rateLimit:
   shared:
     # Adds the sidecar and the store for rate limits across all HAProxy pods.

@@ -103,6 +103,7 @@ spec:
             - {name: agent-tmp, mountPath: /tmp}
         {{- if .haptic.telemetry }}{{ include "haptic.telemetryContainer" . | nindent 8 }}{{ end }}
         {{- with include "haptic.rateLimiter" . }}{{ nindent 8 . }}{{ end }}
+        {{- if .haptic.signIn }}{{ include "haptic.signInContainer" . | nindent 8 }}{{ end }}
         {{- with include "haptic.spoaAgent" (list . "initContainers") }}{{ nindent 8 . }}{{ end }}
       containers:
         - name: haproxy
@@ -166,6 +167,9 @@ spec:
           emptyDir: {}
         {{- with include "haptic.storeCAVolume" . }}
         - {{ . }}
+        {{- end }}
+        {{- with .haptic.signIn.caConfigMap }}
+        - {name: sign-in-ca, configMap: {name: {{ quote . }}}}
         {{- end }}
         {{- with $values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -1,0 +1,42 @@
+// runner: tier ci
+import assert from "node:assert/strict";
+import { test as base } from "uvu";
+import { missingPrograms } from "../../parts/index.ts";
+import { needing } from "../../support/skip.ts";
+import { renderChart } from "./render.ts";
+
+const test = needing(base, missingPrograms("helm"));
+const signIn = { enabled: true, allowedIssuers: ["https://idp.test"] };
+const sidecar = ({ pod }) => pod("haproxy").initContainers.find(({ name }) => name === "sign-in");
+const settings = ({ get }) => get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.ssoAuth;
+const withSettings = (ssoAuth) => ({ controller: { config: { templatingSettings: { extraContext: { ssoAuth } } } } });
+
+test("signIn adds the sidecar with its CA, the settings, and access to its metrics", async () => {
+  const release = await renderChart({
+    signIn: { ...signIn, caConfigMap: "company-ca" },
+    networkPolicy: { enabled: true },
+    monitoring: { podMonitor: { enabled: true } },
+  });
+  assert.deepEqual(settings(release), signIn);
+  const { env, volumeMounts, ports } = sidecar(release);
+  const mount = volumeMounts.find(({ mountPath }) => env[0].value === `${mountPath}/ca.crt`);
+  assert.equal(release.pod("haproxy").volumes.find(({ name }) => name === mount.name).configMap.name, "company-ca");
+  const { ingress } = release.get("NetworkPolicy", "haptic-haproxy").spec;
+  assert.ok(ingress[1].ports.some(({ port }) => port === ports[0].containerPort));
+  const { podMetricsEndpoints } = release.get("PodMonitor", "haptic-haproxy").spec;
+  assert.ok(podMetricsEndpoints.some(({ port }) => port === ports[0].name));
+});
+
+test("Go HAPTIC's list of issuers works, and alone adds no sidecar", async () => {
+  const go = withSettings({ allowedIssuers: signIn.allowedIssuers });
+  assert.equal(sidecar(await renderChart(go)), undefined);
+  assert.deepEqual(settings(await renderChart({ ...go, signIn: { enabled: true } })), signIn);
+});
+
+test("values with which nobody could sign in are rejected", async () => {
+  await assert.rejects(renderChart({ signIn: { enabled: true } }), /allowedIssuers is empty/);
+  await assert.rejects(renderChart(withSettings(signIn)), /Set signIn.enabled/);
+  await assert.rejects(renderChart({ signIn: { ...signIn, metricsPort: 8404 } }), /signIn.metricsPort/);
+});
+
+test.run();
