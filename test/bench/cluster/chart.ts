@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { catalog, chart, helm } from "../../cluster/chart/render.ts";
+import { signInContext } from "../../libraries/routes/sessions.ts";
 import { createToken, kubeconfig, patch, read, remove } from "./api.ts";
 import { POD_IP } from "./objects.ts";
 import { options } from "./options.ts";
@@ -31,6 +32,7 @@ function chartValues() {
         config: { templatingSettings: { extraContext: { gateway: { service: { enabled: false } } } } },
       }),
     },
+    ...(options["sign-in"] && { signIn: signInContext.ssoAuth }),
   };
 }
 

@@ -27,6 +27,7 @@ const FLAGS = {
   rounds: { type: "string", default: "15" },
   replicas: { type: "string", default: "2" },
   expiring: { type: "boolean", default: false },
+  "sign-in": { type: "boolean", default: false },
   tls: { type: "boolean", default: true },
   traefik: { type: "boolean", default: true },
   json: { type: "string" },

@@ -60,6 +60,7 @@ export function comparisons({ kind, size, haptic, traefik }, smallest): Comparis
     count("endpoint burst: reloads", 0),
     ratio("request: plain, µs", "request: plain, hand-written, µs", 1.15, "hand-written"),
     ratio("request: guarded, µs", "request: guarded, hand-written, µs", 1.4, "hand-written"),
+    ratio("request: signed in, µs", "request: plain, µs", 2, "plain"),
     ratio("request: plain, µs", "request: plain, NGINX, µs", undefined, "NGINX"),
     { ...ratio("requests/s: plain", "requests/s: minimal HAProxy", undefined, "minimal HAProxy"), atLeast: 0.8 },
     ...["new Ingress", "new TLS Ingress"].map((name) => ratio(name, `${name}, no webhook`, 2.5, "no webhook")),
