@@ -373,7 +373,7 @@ rateLimit:
       # Runs Valkey with Sentinel, unless there is an external store.
       enabled: true
       # An image with Valkey, a shell, coreutils, sed and grep.
-      image: valkey/valkey:9.1.5
+      image: valkey/valkey:9.1.4
       # At least 3. Applies at creation; use `kubectl scale` afterwards.
       replicas: 3
       # Valkey's port.
@@ -403,7 +403,7 @@ cache:
     # Runs Varnish as the shared cache of all HAProxy pods.
     enabled: false
     # An image with Varnish 7.1 or newer, its C compiler and a shell.
-    image: varnish:7.7
+    image: varnish:9.0
     # statefulset or deployment.
     workload: statefulset
     # Number of shards. Each holds a part of the entries.
@@ -434,7 +434,7 @@ cache:
   haproxy:
     # Most concurrent requests on one shard, in percent of the average. Further ones go to the next shard. 0 is no limit.
     hashBalanceFactor: 150
-    # Milliseconds that a request waits for the cache's response headers before it goes to the pod directly.
+    # Milliseconds that a shard has to answer a health check. After two failures, its waiting requests go to the pods directly.
     responseTimeoutMs: 2000
 
 spoaHub:
