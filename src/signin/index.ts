@@ -1,2 +1,1 @@
-export { sealSession } from "./session.ts";
 export { runSignIn } from "./sidecar.ts";

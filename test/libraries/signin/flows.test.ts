@@ -289,6 +289,22 @@ test("in an outage, sessions and sign-out work, the rest gets 503, and afterward
   assert.match(await metrics(), /^haptic_sign_in_requests_total{step="refresh",result="refreshed"} \d+$/m);
 });
 
+test("a discovery document for another issuer is not used", async () => {
+  const visitor = await signedIn("alice", { pod: 1 });
+  visitor.dropSession("app.test");
+  const endpoints = { authorization_endpoint: `${thin.issuer}auth`, token_endpoint: `${thin.issuer}token` };
+  provider.fault = ({ url }, response) =>
+    response.writeHead(url === "/token" ? 500 : 200).end(JSON.stringify({ issuer: thin.issuer, ...endpoints }));
+  assert.is((await visitor.script(APP)).status, 503);
+  assert.is((await newVisitor({ pod: 1 }).request(APP)).status, 503);
+  assert.match(log, `its document names the issuer ${thin.issuer}`);
+});
+
+test("an invalid Host header starts no sign-in", async () => {
+  const { status, headers } = await proxies[0].request({ host: "app.test:99999", headers: { accept: "text/html" } });
+  assert.equal([status, headers.location], [400, undefined]);
+});
+
 test("the sidecars have logged no secret, code, token or cookie", () => {
   assert.match(log, "sign_in_provider_unavailable");
   assert.not.match(log, "sign_in_error");
