@@ -436,6 +436,14 @@ spec:
                       description: Concurrent requests per pod, divided among the HAProxy pods, in place of maxConnections.
                       minimum: 1
                       maximum: 999999999
+                    protocol:
+                      type: string
+                      description: Replaces the Service's appProtocol. The -ssl forms do not verify pods. A BackendTLSPolicy overrides it.
+                      enum:
+                        - h1
+                        - h2
+                        - h1-ssl
+                        - h2-ssl
                     proxyProtocol:
                       type: string
                       description: Sends a PROXY header to pods.

@@ -42,5 +42,5 @@ export { debounceMs, watchedNamespaces, type WatchSpec, watchSpecs } from "./wat
 export { assembleAndCheck } from "./check.ts";
 export { readRenamedSettings, settingAt } from "./renamed-settings.ts";
 export { DECLARATIONS, findSettingRule, withRenamedSettings } from "./setting-rules.ts";
-export type { JsonMap } from "./merge.ts";
+export type { Json, JsonMap } from "./merge.ts";
 export { findRenamedResources } from "./renamed-resources.ts";

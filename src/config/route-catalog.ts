@@ -24,6 +24,8 @@ interface Entry {
   readonly fieldValue?: Json;
   /** Precedes each item of the field in the setting's value. */
   readonly fieldPrefix?: string;
+  /** A more specific policy replaces this part of `spec` as a whole. */
+  readonly section?: string;
   readonly defaults?: JsonMap;
   readonly doc?: string;
 }

@@ -71,6 +71,7 @@ templatingSettings:
           request-id: {}
           request-id-header: {}
           request-id-accept-inbound: {}
+          nginx-compatible: {}
           check: {}
           health-check-uri: {}
           health-check-addr: {}

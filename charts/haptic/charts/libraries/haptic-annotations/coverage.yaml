@@ -20,6 +20,12 @@ templatingSettings:
             status: unsupported
             accepts: [stream]
             note: Bandwidth is limited per request.
+          nginx-compatible:
+            feature: headers
+            status: unsupported
+            security: true
+            accepts: ["false"]
+            note: Enable the library nginx-ingress.
           mock-response: {feature: redirects, status: unsupported, security: true, note: Use fixed-response.}
           mock-response-code: &mock {feature: redirects, status: unsupported, note: Use fixed-response.}
           mock-response-content-type: *mock

@@ -6,8 +6,8 @@ templateSnippets:
       {%- import "util-route-filters" for Filter -%}
       {%%-
         // A gRPC stream has no meaningful total size.
-        isStream := hasPrefix(tostring(s["backend-protocol"]), "h2")
-        if options.isNginx and s["max-request-body-size"] and not isStream {
+        isStream := hasPrefix(tostring(s["backend-protocol"]), "h2") or a.kind == "GRPCRoute"
+        if route.flags contains "nginx" and s["max-request-body-size"] and not isStream {
           show Filter("count_body", s["max-request-body-size"])
         }
       -%%}

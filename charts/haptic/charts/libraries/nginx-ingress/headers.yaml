@@ -1,6 +1,27 @@
 # The request headers that ingress-nginx sets and removes for every Ingress. Native rules do this, so that a route
 # without annotations needs no Lua.
+templatingSettings:
+  extraContext:
+    annotationSettings:
+      nginx-compatible:
+        feature: headers
+        type: bool
+        kinds: [HTTPRoute, GRPCRoute]
+        doc: Gives a route the request headers, the CORS responses and the body limit of an ingress-nginx Ingress.
+    migrationCoverage:
+      haptic-annotations:
+        annotations:
+          nginx-compatible: {status: supported, note: ""}
+
 templateSnippets:
+  annotation-policy-020-nginx-compatible:
+    template: |
+      {%%-
+        if s["nginx-compatible"] and not options.isNginx {
+          route["flags"] = append(toStringSlice(route.flags), "nginx")
+        }
+      -%%}
+
   ingress-route-400-nginx-headers:
     template: |
       {%%-

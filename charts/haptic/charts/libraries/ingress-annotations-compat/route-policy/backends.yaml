@@ -51,6 +51,13 @@ templateSnippets:
           _ = render "annotation-backend-200-retries" inherit_context
           _ = render "annotation-backend-600-bodies" inherit_context
         }
+        // A BackendTLSPolicy has set flags, and decides the protocol. A GRPCRoute always uses HTTP/2.
+        if protocol := tostring(s["backend-protocol"]); protocol != "" and hop == "" and not s["backend-verify"] {
+          if object.kind == "GRPCRoute" {
+            protocol = "h2" + protocol[2:]
+          }
+          serverOpts["protocol"] = map[string]string{"h1": "http", "h2": "h2c", "h1-ssl": "https", "h2-ssl": "h2"}[protocol]
+        }
         if hop != "http" {
           _ = render "annotation-tls-parameters" inherit_context
           _ = render "annotation-backend-300-balancing" inherit_context

@@ -20,6 +20,7 @@ templatingSettings:
         feature: protocols
         values: {h1: h1, http: h1, h2: h2, grpc: h2, h1-ssl: h1-ssl, https: h1-ssl, h2-ssl: h2-ssl, grpcs: h2-ssl}
         security: true
+        field: backend.protocol
         doc: Protocol spoken to pods.
       websocket-protocol:
         feature: protocols
@@ -76,6 +77,9 @@ templatingSettings:
         doc: The lowest and highest TLS version offered to pods.
 
 _policySchema:
+  backend.protocol:
+    description: "Replaces the Service's appProtocol. The -ssl forms do not verify pods. A BackendTLSPolicy overrides it."
+    enum: [h1, h2, h1-ssl, h2-ssl]
   backend.proxyProtocol: {enum: [v1, v2, v2-ssl, v2-ssl-cn]}
   backend.tls:
     description: What is offered to pods that use TLS. A BackendTLSPolicy turns TLS on and verifies them.

@@ -41,7 +41,8 @@ templateSnippets:
         if isNil(s["cors-allow-origin"]) and not s["cors-allow-origin-regex"] {
           origins = []string{"*"}
         }
-        isStatic := a.sources["cors-enable"].library == "nginx-ingress" and not s["cors-allow-origin-regex"]
+        isNginx := a.sources["cors-enable"].library == "nginx-ingress" or s["nginx-compatible"]
+        isStatic := isNginx and not s["cors-allow-origin-regex"]
         list := func(name string, otherwise string) []string {
           // ingress-nginx sends a list as it was written.
           origin := a.sources[name]
