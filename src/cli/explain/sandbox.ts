@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { type IncomingMessage, request } from "node:http";
+import { createServer, type IncomingMessage, request, type RequestListener } from "node:http";
 import { connect, isIPv6, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -53,14 +53,35 @@ export interface Sandbox {
   readonly config: IsolatedConfig;
   /** Sends a request. Calls must not overlap. */
   send(bind: Bind, probe: Probe): Promise<Observation>;
+  /** Sends a request, without waiting for what HAProxy logs. */
+  exchange(bind: Bind, probe: Probe): Promise<Pick<Exchange, "status" | "headers"> & Pick<Observation, "certificate">>;
   close(): Promise<void>;
+}
+
+export interface Instruments {
+  /** Runs before the configuration's own scripts. */
+  readonly lua: string;
+  /** Answers in place of the stub backend. */
+  readonly pods: RequestListener;
+}
+
+/** Tells `Instruments.pods` the backend's name, and its server and tunnel timeouts. */
+export const BACKEND_HEADER = "haptic-explain-backend";
+const PODS_SOCKET = "pods.sock";
+
+function withPods(config: string): string {
+  const rule = `http-request set-header ${BACKEND_HEADER} "%[be_name] %[cur_server_timeout] %[cur_tunnel_timeout]"`;
+  return config.replaceAll(new RegExp(`^(server \\S+ unix@)${STUB_SOCKET}`, "gm"), `${rule}\n$1${PODS_SOCKET}`);
 }
 
 const RESPONSE_TIMEOUT_MS = 20_000;
 const LOG_TIMEOUT_MS = 5_000;
 const POLL_MS = 2;
 
-type Exchange = Pick<Observation, "status" | "location" | "forwarded"> & { readonly fingerprint: string | undefined };
+type Exchange = Pick<Observation, "status" | "location" | "forwarded"> & {
+  readonly headers: IncomingMessage["headersDistinct"];
+  readonly fingerprint: string | undefined;
+};
 
 async function exchange(path: string, bind: Bind, probe: Probe, clientPort: number): Promise<Exchange> {
   const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
@@ -82,10 +103,11 @@ async function exchange(path: string, bind: Bind, probe: Probe, clientPort: numb
     const [response] = (await once(sent.on("error", () => {}).end(), "response", { signal })) as [IncomingMessage];
     const [received, host = ""] = [response.headers[STUB_HEADERS.target], response.headers[STUB_HEADERS.host]];
     const forwarded = received === undefined ? undefined : { host: String(host), target: String(received) };
-    return { status: response.statusCode, location: response.headers.location, forwarded, fingerprint };
+    const { statusCode: status, headersDistinct } = response;
+    return { status, location: response.headers.location, headers: headersDistinct, forwarded, fingerprint };
   } catch {
     // There was no response. HAProxy's log record has the reason.
-    return { status: undefined, location: undefined, forwarded: undefined, fingerprint };
+    return { status: undefined, location: undefined, headers: {}, forwarded: undefined, fingerprint };
   } finally {
     socket.destroy();
     plain.destroy();
@@ -113,7 +135,12 @@ function readProbe(lines: readonly string[]): Pick<Observation, "steps" | "candi
 }
 
 /** `runLua` allows scripts that are not bundled. Throws ConfigError. */
-export async function startSandbox(plan: RenderPlan, binary: string, runLua: boolean): Promise<Sandbox> {
+export async function startSandbox(
+  plan: RenderPlan,
+  binary: string,
+  runLua: boolean,
+  instruments?: Instruments,
+): Promise<Sandbox> {
   const rendered = new Map([...plan.files.values()].map(({ path, blocks }) => [path, Buffer.from(joinBlocks(blocks))]));
   const config = isolateConfig(rendered.get("haproxy.cfg")!.toString());
   const foreign = runLua ? [] : findForeignScripts(config.scripts, rendered);
@@ -124,7 +151,8 @@ export async function startSandbox(plan: RenderPlan, binary: string, runLua: boo
       "It would run on this machine with your permissions. If you trust it, pass --run-lua.",
     );
   const { files, certificates } = await replaceKeys(rendered, new Date());
-  files.set("haproxy.cfg", config.text).set(PROBE_FILE, PROBE);
+  files.set("haproxy.cfg", instruments === undefined ? config.text : withPods(config.text));
+  files.set(PROBE_FILE, PROBE + (instruments?.lua ?? ""));
 
   const scratch = await claimScratch(tmpdir(), "haptic-explain-");
   const { directory } = scratch;
@@ -132,6 +160,8 @@ export async function startSandbox(plan: RenderPlan, binary: string, runLua: boo
     mkdirSync(dirname(join(directory, path)), { recursive: true });
     writeFileSync(join(directory, path), content, { mode: 0o600 });
   }
+  const pods =
+    instruments && createServer({ maxHeaderSize: 1 << 17 }, instruments.pods).listen(join(directory, PODS_SOCKET));
   const child = spawn(binary, ["-db", "-f", "haproxy.cfg"], {
     cwd: directory,
     stdio: ["ignore", "pipe", "pipe"],
@@ -153,6 +183,7 @@ export async function startSandbox(plan: RenderPlan, binary: string, runLua: boo
     process.off("exit", kill);
     kill();
     await exited;
+    pods?.close();
     await scratch.close();
   };
   const assertRunning = async (): Promise<void> => {
@@ -177,11 +208,21 @@ export async function startSandbox(plan: RenderPlan, binary: string, runLua: boo
     // The port identifies the request's log record.
     const clientPort = 10_000 + (requests++ % 50_000);
     lines.length = 0;
-    const { fingerprint, ...response } = await exchange(join(directory, bind.socket), bind, probe, clientPort);
+    const {
+      fingerprint,
+      headers: _,
+      ...response
+    } = await exchange(join(directory, bind.socket), bind, probe, clientPort);
     for (let waited = 0; waited < LOG_TIMEOUT_MS && readLog(lines, clientPort) === undefined; waited += POLL_MS)
       await sleep(POLL_MS).then(assertRunning);
     const certificate = certificates.get(fingerprint ?? "");
     return { ...response, certificate, log: readLog(lines, clientPort) ?? {}, ...readProbe(lines) };
   };
-  return { config, send, close };
+  const exchangeOnly: Sandbox["exchange"] = async (bind, probe) => {
+    lines.length = 0;
+    const { status, headers, fingerprint } = await exchange(join(directory, bind.socket), bind, probe, 10_000);
+    await assertRunning();
+    return { status, headers, certificate: certificates.get(fingerprint ?? "") };
+  };
+  return { config, send, exchange: exchangeOnly, close };
 }

@@ -89,14 +89,19 @@ export async function deriveProbes(input: Input, rules: Rules, options: Options)
   return probes.map((probe) => ({ ...probe, path: encode(probe.path) }));
 }
 
+function settingsOf(translated: object, { dialects }: Rules): Settings {
+  return { libraries: dialects, extraContext: extraContextOf(translated), values: translated };
+}
+
+/** The settings under which `checkMigration` judges the input by default. */
+export async function suggestSettings(input: Input, rules: Rules, options: Options): Promise<Settings> {
+  return settingsOf(nestValues(await translateSettings(input, rules, options)), rules);
+}
+
 export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {
   const translation = await translateSettings(input, rules, options);
   const translated = nestValues(translation);
-  const settings = options.settings ?? {
-    libraries: rules.dialects,
-    extraContext: extraContextOf(translated),
-    values: translated,
-  };
+  const settings = options.settings ?? settingsOf(translated, rules);
   const loaded = loadWithRules(input, rules, { ...options, settings });
   const { result, warnings, failures } = await render(loaded, rules);
   const subjects = [...(readJson(result, "migration.json") as Subject[]), ...translation.subjects];

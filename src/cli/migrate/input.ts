@@ -17,6 +17,12 @@ export function loadRules(): Rules {
   return { ...rules, spec: mergeAll([rules.spec, ...rules.include.map(read)]) };
 }
 
+/** Matches the annotations of controllers that have no library. */
+export function foreignPattern({ spec }: Rules): RegExp {
+  type Spec = { templatingSettings: { extraContext: { migration: { foreignPattern: string } } } };
+  return new RegExp((spec as Spec).templatingSettings.extraContext.migration.foreignPattern);
+}
+
 /** `namespace` applies to objects that have none. Throws InputError for an object that cannot be checked. */
 export function fromFiles(files: LoadedFiles, { subject, references }: Rules, namespace = "default"): Input {
   const known = [subject, ...references];

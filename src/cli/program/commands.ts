@@ -34,6 +34,7 @@ export const commands: CommandTable = {
     summary: "Check a migration from another ingress controller",
     load: () => import("../migrate-check.ts"),
   },
+  convert: { summary: "Convert Ingresses to Gateway API", load: () => import("../convert.ts") },
   "apply-crds": { summary: "Install or upgrade the CRDs", load: () => import("../apply-crds.ts") },
   version: { summary: "Print the version", load: () => import("../version.ts") },
 };

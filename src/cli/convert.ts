@@ -1,0 +1,108 @@
+/** `haptic convert`: turns Ingresses into Gateway API objects, and checks that both behave the same. */
+import { UsageError } from "../common/errors.ts";
+import { locateHaproxy } from "../haproxy/index.ts";
+import { convert } from "./convert/conversion.ts";
+import { formatObjects, formatReport } from "./convert/format.ts";
+import { readCluster, readFiles } from "./convert/input.ts";
+import { Installation } from "./convert/installation.ts";
+import type { Reference } from "./convert/types.ts";
+import { withCluster } from "./input/cluster.ts";
+import { suggestSettings } from "./migrate/check.ts";
+import { foreignPattern, loadRules } from "./migrate/input.ts";
+import { readSettings } from "./migrate/values.ts";
+import { printJson, say } from "./output/print.ts";
+import { progressBar, showProgress } from "./output/progress.ts";
+import { defineCommand } from "./program/command.ts";
+import { clusterFlags, haproxyFlag, libraryFlag, outputFlag } from "./program/flags.ts";
+
+function parseGateway(flag: string, text: string): Partial<Reference> & Pick<Reference, "name"> {
+  const [, namespace, name] =
+    /^(?:([a-z\d](?:[-a-z\d]{0,61}[a-z\d])?)\/)?([a-z\d](?:[-a-z\d]{0,61}[a-z\d])?)$/.exec(text) ?? [];
+  if (name !== undefined) return { name, ...(namespace !== undefined && { namespace }) };
+  throw new UsageError(
+    `${flag}: ${JSON.stringify(text)} is not a valid name`,
+    "Use NAME or NAMESPACE/NAME, in lower case.",
+  );
+}
+
+export const command = defineCommand({
+  description:
+    "Convert Ingresses to a Gateway, HTTPRoutes and HAProxyRoutePolicies, and compare both forms in a private HAProxy. " +
+    "The objects go to standard output, and the report to standard error.",
+  flags: {
+    file: {
+      short: "f",
+      value: "path",
+      multiple: true,
+      help: "Read this file or directory instead of the cluster; - is standard input",
+    },
+    ...clusterFlags("Read only this namespace (default: all); with -f, the namespace of objects that have none"),
+    class: { value: "name", multiple: true, help: "Convert only this ingress class; '' selects objects without one" },
+    gateway: {
+      value: "name",
+      default: "haptic",
+      parse: parseGateway,
+      help: "The new Gateway, as NAME or NAMESPACE/NAME",
+    },
+    values: {
+      value: "file",
+      multiple: true,
+      help: "Helm values of the release (default: its configuration, else those that migrate-check suggests)",
+    },
+    "crd-name": {
+      value: "name",
+      help: "The HAProxyTemplateConfig, as NAME or NAMESPACE/NAME, if the cluster has several",
+    },
+    library: libraryFlag,
+    "allow-differences": { help: "Also convert Ingresses whose routes differ, unless they would lack a guard" },
+    "run-lua": { help: "Run Lua that is not bundled; it has your permissions on this machine" },
+    haproxy: { ...haproxyFlag, help: "HAProxy binary or version to run (default: HAPTIC_HAPROXY, PATH, the cache)" },
+    output: { ...outputFlag, choices: ["yaml", "json"], default: "yaml" },
+  },
+  epilog: "It changes nothing in the cluster. Exit codes: 0 all converted; 1 some were not; 2 any error.",
+  errorExitCode: 2,
+  async run(flags) {
+    const { file, namespace, class: classes, values, library } = flags;
+    for (const name of ["kubeconfig", "context", "crd-name"] as const)
+      if (file.length > 0 && flags[name] !== undefined) throw new UsageError(`pass either -f or --${name}`);
+    const rules = loadRules();
+    const given = values.length === 0 ? undefined : readSettings(values);
+    const { input, members } =
+      file.length > 0
+        ? readFiles(file, rules, namespace)
+        : await withCluster(flags, ({ kube }) =>
+            readCluster(kube, rules, namespace, given === undefined && flags["crd-name"]),
+          );
+    const settings =
+      given ??
+      (members.length + library.length > 0
+        ? { libraries: library, extraContext: {} }
+        : await suggestSettings(input, rules, { classes, namespace }));
+    const haproxy = await locateHaproxy({ wanted: flags.haproxy, environment: process.env, say, install: true });
+    const installation = await Installation.open({
+      input,
+      members,
+      settings,
+      classes,
+      namespace: namespace ?? "default",
+      haproxy,
+    });
+    const [first, second] = new Set(installation.ingresses.map(({ metadata }) => metadata.namespace));
+    const conversion = await convert({
+      installation,
+      gateway: { namespace: second === undefined ? first! : installation.namespace, ...flags.gateway },
+      foreign: foreignPattern(rules),
+      allowDifferences: flags["allow-differences"],
+      binary: haproxy.path,
+      runLua: flags["run-lua"],
+      onProgress: (done, total) => showProgress(progressBar(done, total)),
+    }).finally(() => showProgress(""));
+    const result = { ...conversion, notes: [...input.notes, ...conversion.notes] };
+    if (flags.output === "json") printJson(result);
+    else {
+      process.stdout.write(formatObjects(result));
+      say(formatReport(result));
+    }
+    return result.ingresses.every(({ converted }) => converted) ? 0 : 1;
+  },
+});

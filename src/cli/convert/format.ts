@@ -1,0 +1,38 @@
+/** The output of `haptic convert`. */
+import { formatYaml } from "../../manifest/index.ts";
+import type { Conversion, Difference, IngressResult } from "./types.ts";
+
+const MAX_DIFFERENCES = 5;
+
+export const formatObjects = ({ objects }: Conversion): string =>
+  objects.map((object) => `---\n${formatYaml(object)}`).join("");
+
+function formatDifference({ request, field, ingress, gateway, isExposed }: Difference): string {
+  const show = (value: string | undefined): string => (value ? JSON.stringify(value) : "none");
+  return `${isExposed ? "EXPOSED " : ""}${request}: ${field}: ${show(ingress)} -> ${show(gateway)}`;
+}
+
+function formatIngress({ namespace, name, reasons, differences, notes }: IngressResult): string[] {
+  const more = differences.length - MAX_DIFFERENCES;
+  const lines = [
+    ...reasons,
+    ...differences.slice(0, MAX_DIFFERENCES).map(formatDifference),
+    ...(more > 0 ? [`and ${more} more`] : []),
+    ...notes,
+  ];
+  return lines.length === 0 ? [] : [`  Ingress ${namespace}/${name}`, ...lines.map((line) => `    ${line}`)];
+}
+
+export function formatReport({ ingresses, requests, notes }: Conversion): string {
+  const [converted, others] = [ingresses.filter((each) => each.converted), ingresses.filter((each) => !each.converted)];
+  const section = (title: string, lines: readonly string[]): string[] =>
+    lines.length === 0 ? [] : [title, ...lines, ""];
+  const differing = converted.filter(({ differences }) => differences.length > 0).length;
+  const result = differing === 0 ? "no difference" : `differences for ${differing} of them`;
+  return [
+    ...section("CONVERTED, with notes", converted.flatMap(formatIngress)),
+    ...section("NOT CONVERTED", others.flatMap(formatIngress)),
+    ...notes,
+    `Converted ${converted.length} of ${ingresses.length} Ingresses.${requests === 0 ? "" : ` ${requests} requests to both forms showed ${result}.`}`,
+  ].join("\n");
+}

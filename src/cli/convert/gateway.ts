@@ -1,0 +1,172 @@
+/** Builds the Gateway: a listener for HTTP, one for each host with a certificate, and one for the default certificate. */
+import type { JsonMap } from "../../config/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import type { HostCertificate, Reference } from "./types.ts";
+
+const GROUP = "gateway.networking.k8s.io";
+export const GATEWAY_API = `${GROUP}/v1`;
+const MAX_LISTENERS = 64;
+const NAME_LABEL = "kubernetes.io/metadata.name";
+
+export interface GatewayOptions {
+  readonly gateway: Reference;
+  readonly className: string;
+  readonly ports: { readonly http: number; readonly https: number };
+  /** Those of the converted hosts. */
+  readonly certificates: readonly HostCertificate[];
+  /** For all other hosts. Without it, they are served only over HTTP. */
+  readonly defaultCertificate: Reference | undefined;
+}
+
+/** A Gateway or ListenerSet, with the hosts of its HTTPS listeners. */
+interface Parent extends Reference {
+  readonly kind: "Gateway" | "ListenerSet";
+  readonly certificates: readonly HostCertificate[];
+}
+
+/** Whether a name or wildcard includes a host, which may itself be a wildcard. "" is every host. */
+export const covers = (name: string, host: string): boolean =>
+  name === "" || name === host || (name.startsWith("*.") && host.endsWith(name.slice(1)));
+
+export const intersects = (a: string, b: string): boolean => covers(a, b) || covers(b, a);
+
+/** Which namespaces may attach to an object in `own`. */
+function allowedFrom(own: string, namespaces: Iterable<string>): JsonMap | undefined {
+  const values = [...new Set(namespaces)].sort();
+  if (values.every((each) => each === own)) return undefined;
+  return {
+    namespaces: { from: "Selector", selector: { matchExpressions: [{ key: NAME_LABEL, operator: "In", values }] } },
+  };
+}
+
+export class GatewayBuilder {
+  readonly #options: GatewayOptions;
+  readonly #parents: Parent[];
+  readonly #attached: { readonly namespace: string; readonly hosts: readonly string[] }[] = [];
+
+  constructor(options: GatewayOptions) {
+    this.#options = options;
+    const { gateway, certificates } = options;
+    const fit = certificates.length <= MAX_LISTENERS - 2;
+    this.#parents = [{ kind: "Gateway", ...gateway, certificates: fit ? certificates : [] }];
+    // Beyond the Gateway's limit, the listeners go into ListenerSets beside their Secrets.
+    for (const [namespace, own] of Map.groupBy(fit ? [] : certificates, ({ secrets }) => secrets[0]!.namespace))
+      for (let start = 0; start < own.length; start += MAX_LISTENERS) {
+        const name = `${gateway.name}-${start / MAX_LISTENERS + 1}`;
+        this.#parents.push({
+          kind: "ListenerSet",
+          namespace,
+          name,
+          certificates: own.slice(start, start + MAX_LISTENERS),
+        });
+      }
+  }
+
+  servesHTTPS(host: string): boolean {
+    const { defaultCertificate, certificates } = this.#options;
+    return defaultCertificate !== undefined || certificates.some((each) => covers(each.host, host));
+  }
+
+  /** Returns the `parentRefs` of a route, and allows its namespace on the listeners that it needs. */
+  attach(namespace: string, hosts: readonly string[], scheme: "http" | "https" | "any"): JsonMap[] {
+    const { ports, defaultCertificate } = this.#options;
+    this.#attached.push({ namespace, hosts });
+    const hasListener = ({ certificates }: Parent): boolean =>
+      certificates.some((each) => hosts.some((host) => intersects(each.host, host)));
+    const usesDefault = defaultCertificate !== undefined && hosts.some((host) => !this.#hasCertificate(host));
+    const parents = this.#parents.filter((parent) =>
+      parent.kind === "Gateway"
+        ? scheme !== "https" || usesDefault || hasListener(parent)
+        : scheme !== "http" && hasListener(parent),
+    );
+    return parents.map((parent) => ({
+      ...(parent.kind !== "Gateway" && { kind: parent.kind }),
+      name: parent.name,
+      ...(parent.namespace !== namespace && { namespace: parent.namespace }),
+      ...(scheme === "http" && { sectionName: "http" }),
+      ...(scheme === "https" && parent.kind === "Gateway" && { port: ports.https }),
+    }));
+  }
+
+  #hasCertificate(host: string): boolean {
+    return this.#options.certificates.some((each) => covers(each.host, host));
+  }
+
+  /** Call it after all routes have attached. */
+  build(): KubeObject[] {
+    const { gateway, className, ports, defaultCertificate } = this.#options;
+    const [own, ...sets] = this.#parents as [Parent, ...Parent[]];
+    const fallback = defaultCertificate === undefined ? [] : [{ host: "", secrets: [defaultCertificate], names: [] }];
+    const certificates = [...own.certificates, ...fallback];
+    const allowedListeners =
+      sets.length > 0 &&
+      (allowedFrom(
+        own.namespace,
+        sets.map(({ namespace }) => namespace),
+      ) ?? { namespaces: { from: "Same" } });
+    const http = { name: "http", protocol: "HTTP", port: ports.http, ...this.#allowedRoutes(own, "") };
+    const object = ({ kind, name, namespace }: Parent, spec: object): KubeObject => ({
+      apiVersion: GATEWAY_API,
+      kind,
+      metadata: { name, namespace },
+      spec,
+    });
+    return [
+      object(own, {
+        gatewayClassName: className,
+        ...(allowedListeners && { allowedListeners }),
+        listeners: [http, ...certificates.map((each) => this.#httpsListener(own, each))],
+      }),
+      ...sets.map((set) =>
+        object(set, {
+          parentRef: { ...gateway },
+          listeners: set.certificates.map((each) => this.#httpsListener(set, each)),
+        }),
+      ),
+      ...this.#grants(certificates.flatMap(({ secrets }) => secrets)),
+    ];
+  }
+
+  #allowedRoutes(parent: Parent, hostname: string): JsonMap {
+    const users = this.#attached.filter(({ hosts }) => hosts.some((host) => intersects(hostname, host)));
+    const allowedRoutes = allowedFrom(
+      parent.namespace,
+      users.map(({ namespace }) => namespace),
+    );
+    return allowedRoutes === undefined ? {} : { allowedRoutes };
+  }
+
+  #httpsListener(parent: Parent, { host, secrets }: HostCertificate): JsonMap {
+    const certificateRefs = secrets.map(({ name, namespace }) => ({
+      name,
+      ...(namespace !== parent.namespace && { namespace }),
+    }));
+    return {
+      // A host's name is a valid listener name, and cannot collide with another.
+      name: host === "" ? "https" : `https.${host.replace(/^\*\./, "wildcard--")}`.slice(0, 253),
+      protocol: "HTTPS",
+      port: this.#options.ports.https,
+      ...(host !== "" && { hostname: host }),
+      tls: { certificateRefs },
+      ...this.#allowedRoutes(parent, host),
+    };
+  }
+
+  /** Lets the Gateway read exactly these Secrets of other namespaces. */
+  #grants(secrets: readonly Reference[]): KubeObject[] {
+    const { gateway } = this.#options;
+    const foreign = secrets.filter(({ namespace }) => namespace !== gateway.namespace);
+    return [...Map.groupBy(foreign, ({ namespace }) => namespace)].flatMap(([namespace, own]) => {
+      const names = [...new Set(own.map(({ name }) => name))];
+      return Array.from({ length: Math.ceil(names.length / 16) }, (_, index) => ({
+        apiVersion: `${GROUP}/v1beta1`,
+        kind: "ReferenceGrant",
+        metadata: { name: `${gateway.name}-certificates${index === 0 ? "" : `-${index + 1}`}`, namespace },
+        spec: {
+          from: [{ group: GROUP, kind: "Gateway", namespace: gateway.namespace }],
+          to: names.slice(index * 16, index * 16 + 16).map((name) => ({ group: "", kind: "Secret", name })),
+        },
+      }));
+    });
+  }
+}

@@ -1,0 +1,157 @@
+/** Runs one form in a private HAProxy, and reports what the client and the pods see of a request. */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { RenderPlan } from "../../plan/index.ts";
+import type { Bind } from "../explain/isolate.ts";
+import { findListeners } from "../explain/listeners.ts";
+import { BACKEND_HEADER, type Sandbox, startSandbox } from "../explain/sandbox.ts";
+import type { Installation, Rendered } from "./installation.ts";
+import type { Probe } from "./probes.ts";
+import type { ConversionContext } from "./types.ts";
+
+/** Values by field, such as `status`, `guards`, `response header location` or `pod header host`. */
+export type Outcome = Readonly<Record<string, string>>;
+
+export interface ProxyOptions {
+  readonly installation: Installation;
+  readonly binary: string;
+  readonly runLua: boolean;
+}
+
+const CREDENTIALS_HEADER = "haptic-check-credentials";
+const GUARD_HEADER = "haptic-check-guard";
+/** The probes exercise these guards, so the steps that implement them may differ. */
+const EXERCISED = /^(allow|deny|authorize|https_redirect|respond|nginx_\w+)$/;
+/** These differ between any two requests or HAProxy processes. */
+const VARYING_TEXT = /\b[\da-f]{8}(-?[\da-f]{4}){3}-?[\da-f]{12}\b|(?<==)[\da-f]{16,}/gi;
+const IGNORED_HEADERS = new Set(["date", "alt-svc", GUARD_HEADER, BACKEND_HEADER, CREDENTIALS_HEADER]);
+
+/**
+ * Makes each guard report itself and its fields in a response header, because no request could show that every guard is
+ * still there. Limits never reject, and credentials are valid for a request that says so.
+ */
+function instrumentation({ routeSteps }: ConversionContext): string {
+  const guards = Object.entries(routeSteps).filter(([name, { guard }]) => guard === true && !EXERCISED.test(name));
+  const fieldsOf = (fields = ""): string[] =>
+    fields
+      .split(" ")
+      .filter(
+        (field) => !/^(name|table|scope|exempt|keys|backend|client)?$|:(addresses|credentials|rest)$/.test(field),
+      );
+  const table = guards.map(([name, { fields }]) => `${name} = "${fieldsOf(fields).join(" ").replaceAll(/:\w+/g, "")}"`);
+  return `
+core.register_init(function()
+  for name, fields in pairs({ ${table.join(", ")} }) do
+    local handlers = Routes.check[name] and Routes.check or Routes.request
+    local handler = handlers[name]
+    handlers[name] = handler and function(context, step, ...)
+      local words = { name }
+      for field in fields:gmatch("%S+") do words[#words + 1] = tostring(step[field]) end
+      Routes.on_response(context.txn, "add", "${GUARD_HEADER}", (table.concat(words, " "):gsub("%c", " ")))
+      local isCredential = name == "basic_auth" or name == "api_key" or name == "jwt" or name == "sign_in"
+      if name:find("_limit$") or isCredential and context.txn.f:req_fhdr("${CREDENTIALS_HEADER}") then return end
+      return handler(context, step, ...)
+    end
+  end
+end)`;
+}
+
+function headerFields(prefix: string, headers: IncomingMessage["headersDistinct"]): [string, string][] {
+  return Object.entries(headers)
+    .filter(([name]) => !IGNORED_HEADERS.has(name))
+    .map(([name, values = []]) => [`${prefix} header ${name}`, values.join(", ").replaceAll(VARYING_TEXT, "ID")]);
+}
+
+export class Proxy {
+  readonly #plan: RenderPlan;
+  readonly #services: ReadonlyMap<string, string>;
+  #sandbox!: Sandbox;
+  #binds!: Record<Probe["scheme"], () => Bind>;
+  #status = 200;
+  #received: IncomingMessage[] = [];
+
+  /** With `gateway`, as `NAMESPACE/NAME`, requests go to its listeners. Throws ConfigError. */
+  static async start({ result }: Rendered, options: ProxyOptions, gateway?: string): Promise<Proxy> {
+    const { installation, binary, runLua } = options;
+    const { context, servicesByAddress } = installation;
+    const proxy = new Proxy(result.plan, servicesByAddress);
+    proxy.#sandbox = await startSandbox(result.plan, binary, runLua, {
+      lua: instrumentation(context),
+      pods: (request, response) => proxy.#respond(request, response),
+    });
+    const find = (port: number, tls: boolean) => (): Bind =>
+      findListeners(result, proxy.#sandbox.config.binds, context, { port, tls, gateway })[0]!.bind;
+    proxy.#binds = { http: find(context.publicPorts.http, false), https: find(context.publicPorts.https, true) };
+    return proxy;
+  }
+
+  private constructor(plan: RenderPlan, services: ReadonlyMap<string, string>) {
+    this.#plan = plan;
+    this.#services = services;
+  }
+
+  /** Pods and auth services answer alike, with the headers that routes commonly change. */
+  #respond(request: IncomingMessage, response: ServerResponse): void {
+    this.#received.push(request);
+    response.writeHead(this.#status, {
+      "content-type": "text/html",
+      "content-length": 4096,
+      location: `http://${request.headers.host}/next`,
+      "set-cookie": "app=1; Domain=app.internal; Path=/",
+      "x-auth-request-user": "check",
+      "x-auth-request-email": "check@haptic.invalid",
+    });
+    response.end("a".repeat(4096));
+  }
+
+  /** The Service, and what the backend's settings make of a connection to it. */
+  #describeBackend(header: string): [string, string][] {
+    const [name = "", ...timeouts] = header.split(" ");
+    const {
+      servers = [],
+      balance = "",
+      hashType = "",
+      defaultServer = "",
+    } = this.#plan.backends.get(name)?.record ?? {};
+    const [{ address = "", port = 0, extra = "" } = {}] = servers;
+    const options = `${defaultServer} ${extra}`.replace(/\bcookie \S+/, "").match(/\S+/g) ?? [];
+    return [
+      ["Service", `${this.#services.get(address) ?? address}:${port}`],
+      ["timeouts", timeouts.join(" ")],
+      ["backend options", [balance, hashType, ...options.sort()].join(" ").trim()],
+    ];
+  }
+
+  /** Calls must not overlap. */
+  async observe(probe: Probe): Promise<Outcome> {
+    const { scheme, host, method, target, client, hasCredentials, upstreamStatus = 200 } = probe;
+    [this.#status, this.#received] = [upstreamStatus, []];
+    const headers = { host, ...probe.headers, ...(hasCredentials && { [CREDENTIALS_HEADER]: "valid" }) };
+    const request = { tls: scheme === "https", hostname: host, method, target, headers, client };
+    const {
+      status = "no response",
+      headers: sent,
+      certificate,
+    } = await this.#sandbox.exchange(this.#binds[scheme](), request);
+    // The last request is the pod's if the client got its response, or an error page in its place.
+    const upstream = this.#received.flatMap((each, index) => {
+      const prefix = this.#received.length === 1 ? "upstream" : `upstream ${index + 1}`;
+      const backend = this.#describeBackend(String(each.headers[BACKEND_HEADER]));
+      return [
+        [`${prefix} request`, `${each.method} ${each.url}`],
+        ...backend.map(([field, value]) => [`${prefix} ${field}`, value]),
+        ...headerFields(prefix, each.headersDistinct),
+      ];
+    });
+    return Object.fromEntries([
+      ["status", String(status)],
+      ["guards", (sent[GUARD_HEADER] ?? []).toSorted().join("; ")],
+      ["certificate", certificate?.names.join(" ") ?? ""],
+      ...upstream,
+      ...headerFields("response", sent),
+    ]) as Outcome;
+  }
+
+  close(): Promise<void> {
+    return this.#sandbox.close();
+  }
+}

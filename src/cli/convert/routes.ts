@@ -1,0 +1,125 @@
+/** Combines the converted paths of an Ingress into as few HTTPRoutes and policies as possible, and names them. */
+import { API_VERSION, type JsonMap } from "../../config/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import { GATEWAY_API, type GatewayBuilder } from "./gateway.ts";
+import { PREFIX } from "./placement.ts";
+import type { Draft, Rule } from "./rules.ts";
+import { Unconvertible } from "./types.ts";
+import { POLICY_KIND } from "./values.ts";
+
+/** The limits of the API. A route takes 128 matches in all. */
+const MAX = { rules: 16, matchesPerRule: 8, hostnames: 16, nameLength: 240 };
+
+export function chunks<T>(items: readonly T[], size: number): T[][] {
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size));
+}
+
+const groupBy = <T>(items: readonly T[], key: (item: T) => unknown): T[][] => [
+  ...Map.groupBy(items, (item) => JSON.stringify(key(item))).values(),
+];
+
+function mergeRules(rules: readonly Rule[]): Rule[] {
+  // A prefix can be replaced only in a rule with one match, and the order of a canary's rules decides between them.
+  const staysAlone = (rule: Rule): boolean => /"(ReplacePrefixMatch|headers)"/.test(JSON.stringify(rule));
+  return groupBy(rules, (rule) => (staysAlone(rule) ? rule : { ...rule, matches: [] })).flatMap((same) => {
+    const matches = groupBy(
+      same.flatMap((rule) => rule.matches),
+      (match) => match,
+    ).map(([match]) => match!);
+    return chunks(matches, MAX.matchesPerRule).map((some) => ({ ...same[0]!, matches: some }));
+  });
+}
+
+/** Joins the rules of each host, and then the hosts that have the same rules. */
+export function mergeDrafts(drafts: readonly Draft[]): Draft[] {
+  const perHost = drafts.flatMap((draft) => draft.hosts.map((host) => ({ ...draft, hosts: [host] })));
+  const joined = groupBy(perHost, (draft) => ({ ...draft, rules: [] })).map((same) => {
+    return { ...same[0]!, rules: mergeRules(same.flatMap(({ rules }) => rules)) };
+  });
+  const merged = groupBy(joined, (draft) => ({ ...draft, hosts: draft.hosts[0] === "" })).flatMap((same) =>
+    chunks(
+      same.flatMap(({ hosts }) => hosts),
+      MAX.hostnames,
+    ).flatMap((hosts) => chunks(same[0]!.rules, MAX.rules).map((rules) => ({ ...same[0]!, hosts, rules }))),
+  );
+  const isLimited = ({ annotations }: Draft): boolean =>
+    Object.keys(annotations).some((key) => key.startsWith(`${PREFIX}rate-limit-`));
+  const limitedPolicies = groupBy(
+    merged.flatMap(({ rules }) => rules).filter(({ policy }) => policy["rateLimit"]),
+    ({ policy }) => policy,
+  );
+  if (merged.filter(isLimited).length > 1 || limitedPolicies.length > 1)
+    throw new Unconvertible(
+      "Its paths share a rate limit, and each route or policy would get its own. Give the limit to a listener's policy.",
+    );
+  return merged;
+}
+
+/** Hands out names that are unique for a kind in a namespace. An Ingress keeps its own name for its first object. */
+export class Names {
+  readonly #ingresses: ReadonlySet<string>;
+  readonly #used = new Set<string>();
+
+  /** `ingresses` has `NAMESPACE/NAME` of each. */
+  constructor(ingresses: Iterable<string>) {
+    this.#ingresses = new Set(ingresses);
+  }
+
+  next(kind: string, { metadata: { namespace, name } }: KubeObject, suffix = ""): string {
+    for (let number = 1; ; number++) {
+      const ending = `${suffix}${number === 1 ? "" : `-${number}`}`;
+      const candidate = ending === "" ? name : name.slice(0, MAX.nameLength).replace(/[-.]+$/, "") + ending;
+      const id = `${namespace}/${candidate}`;
+      if (this.#used.has(`${kind} ${id}`) || (ending !== "" && this.#ingresses.has(id))) continue;
+      this.#used.add(`${kind} ${id}`);
+      return candidate;
+    }
+  }
+}
+
+export function toObjects(
+  ingress: KubeObject,
+  drafts: readonly Draft[],
+  names: Names,
+  gateway: GatewayBuilder,
+): KubeObject[] {
+  const { namespace = "", labels } = ingress.metadata;
+  const objects = new Map<string, KubeObject>();
+  /** Returns the name of the object with this content, which it adds if there is none. */
+  const add = (apiVersion: string, kind: string, content: object, suffix = "", annotations = {}): string => {
+    const key = JSON.stringify([kind, content, annotations]);
+    if (!objects.has(key)) {
+      const metadata = { name: names.next(kind, ingress, suffix), namespace, ...(labels && { labels }) };
+      const annotated = Object.keys(annotations).length > 0 ? { ...metadata, annotations } : metadata;
+      objects.set(key, { apiVersion, kind, metadata: annotated, ...content });
+    }
+    return objects.get(key)!.metadata.name;
+  };
+  const toRule = ({ matches, filters, backendRefs, policy }: Rule): JsonMap => {
+    const all = [...filters];
+    if (Object.keys(policy).length > 0) {
+      const name = add(API_VERSION, POLICY_KIND, { spec: policy });
+      all.unshift({
+        type: "ExtensionRef",
+        extensionRef: { group: API_VERSION.split("/")[0]!, kind: POLICY_KIND, name },
+      });
+    }
+    return {
+      matches: [...matches],
+      ...(all.length > 0 && { filters: all }),
+      ...(backendRefs.length > 0 && { backendRefs: [...backendRefs] }),
+    };
+  };
+  for (const { hosts, scheme, rules, annotations, authHeaders } of drafts) {
+    const configMap = authHeaders && add("v1", "ConfigMap", { data: authHeaders }, "-auth-headers");
+    const spec = {
+      parentRefs: gateway.attach(namespace, hosts, scheme),
+      ...(hosts[0] !== "" && { hostnames: hosts }),
+      rules: rules.map(toRule),
+    };
+    const isRedirect = rules.every(({ backendRefs, policy }) => backendRefs.length + Object.keys(policy).length === 0);
+    const all = { ...annotations, ...(configMap && { [`${PREFIX}auth-headers-configmap`]: configMap }) };
+    add(GATEWAY_API, "HTTPRoute", { spec }, isRedirect ? "-redirect" : "", all);
+  }
+  return [...objects.values()];
+}
