@@ -34,6 +34,11 @@ jobs:
         run: |
           npm run -s release -- "${GITHUB_REF_NAME#v}" --version-only
           git diff --exit-code
+      - name: Check that the default images of Varnish and Valkey can be pulled
+        run: |
+          for value in .cache.varnish.image .rateLimit.shared.managedStore.image; do
+            docker pull "$(yq "$value" charts/haptic/values.yaml)"
+          done
       - run: npm run -s release -- "${GITHUB_REF_NAME#v}" --platform linux/amd64,linux/arm64
       - uses: actions/upload-artifact@v4
         with:
