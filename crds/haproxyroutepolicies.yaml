@@ -555,7 +555,7 @@ spec:
                         maxLength: 256
                     maxObjectSizeBytes:
                       type: integer
-                      description: Larger responses, and those of unknown length, are not stored.
+                      description: Larger responses are not stored. The default is a sixteenth of a shard, and the most is a quarter.
                       minimum: 1
                       maximum: 999999999
                     negativeTTLSeconds:
@@ -570,17 +570,17 @@ spec:
                       maximum: 999999999
                     staleIfErrorSeconds:
                       type: integer
-                      description: Time to serve an expired entry in place of a 5xx response.
+                      description: Time to serve an expired entry in place of a 5xx response. The default follows the response.
                       minimum: 0
                       maximum: 999999999
                     staleWhileRevalidateSeconds:
                       type: integer
-                      description: Time to serve an expired entry while it is refreshed. The default is 10.
+                      description: Time to serve an expired entry while it is refreshed. The default follows the response.
                       minimum: 0
                       maximum: 999999999
                     stripSetCookie:
                       type: boolean
-                      description: Removes Set-Cookie from responses that can then be stored.
+                      description: Removes the application's Set-Cookie from responses that can then be stored.
                     ttlSeconds:
                       type: integer
                       description: Time to store status 200. The default follows the response.
@@ -595,6 +595,9 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 256
+                    version:
+                      type: string
+                      description: Changing it drops the route's entries.
                 errorPages:
                   type: object
                   description: Replaces error responses.

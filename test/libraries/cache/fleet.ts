@@ -44,23 +44,27 @@ export const startOrigin = (name) =>
     },
   });
 export const web = await startOrigin("web");
+export const requestsFor = (path) => web.requests.filter(({ url }) => url.split("?")[0] === path);
 
-async function startFleet(version, objects, { shards: count = 2, responseTimeoutMs = 10_000, extraContext = {} }) {
+async function startFleet(version, objects, options) {
+  const { shards: count = 2, malloc = "32m", responseTimeoutMs = 10_000, extraContext = {} } = options;
   const folder = mkdtempSync(join(tmpdir(), "haptic-cache-"));
   const block = await takeAddresses();
   const addresses = Array.from({ length: count }, (_, i) => block.pod(i));
   const sharedCache = { enabled: true, responseTimeoutMs };
-  const rendered = await withEdge({ version, extraContext: { sharedCache, ...extraContext } })
-    .put(
-      workload(web),
-      service("haptic-cache"),
-      endpointSlice("haptic-cache", {
-        ports: [{ name: "http", port: SHARD_PORT }],
-        endpoints: addresses.map((address) => ({ addresses: [address] })),
-      }),
-      ...objects.flat(),
-    )
-    .render();
+  const render = (routes) =>
+    withEdge({ version, extraContext: { sharedCache, ...extraContext } })
+      .put(
+        workload(web),
+        service("haptic-cache"),
+        endpointSlice("haptic-cache", {
+          ports: [{ name: "http", port: SHARD_PORT }],
+          endpoints: addresses.map((address) => ({ addresses: [address] })),
+        }),
+        ...routes.flat(),
+      )
+      .render();
+  const rendered = await render(objects);
   const proxies = [];
   const sockets = [0, 1].map((pod) => join(folder, `${pod}.sock`));
   for (const socket of sockets)
@@ -88,7 +92,7 @@ async function startFleet(version, objects, { shards: count = 2, responseTimeout
       for (const pid of [...workers, child.pid]) process.kill(Number(pid), name);
     };
     const start = (token = TOKEN) => {
-      const env = { LISTEN: `${address}:${SHARD_PORT}`, ORIGIN_HOST: block.api, ORIGIN_PORT, MALLOC: "32m" };
+      const env = { LISTEN: `${address}:${SHARD_PORT}`, ORIGIN_HOST: block.api, ORIGIN_PORT, MALLOC: malloc };
       child = spawn("sh", [START], {
         cwd: mkdtempSync(join(folder, "pod-")),
         env: { ...varnishEnvironment(), ...env, HAPTIC_CACHE_TOKEN: token },
@@ -119,6 +123,8 @@ async function startFleet(version, objects, { shards: count = 2, responseTimeout
     ).catch((error) => Promise.reject(new Error(`${error.message}\n${output}\n${proxies[0].stderr()}`)));
 
   return {
+    version,
+    render,
     rendered,
     proxies,
     shards,

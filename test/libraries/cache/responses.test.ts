@@ -7,8 +7,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { eventually } from "../../support/poll.ts";
 import { startBackend, workload } from "../harness/index.ts";
-import { APIS, site } from "../routes/site.ts";
-import { cached, cacheSuite, hooks, web } from "./fleet.ts";
+import { APIS, outcomes, site } from "../routes/site.ts";
+import { cached, cacheSuite, hooks, requestsFor, web } from "./fleet.ts";
 
 const changes = {
   "path-rewrite": String.raw`^/(.*) /v1/\1`,
@@ -91,12 +91,14 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     for (const [path, size] of Object.entries({ "/fits": 1024, "/large": 1025 }))
       hooks.set(path, (_, response) => response.end("x".repeat(size)));
     hooks.set("/chunked", (_, response) => response.write(" "));
+    hooks.set("/chunked-large", (_, response) => response.write(" ".repeat(1024)));
     for (const [path, type] of Object.entries({ "/page": "Text/HTML; charset=utf-8", "/svg": "image/svg+xml" }))
       hooks.set(path, (_, response) => response.setHeader("content-type", type));
     await assertStored(fleet, {
       "small/fits": true,
       "small/large": false,
-      "small/chunked": false,
+      "small/chunked": true,
+      "small/chunked-large": false,
       "fixed/chunked": true,
       "except/": true,
       "except/api/users": false,
@@ -187,8 +189,27 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     await eventually("it is refreshed", async () => (await again("refreshed")).serial !== before.refreshed.serial);
     const { status, body } = await again("revalidated");
     assert.equal([status, body], [200, before.revalidated.body]);
+    assert.is(requestsFor("/resilient").length, 2);
     hooks.clear();
     assert.is((await again("resilient")).cache, "MISS");
+  });
+
+  test("an expired entry is served only if the response or the route allows it", async ({ get }) => {
+    const expected = {
+      "auto/expired?cache-control=max-age=1": "MISS 200",
+      "auto/expired?cache-control=s-maxage=1": "MISS 200",
+      "auto/expired?cache-control=max-age=1,stale-while-revalidate=600": "STALE 200",
+      "brief/expired?cache-control=max-age=1,stale-while-revalidate=600": "MISS 200",
+      "refreshed/expired?cache-control=s-maxage=1": "MISS 200",
+      "refreshed/expired?cache-control=must-revalidate": "MISS 200",
+      "auto/failing?cache-control=max-age=1": "MISS 500",
+      "auto/failing?cache-control=max-age=1,stale-if-error=600": "STALE 200",
+      "resilient/failing?cache-control=s-maxage=1": "MISS 500",
+    };
+    for (const target of Object.keys(expected)) await get(target);
+    hooks.set("/failing", (_, response) => (response.statusCode = 500));
+    await sleep(1100);
+    assert.equal(await outcomes(get, expected, {}, ({ cache, status }) => `${cache} ${status}`), expected);
   });
 
   for (const api of APIS) {
@@ -239,13 +260,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
       ["BYPASS", "first", "last"],
       ["MISS", "first", "last"],
     ]);
-    assert.is((await fleet.get("fixed/unannounced")).cache, "MISS");
-  });
-
-  test("a pod that is slower than the response timeout still answers, and fills the cache", async ({ get }) => {
-    hooks.set("/slow", () => sleep(1800));
-    const { outcome, cache } = await get("fixed/slow");
-    assert.equal([outcome, cache, (await get("fixed/slow")).cache], ["web", "BYPASS", "HIT"]);
+    assert.is((await fleet.get("fixed/unannounced")).cache, "BYPASS");
   });
 
   test("a route with error pages is cached, and gets its pages", async ({ get, results }) => {
@@ -256,7 +271,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
 
   test("a pod's error reaches the client after one attempt", async ({ get }) => {
     const before = web.requests.length;
-    assert.is((await get("fixed/error?status=503")).status, 503);
-    assert.is(web.requests.length - before, 1);
+    for (const status of [503, 425]) assert.is((await get(`fixed/error?status=${status}`)).status, status);
+    assert.is(web.requests.length - before, 2);
   });
 });

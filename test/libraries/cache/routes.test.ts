@@ -3,7 +3,7 @@
 import { generateKeyPairSync, sign } from "node:crypto";
 import * as assert from "uvu/assert";
 import { opaque } from "../annotations/fixtures.ts";
-import { filter, rule } from "../gateway/objects.ts";
+import { backendRef, filter, rule } from "../gateway/objects.ts";
 import { issue, service, startBackend, workload } from "../harness/index.ts";
 import { httpRoute } from "../routes/site.ts";
 import { cached, cacheSuite, hooks } from "./fleet.ts";
@@ -31,15 +31,31 @@ const policy = {
 };
 const toSamePath = filter("URLRewrite", { path: { type: "ReplacePrefixMatch", replacePrefixMatch: "/" } });
 const filters = [filter("ExtensionRef", { group, kind, name: "cached" }), toSamePath];
+const caching = { "cache-enable": "true", "cache-ttl": "600", "cache-key": "consumer" };
+const stripping = { ...caching, "cache-strip-set-cookie": "true" };
+const variants = ["a", "b"].map((value) =>
+  backendRef("web", { filters: [filter("RequestHeaderModifier", { set: [{ name: "X-Variant", value }] })] }),
+);
+let seconds = 0;
+const auth = await startBackend("auth", {
+  handle: (_, response) => response.setHeader("date", new Date(1000 * seconds++).toUTCString()),
+});
+const externalAuth = filter("ExternalAuth", { protocol: "HTTP", backendRef: backendRef("auth"), http: {} });
 const objects = [
   { ...opaque("jwt", { "pubkey.pem": publicKey.export({ type: "spki", format: "pem" }) }), immutable: true },
   { ...service("cached", policy), apiVersion: `${group}/v1alpha1`, kind },
   httpRoute("policy", "policy.test", [rule("/a", "web", { filters }), rule("/b", "web", { filters })]),
-  httpRoute("sticky", "sticky.test", [rule("/", "web", { sessionPersistence: { sessionName: "cart" } })], {
-    "cache-enable": "true",
-    "cache-ttl": "600",
-    "cache-key": "consumer",
-  }),
+  httpRoute("sticky", "sticky.test", [rule("/", "web", { sessionPersistence: { sessionName: "cart" } })], caching),
+  httpRoute(
+    "stripped",
+    "stripped.test",
+    [rule("/", "web", { sessionPersistence: { sessionName: "cart" } })],
+    stripping,
+  ),
+  cached("affine", { ...stripping, affinity: "cookie", "session-cookie-name": "cart" })[0],
+  httpRoute("split", "split.test", [{ backendRefs: variants }], caching),
+  workload(auth),
+  httpRoute("checked", "checked.test", [rule("/", "web", { filters: [externalAuth] })], caching),
   workload(secure),
   cached("secure", { "backend-protocol": "h1-ssl", "backend-sni": "sni" }, "secure.test/", "secure")[0],
 ];
@@ -51,7 +67,7 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
     const requests = [ann, bob, withHeader(ann, { "x-region": "eu" }), { ...ann, target: "policy/b/small" }];
     assert.is(await results("policy/a/small", requests), "MISS MISS MISS MISS");
     assert.is(await results("policy/a/small", requests), "HIT HIT HIT HIT");
-    assert.is(await results("policy/a/large", [ann, ann]), "MISS MISS");
+    assert.is(await results("policy/a/large", [ann, ann]), "MISS BYPASS");
     const { status, serial } = await get("policy/a/small", { api: "HTTPRoute" });
     assert.equal([status, serial], [401, undefined]);
   });
@@ -65,6 +81,35 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
       const { cache, headers, echo } = await get("sticky", { api: "HTTPRoute", headers: { cookie: cookies[0] } });
       assert.equal([cache, headers["set-cookie"], echo.headers.cookie], [expected, undefined, cookies[0]]);
     }
+  });
+
+  for (const [name, api] of Object.entries({ stripped: "HTTPRoute", affine: "Ingress" })) {
+    test(`stripping cookies leaves each client its own session (${api})`, async ({ get }) => {
+      const target = `${name}/?set-cookie=tracker%3D1`;
+      let cookie;
+      for (const _ of [0, 1]) {
+        const { cache, headers } = await get(target, { api });
+        assert.equal([cache, headers["set-cookie"].map((each) => each.split("=")[0])], ["MISS", ["cart"]]);
+        [cookie] = headers["set-cookie"][0].split(";");
+      }
+      for (const expected of ["MISS", "HIT"]) {
+        const { cache, headers } = await get(target, { api, headers: { cookie } });
+        assert.equal([cache, headers["set-cookie"]], [expected, undefined]);
+      }
+    });
+  }
+
+  test("backendRefs whose filters set different headers have separate entries", async ({ get }) => {
+    const entries = new Set();
+    for (let i = 0; i < 40; i++) {
+      const { serial, echo } = await get("split", { api: "HTTPRoute" });
+      entries.add(`${echo.headers["x-variant"]} ${serial}`);
+    }
+    assert.equal([...entries].map((entry) => entry[0]).sort(), ["a", "b"]);
+  });
+
+  test("the Date of an auth response does not separate entries", async ({ results }) => {
+    assert.is(await results("checked", [{ api: "HTTPRoute" }, { api: "HTTPRoute" }]), "MISS HIT");
   });
 
   test("the pod gets the client's SNI name, and each name has its own entry", async ({ get }) => {

@@ -85,6 +85,7 @@ const SPECS = [
       excludedPaths: or(["/a"], ["/b"]),
       excludedContentTypes: mediaTypes,
       stripSetCookie: flag,
+      version: or("1", "2"),
     },
   },
   { backend: { hashKey: or("$uri", "$args"), maxTotalConnections: count } },

@@ -1,10 +1,16 @@
-# HAProxy has checked the request and computed its key. The route's settings arrive in X-Haptic-Cache-Settings, so this
-# file never changes with a route. HAProxy bypasses the cache whenever a response lacks X-Haptic-Cache-Origin.
-import std;
+# HAProxy has checked the request and computed its keys. The route's settings arrive in X-Haptic-Cache-Settings, so this
+# file never changes with a route. HAProxy sends a request to the pod itself if the response lacks X-Haptic-Cache-Origin.
+#
+# A request takes two lookups. The first finds the generation of its URL, a synthetic object with a unique value, which
+# is part of the second one's hash. Purging the generation thus invalidates all entries of a URL in constant time,
+# whichever consumer they belong to, and also those that are still being fetched.
 
 sub vcl_recv {
   if (!req.http.x-haptic-cache-token || req.http.x-haptic-cache-token != std.getenv("HAPTIC_CACHE_TOKEN")) {
     return (synth(403));
+  }
+  if (req.method == "PURGE") {
+    return (purge);
   }
   # The health check.
   if (!req.http.x-haptic-cache-key) {
@@ -13,27 +19,50 @@ sub vcl_recv {
   if (req.restarts == 0) {
     # Varnish has added an entry to each of these.
     set req.http.x-forwarded-for = regsub(req.http.x-forwarded-for, "(^|, )[^,]*$", "");
-    set req.http.via = regsub(req.http.via, "(^|, )[^,]*\(Varnish/[^,]*$", "");
+    set req.http.via = regsub(req.http.via, "(^|, )[^,]*\((Varnish|Vinyl)[^,]*$", "");
     if (req.http.x-forwarded-for == "") {
       unset req.http.x-forwarded-for;
     }
     if (req.http.via == "") {
       unset req.http.via;
     }
+    # Varnish leaves this header out of a fetch.
+    if (req.http.cache-control) {
+      std.collect(req.http.cache-control);
+      set req.http.x-haptic-cache-control = req.http.cache-control;
+    }
+  } else if (req.http.x-haptic-cache-settings ~ " deadline=true ") {
+    # Waiting for another client's fetch, which may not be storable, would add to the time that the route allows.
+    set req.hash_ignore_busy = true;
   }
   return (hash);
 }
 
 sub vcl_hash {
-  hash_data(req.http.x-haptic-cache-key);
+  hash_data(req.http.x-haptic-cache-url);
+  if (req.http.x-haptic-cache-generation) {
+    hash_data(req.http.x-haptic-cache-generation);
+    hash_data(req.http.x-haptic-cache-key);
+  }
   return (lookup);
 }
 
-# An entry that is too old to serve during a refresh is fetched again. If that fails, vcl_synth returns to it.
+# HAProxy then sends the request to the pod unchanged, and gets its interim responses and trailers too.
+sub bypass {
+  set req.http.x-haptic-cache-result = "BYPASS";
+  return (synth(425));
+}
+
 sub vcl_hit {
-  set req.grace = std.duration(regsub(req.http.x-haptic-cache-settings, ".*?grace=(\d+).*", "\1s"), 0s);
-  if (obj.ttl + req.grace <= 0s && !req.http.x-haptic-cache-fallback) {
+  if (!req.http.x-haptic-cache-generation) {
+    return (deliver);
+  }
+  # This entry may only replace an error. Fetch it again, and return to it from vcl_synth. A failed fetch leaves no
+  # marker here, so requests that waited for it would fetch one after another.
+  if (obj.ttl + std.duration(obj.http.x-haptic-cache-grace, 0s) < 0s && !req.http.x-haptic-cache-fallback) {
     set req.http.x-haptic-cache-fallback = "available";
+    set req.grace = 0s;
+    set req.hash_ignore_busy = true;
     return (restart);
   }
   set req.http.x-haptic-cache-result = "HIT";
@@ -44,12 +73,22 @@ sub vcl_hit {
 }
 
 sub vcl_miss {
+  # A fetch would ask for the whole body, which was not storable the last time.
+  if (req.is_hitmiss && (req.method == "HEAD" || req.http.if-none-match || req.http.if-modified-since)) {
+    call bypass;
+  }
   set req.http.x-haptic-cache-result = "MISS";
   return (fetch);
 }
 
+sub vcl_pass {
+  call bypass;
+}
+
 sub vcl_synth {
-  if (req.http.x-haptic-cache-fallback == "available") {
+  if (resp.status == 425) {
+    set resp.http.x-haptic-cache-result = req.http.x-haptic-cache-result;
+  } else if (req.http.x-haptic-cache-fallback == "available") {
     set req.http.x-haptic-cache-fallback = "used";
     set req.grace = 100y;
     return (restart);
@@ -58,9 +97,17 @@ sub vcl_synth {
 }
 
 sub vcl_deliver {
+  if (!req.http.x-haptic-cache-generation) {
+    set req.http.x-haptic-cache-generation = resp.http.x-haptic-cache-generation;
+    return (restart);
+  }
+  if (resp.http.x-haptic-cache-repeat) {
+    call bypass;
+  }
   set resp.http.x-haptic-cache-result = req.http.x-haptic-cache-result;
   unset resp.http.x-varnish;
-  set resp.http.via = regsub(resp.http.via, "(^|, )[^,]*\(Varnish/[^,]*$", "");
+  unset resp.http.x-vinyl;
+  set resp.http.via = regsub(resp.http.via, "(^|, )[^,]*\((Varnish|Vinyl)[^,]*$", "");
   if (resp.http.via == "") {
     unset resp.http.via;
   }
@@ -68,78 +115,52 @@ sub vcl_deliver {
 }
 
 sub vcl_backend_fetch {
+  if (!bereq.http.x-haptic-cache-generation) {
+    return (error(200));
+  }
+  # This request has already reached the pod.
+  if (bereq.is_bgfetch && bereq.http.x-haptic-cache-fallback == "used") {
+    return (abandon);
+  }
+  if (bereq.http.x-haptic-cache-control) {
+    set bereq.http.cache-control = bereq.http.x-haptic-cache-control;
+  }
   unset bereq.http.x-varnish;
+  unset bereq.http.x-vinyl;
   # An HTTP/2 request can have a body that no header announces, and the key does not cover it.
   unset bereq.body;
   return (fetch);
 }
 
+# An error must not replace an entry that can still be served.
+sub keep_stale_entry {
+  if (bereq.is_bgfetch || bereq.http.x-haptic-cache-fallback == "available") {
+    return (abandon);
+  }
+}
+
 sub vcl_backend_error {
-  return (abandon);
-}
-
-# The marker lets concurrent requests for this key go to the origin without waiting for one another.
-sub do_not_store {
-  set beresp.uncacheable = true;
-  set beresp.ttl = 30s;
-  set beresp.grace = 0s;
-  set beresp.keep = 0s;
+  call keep_stale_entry;
+  if (bereq.http.x-haptic-cache-generation) {
+    # Storing the failure releases all waiting requests at once.
+    set beresp.status = 503;
+    set beresp.ttl = 1s;
+    return (deliver);
+  }
+  set beresp.storage = storage.entries;
+  set beresp.ttl = 1y;
+  set beresp.http.x-haptic-cache-generation = "" + bereq.xid + " " + now;
+  # An object's bookkeeping takes memory outside the storage. The padding limits the number of objects.
+  set beresp.body = regsuball("................................", ".", "................................");
   return (deliver);
-}
-
-sub check_storable {
-  std.collect(beresp.http.cache-control);
-  std.collect(beresp.http.vary);
-  if (beresp.http.x-haptic-cache-private || beresp.http.vary ~ "\*" ||
-      beresp.http.cache-control ~ "(?i)private|no-store|no-cache" || beresp.http.surrogate-control ~ "(?i)no-store" ||
-      (beresp.http.set-cookie && bereq.http.x-haptic-cache-settings !~ " strip=true ")) {
-    call do_not_store;
-  }
-  # Streams.
-  if (beresp.http.content-type ~ "(?i)^(text/event-stream|multipart/x-mixed-replace|application/(x-nd|stream\+)json)" ||
-      beresp.http.x-accel-buffering == "no") {
-    call do_not_store;
-  }
-  if (beresp.http.content-type && std.strstr(regsub(bereq.http.x-haptic-cache-settings, ".*? types=", ""),
-      " " + std.tolower(regsub(beresp.http.content-type, "\s*;.*", "")) + " ")) {
-    call do_not_store;
-  }
-  if (bereq.http.x-haptic-cache-settings !~ " size=0 " && (!beresp.http.content-length ||
-      std.integer(beresp.http.content-length, 0) >
-      std.integer(regsub(bereq.http.x-haptic-cache-settings, ".*? size=(\d+).*", "\1"), 0))) {
-    call do_not_store;
-  }
-}
-
-sub set_lifetime {
-  if (beresp.status == 404 || beresp.status == 410) {
-    set beresp.ttl = std.duration(regsub(bereq.http.x-haptic-cache-settings, ".*?negative=(\d+).*", "\1s"), 0s);
-  } else if (beresp.status != 200) {
-    call do_not_store;
-  } else if (bereq.http.x-haptic-cache-settings !~ "^ttl=0 ") {
-    set beresp.ttl = std.duration(regsub(bereq.http.x-haptic-cache-settings, "^ttl=(\d+).*", "\1s"), 0s);
-  }
-  if (beresp.ttl <= 0s) {
-    call do_not_store;
-  }
-  set beresp.keep = std.duration(regsub(bereq.http.x-haptic-cache-settings, ".*?keep=(\d+).*", "\1s"), 0s);
-  set beresp.grace = std.duration(regsub(bereq.http.x-haptic-cache-settings, ".*?grace=(\d+).*", "\1s"), 0s);
-  if (std.duration(regsub(bereq.http.x-haptic-cache-settings, ".*?error=(\d+).*", "\1s"), 0s) > beresp.grace) {
-    set beresp.grace = std.duration(regsub(bereq.http.x-haptic-cache-settings, ".*?error=(\d+).*", "\1s"), 0s);
-  }
-  if (beresp.http.cache-control ~ "(?i)(must|proxy)-revalidate") {
-    set beresp.grace = 0s;
-  }
 }
 
 sub vcl_backend_response {
-  # An error must not replace an entry that can still be served.
-  if (!beresp.http.x-haptic-cache-origin ||
-      (beresp.status >= 500 && (bereq.is_bgfetch || bereq.http.x-haptic-cache-fallback == "available"))) {
-    return (abandon);
+  if (!beresp.http.x-haptic-cache-origin) {
+    return (error);
   }
-  call check_storable;
-  call set_lifetime;
-  unset beresp.http.set-cookie;
-  return (deliver);
+  if (beresp.status >= 500) {
+    call keep_stale_entry;
+  }
+  call store_if_allowed;
 }

@@ -6,6 +6,8 @@ set -eu
 cat > main.vcl <<END
 vcl 4.1;
 backend origin { .host = "$ORIGIN_HOST"; .port = "$ORIGIN_PORT"; }
+import std;
+include "$(dirname "$0")/storing.vcl";
 include "$(dirname "$0")/cache.vcl";
 END
 
@@ -20,9 +22,11 @@ fi
 
 # The header limits cover HAProxy's defaults. The log leaves out headers, because they carry credentials.
 # Idle connections to the origin port would delay the drain of an HAProxy pod.
-exec varnishd -F -j none -T none -n "$PWD/state" -f "$PWD/main.vcl" -a "$LISTEN" -s "malloc,$MALLOC" \
-  -p default_ttl=0 -p default_grace=0 -p shortlived=0 -p http_gzip_support=off \
+# Any number of small entries may make room for a large one. The route's backend has the timeouts for its pods.
+exec varnishd -F -j none -T none -n "$PWD/state" -f "$PWD/main.vcl" -a "$LISTEN" -s "entries=malloc,$MALLOC" \
+  -p default_ttl=0 -p default_grace=0 -p shortlived=0 -p http_gzip_support=off -p nuke_limit=1000000 \
   -p http_max_hdr=300 -p http_req_hdr_len=32k -p http_resp_hdr_len=32k -p http_resp_size=48k \
   -p workspace_client=192k -p workspace_backend=192k \
-  -p connect_timeout=1 -p between_bytes_timeout=300 -p send_timeout=86400 -p timeout_idle=75 -p backend_idle_timeout=2 \
+  -p connect_timeout=1 -p first_byte_timeout=300 -p between_bytes_timeout=300 \
+  -p send_timeout=86400 -p timeout_idle=75 -p backend_idle_timeout=2 \
   -p vsl_space=8m -p vsl_mask=-ReqHeader,-ReqUnset,-BereqHeader,-BereqUnset "$@"

@@ -192,6 +192,7 @@ templatingSettings:
           cache-exclude-paths: {}
           cache-exclude-content-types: {}
           cache-strip-set-cookie: {}
+          cache-version: {}
           sso-auth: {}
           sso-auth-allowed-groups: {}
           config-backend: {}

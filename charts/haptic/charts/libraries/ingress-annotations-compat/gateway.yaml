@@ -115,6 +115,7 @@ templateSnippets:
         var a map[string]any = options[attachment.Gateway.key]
         current, rulePolicies := ReadView(route), &RulePolicies{}
         rulePolicies.Authenticates = current.FilterGuards != ""
+        rulePolicies.HasDeadline = regex_search(tostring(rule.timeouts.request), "[1-9]")
         if current.IsChallenge {
           // The Gateway's policies would keep a certificate authority from its challenge.
           a = ChallengeContext(a, IsSolverRoute(object))

@@ -49,6 +49,8 @@ templateSnippets:
           ConsumerLimits string
           Authenticates, HasConsumer bool
           ConcurrencyLimits int
+          // Whether the rule has timeouts.request.
+          HasDeadline bool
           // The ids of the policies that guard the whole Gateway or listener.
           Inherited []string
           WAFs []any

@@ -17,21 +17,26 @@ templateSnippets:
           // For 404 and 410. With 0, they are not stored.
           NegativeTTL int
           // How long after its expiry an entry is served during a refresh, is served in place of an error, and is kept
-          // for a conditional request.
+          // for a conditional request. With -1, the first two follow the response's Cache-Control.
           StaleWhileRevalidate, StaleIfError, Revalidate int
-          // In bytes. 0 is no limit.
+          // In bytes. With 0, the shard's size decides.
           MaxObjectSize int
           // Further parts of the key: consumer, src, header:NAME, cookie:NAME or query:NAME.
           Key []string
           // Path prefixes and media types.
           ExcludedPaths, ExcludedTypes []string
           StripSetCookie bool
+          // Any change of it gives the route new entries.
+          Version string
+          // Whether the route limits the whole time of a request.
+          HasDeadline bool
         }
 
         // The lookup follows all other steps, wherever this one stands. It has no effect while the cache is disabled.
         var CacheStep = func(c Cache) string {
           times := []any{c.TTL, c.NegativeTTL, c.StaleWhileRevalidate, c.StaleIfError, c.Revalidate}
           key, paths, types := join(c.Key, " "), join(c.ExcludedPaths, " "), toLower(join(c.ExcludedTypes, " "))
-          return Filter("cache", append(times, c.MaxObjectSize, c.StripSetCookie, key, paths, types)...)
+          fields := append(times, c.MaxObjectSize, c.StripSetCookie, key, paths, types)
+          return Filter("cache", append(fields, sha256(c.Version)[:12], c.HasDeadline)...)
         }
       %%}

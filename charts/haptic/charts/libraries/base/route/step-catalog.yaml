@@ -40,6 +40,7 @@ templatingSettings:
       cache:
         doc: Serves and stores responses in the shared cache
         fields: ttl:int negative:int grace:int error:int keep:int size:int strip:bool key paths types
+          version deadline:bool
         public: types
       respond:
         doc: Answers with a fixed response

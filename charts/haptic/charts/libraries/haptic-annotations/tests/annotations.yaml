@@ -266,6 +266,7 @@ validationTests:
               haproxy-haptic.org/cache-max-object-size: 1k
               haproxy-haptic.org/cache-strip-set-cookie: 'true'
               haproxy-haptic.org/cache-key: src
+              haproxy-haptic.org/cache-version: v2
               haproxy-haptic.org/cache-exclude-paths: /x
               haproxy-haptic.org/cache-exclude-content-types: text/csv
           spec: {rules: [{host: cache.test, http: *root}]}
@@ -315,7 +316,7 @@ validationTests:
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,\w*,%2fe,true!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*optional,cn,.*%3fto%3d.*,back,x-map,m!.*authorize,any!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*api_key,[-\w]+,X-K,k,X-C!.*jwt,ES256,[-\w]+,i,a,exp,sub%3aX-U,X-U,,roles,staff!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: 'cache.test/ .*cache,60,1,2,3,4,1024,true,src,%2fx,text%2fcsv!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: 'cache.test/ .*cache,60,1,2,3,4,1024,true,src,%2fx,text%2fcsv,\w{12},false!'}
       - {type: contains, target: "map:ssl-passthrough.map", pattern: 'passthrough.test haptic-test_web_80_'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'passthrough.test/ BACKEND:haptic-test_web_81'}
       - {type: contains, target: "map:address-lists.map", pattern: '\.8-0A 1'}

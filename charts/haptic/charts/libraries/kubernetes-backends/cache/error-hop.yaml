@@ -1,7 +1,7 @@
 # A route with error pages takes that hop first (base/route/error-hop.yaml), and reaches the cache from its inner end.
 templateSnippets:
   hop-variables-600-cache:
-    template: "{% if extraContext.sharedCache.enabled %}cache_key cache_settings{% end %}"
+    template: "{% if extraContext.sharedCache.enabled %}cache_key cache_url cache_settings{% end %}"
 
   error-hop-frontend-600-cache:
     template: |

@@ -1,10 +1,11 @@
 # The shared cache. A request that has passed all its steps takes these hops:
 #
-#   backend cache ─▶ cache-lookup ─▶ cache_shards ─▶ Varnish ─▶ cache-origin (any pod) ─▶ the route's backend
-#         └─ after any failure ─▶ cache-direct ─────────────────────────────────────────▶ the route's backend
+#   backend cache ─▶ cache-lookup ─▶ cache_shards ─▶ Varnish ─▶ the origin port (any pod) ─▶ the route's backend
+#         └─ if the shard fails, or knows that the URL is not stored ─▶ cache-direct ───────▶ the route's backend
 #
-# The lookup is a hop of its own, so that its short timeout does not apply to the second attempt. The last hop runs no
-# steps. It and Varnish require the credential in HAPTIC_CACHE_TOKEN, which is never part of the configuration.
+# The lookup is a hop of its own, so that it can turn both cases into a status that HAProxy retries. The last hop runs
+# no steps. Varnish and the origin port require the credential in HAPTIC_CACHE_TOKEN, which is never part of the
+# configuration.
 templateSnippets:
   features-020-check-shared-cache:
     template: |
@@ -23,11 +24,12 @@ templateSnippets:
       {%%-
         if extraContext.sharedCache.enabled {
           show LoadLua("route-cache.lua", render "route-cache.lua", tostring(toint(extraContext.buffers.headers)))
+          show render "cache-origin-settings"
         }
       -%%}
 
   internal-hops-600-cache:
-    template: "{% if extraContext.sharedCache.enabled %}2{% end %}"
+    template: "{% if extraContext.sharedCache.enabled %}3{% end %}"
 
   log-fields-520-cache:
     template: |
@@ -40,6 +42,7 @@ templateSnippets:
     template: |
       {% if extraContext.sharedCache.enabled %}
           http-request lua.route_cache if { var(txn.cache_step) -m found } !{ var(txn.route_state) -m found }
+          http-response lua.cache_invalidate if { var(txn.cache_written) -m found } { status lt 400 }
           http-after-response set-header X-Cache %[var(txn.cache)] if { var(txn.cache) -m found }
       {% end %}
 
@@ -58,10 +61,9 @@ templateSnippets:
       -%%}
 
   # X-Haptic-Cache-Route carries the connection's addresses and the variables that a backend's rules read.
-  # X-Haptic-Cache-Origin marks a response of the route's backend, and has that backend's timeout in milliseconds.
+  # The table has the keys for which a shard has just requested a bypass, which is no failure.
   cache-proxies:
     template: |
-      {% import "util-bind" for Bind %}
       {% import "util-hop" for HopVariables %}
       {% import "util-internal-socket" for InternalSocket %}
       {%%
@@ -85,6 +87,7 @@ templateSnippets:
       {%- end %}
 
       backend cache from haptic-base
+          stick-table type string len 32 size 100k expire 2s
           balance first
           retries 1
           retry-on conn-failure empty-response junk-response 425
@@ -96,10 +99,12 @@ templateSnippets:
           http-request del-header connection
           http-request set-var(txn.client_sni,ifnotset) ssl_fc_sni
           http-request set-header x-haptic-cache-key %[var(txn.cache_key)]
+          http-request set-header x-haptic-cache-url %[var(txn.cache_url)]
           http-request set-header x-haptic-cache-settings %[var(txn.cache_settings)]
           http-request set-header x-haptic-cache-route {{ join(fields, "|") }}
           http-response set-var(txn.cache,ifnotempty) res.fhdr(x-haptic-cache-result)
-          http-response set-var(txn.cache_degraded) int(1) if { srv_name -m str direct }
+          http-response set-var(txn.cache_degraded) int(1) if { res.fhdr(x-haptic-cache-degraded) -m found }
+          http-response set-status 425 if { res.fhdr(x-haptic-cache-too-early) -m found }
           http-response del-header x-haptic-cache -m beg
           # Idle connections delay a pod's drain.
           server lookup {{ InternalSocket("cache") }} pool-purge-delay 1s
@@ -109,27 +114,23 @@ templateSnippets:
           bind {{ InternalSocket("cache") }}
           maxconn {{ extraContext.maxconn }}
           http-request set-header x-haptic-cache-token %[env(HAPTIC_CACHE_TOKEN)]
-          # Every failure of the cache becomes the status that is retried, which pods hardly ever send.
+          http-request set-var(txn.cache_key) req.fhdr(x-haptic-cache-key)
+          http-response track-sc0 var(txn.cache_key) table cache if { res.fhdr(x-haptic-cache-result) -m str BYPASS }
+          # 425 is retried, so a pod's own 425 travels under another status.
+          http-after-response set-header x-haptic-cache-too-early 1 if { status 425 }
+          http-after-response set-status 400 if { status 425 }
           http-after-response set-status 425 unless { res.fhdr(x-haptic-cache-origin) -m found }
           default_backend cache_shards
 
       frontend cache-direct from haptic-base
           bind {{ InternalSocket("direct") }}
+          http-request set-var(txn.cache_degraded) int(1) unless { req.fhdr(x-haptic-cache-key),in_table(cache) }
       {{ ForwardToBackend() }}
+          http-after-response set-header x-haptic-cache-degraded 1 if { var(txn.cache_degraded) -m found }
           default_backend default_backend
 
-      frontend cache-origin from haptic-base
-          {{ Bind(toint(extraContext.sharedCache.originPort)) }}
-          option idle-close-on-response
-          http-request set-var(req.token,ifnotempty) env(HAPTIC_CACHE_TOKEN)
-          http-request deny deny_status 403 unless { req.fhdr(x-haptic-cache-token),secure_memcmp(req.token) -m bool }
-      {{ ForwardToBackend() }}
-          # This pod may not have a new backend yet.
-          acl reached be_name,strcmp(txn.backend_name) eq 0
-          http-after-response set-header x-haptic-cache-origin %[cur_server_timeout] if reached
-          http-after-response set-header x-haptic-cache-private 1 if { var(txn.uncacheable) -m found }
-          # Varnish would keep its connections to a draining pod.
-          http-after-response set-header Connection close if { var(proc.haptic.draining) -m bool }
+      {% forwardToBackend := ForwardToBackend() %}
+      {{ render "cache-origin" inherit_context }}
 
   backends-220-cache-shards:
     requires: [services, endpointSlices]
@@ -140,7 +141,9 @@ templateSnippets:
         }
       -%%}
 
-  # Without the rules of other backends: a slow application must not get a shard ejected.
+  # Only its connection and its health check tell whether a shard works, because a slow response may be the pod's.
+  # Requests that wait for a hanging shard are repeated once it is marked down. Disabling a server ends its requests
+  # too, so a terminating shard only loses its weight.
   cache-shards:
     requires: [services, endpointSlices]
     template: |
@@ -155,7 +158,7 @@ templateSnippets:
           "retries 0",
           "http-reuse always",
           sprintf("timeout connect %dms", min(timeout, 500)),
-          sprintf("timeout server %dms", timeout),
+          "timeout server 24d",
           sprintf("timeout check %dms", timeout),
           // A body may pause for as long as its route allows.
           "http-response set-var(txn.timeout) res.hdr_val(x-haptic-cache-origin)",
@@ -170,6 +173,7 @@ templateSnippets:
           "body": join(rules, "\n"),
         })
         port := ResolveService(extraContext.controllerNamespace, cache.service, "http")
-        options := map[string]any{"hashType": "consistent", "flags": []string{"check inter 1s fall 2 rise 1"}}
+        flags := []string{"check inter 1s fastinter 200ms fall 2 rise 1 on-marked-down shutdown-sessions"}
+        options := map[string]any{"hashType": "consistent", "keepTerminating": true, "flags": flags}
         show DeclareBackend("cache_shards", profile, BackendServers(port, options), nil)
       -%%}

@@ -39,12 +39,12 @@ templatingSettings:
         feature: cache
         type: number
         field: cache.staleWhileRevalidateSeconds
-        doc: Seconds to serve an expired entry while it is refreshed. The default is 10.
+        doc: Seconds to serve an expired entry while it is refreshed. The default follows the response.
       cache-stale-if-error:
         feature: cache
         type: number
         field: cache.staleIfErrorSeconds
-        doc: Seconds to serve an expired entry in place of a 5xx response.
+        doc: Seconds to serve an expired entry in place of a 5xx response. The default follows the response.
       cache-revalidate:
         feature: cache
         type: number
@@ -54,7 +54,7 @@ templatingSettings:
         feature: cache
         type: size
         field: cache.maxObjectSizeBytes
-        doc: "Larger responses, and those of unknown length, are not stored."
+        doc: Larger responses are not stored. The default is a sixteenth of a shard, and the most is a quarter.
       cache-exclude-paths:
         feature: cache
         type: paths
@@ -69,7 +69,12 @@ templatingSettings:
         feature: cache
         type: bool
         field: cache.stripSetCookie
-        doc: Removes Set-Cookie from responses that can then be stored.
+        doc: Removes the application's Set-Cookie from responses that can then be stored.
+      cache-version:
+        feature: cache
+        type: token
+        field: cache.version
+        doc: Changing it drops the route's entries.
 
 _policySchema:
   cache:
@@ -82,9 +87,11 @@ _policySchema:
     maximum: 999999999
   cache.negativeTTLSeconds: {description: Time to store 404 and 410. The default is 0., minimum: 0}
   cache.staleWhileRevalidateSeconds:
-    description: Time to serve an expired entry while it is refreshed. The default is 10.
+    description: Time to serve an expired entry while it is refreshed. The default follows the response.
     minimum: 0
-  cache.staleIfErrorSeconds: {description: Time to serve an expired entry in place of a 5xx response., minimum: 0}
+  cache.staleIfErrorSeconds:
+    description: Time to serve an expired entry in place of a 5xx response. The default follows the response.
+    minimum: 0
   cache.revalidateSeconds: {minimum: 0}
   cache.maxObjectSizeBytes: {type: integer, minimum: 1, maximum: 999999999}
   cache.varyHeaders: {description: "Request headers that are part of the key. X-Haptic-* headers are reserved."}
@@ -122,14 +129,16 @@ templateSnippets:
         show CacheStep(Cache{
           TTL: ttl,
           NegativeTTL: toint(s["cache-negative-ttl"]),
-          StaleWhileRevalidate: toint(s["cache-stale-while-revalidate"] | fallback(10)),
-          StaleIfError: toint(s["cache-stale-if-error"]),
+          StaleWhileRevalidate: toint(s["cache-stale-while-revalidate"] | fallback(-1)),
+          StaleIfError: toint(s["cache-stale-if-error"] | fallback(-1)),
           Revalidate: toint(s["cache-revalidate"]),
           MaxObjectSize: toint(s["cache-max-object-size"]),
           Key: toStringSlice(s["cache-key"]),
           ExcludedPaths: toStringSlice(s["cache-exclude-paths"]),
           ExcludedTypes: toStringSlice(s["cache-exclude-content-types"]),
           StripSetCookie: s["cache-strip-set-cookie"] == true,
+          Version: tostring(ingress.metadata.uid) + "/" + tostring(s["cache-version"]),
+          HasDeadline: rulePolicies.HasDeadline,
         })
       -%%}
 
