@@ -125,9 +125,7 @@ spec:
                               maxLength: 253
                     jwt:
                       type: object
-                      description: Bearer tokens.
-                      required:
-                        - secretRef
+                      description: Bearer tokens. Set either secretRef or jwksURL.
                       properties:
                         algorithm:
                           type: string
@@ -175,9 +173,24 @@ spec:
                         issuer:
                           type: string
                           description: Required iss.
+                        jwksURL:
+                          type: string
+                          description: URL of the issuer's key set, instead of a Secret. It must be one of extraContext.jwt.allowedJWKSURLs.
+                        leeway:
+                          type: string
+                          description: Tolerance for the issuer's clock in exp and nbf. Without it, nbf has 60s and exp none.
                         requiredClaims:
                           type: array
                           description: Claims that must be present.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                        requiredScopes:
+                          type: array
+                          description: Tokens get 403 unless scope or scp has all of them.
                           minItems: 1
                           maxItems: 32
                           items:
@@ -211,7 +224,7 @@ spec:
                               maxLength: 256
                         secretRef:
                           type: object
-                          description: An immutable Secret in the policy's namespace. Its entry pubkey.pem has up to eight public keys.
+                          description: An immutable Secret in the policy's namespace. It has the entry pubkey.pem or jwks.json.
                           required:
                             - name
                           properties:

@@ -34,6 +34,10 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
     "To follow a signed-in request, send the browser's haptic-sso- cookies with -H.",
   ],
   group_denied: ["The signed-in user has none of the route's groups.", "Change the allowed groups, or the user's."],
+  no_token_keys: [
+    "The route requires a token, but there are no keys from its JWKS URL.",
+    "Pass --fetch to download them. In a cluster, see the Events of the route and of the HAProxyTemplateConfig.",
+  ],
   client_certificate: ["The route requires a client certificate.", "Connect with a certificate from the route's CA."],
   ambiguous_path: [
     "An application could read this path as that of another route, and no guard can decide about it.",

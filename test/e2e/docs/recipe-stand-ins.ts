@@ -1,4 +1,5 @@
 /** Stand-ins for the pods and controllers that the recipes use. */
+import { generateKeyPairSync, sign } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
@@ -8,6 +9,26 @@ import { endpointSlice, ingress, secret, startBackend, workload } from "../../li
 
 /** Stands in for a public CA, which curl trusts by default. */
 export const publicAuthority = await createAuthority("public-ca", new Date());
+
+const signer = generateKeyPairSync("rsa", { modulusLength: 2048 });
+
+function accessToken(scope: string): string {
+  const claims = { iss: "https://login.example.com", aud: "invoices", sub: "alice", scope };
+  const text = [{ alg: "RS256", kid: "1" }, claims]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
+    .join(".");
+  return `${text}.${sign("sha256", Buffer.from(text), signer.privateKey).toString("base64url")}`;
+}
+
+/** Stands in for an identity provider: the content of its URLs, and tokens as environment variables. */
+export const identityProvider = {
+  http: {
+    "https://login.example.com/keys": JSON.stringify({
+      keys: [{ ...signer.publicKey.export({ format: "jwk" }), kid: "1" }],
+    }),
+  },
+  tokens: { TOKEN: accessToken("openid invoices:read"), OTHER_TOKEN: accessToken("openid") },
+};
 
 /** Prints its name and the request as whoami does, and accepts WebSockets. */
 async function startWhoami(name: string) {

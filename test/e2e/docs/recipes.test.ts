@@ -5,6 +5,7 @@
  * Serves all pages of docs/recipes from one HAProxy with the default libraries. A `yaml` block is saved under the name in its
  * first line, an `sh` block is run, and `kubectl` commands supply the objects. Then each other command of a `console` block is run
  * once. It must print the lines shown below it, in that order, where `…` matches any text.
+ * A block named `NAME-values.yaml` has Helm values, whose `extraContext` applies to all pages.
  */
 import { exec } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -13,14 +14,14 @@ import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import { podPort, withGatewayClass } from "../../libraries/gateway/objects.ts";
 import { service } from "../../libraries/harness/index.ts";
 import { type Proxy, serve } from "../../libraries/harness/proxy.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { createDependents, publicAuthority } from "./recipe-stand-ins.ts";
+import { createDependents, identityProvider, publicAuthority } from "./recipe-stand-ins.ts";
 
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("kubectl"));
 const folder = resolve(import.meta.dirname, "../../../docs/recipes");
@@ -31,9 +32,12 @@ function readPage(name: string) {
   const text = readFileSync(join(folder, name), "utf8");
   const files = new Map<string, string>();
   const setup: string[] = [];
+  const extraContext = {};
   const checks: { command: string; expected: string[] }[] = [];
   for (const [, language, body] of text.matchAll(/^```(\w*)\n(.*?)\n```$/gms)) {
-    if (language === "yaml") files.set(/^# (\S+)/.exec(body)![1], body);
+    if (language === "yaml" && /^# \S+-values\.yaml/.test(body))
+      Object.assign(extraContext, parse(body).controller.config.templatingSettings.extraContext);
+    else if (language === "yaml") files.set(/^# (\S+)/.exec(body)![1], body);
     else if (language === "sh") setup.push(...body.split(/(?<!\\)\n/));
     else {
       assert.is(language, "console", `${name} has a block that the test cannot run`);
@@ -44,12 +48,12 @@ function readPage(name: string) {
       }
     }
   }
-  return { name, text, files, setup, checks };
+  return { name, text, files, setup, checks, extraContext };
 }
 
 async function run(command: string): Promise<string> {
   const PATH = `${dirname(programPath("kubectl"))}:${process.env["PATH"]}`;
-  const env = { PATH, HOME: cwd, KUBECONFIG: join(cwd, "no-kubeconfig") };
+  const env = { PATH, HOME: cwd, KUBECONFIG: join(cwd, "no-kubeconfig"), ...identityProvider.tokens };
   return (await promisify(exec)(command, { cwd, env, timeout: 30_000 })).stdout;
 }
 
@@ -101,7 +105,10 @@ test("HAProxy serves the manifests of all recipes, and none causes an Event", as
   };
   const watched = objects.filter(({ kind }) => !["Deployment", "ClusterIssuer"].includes(kind));
   const dependents = await Promise.all(objects.map(createDependents));
-  const rendered = await withGatewayClass().put(ingressClass, watched, dependents).render();
+  const extraContext = Object.assign({}, ...pages.map((page) => page.extraContext));
+  const rendered = await withGatewayClass({ extraContext, http: identityProvider.http })
+    .put(ingressClass, watched, dependents)
+    .render();
   assert.equal(rendered.events, []);
   const started = await serve(rendered);
   writeFileSync(join(cwd, "public-ca.crt"), publicAuthority.certificate);

@@ -10,6 +10,7 @@ import type { ControllerHandle } from "../../../src/controller/index.ts";
 import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { type AddressBlock, takeAddresses } from "../../../src/devcluster/host/addresses.ts";
 import { WebhookRegistration } from "../../../src/devcluster/workloads/webhook-registration.ts";
+import { AllowList } from "../../../src/httpcontent/index.ts";
 import type { KubeClient } from "../../../src/kube/index.ts";
 import { send } from "../../libraries/harness/index.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
@@ -17,6 +18,7 @@ import { eventually as poll } from "../../support/poll.ts";
 import type { Pod } from "../agent/harness.ts";
 import { CONFIG } from "../harness/configuration.ts";
 import { InProcessCluster, readObjects } from "../harness/in-process.ts";
+import { JWT_SETTINGS, provider } from "./issuer.ts";
 import { POISON_SNIPPET } from "./objects.ts";
 
 const LEASE_TIMES = { leaseDuration: "4s", renewDeadline: "3s", retryPeriod: "500ms" };
@@ -82,7 +84,10 @@ export class System {
   }
 
   configure(snippets: object): void {
-    const spec = { templateSnippets: { "routes-910-poison": POISON_SNIPPET, ...snippets } };
+    const spec = {
+      templateSnippets: { "routes-910-poison": POISON_SNIPPET, ...snippets },
+      templatingSettings: { extraContext: { jwt: JWT_SETTINGS } },
+    };
     const own = { ...EMPTY_CONFIG, metadata: { name: CONFIG.name, namespace: "default" }, spec };
     const { config, libraries } = withBundledLibraries([], own);
     const withoutTests = (object) => ({ ...object, spec: { ...object.spec, validationTests: undefined } });
@@ -128,13 +133,15 @@ export class System {
   }
 
   /** Starts a controller and waits until it is ready, unless `isReady` is false. */
-  async startReplica(name: string, isReady = true): Promise<void> {
+  async startReplica(name: string, isReady = true, options: object = {}): Promise<void> {
     const handle = await this.#cluster.startReplica({
       identity: name,
       haproxyBinary: join(this.root, "haproxy"),
       relativeBaseDir: true,
       leaseTimes: LEASE_TIMES,
       webhook: { certDir: this.#cluster.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
+      httpAllowList: new AllowList(`${provider.address}:${provider.port}`),
+      ...options,
     });
     this.replicas.set(name, { name, handle, kube: handle.kube });
     if (!isReady) return;
@@ -205,6 +212,7 @@ export class System {
       const { coordinator, renderGate, quarantineWriter, isolator, scheduler } = handle.states();
       const pods = handle.variables["pods"]();
       const isAtRest =
+        handle.variables["httpSources"]().every(({ accepted, reason }) => accepted || reason !== undefined) &&
         [coordinator, scheduler].every((state) => state === "idle") &&
         /idle|resting/.test(quarantineWriter) &&
         /idle|resting/.test(renderGate.open) &&

@@ -10,7 +10,6 @@ import { basic, BCRYPT, httpRoute, onBothApis, site, withEdge } from "../routes/
 const web = await startBackend("web", { handle: (_, response) => response.setHeader("x-powered-by", "node") });
 const tls = certificates("default-certificate");
 const UNSUPPORTED = [
-  ["jwt-jwks-url", 503, /jwt-secret/],
   ["upstream-authorization-secret", 503, /auth-headers-succeed/],
   ["jwt-resource-metadata-configmap", "web", /resourceMetadata/],
   ["error-pages", "web", /custom-errors/],

@@ -1,7 +1,7 @@
 /** The features that reject requests, in the order in which their annotations run. `features.ts` describes the fields. */
 import { once } from "node:events";
 import { backendRef, filter } from "../gateway/objects.ts";
-import { bearer } from "../policies/fixtures.ts";
+import { bearer, JWKS_URL } from "../policies/fixtures.ts";
 import { basic } from "../routes/site.ts";
 import { clientCertificate, traffic } from "./pods.ts";
 
@@ -15,8 +15,9 @@ const jwt = {
   annotations: { "jwt-secret": "issuer", "jwt-algorithm": "ES256" },
   policy: { secretRef: { name: "issuer" }, algorithm: "ES256" },
 };
-const token = (claims) => header("authorization", bearer({ realm: { roles: ["staff"] }, ...claims }));
-const readsBearerToken = (_, other) => other.annotations["jwt-secret"];
+const token = (claims) =>
+  header("authorization", bearer({ realm: { roles: ["staff"] }, scope: "openid orders:read", ...claims }));
+const readsBearerToken = (_, other) => other.annotations["jwt-algorithm"];
 const spendBudget = (request) => async (send) => {
   for (let i = 0; i < 2; i++) {
     const { status } = await send(request);
@@ -204,6 +205,24 @@ export const guards = {
     policy: { authentication: { jwt: { ...jwt.policy, allowedGroups: ["staff"], groupsClaim: "realm.roles" } } },
     request: token(),
     rejects: [{ request: token({ realm: { roles: ["guests"] } }), status: 403, challenge: /insufficient_scope/ }],
+  },
+  "JWT with a JWKS URL and scopes": {
+    annotations: {
+      "jwt-jwks-url": JWKS_URL,
+      "jwt-algorithm": "ES256",
+      "jwt-required-scopes": "orders:read",
+      "jwt-leeway": "30s",
+    },
+    policy: {
+      authentication: {
+        jwt: { jwksURL: JWKS_URL, algorithm: "ES256", requiredScopes: ["orders:read"], leeway: "30s" },
+      },
+    },
+    request: token(),
+    rejects: [
+      { request: token({ scope: "orders:readonly" }), status: 403, challenge: /insufficient_scope/ },
+      { request: token({ exp: 1 }), status: 401, challenge: /^Bearer/ },
+    ],
   },
   "external authentication": {
     annotations: { "auth-url": "http://auth.default.svc/check", "auth-headers-succeed": "X-Email, Content-Language" },

@@ -2,7 +2,7 @@
 import { native } from "../annotations/fixtures.ts";
 import { certificates, filter, gateway, listener, podPort, route, rule, withGatewayClass } from "../gateway/objects.ts";
 import { ingress, issue, reasons, secret, trafficSuite } from "../harness/index.ts";
-import { KIND, policy, target } from "../policies/fixtures.ts";
+import { KIND, policy, target, withKeySet } from "../policies/fixtures.ts";
 import { annotated } from "../routes/site.ts";
 import { isOnGateway, isReported } from "./features.ts";
 import { arrivals, copies, dependencies } from "./pods.ts";
@@ -168,5 +168,5 @@ export function objectsOf(sites) {
 
 export function featureSuite(name, sites, define) {
   const objects = objectsOf(sites);
-  trafficSuite(name, (version) => withGatewayClass({ version }).put(...objects), define);
+  trafficSuite(name, (version) => withGatewayClass({ version, ...withKeySet }).put(...objects), define);
 }

@@ -15,6 +15,7 @@ import { joinBlocks } from "../../../src/plan/index.ts";
 import { createRenderService, type RenderResult, type RenderService } from "../../../src/render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore } from "../../../src/stores/index.ts";
 import { CompileCache } from "../../../src/templating/index.ts";
+import { mockHttp } from "../../../src/validation/http-mocks.ts";
 import type { HaproxyVersion } from "../../support/parts.ts";
 
 interface Options {
@@ -29,6 +30,8 @@ interface Options {
   /** Whether built-in kinds have schemas, as they do in a cluster. Default: true. */
   readonly typed?: boolean;
   readonly wallClock?: () => number;
+  /** The accepted content of URLs. Others have none. */
+  readonly http?: Record<string, string>;
 }
 
 export interface Rendered {
@@ -58,6 +61,7 @@ export class Libraries {
   readonly #service: RenderService;
   readonly #version: HaproxyVersion;
   readonly #features: readonly string[] | undefined;
+  readonly #external: ReturnType<typeof mockHttp>;
 
   constructor({
     libraries = [],
@@ -67,9 +71,12 @@ export class Libraries {
     typed = true,
     features,
     wallClock = Date.now,
+    http = {},
   }: Options = {}) {
     this.#version = version;
     this.#features = features;
+    const resources = Object.entries(http).map(([url, content]) => ({ url, content }));
+    this.#external = mockHttp([{ url: "*", pending: true }, ...resources], { strict: true });
     const bundled = withBundledLibraries(libraries, {
       apiVersion: "haproxy-haptic.org/v1alpha1",
       kind: "HAProxyTemplateConfig",
@@ -136,6 +143,7 @@ export class Libraries {
       {
         snapshot: this.#stores.snapshot(),
         haproxyPods: undefined,
+        external: this.#external,
         capabilities: capabilitiesOf(this.#version, this.#features),
         ...(subject ? { renderMode: "admission", subjects: [subject] } : { renderMode: "reconcile" }),
       },

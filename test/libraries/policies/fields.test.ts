@@ -20,6 +20,14 @@ const secretRef = { name: or("one", "two") };
 const entry = (name) => ({ name: or(`${name}-1`, `${name}-2`), key: or("a", "b") });
 const fromTo = { from: or("/a", "/b"), to: or("/c", "/d") };
 
+const publicKey = () => generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey;
+const keySets = Object.fromEntries(
+  ["a", "b"].map((name) => [
+    `https://${name}.test/keys`,
+    JSON.stringify({ keys: [publicKey().export({ format: "jwk" })] }),
+  ]),
+);
+
 const SPECS = [
   { sourceAddress: { allow: networks, deny: networks } },
   { sourceAddress: { configMapRef: entry("lists") } },
@@ -34,6 +42,8 @@ const SPECS = [
         algorithm: or("ES256", "ES384"),
         issuer: or("a", "b"),
         audience: or("a", "b"),
+        leeway: time,
+        requiredScopes: or(["a"], ["b"]),
         requiredClaims: or(["a"], ["b"]),
         forwardClaims: [{ claim: or("a", "b"), header: or("X-E", "X-F") }],
         allowedGroups: or(["a"], ["b"]),
@@ -42,6 +52,7 @@ const SPECS = [
       },
     },
   },
+  { authentication: { jwt: { jwksURL: or(...Object.keys(keySets)), algorithm: or("ES256", "ES384") } } },
   {
     rateLimit: {
       requests: count,
@@ -172,7 +183,7 @@ const credentials = (name) =>
     ann: BCRYPT,
     keys: name,
     ...clientEntries({ "client-id": name }),
-    "pubkey.pem": generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey.export({ type: "spki", format: "pem" }),
+    "pubkey.pem": publicKey().export({ type: "spki", format: "pem" }),
   });
 const configMaps = (name, text) => [1, 2].map((n) => immutableMap(`${name}-${n}`, { a: text(n), b: text(n + 2) }));
 
@@ -182,9 +193,10 @@ test("changing any one field changes what HAProxy gets", async () => {
     spoaHub: { allowCatalogs: true },
     sharedCache: { enabled: true, service: "web" },
     sharedRateLimit: { enabled: true },
+    jwt: { allowedJWKSURLs: Object.keys(keySets) },
     ...signInContext,
   };
-  const live = withEdge({ libraries: ["spoa-hub"], extraContext }).put(
+  const live = withEdge({ libraries: ["spoa-hub"], extraContext, http: keySets }).put(
     ["web", "pages"].map((name) => serviceOf(name)),
     service("rpc", { ports: [{ name: "http", port: 80, appProtocol: "kubernetes.io/h2c" }] }),
     ["one", "two"].map(credentials),

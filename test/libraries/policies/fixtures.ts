@@ -51,6 +51,13 @@ export const apiKey = (name) => ({ authentication: { apiKey: { secretRef: { name
 const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 export const issuer = immutable("issuer", { "pubkey.pem": publicKey.export({ type: "spki", format: "pem" }) });
 
+export const JWKS_URL = "https://idp.test/keys";
+/** The options of `Libraries` with which `JWKS_URL` has the same key. */
+export const withKeySet = {
+  extraContext: { jwt: { allowedJWKSURLs: [JWKS_URL] } },
+  http: { [JWKS_URL]: JSON.stringify({ keys: [{ ...publicKey.export({ format: "jwk" }), kid: "one" }] }) },
+};
+
 export function bearer(claims) {
   const payload = { iss: "https://idp.test", aud: "shop", sub: "ann", ...claims };
   const text = [{ alg: "ES256" }, payload]

@@ -73,6 +73,11 @@ export const EDITS: Record<string, Edit> = {
     pods[service] = [next];
     yield;
   },
+  /** Takes the same keys from a JWKS URL instead of a Secret, or back. */
+  *changeKeySource(site) {
+    site.fetchesKeys = !site.fetchesKeys;
+    yield;
+  },
   *rotateKeys({ rotations }, pick) {
     rotations[pick(["apiKey", "jwt"])] += 1;
     yield;

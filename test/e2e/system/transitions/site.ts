@@ -1,6 +1,6 @@
 /** A tenant's routes on one host, as Ingresses or as HTTPRoutes with policies. It builds objects and predicts no answer. */
-import { generateKeyPairSync, sign } from "node:crypto";
 import { startBackend } from "../../../libraries/harness/index.ts";
+import { jwksUrl, keyPairs, tokenOf } from "../issuer.ts";
 import { httpRoute, ingress, listenerPolicy, routePolicy, secret, service } from "../objects.ts";
 
 export const GUARDS = ["office", "apiKey", "jwt"] as const;
@@ -10,14 +10,10 @@ export type Api = "ingress" | "gateway";
 export const OFFICE = { range: "127.0.9.0/24", address: "127.0.9.9" };
 
 /** Credential 0 is always valid. Credentials 1 and 2 replace each other. */
-const keyPairs = [0, 1, 2].map(() => generateKeyPairSync("ec", { namedCurve: "P-256" }));
-export const TOKENS = keyPairs.map(({ privateKey }) => {
-  const text = [{ alg: "ES256" }, { sub: "ann" }].map((part) =>
-    Buffer.from(JSON.stringify(part)).toString("base64url"),
-  );
-  const signature = sign("sha256", Buffer.from(text.join(".")), { key: privateKey, dsaEncoding: "ieee-p1363" });
-  return [...text, signature.toString("base64url")].join(".");
-});
+export const TOKENS = [0, 1, 2].map(tokenOf);
+
+/** The key sets with credentials 0 and 1, and with 0 and 2. */
+const JWKS_URLS = ["/even", "/odd"].map(jwksUrl);
 
 /** Settings that change how a request is served, but not whether it is: annotations, policy fields and rule fields. */
 export const TUNINGS = [
@@ -59,6 +55,8 @@ export class Site {
   sharedGuards: Guard[] = [];
   sharedTuning = 0;
   readonly rotations = { apiKey: 0, jwt: 0 };
+  /** Whether JWT keys come from a JWKS URL instead of a Secret. */
+  fetchesKeys = false;
   /** Which of its two pods each Service has. */
   readonly pods = { web: [0], next: [0] };
   readonly #backends;
@@ -81,7 +79,32 @@ export class Site {
   objects(): object[] {
     const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: this.name } };
     const workloads = Object.keys(this.pods).flatMap((id) => [service(this.name, id), ...this.#slices(id)]);
-    return [namespace, ...workloads, ...(this.api === "ingress" ? this.#ingresses() : this.#httpRoutes())];
+    return [
+      namespace,
+      ...workloads,
+      ...this.#keySetUsers(),
+      ...(this.api === "ingress" ? this.#ingresses() : this.#httpRoutes()),
+    ];
+  }
+
+  /**
+   * The first route of a URL answers 503 until its keys arrive, so these keep both URLs in use. No key suits their
+   * algorithm, so the edits still load and unload keys.
+   */
+  #keySetUsers(): object[] {
+    return JWKS_URLS.map((url, index) =>
+      ingress(
+        this.name,
+        `keys-${index}`,
+        [`/keys-${index}`],
+        { "jwt-jwks-url": url, "jwt-algorithm": "ES384" },
+        { host: `keys.${this.name}.test` },
+      ),
+    );
+  }
+
+  get #jwksUrl(): string {
+    return JWKS_URLS[this.rotations.jwt % 2]!;
   }
 
   #slices(id: string): object[] {
@@ -111,10 +134,11 @@ export class Site {
   }
 
   #ingresses(): object[] {
+    const keys = this.fetchesKeys ? { "jwt-jwks-url": this.#jwksUrl } : { "jwt-secret": this.#secretName("jwt") };
     const annotations = (guards: Guard[], tuning: number) => ({
       ...(guards.includes("office") && { "allowlist-source-range": OFFICE.range }),
       ...(guards.includes("apiKey") && { "api-key-secret": this.#secretName("apiKey") }),
-      ...(guards.includes("jwt") && { "jwt-secret": this.#secretName("jwt"), "jwt-algorithm": "ES256" }),
+      ...(guards.includes("jwt") && { ...keys, "jwt-algorithm": "ES256" }),
       ...TUNINGS[tuning]![0],
     });
     const defaults = { "host-defaults": "true", ...annotations(this.sharedGuards, this.sharedTuning) };
@@ -130,9 +154,10 @@ export class Site {
   #httpRoutes(): object[] {
     const spec = (guards: Guard[], tuning: number) => {
       const reference = (guard) => ({ secretRef: { name: this.#secretName(guard) } });
+      const keys = this.fetchesKeys ? { jwksURL: this.#jwksUrl } : reference("jwt");
       const authentication = {
         ...(guards.includes("apiKey") && { apiKey: reference("apiKey") }),
-        ...(guards.includes("jwt") && { jwt: { ...reference("jwt"), algorithm: "ES256" } }),
+        ...(guards.includes("jwt") && { jwt: { ...keys, algorithm: "ES256" } }),
       };
       return {
         request: { allowedMethods: ["GET"] },

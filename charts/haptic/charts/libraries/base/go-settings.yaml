@@ -48,7 +48,6 @@ templatingSettings:
         accepts: [{}, []]
         protects: true
         hint: list the addresses in routeDefaults.denylist-source-range
-      jwt: {hint: "JWKS URLs are not supported; put the keys into the Secret of haproxy-haptic.org/jwt-secret"}
       nginxDefaultBackendService: {hint: "create an Ingress with only a defaultBackend, or a default-backend-* snippet"}
       nginxHttpRedirectCode: {accepts: [308, "308"], hint: set sslRedirect.code}
       prometheusExporter:

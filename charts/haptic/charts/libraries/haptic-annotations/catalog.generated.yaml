@@ -90,9 +90,12 @@ templatingSettings:
           redirect-from: {}
           redirect-from-code: {}
           jwt-secret: {}
+          jwt-jwks-url: {}
           jwt-algorithm: {}
           jwt-issuer: {}
           jwt-audience: {}
+          jwt-leeway: {}
+          jwt-required-scopes: {}
           jwt-required-claims: {}
           jwt-forward-claims: {}
           jwt-allowed-groups: {}

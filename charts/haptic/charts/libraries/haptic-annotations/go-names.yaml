@@ -5,11 +5,6 @@ templatingSettings:
       haptic-annotations:
         annotations:
           auth-tls-match-subject: {setting: auth-tls-match-cn}
-          jwt-jwks-url:
-            feature: jwt
-            status: unsupported
-            security: true
-            note: Put the provider's keys into a Secret, and use jwt-secret.
           jwt-resource-metadata-configmap: &metadata
             feature: jwt
             status: unsupported

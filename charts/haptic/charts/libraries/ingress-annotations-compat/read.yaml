@@ -149,9 +149,11 @@ templateSnippets:
           }
           for _, setting := range keys(s) | filter(name => s[name] and a.sources[name].setting == name) {
             origin := a.sources[setting]
-            if origin.needs and not s[tostring(origin.needs)] {
-              Invalid(a, setting, "it needs a valid annotation for " + origin.needs)
-              continue
+            if needed := tostring(origin.needs); needed != "" and not s[needed] {
+              if other := tostring(extraContext.annotationSettings[needed].alternative); not s[other] {
+                Invalid(a, setting, "it needs a valid annotation for " + trimSuffix(needed + " or " + other, " or "))
+                continue
+              }
             }
             for name, value := range origin.defaults {
               Derive(a, setting, name, value)

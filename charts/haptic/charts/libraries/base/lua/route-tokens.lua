@@ -3,19 +3,35 @@
 local R = Routes
 -- Results of HAProxy's converters. Any other means that the key could not be used.
 local VALID, WRONG_SIGNATURE, MALFORMED = "1", "0", "-3"
--- jwt_verify_cert sometimes fails for a loaded key while other threads verify tokens, so a failure is retried.
+-- jwt_verify_cert does not wait for the lock of the certificate store. While another thread's lookup or the runtime
+-- API holds it, the result is that of an unknown key (-5), so a failure is retried.
 local MAX_RETRY_DELAY_MS = 256
+-- Bounds the work for a forged token.
+local MAX_TRIED_KEYS = 8
 
 local function decode_object(txn, part)
   local node = R.parse_json(txn.sc:ub64dec(part))
   return node and node.type == "object" and node or nil
 end
 
+-- The keys that may have signed a token: all, unless both the token and the key have a kid and those differ.
+local function candidates(txn, keys, kid)
+  local wanted, found = kid and kid.type == "string" and kid.text ~= "" and R.sha256(txn, kid.text):sub(1, 8), {}
+  for key, digest in keys:gmatch("([^ :]+):?(%x*)") do
+    if digest == wanted then
+      table.insert(found, 1, key)
+    elseif not wanted or digest == "" then
+      table.insert(found, key)
+    end
+  end
+  return table.move(found, 1, math.min(#found, MAX_TRIED_KEYS), 1, {})
+end
+
 -- Returns VALID if one of the keys signed the token. Otherwise returns the result of a key that could not be used,
 -- which is "" if no rule names it, or else WRONG_SIGNATURE.
 local function verify(keys, token)
   local failure = WRONG_SIGNATURE
-  for key in keys:gmatch("%S+") do
+  for _, key in ipairs(keys) do
     local lines = "x-key: " .. key .. "\r\nauthorization: Bearer " .. token .. "\r\n"
     local result = R.internal_check("/token", lines).fields["x-verified"] or ""
     if result == VALID then return VALID end
@@ -29,9 +45,9 @@ local verified_claims = R.memoize(function(_, txn, step, token)
   local header, payload = token:match("^([%w_-]+)%.([%w_-]+)%.[%w_-]+$")
   header = header and decode_object(txn, header)
   if not header or (header.members.alg or {}).text ~= step.algorithm then return nil end
-  local delay = 1
+  local keys, delay = candidates(txn, step.keys, header.members.kid), 1
   while true do
-    local result = verify(step.keys, token)
+    local result = verify(keys, token)
     if result == VALID then return decode_object(txn, payload) end
     if result == WRONG_SIGNATURE then return nil end
     -- A 401 would tell the client to discard a token that may be valid.
@@ -41,24 +57,25 @@ local verified_claims = R.memoize(function(_, txn, step, token)
   end
 end)
 
--- A name with dots also selects a nested claim. null counts as absent.
-local function claim(claims, name)
-  local node = claims.members[name]
-  if not node then
-    node = claims
-    for part in name:gmatch("[^.]+") do node = node and node.members and node.members[part] end
+-- A dot is part of a name, or selects a nested claim, as in kubernetes.io.namespace. null counts as absent.
+local function claim(object, name)
+  if not object or object.type ~= "object" then return nil end
+  local node = object.members[name]
+  if node then return node.type ~= "null" and node or nil end
+  for dot in name:gmatch("()%.") do
+    node = claim(object.members[name:sub(1, dot - 1)], name:sub(dot + 1))
+    if node then return node end
   end
-  return node and node.type ~= "null" and node or nil
 end
 
-local function is_current(claims)
+local function is_current(claims, step)
   local function date(name, default)
     local node = claims.members[name]
     if not node then return default end
     return tonumber(node.text)
   end
   local expires, starts, now = date("exp", math.huge), date("nbf", 0), R.milliseconds() / 1000
-  return expires and starts and now < expires and now >= starts
+  return expires and starts and now - step.late < expires and now + step.early >= starts
 end
 
 local function is_text(node, text) return node and node.type == "string" and node.text == text end
@@ -75,7 +92,7 @@ local function satisfies(claims, step)
   for name in step.required:gmatch("%S+") do
     if not claim(claims, name) then return false end
   end
-  return is_current(claims)
+  return is_current(claims, step)
     and (step.issuer == "" or is_text(claims.members.iss, step.issuer))
     and (step.audience == "" or includes(claims.members.aud, step.audience))
 end
@@ -87,9 +104,22 @@ local function has_group(claims, step)
   return #step.groups == 0
 end
 
+-- RFC 9068 has the words of `scope`. Some issuers send `scp` instead, or a list.
+local function has_scopes(claims, step)
+  local granted = claim(claims, "scope") or claim(claims, "scp")
+  for scope in step.scopes:gmatch("%S+") do
+    local is_word = granted and granted.type == "string" and R.has_word(granted.text, scope)
+    if not is_word and not includes(granted, scope) then return false end
+  end
+  return true
+end
+
 -- RFC 6750 defines the error codes, and RFC 9728 the link to the metadata.
 local function challenge(context, step, code)
   local parameters = { code and 'error="' .. code .. '"' }
+  if code == "insufficient_scope" and step.scopes ~= "" then
+    table.insert(parameters, 'scope="' .. step.scopes .. '"')
+  end
   if step.metadata ~= "" then
     local url = R.encode(R.expand(context, "$scheme://$http_host") .. step.metadata, '["\\%c ]')
     table.insert(parameters, 'resource_metadata="' .. url .. '"')
@@ -98,18 +128,19 @@ local function challenge(context, step, code)
 end
 
 function R.check.jwt(context, step)
+  if step.keys == "" then return { status = 503, reason = "no_token_keys" } end
   local txn = context.txn
   local token = R.authorization(txn, "bearer")
   if not token then return challenge(context, step) end
   local claims = verified_claims(step.keys .. R.sha256(txn, token), txn, step, token)
   if not claims or not satisfies(claims, step) then return challenge(context, step, "invalid_token") end
-  if not has_group(claims, step) then
+  if not has_group(claims, step) or not has_scopes(claims, step) then
     return { status = 403, headers = challenge(context, step, "insufficient_scope").headers }
   end
   local subject = claim(claims, "sub")
   R.identify(txn, subject and "subject " .. subject.text or "token " .. token, not subject)
   for name, header in step.forwarded:gmatch("(%S+):(%S+)") do
-    local node = claim(claims, name)
+    local node = claim(claims, R.decode_query(name))
     if node then table.insert(context.identity, { header, node.text }) end
   end
 end

@@ -8,7 +8,6 @@ templateSnippets:
     template: |
       {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-owner" for RequestLists -%}
-      {%- import "util-route-token-keys" for PublishTokenKey -%}
       {%%
         // Credentials from one source, and the object that uses them.
         type CredentialList struct {
@@ -83,50 +82,6 @@ templateSnippets:
 
         var APIKeyStep = func(key APIKey) string {
           return Filter("api_key", key.List, key.Header, key.QueryParameter, key.ConsumerHeader)
-        }
-
-        // The first eight public keys in a PEM text that suit the algorithm.
-        var VerificationKeys = func(pem string, algorithm string) []string {
-          wanted, usable := "RSA", []string{}
-          if hasPrefix(algorithm, "ES") {
-            wanted = "ECDSA"
-          }
-          for block in regexp(`-----BEGIN [A-Z ]+-----[^-]+-----END [A-Z ]+-----`).FindAll(pem, 8) {
-            if key, err := public_key_info(block + "\n"); err == nil and key.algorithm == wanted {
-              usable = append(usable, key.pem)
-            }
-          }
-          return usable
-        }
-
-        type JWT struct {
-          Algorithm string
-          // From VerificationKeys. Any of them may have signed a token.
-          Keys []string
-          Issuer, Audience string
-          RequiredClaims []string
-          // As CLAIM:HEADER.
-          ForwardedClaims []string
-          // If there are any, the claim must have one of them.
-          Groups []string
-          GroupsClaim string
-          // The challenge names the OAuth resource metadata at this path.
-          MetadataPath string
-        }
-
-        var JWTStep = func(jwt JWT) string {
-          ids := []string{}
-          for key in jwt.Keys {
-            ids = append(ids, PublishTokenKey(jwt.Algorithm, key))
-          }
-          forwarded, required := join(jwt.ForwardedClaims, " "), join(jwt.RequiredClaims, " ")
-          headers := regexp(`\S+:`).ReplaceAll(forwarded, "")
-          fields := []any{jwt.Algorithm, join(ids, " "), jwt.Issuer, jwt.Audience, required, forwarded, headers}
-          fields = append(fields, jwt.MetadataPath, jwt.GroupsClaim)
-          for group in jwt.Groups {
-            fields = append(fields, group)
-          }
-          return Filter("jwt", fields...)
         }
       %%}
 

@@ -165,8 +165,9 @@ templatingSettings:
       jwt:
         doc: Checks a bearer token
         label: JWT
-        fields: algorithm keys issuer audience required forwarded identity metadata claim groups:rest
-        public: algorithm issuer audience
+        fields: algorithm keys source issuer audience early:int late:int required scopes forwarded identity metadata
+          claim groups:rest
+        public: algorithm source issuer audience scopes
         guard: true
       sign_in:
         doc: "Checks an OpenID Connect session, and sends browsers without one to the provider"

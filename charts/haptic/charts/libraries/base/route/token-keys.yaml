@@ -1,12 +1,13 @@
-# The public keys that verify JSON Web Tokens. route-tokens.lua sends a token and a key's id to the frontend
+# The step that verifies JSON Web Tokens, and its keys. route-tokens.lua sends a token and a key's id to the frontend
 # route-checks, which answers with the result of HAProxy's converter, or without one if the key is not loaded.
 templateSnippets:
   util-route-token-keys:
     template: |
+      {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-rules" for Rule -%}
       {%%
         // Makes a PEM public key available to route-tokens.lua, and returns its id.
-        var PublishTokenKey = func(algorithm string, pem string) string {
+        var publishKey = func(algorithm string, pem string) string {
           id := algorithm + "-" + sha256(pem)[:32]
           if capabilities.supports_runtime_jwt_keys {
             // The agent loads the key into a running worker, so only the next worker needs the line.
@@ -18,6 +19,50 @@ templateSnippets:
           verify := sprintf("set-var(txn.verified) http_auth_bearer,jwt_verify(%s,%s)", algorithm, file)
           Rule("checks", sprintf("http-request %s if { req.fhdr(x-key) -m str %s } # haptic:removable", verify, id))
           return id
+        }
+
+        type JWT struct {
+          Algorithm string
+          // From jwt_keys. Without any, the check answers 503.
+          Keys []map[string]string
+          // Where the keys come from, for `haptic explain`.
+          Source string
+          Issuer, Audience string
+          // In seconds: how long before nbf and after exp a token is accepted.
+          Early, Late int
+          RequiredClaims, Scopes []string
+          // As CLAIM:HEADER.
+          ForwardedClaims []string
+          // If there are any, the claim must have one of them.
+          Groups []string
+          GroupsClaim string
+          // The challenge names the OAuth resource metadata at this path.
+          MetadataPath string
+        }
+
+        var JWTStep = func(jwt JWT) string {
+          // A key is ID or ID:DIGEST OF ITS KID.
+          ids, forwarded, headers := []string{}, []string{}, []string{}
+          for key in jwt.Keys {
+            id := publishKey(jwt.Algorithm, key["pem"])
+            if key["id"] != "" {
+              id += ":" + sha256(key["id"])[:8]
+            }
+            ids = append(ids, id)
+          }
+          for pair in jwt.ForwardedClaims {
+            parts := regexp(`^(.+):(.+)$`).FindSubmatch(pair)
+            forwarded, headers = append(forwarded, queryEscape(parts[1]) + ":" + parts[2]), append(headers, parts[2])
+          }
+          fields := []any{
+            jwt.Algorithm, join(ids, " "), jwt.Source, jwt.Issuer, jwt.Audience, jwt.Early, jwt.Late,
+            join(jwt.RequiredClaims, " "), join(jwt.Scopes, " "), join(forwarded, " "), join(headers, " "),
+            jwt.MetadataPath, jwt.GroupsClaim,
+          }
+          for group in jwt.Groups {
+            fields = append(fields, group)
+          }
+          return Filter("jwt", fields...)
         }
       %%}
 

@@ -25,10 +25,10 @@ templatingSettings:
         pattern: '\w[-.\w]*(:\s*|\s+).+'
         separator: '[\n|]'
         expected: "Name: value pairs, separated by line breaks or vertical bars"
-      claim: &claim {pattern: '[!-~]+', expected: the name of a claim}
-      claim-names: {pattern: '[!-~]+', separator: '[,\s]+', expected: a list of claim names}
+      claim: &claim {pattern: '.+', expected: the name of a claim}
+      claim-names: {pattern: '\S+', separator: '[,\s]+', expected: a list of claim names}
       claims:
-        pattern: '[!-~]+:\w[-.\w]*'
+        pattern: '\S+:\w[-.\w]*'
         separator: '[,\s]+'
         expected: "a list of claim:Header pairs"
         members: {claim: *claim, header: *header}

@@ -92,7 +92,7 @@ templateSnippets:
       {%- import "util-annotation-references" for SecretData -%}
       {%- import "util-api-keys" for ParseAPIKeys -%}
       {%- import "util-gateway" for Problem -%}
-      {%- import "util-route-credentials" for VerificationKeys -%}
+      {%- import "util-jwt-keys" for SecretKeys -%}
       {%- import "util-route-policy-guards" for BuildPolicyGuards -%}
       {%%-
         isWeak := func(pem string) bool {
@@ -111,11 +111,8 @@ templateSnippets:
             if lines := ParseAPIKeys(SecretData(a, "api-key-secret")["keys"]).Ambiguous; lines {
               return "has a key with two consumers in line " + lines[0] + ". Give each consumer its own"
             }
-          } else if method == "jwt" {
-            publicKeys := VerificationKeys(SecretData(a, "jwt-secret")["pubkey.pem"], policy.guards["jwt-algorithm"])
-            if publicKeys | filter(each => isWeak(each)) {
-              return "has a weak RSA key. Use at least 2048 bits"
-            }
+          } else if method == "jwt" and (SecretKeys(a) | filter(each => isWeak(each["pem"]))) {
+            return "has a weak RSA key. Use at least 2048 bits"
           }
           return ""
         }
@@ -123,10 +120,10 @@ templateSnippets:
         contents := map[string]string{
           "apiKey": "the entry keys with one API key per line",
           "basic": "the entry auth with an htpasswd file (MD5, SHA-1, SHA-crypt or bcrypt)",
-          "jwt": "the entry pubkey.pem with a public key for the JWT algorithm",
+          "jwt": "the entry pubkey.pem or jwks.json with a public key for the JWT algorithm",
         }
         needs := []string{}
-        for method in []string{"apiKey", "basic", "jwt"} | filter(each => object.spec.authentication[each]) {
+        for method in []string{"apiKey", "basic", "jwt"} | filter(each => object.spec.authentication[each].secretRef) {
           name := tostring(object.spec.authentication[method].secretRef.name)
           needs = append(needs, toJSON(name) + " needs " + contents[method])
           if message := secretError(method, name); message != "" and not policy.unresolved {

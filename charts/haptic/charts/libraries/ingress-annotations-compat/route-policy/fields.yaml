@@ -132,7 +132,7 @@ templateSnippets:
       {%%-
         authentication := spec.authentication
         if authentication and not HasGuardThat(s, "authenticates") {
-          report("spec.authentication needs oidc, basic, apiKey or jwt, with a secretRef")
+          report("spec.authentication needs oidc, basic, apiKey or jwt, with a secretRef or jwksURL")
         }
         // A header that carries an identity must not replace a credential or another identity.
         taken := []string{"host", "authorization", "proxy-authorization", "cookie"}

@@ -32,7 +32,8 @@ templatingSettings:
         security: true
         kinds: [Ingress, HTTPRoute, GRPCRoute]
         field: authentication.satisfy
-        enabledBy: [allowlist-source-range, auth-secret, api-key-secret, jwt-secret, sso-auth, auth-url, oauth]
+        enabledBy:
+          [allowlist-source-range, auth-secret, api-key-secret, jwt-secret, jwt-jwks-url, sso-auth, auth-url, oauth]
         doc: Whether the allow list and every authentication must pass or just one.
 
 _policySchema:
