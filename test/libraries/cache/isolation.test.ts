@@ -4,6 +4,7 @@ import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { native, opaque, withTls } from "../annotations/fixtures.ts";
 import { ingress, send, startBackend, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
+import { clientEntries, sessionCookie, signInContext } from "../routes/sessions.ts";
 import { APIS, basic, BCRYPT } from "../routes/site.ts";
 import { cached, cacheSuite, ORIGIN_PORT, SHARD_PORT, startOrigin, TOKEN, web } from "./fleet.ts";
 
@@ -35,6 +36,8 @@ const objects = [
   cached("limited", { "rate-limit-requests": "1", "rate-limit-period": "1h" }),
   cached("basic", { ...login, "cache-key": "consumer" }),
   cached("key", { "api-key-secret": "keys", "api-key-consumer-header": "X-Consumer" }),
+  opaque("client", clientEntries()),
+  cached("session", { "sso-auth": "client" }),
   cached("external", { "auth-url": "http://auth.default.svc/" }),
   cached("consumer", { "cache-key": "consumer" }),
   cached("parts", { "cache-key": "src, header:X-Tenant, cookie:lang, query:page" }),
@@ -43,8 +46,10 @@ const objects = [
   cached("snippet", { "config-backend": "http-request deny unless { src 127.0.0.2 }" }),
 ];
 const headers = (values) => ({ headers: values });
+const signedIn = (user) => headers({ cookie: sessionCookie("Secret default/client", "session.test", { user }) });
+const extraContext = { annotations: { allowSnippets: true }, ...signInContext };
 
-cacheSuite("cache isolation", objects, { extraContext: { annotations: { allowSnippets: true } } }, (test) => {
+cacheSuite("cache isolation", objects, { extraContext }, (test) => {
   for (const api of APIS) {
     const on = (...requests) => requests.map((options) => ({ api, ...options }));
 
@@ -64,6 +69,7 @@ cacheSuite("cache isolation", objects, { extraContext: { annotations: { allowSni
         ["listed", { from: "127.0.0.2" }, { from: "127.0.0.3" }, 403],
         ["basic", basic("ann"), basic("ann", "wrong"), 401],
         ["key", headers({ "x-api-key": "key-a" }), headers({ "x-consumer": "ann" }), 401],
+        ["session", signedIn("ann"), headers({ "x-auth-request-user": "ann" }), 401],
         ["external", headers({ "x-session": "ann" }), {}, 401],
       ];
       for (const [name, allowed, denied, status] of guards) {
@@ -77,6 +83,7 @@ cacheSuite("cache isolation", objects, { extraContext: { annotations: { allowSni
       const consumers = {
         basic,
         key: (name) => headers({ "x-api-key": `key-${name[0]}` }),
+        session: signedIn,
         external: (name) => headers({ "x-session": name }),
         "consumer/token": (name) => headers({ authorization: `Bearer ${name}` }),
         "consumer/cookie": (name) => headers({ cookie: `a=1; session=${name}` }),
@@ -86,6 +93,10 @@ cacheSuite("cache isolation", objects, { extraContext: { annotations: { allowSni
         assert.is(await results(`${name}/me`, requests), "MISS MISS HIT HIT", name);
       }
       assert.is(await results("consumer/cookie/me", on({})), "MISS");
+    });
+
+    test(`a sign-in cookie does not reach the cache, so it splits no public entry (${api})`, async ({ results }) => {
+      assert.is(await results("open/signed-in", on(signedIn("ann"), signedIn("bob"), {})), "MISS HIT HIT");
     });
 
     test(`routes, hosts and tenants never share an entry (${api})`, async ({ get }) => {
