@@ -35,7 +35,7 @@ export { masterProcesses, masterReload, type ReloadVerdict } from "./runtime/mas
 export { checkConfig } from "./binary/process.ts";
 export { getEntry, parseMapFile } from "./runtime/maps.ts";
 export { runOps } from "./runtime/ops.ts";
-export { type OpOutcome, safeWord } from "./runtime/protocol.ts";
+export { isWord, type OpOutcome, safeWord } from "./runtime/protocol.ts";
 export { type Removal, removeBackend, removeServer, unpublishBackend } from "./runtime/removal.ts";
 export { readServers, type ServerRow } from "./runtime/servers.ts";
 export { readServerStats, type ServerStats } from "./runtime/stats.ts";

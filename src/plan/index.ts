@@ -65,6 +65,7 @@ export { splitCrtList, type CrtListLine } from "./files/crt-list.ts";
 export { isPayloadSafe, parseMapText, textOf } from "./files/maps.ts";
 export { isJwtKey, JWT_KEY_SUFFIX, wrapJwtKey } from "./files/jwt-keys.ts";
 export { baseName } from "./files/paths.ts";
+export { isNodeZonesMap, isServerHintsMap } from "./servers/hints.ts";
 export { isSettingsMap, settingLookup, settingsMapName } from "./settings.ts";
 export {
   isMarkedNoGuard,

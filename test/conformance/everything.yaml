@@ -2,6 +2,7 @@
 controller:
   templateLibraries:
     governance: {enabled: true}
+    zoneAwareRouting: {enabled: true}
   config:
     templatingSettings:
       extraContext:

@@ -22,6 +22,7 @@ import type { ApplyResult } from "../api.ts";
 import { ensureSet } from "../lifecycle/bootstrap.ts";
 import { emptyInventory, nameResolver, readInventory, recordOps, type Inventory } from "../worker/inventory.ts";
 import { RemovalSchedule } from "../worker/removal-queue.ts";
+import { weighCommands } from "../worker/weights.ts";
 import { Journal, type EntryRecord, type JournalRecord } from "./journal.ts";
 import { RejectionCache } from "../reload/rejection-cache.ts";
 import { emptyModel, replay, applyEntry, applyRecord, type StoredFile, type Model } from "./model.ts";
@@ -383,6 +384,8 @@ export class StateStore {
     for (const [i, outcome] of outcomes.entries())
       if (!outcome.ok) this.note({ what: "operation refused", kind: ops[i]!.kind });
     recordOps(this.inventory, ops, outcomes, this.nameOf);
+    const commands = weighCommands(ops, this.inventory);
+    if (commands.length > 0) await session.batch(commands);
     return outcomes;
   }
 

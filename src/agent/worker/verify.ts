@@ -7,6 +7,7 @@ import { pemBlocks } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { Difference } from "../telemetry/events.ts";
 import type { StateStore } from "../state/state-store.ts";
+import { weighsServers } from "./weights.ts";
 
 /** What is expected of one server after all operations. Absent fields were not touched. */
 interface ExpectedServer {
@@ -43,7 +44,7 @@ export async function differsFrom(store: StateStore, ops: readonly Op[]): Promis
   for (const op of ops) expect(op, expected);
   return (
     (await backendDifference(session, store, expected)) ??
-    (await serverDifference(session, expected)) ??
+    (await serverDifference(session, store, expected)) ??
     (await mapDifference(session, store, expected)) ??
     (await fileDifference(session, store, expected.files)) ??
     (await listDifference(session, store, expected.listed))
@@ -98,12 +99,18 @@ async function backendDifference(
   return undefined;
 }
 
-async function serverDifference(session: RuntimeSession, { servers }: Expected): Promise<Difference | undefined> {
+async function serverDifference(
+  session: RuntimeSession,
+  store: StateStore,
+  { servers }: Expected,
+): Promise<Difference | undefined> {
   const backends = new Map<string, Map<string, ServerRow> | undefined>();
   for (const [name, expected] of servers) {
     const [backend = "", server = ""] = name.split("/");
     if (!backends.has(backend)) backends.set(backend, await readServers(session, backend));
-    const text = compareServer(name, expected, backends.get(backend)?.get(server));
+    const row = backends.get(backend)?.get(server);
+    const isRaised = expected.weight === 1 && row !== undefined && row.weight > 1 && weighsServers(store.inventory);
+    const text = compareServer(name, expected, isRaised ? { ...row, weight: 1 } : row);
     if (text !== undefined) return { object: "server", text };
   }
   return undefined;

@@ -36,6 +36,11 @@ interface ExplainedStep extends Omit<Step, "text"> {
   readonly sources: readonly string[];
 }
 
+interface ExplainedEndpoint extends Endpoint {
+  /** The zones and nodes whose HAProxy pods prefer this endpoint, as `zone:NAME` and `node:NAME`. */
+  readonly preferredIn?: readonly string[];
+}
+
 export interface Explanation {
   /**
    * `forwarded`: a pod gets the request. `passthrough`: a pod gets the raw stream. `answered`, `closed`: HAProxy ends
@@ -55,7 +60,7 @@ export interface Explanation {
   readonly steps: readonly ExplainedStep[];
   readonly forwarded: Observation["forwarded"];
   readonly backend:
-    | { readonly name: string; readonly source: string | undefined; readonly endpoints: readonly Endpoint[] }
+    | { readonly name: string; readonly source: string | undefined; readonly endpoints: readonly ExplainedEndpoint[] }
     | undefined;
   readonly events: readonly Warning[];
 }
@@ -75,6 +80,11 @@ function listSteps(data: RouteData, { log, steps: ran }: Observation): ReturnTyp
 function routeBackendOf({ backend, backend_name: chosen, path_match: route }: Observation["log"]): string | undefined {
   if (backend === "annotation_response" || backend === "error_page_reply") return route?.split(":")[1];
   return backend === "error_pages" ? (chosen ?? backend) : backend;
+}
+
+function withHints(data: RouteData, backend: string, endpoint: Endpoint): ExplainedEndpoint {
+  const hints = data.readMap("haptic-server-hints").get(`${backend}/${endpoint.name}`);
+  return hints === undefined ? endpoint : { ...endpoint, preferredIn: hints.split(",") };
 }
 
 /** Caches the parsed maps for further requests to the same render. */
@@ -164,7 +174,7 @@ export async function explain(
       sources: sources?.get(text) ?? [],
     })),
     forwarded: observed.forwarded,
-    backend: section && { name, source, endpoints: section.endpoints },
+    backend: section && { name, source, endpoints: section.endpoints.map((each) => withHints(data, name, each)) },
     events: listWarnings(outcome, new Set(related)),
   };
 }

@@ -14,6 +14,8 @@ export interface Endpoint {
   readonly name: string;
   readonly address: string;
   readonly state: "ready" | "draining" | "disabled";
+  /** The time in which the server ramps up after it becomes ready, with its unit. */
+  readonly slowStart?: string;
 }
 
 export interface BackendSection {
@@ -205,7 +207,11 @@ class Rewriter {
       return `server ${name} ${address} ${partition(options, INTERNAL_SERVER_OPTIONS).listed.join(" ")}`;
     const kept = partition(options, SERVER_OPTIONS).listed;
     const state = kept.includes("disabled") ? "disabled" : /\bweight 0\b/.test(kept.join(" ")) ? "draining" : "ready";
-    this.backends.get(this.#name)?.endpoints.push({ name, address: unquote(address), state });
+    const time = partition(options, { slowstart: 1 }).listed.at(-1);
+    const slowStart = time?.replace(/^\d+$/, (ms) => `${Number(ms) / 1000}s`);
+    this.backends
+      .get(this.#name)
+      ?.endpoints.push({ name, address: unquote(address), state, ...(slowStart !== undefined && { slowStart }) });
     return `server ${name} unix@${STUB_SOCKET} ${kept.join(" ")}`;
   }
 }

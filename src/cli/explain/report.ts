@@ -27,6 +27,15 @@ function describeStep({ name, description, fields, answered, sources }: Explanat
   ];
 }
 
+function describeEndpoint(endpoint: NonNullable<Explanation["backend"]>["endpoints"][number]): string {
+  const { name, address, state, preferredIn, slowStart } = endpoint;
+  return [
+    `${address} ${state} (${name})`,
+    ...(preferredIn === undefined ? [] : [`preferred in ${preferredIn.join(" and ").replaceAll(":", " ")}`]),
+    ...(slowStart === undefined ? [] : [`slow start ${slowStart}`]),
+  ].join(", ");
+}
+
 export function formatExplanation(explanation: Explanation): string {
   const { cause, listener, certificate, rule, forwarded, backend } = explanation;
   const join = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(", ");
@@ -43,7 +52,7 @@ export function formatExplanation(explanation: Explanation): string {
     Steps: explanation.steps.flatMap(describeStep),
     "Pod gets": forwarded && `${forwarded.target} with Host ${forwarded.host}`,
     Backend: backend && join(backend.name, backend.source && `from ${backend.source}`),
-    Endpoints: limit(backend?.endpoints.map(({ name, address, state }) => `${address} ${state} (${name})`) ?? []),
+    Endpoints: limit(backend?.endpoints.map(describeEndpoint) ?? []),
     Events: limit(explanation.events.map(({ object, reason, message }) => `${reason} ${object}: ${message}`)),
   };
   return (

@@ -1,10 +1,10 @@
 /** Classifies the difference between two plans, to decide whether it may be deployed ahead of validation. */
-import { backendDigest, changedEntries, fileDigest, treeDifferences } from "../../plan/index.ts";
+import { backendDigest, changedEntries, fileDigest, isServerHintsMap, treeDifferences } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 
 /**
  * The most that differs between two plans:
- * - `servers`: only the servers of backends that both have, or nothing.
+ * - `servers`: only the servers of backends that both have and their topology hints, or nothing.
  * - `removals`: also map entries, but only removed ones.
  * - `entries`: also other map entries.
  * - `certificates`: only the content of certificates, and servers.
@@ -17,7 +17,9 @@ export function classifyDifference(a: RenderPlan, b: RenderPlan): Difference {
   for (const { before, after } of treeDifferences(a.backends, b.backends, backendDigest))
     if (before?.residueDigest !== after?.residueDigest) return "structure";
   // haproxy.cfg was compared above, by section.
-  const files = [...treeDifferences(a.files, b.files, fileDigest)].filter(({ after }) => after?.kind !== "config");
+  const files = [...treeDifferences(a.files, b.files, fileDigest)].filter(
+    ({ key, after }) => after?.kind !== "config" && !isServerHintsMap(key),
+  );
   const areAll = (kind: PlanFile["kind"]): boolean =>
     files.every(({ before, after }) => before?.kind === kind && after?.kind === kind);
   if (files.length === 0) return "servers";

@@ -70,6 +70,13 @@ async function startGrpcHealth() {
   return server.address() as AddressInfo;
 }
 
+/** Starts one of a Service's pods, and returns its EndpointSlice. */
+async function startInZone(name: string, zone: string) {
+  const { address, port } = await startWhoami(`node-${zone}`);
+  const endpoints = [{ addresses: [address], hints: { forZones: [{ name: zone }] } }];
+  return endpointSlice(name, { ports: [{ name: "http", port }], endpoints }, zone);
+}
+
 const pods = {
   web: startWhoami,
   "web-next": startWhoami,
@@ -79,6 +86,8 @@ const pods = {
 
 /** The objects that Kubernetes and cert-manager would create for an applied object. */
 export async function createDependents({ kind, metadata: { name, annotations }, spec }): Promise<object[]> {
+  if (kind === "Service" && spec.trafficDistribution !== undefined)
+    return Promise.all(["a", "b", "c"].map((zone) => startInZone(name, zone)));
   if (kind === "Service") {
     const { address, port } = await pods[name](name);
     return [

@@ -2,7 +2,7 @@
 // runner: beside
 // runner: needs haproxy, kubectl
 /**
- * Serves all pages of docs/recipes from one HAProxy with the default libraries. A `yaml` block is saved under the name in its
+ * Serves all pages of docs/recipes from one HAProxy in zone a, with zone-aware routing. A `yaml` block is saved under the name in its
  * first line, an `sh` block is run, and `kubectl` commands supply the objects. Then each other command of a `console` block is run
  * once. It must print the lines shown below it, in that order, where `…` matches any text.
  * A block named `NAME-values.yaml` has Helm values, whose `extraContext` applies to all pages.
@@ -106,11 +106,15 @@ test("HAProxy serves the manifests of all recipes, and none causes an Event", as
   const watched = objects.filter(({ kind }) => !["Deployment", "ClusterIssuer"].includes(kind));
   const dependents = await Promise.all(objects.map(createDependents));
   const extraContext = Object.assign({}, ...pages.map((page) => page.extraContext));
-  const rendered = await withGatewayClass({ extraContext, http: identityProvider.http })
+  const rendered = await withGatewayClass({
+    libraries: ["zone-aware-routing"],
+    extraContext,
+    http: identityProvider.http,
+  })
     .put(ingressClass, watched, dependents)
     .render();
   assert.equal(rendered.events, []);
-  const started = await serve(rendered);
+  const started = await serve(rendered, { HAPTIC_ZONE: "a" });
   writeFileSync(join(cwd, "public-ca.crt"), publicAuthority.certificate);
   writeFileSync(join(cwd, ".curlrc"), formatCurlConfig(objects, rendered, started.address));
   proxy = started;

@@ -78,6 +78,10 @@ libraries:
     valuesKey: spoaHub
     enabled: false
     requires: [haptic-annotations]
+  - name: zone-aware-routing
+    valuesKey: zoneAwareRouting
+    enabled: false
+    requires: [kubernetes-backends]
   - name: governance
     valuesKey: governance
     enabled: false

@@ -121,6 +121,13 @@ spec:
           env:
             - name: POD_IPS
               valueFrom: {fieldRef: {fieldPath: status.podIPs}}
+            {{- if has "zone-aware-routing" .haptic.libraries }}
+            # Without the label, which Kubernetes sets from 1.35, HAProxy looks up the zone of its node.
+            - name: HAPTIC_ZONE
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            - name: HAPTIC_NODE_NAME
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+            {{- end }}
             {{- with include "haptic.cacheValues" . | fromYaml }}{{ include "haptic.cacheToken" . | nindent 12 }}{{ end }}
             {{- with $values.extraEnv }}
             {{- toYaml . | nindent 12 }}

@@ -71,7 +71,7 @@ templateSnippets:
           }
           var endpoints map[string]Endpoint
           if address := port.Service | dig_string("", "spec", "clusterIP"); options.clusterIP and IsIP(address) {
-            endpoints = map[string]Endpoint{"cluster-ip": Endpoint{address, port.Number, Ready}}
+            endpoints = map[string]Endpoint{"cluster-ip": Endpoint{address, port.Number, Ready, nil}}
           } else {
             endpoints = Endpoints(port)
           }
@@ -146,6 +146,7 @@ templateSnippets:
 
           servers := []any{}
           if port := ResolveService(namespace, name, request.port); port.Reason == "" {
+            _ = render_glob "service-backend-*" inherit_context
             servers = BackendServers(port, options)
             options["upstream"] = sprintf("%s/%s:%d", namespace, name, port.Number)
             if flags := ServerFlags(port, options); options.mode != "tcp" and IsHTTP2(flags) {

@@ -11,6 +11,8 @@ templateSnippets:
         type Endpoint struct {
           Address string
           Port, State int
+          // Nil unless the watch keeps them, as with zone-aware routing.
+          Hints any
         }
 
         // Kubernetes defines a missing "ready" as true.
@@ -62,7 +64,7 @@ templateSnippets:
             if len(name) > 253 or not regex_search(name, `^[a-z0-9][-a-z0-9.]*$`) {
               name = replace(address, ":", "_") + "_" + port
             }
-            endpoint := Endpoint{address, port, stateOf(each.conditions)}
+            endpoint := Endpoint{address, port, stateOf(each.conditions), dig(each, "hints")}
             if other, seen := endpoints[name]; not seen or isBetter(endpoint, other) {
               endpoints[name] = endpoint
             }
@@ -75,7 +77,7 @@ templateSnippets:
           endpoints := map[string]Endpoint{}
           if dig_string(service, "", "spec", "type") == "ExternalName" {
             // Slices left over from an earlier Service type are ignored.
-            endpoints["external"] = Endpoint{trimSuffix(service.spec.externalName, "."), port.Target, Ready}
+            endpoints["external"] = Endpoint{trimSuffix(service.spec.externalName, "."), port.Target, Ready, nil}
             return endpoints
           }
           slices := resources.endpointSlices.Fetch(service.metadata.namespace, service.metadata.name)
