@@ -487,6 +487,10 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
+                    slowStart:
+                      type: string
+                      description: Time in which a pod that becomes ready ramps up to its full share of requests.
+                      pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
                     standalone:
                       type: boolean
                       description: Gives each rule a backend of its own, so that rules share no connection limit.

@@ -178,11 +178,20 @@ function added(record: BackendRecord, context: DiffContext): void {
   for (const server of record.servers) {
     const result = newServer(record, server, profile.text, context);
     if (!Array.isArray(result)) return notes.requireReload(" is new, ", server.name, result);
-    ops.push(...result);
+    ops.push(...(server.disabled === true ? result : result.map(withFullCapacity)));
   }
   ops.push({ kind: "backend_publish", backend: record.name });
   builder.backendChanges++;
   builder.add("create", ops);
+}
+
+/**
+ * The first servers of a new backend would all start slowly, and `slowstart` also scales `maxconn`. That would throttle
+ * the whole backend, although its pods may be warm: a route that is edited often gets a new backend.
+ */
+function withFullCapacity(op: Op): Op {
+  if (op.keywords?.some(({ name }) => name === "maxconn") !== true) return op;
+  return { ...op, keywords: op.keywords.filter(({ name }) => name !== "slowstart") };
 }
 
 function removed(record: BackendRecord, notes: BackendNotes): void {

@@ -1,5 +1,5 @@
 // runner: tier ci
-/** Zone-aware routing on a pod whose node is in zone a. */
+/** Zone-aware routing and slow start on a pod whose node is in zone a. */
 import * as assert from "uvu/assert";
 import { explain } from "../../../src/cli/explain/explanation.ts";
 import { formatExplanation } from "../../../src/cli/explain/report.ts";
@@ -10,6 +10,7 @@ import { testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";
 import { backendRef, gateway, listener, route } from "../gateway/objects.ts";
 import { endpointSlice, ingress, service } from "../harness/index.ts";
+import { policy, uses } from "../policies/fixtures.ts";
 import { burst, down, untilDown } from "./ejections.ts";
 import { httpRoute, type LivePod, podSuite } from "./pod.ts";
 import { type App, serving, startApps, startBlackHole } from "./services.ts";
@@ -212,21 +213,54 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     await assertPrefers(pod, "mode.test", a);
   });
 
-  test("a route that hashes ignores the hints, and the Service gets an Event", async (pod) => {
-    await pod.deploy(site("hash", { "consistent-hash-by": "$request_uri" }, "app"));
+  test("random follows the hints, but a hash does not, and the Service gets an Event", async (pod) => {
+    await pod.deploy(
+      site("hash", { "consistent-hash-by": "$request_uri" }, "app"),
+      site("random", { "load-balance": "random" }, "app"),
+    );
+    await assertPrefers(pod, "random.test", a);
     const paths = Array.from({ length: 60 }, (_, index) => `/${index}`);
     const outcomes = await Promise.all(paths.map((path) => pod.outcome("hash.test", { path })));
     assert.ok(shareOf(outcomes.map(String), a) < 0.7);
     assert.match((await pod.libraries.render()).events.join(), /TopologyIgnored Service default\/app: .* by hash/);
   });
 
-  test("explain shows where each pod is preferred", async (pod, version) => {
+  test("slow start ramps up a pod that is added, and a reload gives all pods their full share", async (pod) => {
+    const routes = [site("warm", { "slow-start": "1h" }), httpRoute("warm", "warm", uses("warm"))];
+    await pod.deploy(serving("warm", [b[0]]), routes, policy("warm", { backend: { slowStart: "1h" } }), ...reloading());
+    assert.is(await pod.deploy(serving("warm", [b[0], b[1]])), "runtime");
+    for (const host of ["warm.test", "warm.gateway.test"]) {
+      const share = shareOf(await sample(pod, host, 96), [b[1]]);
+      assert.ok(share > 0 && share < 0.1, `${host}: ${share}`);
+    }
+    assert.is(await pod.deploy(...reloading()), "reload");
+    assert.ok(shareOf(await sample(pod, "warm.test", 24), [b[1]]) > 0.4);
+  });
+
+  test("slow start applies when a local pod becomes ready, and ends after its time", async (pod) => {
+    const starting = slice("ramp", pairs, (app) => ({ conditions: { ready: app !== a[1] } }));
+    const long = site("long", { "slow-start": "1h" }, "ramp");
+    await pod.deploy(preferring("ramp"), starting, site("ramp", { "slow-start": "2s" }), long, ...reloading());
+    assert.is(await pod.deploy(slice("ramp", pairs)), "runtime");
+    await assertPrefers(pod, "long.test", [a[0]]);
+    await until("the ramp ends", async () => shareOf(await sample(pod, "ramp.test", 48), [a[1]]) > 0.45);
+  });
+
+  test("explain shows where each pod is preferred, and its slow start", async (pod, version) => {
     const { result } = await pod.libraries.render();
     const sandbox = await startSandbox(result.plan, testHaproxy(version), false);
     const subject = { outcome: { result, problems: [], isolated: [] }, objects: [], renderWith: async () => undefined };
     const listeners = sandbox.config.binds.filter(({ port }) => port === 8080).map((bind) => ({ bind }));
-    const probe = parseRequest("http://app.test/", { request: "GET", header: [], client: "192.0.2.1" });
+    const probe = parseRequest("http://ramp.test/", { request: "GET", header: [], client: "192.0.2.1" });
     const explanation = await explain(subject, sandbox, listeners, probe).finally(() => sandbox.close());
-    assert.match(formatExplanation(explanation), `ready (${b[0].name}), preferred in zone b\n`);
+    assert.match(formatExplanation(explanation), `ready (${b[0].name}), preferred in zone b, slow start 2s\n`);
+  });
+
+  test("slow start does not lower the connection limit of a new backend", async (pod, version) => {
+    const mode = await pod.deploy(site("limited", { "slow-start": "1h", "maxconn-server": "8" }, "other"));
+    assert.is(mode, version === "3.4" ? "runtime" : "reload");
+    const streams = await Promise.all(Array.from({ length: 8 }, () => pod.openStream("limited.test")));
+    for (const stream of streams) assert.ok(await stream.isOpen());
+    for (const stream of streams) stream.close();
   });
 });

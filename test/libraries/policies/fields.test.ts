@@ -105,6 +105,7 @@ const SPECS = [
       loadBalancing: or("leastconn", "first"),
       maxConnections: count,
       maxQueue: count,
+      slowStart: time,
       initialWeight: count,
       abortOnClose: flag,
       standalone: flag,

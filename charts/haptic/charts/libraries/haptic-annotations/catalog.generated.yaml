@@ -103,6 +103,7 @@ templatingSettings:
           load-balance: {}
           consistent-hash-by: {}
           initial-weight: {}
+          slow-start: {}
           maxconn-server: {}
           pod-maxconn: {}
           maxqueue-server: {}

@@ -65,6 +65,7 @@ validationTests:
               haproxy-haptic.org/backend-ciphersuites: TLS_AES_128_GCM_SHA256
               haproxy-haptic.org/backend-ssl-protocols: 'TLSv1 TLSv1.3'
               haproxy-haptic.org/maxqueue-server: '6'
+              haproxy-haptic.org/slow-start: 9s
               haproxy-haptic.org/initial-weight: '5'
               haproxy-haptic.org/proxy-protocol: v2
               haproxy-haptic.org/maxconn-server: '7'
@@ -287,7 +288,7 @@ validationTests:
       - {type: contains, target: "map:haptic-setting-timeout-tunnel.map", pattern: '\s4000'}
       - {type: contains, pattern: '(?s)retries 7\s+retry-on 502\s+option abortonclose\s+fullconn 99\s.*timeout check 6000ms'}
       - {type: contains, pattern: 'ssl-min-ver TLSv1.0 ssl-max-ver TLSv1.3'}
-      - {type: contains, pattern: 'maxqueue 6 weight 5 send-proxy-v2 check addr 192.0.2.1 fall 4 inter 8000 port 98 rise 3 .* maxconn 7 .*cookie pod'}
+      - {type: contains, pattern: 'maxqueue 6 weight 5 slowstart 9000 send-proxy-v2 check addr 192.0.2.1 fall 4 inter 8000 port 98 rise 3 .* maxconn 7 .*cookie pod'}
       - {type: contains, pattern: '(?s)balance first.*meth GET uri ./h'}
       - {type: contains, pattern: 'session_start c preserve .*Secure%3b%20Domain%3dd.test'}
       - {type: contains, pattern: 'verify required ca-file \S+ alpn h2 crt \S+ sni var\(txn.host\) verifyhost pod.test ciphers HIGH ciphersuites TLS_AES_128_GCM_SHA256'}

@@ -18,6 +18,11 @@ templatingSettings:
         type: weight
         field: backend.initialWeight
         doc: "Weight of each pod, which agent checks scale."
+      slow-start:
+        feature: load-balancing
+        type: duration
+        field: backend.slowStart
+        doc: Time in which a pod that becomes ready ramps up to its full share of requests.
       maxconn-server:
         feature: load-balancing
         type: number
@@ -94,6 +99,9 @@ templateSnippets:
         }
         if not isNil(s["initial-weight"]) {
           add("flags", "weight " + s["initial-weight"])
+        }
+        if s["slow-start"] {
+          add("flags", "slowstart " + s["slow-start"])
         }
         if s["service-upstream"] {
           serverOpts["clusterIP"] = true
