@@ -62,6 +62,12 @@ core.register_init(function()
       end
     end
   end
+  -- The stub does not speak gRPC. Its 200 stands for an empty message, which allows the request.
+  local call_grpc = Routes.call_grpc
+  function Routes.call_grpc(...)
+    local _, status = call_grpc(...)
+    return status == 200 and "" or nil, status
+  end
   for name, holds in pairs(Routes.condition) do
     Routes.condition[name] = function(query, candidate, step, ...)
       local outcome = holds(query, candidate, step, ...)

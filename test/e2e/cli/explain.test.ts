@@ -138,6 +138,9 @@ folder.write({
         rule("/hashed", "web", { ...DEADLINE, filters: [uses("hashed")] }),
         rule("/deserted", "empty", DEADLINE),
         rule("/unverified", "vacant"),
+        ...Object.entries({ "/grpc-auth": "web", "/no-grpc-auth": "absent" }).map(([path, name]) =>
+          rule(path, "web", { filters: [filter("ExternalAuth", { protocol: "GRPC", backendRef: backendRef(name) })] }),
+        ),
       ],
       { hostnames: ["shop.test"] },
     ),
@@ -331,12 +334,14 @@ test("auth services and WAFs are conditions, and nothing reaches a real address"
   for (const [path, condition] of Object.entries({
     sso: /auth service was not asked/,
     auth: /auth service/,
+    "grpc-auth": /auth service/,
     waf: /WAF/,
   })) {
     const { outcome, conditions, cause, events } = await ask(`https://shop.test/${path}`);
     assert.is(outcome, "forwarded", JSON.stringify([path, cause, events]));
     assert.match(conditions.join(), condition);
   }
+  assert.is((await ask("https://shop.test/no-grpc-auth")).cause.reason, "auth_service_unavailable");
   const { outcome, backend } = await ask("https://raw.test/");
   assert.equal([outcome, backend.source, connections], ["passthrough", "Service default/web", 0]);
 });

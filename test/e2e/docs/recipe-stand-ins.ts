@@ -1,4 +1,5 @@
 /** Stand-ins for the pods and controllers that the recipes use. */
+import { spawn } from "node:child_process";
 import { generateKeyPairSync, sign } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http2";
@@ -6,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { WebSocketServer } from "ws";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { endpointSlice, ingress, secret, startBackend, workload } from "../../libraries/harness/index.ts";
+import { xdsProtosPython } from "../../parts/xds-protos.ts";
 
 /** Stands in for a public CA, which curl trusts by default. */
 export const publicAuthority = await createAuthority("public-ca", new Date());
@@ -77,7 +79,20 @@ async function startInZone(name: string, zone: string) {
   return endpointSlice(name, { ports: [{ name: "http", port }], endpoints }, zone);
 }
 
+/** Runs the recipe's own program, from the ConfigMap of this name. */
+async function startAuthorizer(name: string, objects) {
+  const { data } = objects.find(({ kind, metadata }) => kind === "ConfigMap" && metadata.name === name);
+  const child = spawn(xdsProtosPython()!, ["-c", data["server.py"], "127.0.0.1:0"], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  process.on("exit", () => child.kill());
+  const [port] = await once(child.stdout, "data");
+  for (const handle of [child, child.stdout]) handle.unref();
+  return { address: "127.0.0.1", port: Number(String(port)) };
+}
+
 const pods = {
+  authorizer: startAuthorizer,
   web: startWhoami,
   "web-next": startWhoami,
   "oauth2-proxy": startOauth2Proxy,
@@ -85,11 +100,15 @@ const pods = {
 };
 
 /** The objects that Kubernetes and cert-manager would create for an applied object. */
-export async function createDependents({ kind, metadata: { name, annotations }, spec }): Promise<object[]> {
+export async function createDependents(
+  { kind, metadata: { name, annotations }, spec },
+  _index,
+  objects,
+): Promise<object[]> {
   if (kind === "Service" && spec.trafficDistribution !== undefined)
     return Promise.all(["a", "b", "c"].map((zone) => startInZone(name, zone)));
   if (kind === "Service") {
-    const { address, port } = await pods[name](name);
+    const { address, port } = await pods[name](name, objects);
     return [
       endpointSlice(name, { ports: [{ name: spec.ports[0].name, port }], endpoints: [{ addresses: [address] }] }),
     ];

@@ -1,6 +1,6 @@
 // runner: tier ci
 // runner: beside
-// runner: needs haproxy, kubectl
+// runner: needs haproxy, kubectl, xds-protos
 /**
  * Serves all pages of docs/recipes from one HAProxy in zone a, with zone-aware routing. A `yaml` block is saved under the name in its
  * first line, an `sh` block is run, and `kubectl` commands supply the objects. Then each other command of a `console` block is run
@@ -19,11 +19,12 @@ import { podPort, withGatewayClass } from "../../libraries/gateway/objects.ts";
 import { service } from "../../libraries/harness/index.ts";
 import { type Proxy, serve } from "../../libraries/harness/proxy.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
+import { missingXdsProtos } from "../../parts/xds-protos.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { createDependents, identityProvider, publicAuthority } from "./recipe-stand-ins.ts";
 
-const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("kubectl"));
+const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("kubectl") ?? missingXdsProtos());
 const folder = resolve(import.meta.dirname, "../../../docs/recipes");
 const cwd = mkdtempSync(join(tmpdir(), "haptic-recipes-"));
 process.on("exit", () => rmSync(cwd, { recursive: true }));

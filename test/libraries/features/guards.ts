@@ -238,6 +238,37 @@ export const guards = {
       [forwarded("content-language"), "de"],
     ],
   },
+  "external authentication with the body": {
+    annotations: { "auth-url": "http://auth.default.svc/check", "auth-forward-body": "16k" },
+    filter: filter("ExternalAuth", {
+      protocol: "HTTP",
+      backendRef: backendRef("auth"),
+      http: { allowedHeaders: ["X-Session"], allowedResponseHeaders: ["X-Email"] },
+      forwardBody: { maxSize: 16_384 },
+    }),
+    excludes: ["dot segments"],
+    request: header("x-session", "valid"),
+    rejects: [
+      { request: { body: "forbidden" }, status: 401 },
+      { request: { body: " ".repeat(16_385), isChunked: true }, status: 413 },
+    ],
+  },
+  "external authentication over gRPC": {
+    annotations: { "auth-url": "grpc://grpc-auth.default.svc", "auth-forward-body": "16k" },
+    filter: filter("ExternalAuth", {
+      protocol: "GRPC",
+      backendRef: backendRef("grpc-auth"),
+      grpc: {},
+      forwardBody: { maxSize: 16_384 },
+    }),
+    excludes: ["dot segments"],
+    rejects: [
+      { request: header("x-session", "expired"), status: 403 },
+      { request: { body: "forbidden", isChunked: true }, status: 403 },
+      { request: { body: " ".repeat(16_385) }, status: 413 },
+    ],
+    effects: [[forwarded("x-email"), "ann@shop.test"]],
+  },
   "rate limit by consumer": {
     annotations: {
       ...jwt.annotations,

@@ -1,7 +1,7 @@
 /** The pods and Secrets behind the table of features. Headers select a pod's behavior, because routes rewrite paths. */
 import { EventEmitter, once } from "node:events";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
-import { startBackend } from "../harness/index.ts";
+import { startBackend, startGrpcAuth } from "../harness/index.ts";
 import { immutable, issuer, serviceOf } from "../policies/fixtures.ts";
 import { BCRYPT } from "../routes/site.ts";
 
@@ -28,12 +28,15 @@ const pod = async (name, options = { handle }) => [await startBackend(name, opti
 
 const mirror = await pod("mirror", { handle: ({ headers }) => copies.add(headers["x-probe"]) });
 const auth = await pod("auth", {
-  handle({ headers }, response) {
-    if (headers["x-session"] === "valid")
+  handle({ headers, body }, response) {
+    if (headers["x-session"] === "valid" && !body.includes("forbidden"))
       response.setHeader("x-email", "ann@shop.test").setHeader("content-language", "de");
     else response.writeHead(401, { "www-authenticate": "Session" }).end();
   },
 });
+const grpcAuth = await startGrpcAuth("grpc-auth", (request) =>
+  /expired|forbidden/.test(request) ? undefined : { "x-email": "ann@shop.test" },
+);
 
 const authority = await createAuthority("clients", new Date());
 const { certificate, key } = await authority.issue(["ann"], "client");
@@ -45,6 +48,7 @@ export const dependencies = [
   serviceOf("errors", await pod("errors", {})),
   serviceOf("mirror", mirror),
   serviceOf("auth", auth),
+  serviceOf("grpc-auth", [grpcAuth]),
   serviceOf("empty"),
   issuer,
   immutable("users", { auth: `ann:${BCRYPT}` }),

@@ -83,8 +83,8 @@ const objects = [
     rule("/listed", "web", asks({ http: { path: "/a,b;c$host'(*)", allowedResponseHeaders: ["Content-Language"] } })),
     rule("/absent", "web", asks({ backendRef: backendRef("absent") })),
     rule("/foreign", "web", asks({ backendRef: backendRef("web", { namespace: "team" }) })),
-    rule("/grpc", "web", asks({ protocol: "GRPC" })),
-    rule("/body", "web", asks({ forwardBody: { maxSize: 10 } })),
+    rule("/protocol", "web", asks({ protocol: "SPOP" })),
+    rule("/body", "web", asks({ forwardBody: { maxSize: -1 } })),
     rule("/backend", "web", { backendRefs: [backendRef("web", asks())] }),
   ]),
   site("missing"),
@@ -127,7 +127,7 @@ trafficSuite(
         assert.is((await get("portal", answering(answer))).status, status);
 
       assert.is((await get("asks", answering("200"))).echo.headers.location, "/login");
-      for (const path of ["absent", "foreign", "grpc", "body", "backend"])
+      for (const path of ["absent", "foreign", "protocol", "body", "backend"])
         assert.is(await outcome(`asks/${path}`, answering("200")), 500, path);
       const expected = "ResolvedRefs=False/BackendNotFound PartiallyInvalid=True/UnsupportedValue";
       assert.is(routeProblems(rendered, "asks"), expected);

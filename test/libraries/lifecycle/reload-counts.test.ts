@@ -5,7 +5,7 @@ import * as assert from "uvu/assert";
 import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
 import { opaque } from "../annotations/fixtures.ts";
-import { backendRef, routeProblems } from "../gateway/objects.ts";
+import { backendRef, filter, routeProblems } from "../gateway/objects.ts";
 import { issue, service } from "../harness/index.ts";
 import { immutable, issuer, policy, serviceOf, site as policySite } from "../policies/fixtures.ts";
 import { BCRYPT, httpRoute, site, withEdge } from "../routes/site.ts";
@@ -63,6 +63,8 @@ const WITHOUT_RELOAD = [
     { "api-key-secret": "keys" },
     { "auth-type": "basic", "auth-secret": "apr1" },
     { "auth-url": "http://other.default.svc.cluster.local/check" },
+    { "auth-url": "grpc://other.default.svc", "auth-forward-body": "8k" },
+    { "auth-url": "grpcs://other.default.svc:80" },
     { "allowlist-source-range": "10.0.0.0/8", "allowed-methods": "GET", "max-request-body-size": "1m" },
     { "cors-enable": true, hsts: true, "request-id": true, "response-set-header": "X-A: b" },
     { "path-rewrite": "/new", "set-host": "inner.test" },
@@ -82,6 +84,9 @@ const WITHOUT_RELOAD = [
     { retry: { attempts: 2, codes: [503] } },
     { retry: { attempts: 5, codes: [504, 502, 503] }, timeouts: { backendRequest: "1s" } },
     { sessionPersistence: {} },
+    ...["HTTP", "GRPC"].map((protocol) => ({
+      filters: [filter("ExternalAuth", { protocol, backendRef: backendRef("other"), forwardBody: { maxSize: 99 } })],
+    })),
   ].map(rule),
 ];
 

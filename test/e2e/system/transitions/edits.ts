@@ -60,6 +60,10 @@ export const EDITS: Record<string, Edit> = {
     route.tuning = otherTuning(route.tuning, pick);
     yield;
   },
+  *toggleForwardBody(site) {
+    site.forwardsBody = !site.forwardsBody;
+    yield;
+  },
   *changeService(site, pick) {
     const route = pick(Object.values(site.routes));
     route.service = otherService(route);

@@ -1,6 +1,6 @@
 /** The requests that clients repeat: each path of a site with each combination of credentials. */
 import { send } from "../../../libraries/harness/index.ts";
-import { OFFICE, type Site, TOKENS } from "./site.ts";
+import { GRANT, OFFICE, type Site, TOKENS } from "./site.ts";
 
 export interface Probe {
   /** `HOST/PATH`. */
@@ -19,13 +19,19 @@ export type Outcome = string | number | Error;
 const PATHS = ["/docs", "/admin", "/api/v1", "/api/v2"];
 const ALL = ["office", "apiKey", "jwt"];
 const SUBSETS = Array.from({ length: 8 }, (_, bits) => ALL.filter((_guard, index) => (bits >> index) & 1));
-const CREDENTIALS = [...SUBSETS.map((guards) => [guards, 0]), [ALL, 1], [ALL, 2]] as [string[], number][];
+/** Only the last one lacks the auth service's grant, which keeps the number of probes from doubling. */
+const CREDENTIALS = [
+  ...SUBSETS.map((guards) => [[...guards, "authService"], 0]),
+  ...[1, 2].map((key) => [[...ALL, "authService"], key]),
+  [ALL, 0],
+] as [string[], number][];
 
 export function probe(site: string, url: string, guards: string[], key: number, port?: number): Probe {
   const [, host, path] = /^([^/]+)(.*)$/.exec(url)!;
   const headers = {
     ...(guards.includes("apiKey") && { "x-api-key": `key-${key}` }),
     ...(guards.includes("jwt") && { authorization: `Bearer ${TOKENS[key]}` }),
+    ...(guards.includes("authService") && { "x-grant": GRANT }),
   };
   const from = guards.includes("office") ? OFFICE.address : "127.0.0.1";
   const name = `${url} with ${guards.join("+") || "nothing"}${key === 0 ? "" : ` (key ${key})`}`;

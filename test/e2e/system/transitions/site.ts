@@ -1,9 +1,9 @@
 /** A tenant's routes on one host, as Ingresses or as HTTPRoutes with policies. It builds objects and predicts no answer. */
-import { startBackend } from "../../../libraries/harness/index.ts";
+import { startBackend, startGrpcAuth } from "../../../libraries/harness/index.ts";
 import { jwksUrl, keyPairs, tokenOf } from "../issuer.ts";
 import { httpRoute, ingress, listenerPolicy, routePolicy, secret, service } from "../objects.ts";
 
-export const GUARDS = ["office", "apiKey", "jwt"] as const;
+export const GUARDS = ["office", "apiKey", "jwt", "authService"] as const;
 export type Guard = (typeof GUARDS)[number];
 export type Api = "ingress" | "gateway";
 
@@ -14,6 +14,10 @@ export const TOKENS = [0, 1, 2].map(tokenOf);
 
 /** The key sets with credentials 0 and 1, and with 0 and 2. */
 const JWKS_URLS = ["/even", "/odd"].map(jwksUrl);
+
+/** The gRPC auth service of all sites. It allows the requests that have this grant. */
+export const GRANT = "granted-by-the-service";
+const authService = await startGrpcAuth("auth", (request) => (request.includes(GRANT) ? {} : undefined));
 
 /** Settings that change how a request is served, but not whether it is: annotations, policy fields and rule fields. */
 export const TUNINGS = [
@@ -49,22 +53,24 @@ export class Site {
     home: { paths: ["/"], guards: [], service: "web", tuning: 0 },
     admin: { paths: ["/console", "/admin"], guards: ["apiKey"], service: "web", tuning: 0 },
     staff: { paths: ["/staff"], guards: ["office"], service: "web", tuning: 0 },
-    api: { paths: ["/api/v1"], guards: ["jwt"], service: "web", tuning: 0 },
+    api: { paths: ["/api/v1"], guards: ["jwt", "authService"], service: "web", tuning: 0 },
   };
   /** The guards of all routes: the host's defaults, or the listener's policy. */
   sharedGuards: Guard[] = [];
   sharedTuning = 0;
+  /** Whether the auth service gets request bodies. */
+  forwardsBody = false;
   readonly rotations = { apiKey: 0, jwt: 0 };
   /** Whether JWT keys come from a JWKS URL instead of a Secret. */
   fetchesKeys = false;
-  /** Which of its two pods each Service has. */
-  readonly pods = { web: [0], next: [0] };
+  /** Which of its pods each Service has. */
+  readonly pods = { web: [0], next: [0], auth: [0] };
   readonly #backends;
 
   /** `name` is also the namespace. A backend's name is `SITE/SERVICE`. */
   static async start(name: string, api: Api): Promise<Site> {
     const start = (id) => Promise.all([0, 1].map(() => startBackend(`${name}/${id}`)));
-    return new Site(name, api, { web: await start("web"), next: await start("next") });
+    return new Site(name, api, { web: await start("web"), next: await start("next"), auth: [authService] });
   }
 
   constructor(name: string, api: Api, backends) {
@@ -139,6 +145,10 @@ export class Site {
       ...(guards.includes("office") && { "allowlist-source-range": OFFICE.range }),
       ...(guards.includes("apiKey") && { "api-key-secret": this.#secretName("apiKey") }),
       ...(guards.includes("jwt") && { ...keys, "jwt-algorithm": "ES256" }),
+      ...(guards.includes("authService") && {
+        "auth-url": `grpc://auth.${this.name}.svc`,
+        ...(this.forwardsBody && { "auth-forward-body": "1k" }),
+      }),
       ...TUNINGS[tuning]![0],
     });
     const defaults = { "host-defaults": "true", ...annotations(this.sharedGuards, this.sharedTuning) };
@@ -166,12 +176,15 @@ export class Site {
         ...TUNINGS[tuning]![1],
       };
     };
+    const forwardBody = { maxSize: this.forwardsBody ? 1024 : 0 };
+    const externalAuth = { protocol: "GRPC", backendRef: { name: "auth", port: 80 }, grpc: {}, forwardBody };
+    const askService = { type: "ExternalAuth", externalAuth };
     const routes = Object.entries(this.routes).flatMap(([name, { paths, guards, tuning, service: id }]) => {
       const matches = paths.map((path) => ({ type: PATH_TYPES.gateway[path[0]], value: withoutMark(path) }));
-      return [
-        routePolicy(this.name, name, spec(guards, tuning)),
-        httpRoute(this.name, name, matches, { service: id, policy: name, ...TUNINGS[tuning]![2] }),
-      ];
+      const route = httpRoute(this.name, name, matches, { service: id, policy: name, ...TUNINGS[tuning]![2] });
+      // A policy cannot ask an auth service, so each route has the filter.
+      if ([...guards, ...this.sharedGuards].includes("authService")) route.spec.rules[0]!.filters.push(askService);
+      return [routePolicy(this.name, name, spec(guards, tuning)), route];
     });
     const shared = listenerPolicy(this.name, spec(this.sharedGuards, this.sharedTuning));
     return [...this.#secrets(this.name), ...this.#secrets("default"), shared, ...routes];

@@ -48,6 +48,7 @@ templatingSettings:
           default-backend: {}
           custom-errors: {}
           auth-url: {}
+          auth-forward-body: {}
           auth-method: {}
           auth-signin: {}
           auth-signin-redirect-param: {}

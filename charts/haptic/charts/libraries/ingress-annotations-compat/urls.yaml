@@ -2,6 +2,7 @@ templateSnippets:
   util-annotation-urls:
     template: |
       {%- import "util-annotations" for Invalid, Rule, Unresolved -%}
+      {%- import "util-backend-protocols" for SchemeRule -%}
       {%- import "util-dns" for AwaitAddress, CompanionBackend, CompanionServer, NoAddress, Resolve -%}
       {%- import "util-escape" for Quote -%}
       {%- import "util-names" for IsIPv4 -%}
@@ -9,7 +10,7 @@ templateSnippets:
       {%- import "util-services" for IsExternalHost -%}
       {%%
         // Host is "$host" for the request's own host, and "" if the URL is malformed.
-        type URL struct { Authority, Host, Port, Path string; TLS bool }
+        type URL struct { Authority, Host, Port, Path string; TLS, GRPC bool }
 
         var ParseURL = func(url string) URL {
           url = regexp(`^(?:svc|service)://([-\w]+)/([-\w]+):`).ReplaceAll(url, "http://$2.$1.svc:")
@@ -20,7 +21,8 @@ templateSnippets:
           if not parts {
             return URL{}
           }
-          parsed := URL{parts[2], trimSuffix(toLower(parts[3]), "."), parts[4], parts[5], parts[1] == "https"}
+          isTLS, isGRPC := parts[1] == "https" or parts[1] == "grpcs", hasPrefix(parts[1], "grpc")
+          parsed := URL{parts[2], trimSuffix(toLower(parts[3]), "."), parts[4], parts[5], isTLS, isGRPC}
           if not isdigit(parsed.Port) {
             parsed.Authority = parts[3]
           }
@@ -32,18 +34,28 @@ templateSnippets:
           return parsed
         }
 
-        var tlsFlags = func(url URL) string {
-          if not url.TLS {
+        var serverFlags = func(url URL) string {
+          if not url.TLS and url.GRPC {
+            return "proto h2"
+          } else if not url.TLS {
             return ""
           }
+          flags := "ssl verify none"
           if ca := extraContext.annotations.caFile; ca {
-            return "ssl verify required ca-file " + Quote(ca) + " sni str(" + url.Host + ")"
+            flags = "ssl verify required ca-file " + Quote(ca)
           }
-          return "ssl verify none sni str(" + url.Host + ")"
+          flags += " sni str(" + url.Host + ")"
+          if url.GRPC {
+            flags += " alpn h2"
+          }
+          return flags
         }
 
         var externalBackend = func(url URL, lines []string) string {
-          server := strip("server external " + url.Host + ":" + url.Port + " " + tlsFlags(url))
+          server := strip("server external " + url.Host + ":" + url.Port + " " + serverFlags(url))
+          if url.GRPC {
+            lines = append(lines, SchemeRule(url.TLS) + " # haptic:no-guard")
+          }
           if not IsIPv4(url.Host) {
             shared.Publish("dns", "used", true)
             server += " " + NoAddress
@@ -75,8 +87,8 @@ templateSnippets:
           if inCluster or len(labels) == 2 and not isNil(resources.services.GetSingle(labels[1], labels[0])) {
             // Each subrequest is a new client connection, which would otherwise open a new one to the pod.
             opts := map[string]any{"profile": append(lines, "http-reuse always")}
-            if url.TLS {
-              opts["protocol"], opts["flags"] = "http", []string{tlsFlags(url)}
+            if flags := serverFlags(url); flags != "" {
+              opts["protocol"], opts["flags"] = "http", []string{flags}
             }
             backend := UseService(labels[1], labels[0], url.Port, opts)
             if backend.Reason == "" {

@@ -25,7 +25,7 @@ templateSnippets:
 
         // Makes HTTP/2's :scheme name the connection to the pod. HAProxy takes it from an absolute URI, and otherwise
         // sends https.
-        var schemeRule = func(tls bool) string {
+        var SchemeRule = func(tls bool) string {
           if tls {
             return "http-request replace-uri ^http:(.*) https:\\1 if { url_beg http: }"
           }
@@ -52,7 +52,7 @@ templateSnippets:
 
         // The profile lines of a backend whose pods speak HTTP/2.
         var HTTP2Rules = func(tls bool) []string {
-          return append(grpcStreamRules(), schemeRule(tls)) | map(rule => rule + " # haptic:no-guard")
+          return append(grpcStreamRules(), SchemeRule(tls)) | map(rule => rule + " # haptic:no-guard")
         }
       %%}
 
@@ -67,6 +67,10 @@ templateSnippets:
         }
         if not capabilities.supports_dynamic_backends {
           return
+        }
+        // For gRPC auth services.
+        for tls in []bool{false, true} {
+          Profile("", map[string]any{"profile": append([]string{"http-reuse always"}, HTTP2Rules(tls)...)})
         }
         Profile("", map[string]any{"profile": HTTP2Rules(true), "settings": map[string]any{"timeout tunnel": ""}})
         for attempts in append([]any{nil, 0}, toSlice(extraContext.preloadedRetries.attempts)...) {

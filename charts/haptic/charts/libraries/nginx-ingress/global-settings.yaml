@@ -103,7 +103,8 @@ templateSnippets:
         if origin.library != "nginx-ingress" {
           return
         }
-        for name in split("url method signin signin-redirect-param request-redirect headers-succeed", " ") {
+        const names = "url method forward-body signin signin-redirect-param request-redirect headers-succeed"
+        for name in split(names, " ") {
           if isNil(a.sources["auth-" + name]) {
             a.sources["auth-" + name] = origin
           }

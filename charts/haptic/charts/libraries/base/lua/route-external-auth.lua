@@ -1,4 +1,4 @@
--- The access check that asks an auth service.
+-- The access check that asks an auth service over HTTP.
 
 local R = Routes
 -- The controller names this backend in place of one that is not loaded yet.
@@ -35,13 +35,20 @@ local function relay(response, step)
   return { status = response.status, body = response.body, headers = headers }
 end
 
+-- Returns the body to send to the auth service, if any, or else nil and the reply that ends the check.
+function R.begin_auth(txn, step)
+  if step.backend == RELOAD_PENDING then return nil, { status = 503, reason = "reload_pending" } end
+  if (step.max_body or 0) > 0 then return R.request_body(txn, step.max_body) end
+end
+
 function R.check.external_auth(context, step, is_strict)
   local txn = context.txn
-  if step.backend == RELOAD_PENDING then return { status = 503, reason = "reload_pending" } end
+  local body, reply = R.begin_auth(txn, step)
+  if reply then return reply end
   local function is_relayed(response) return response.status >= 300 and step.relayed ~= "" end
   local method = step.method == "*" and txn.sf:method() or step.method
   local target = R.expand_target(context, step.path)
-  local response = R.subrequest(step.backend, method, target, request_headers(context, step), is_relayed)
+  local response = R.subrequest(step.backend, method, target, request_headers(context, step), is_relayed, body)
   if not response or response.status >= 500 then return { status = 500, reason = "auth_service_unavailable" } end
   if R.on_auth_response then R.on_auth_response(txn, response) end
   if is_strict and response.status < 300 and response.status ~= 200 then return { status = 403 } end
@@ -69,3 +76,6 @@ function R.check.external_auth(context, step, is_strict)
 end
 
 function R.check.strict_auth(context, step) return R.check.external_auth(context, step, true) end
+
+function R.check.body_auth(context, step) return R.check.external_auth(context, step, step.is_strict) end
+R.prepare.body_auth = R.invite_body

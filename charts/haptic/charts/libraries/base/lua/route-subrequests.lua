@@ -49,6 +49,17 @@ function Body:read_up_to(limit)
   return table.concat(pieces), size <= limit
 end
 
+-- The trailers by name, once a chunked body has been read to its end.
+function Body:read_trailers()
+  local fields = {}
+  while not self.length do
+    local name, value = (self.socket:receive("*l") or ""):match("^([^:]+):%s*(.*)")
+    if not name then break end
+    fields[name:lower()] = value
+  end
+  return fields
+end
+
 function Body:close() self.socket:close() end
 
 local function read_head(socket)
@@ -65,11 +76,13 @@ local function read_head(socket)
 end
 
 -- Returns the response's head, and its body if it has one. The caller must close that.
-function R.open_request(address, method, target, header_lines)
+function R.open_request(address, method, target, header_lines, content)
   local socket = core.tcp()
   socket:settimeout(TIMEOUT_SECONDS)
-  local head = method .. " " .. target .. " HTTP/1.1\r\ncontent-length: 0\r\n" .. header_lines .. "\r\n"
-  local response = socket:connect(address) and socket:send(head) == #head and read_head(socket) or nil
+  content = content or ""
+  local head = method .. " " .. target .. " HTTP/1.1\r\ncontent-length: " .. #content .. "\r\n" .. header_lines
+  local request = head .. "\r\n" .. content
+  local response = socket:connect(address) and socket:send(request) == #request and read_head(socket) or nil
   if response and method ~= "HEAD" and response.status ~= 204 and response.status ~= 304 then
     return response, new_body(socket, response.fields)
   end
@@ -78,13 +91,14 @@ function R.open_request(address, method, target, header_lines)
 end
 
 -- Returns status, headers and fields, or nil, and a Body to close. An empty backend routes by host and path.
-function R.open_subrequest(backend, method, target, header_lines)
-  return R.open_request(R.sockets.subrequest, method, target, "x-haptic-target: " .. backend .. "\r\n" .. header_lines)
+function R.open_subrequest(backend, method, target, header_lines, content)
+  header_lines = "x-haptic-target: " .. backend .. "\r\n" .. header_lines
+  return R.open_request(R.sockets.subrequest, method, target, header_lines, content)
 end
 
 -- Like R.open_subrequest. The response has the field body if that is wanted, complete and not too large.
-function R.subrequest(backend, method, target, header_lines, wants_body)
-  local response, body = R.open_subrequest(backend, method, target, header_lines)
+function R.subrequest(backend, method, target, header_lines, wants_body, content)
+  local response, body = R.open_subrequest(backend, method, target, header_lines, content)
   if not body then return response end
   if wants_body(response) then
     local text, is_whole = body:read_up_to(MAX_BODY_BYTES)

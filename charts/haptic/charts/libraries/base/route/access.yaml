@@ -1,4 +1,21 @@
 # Constructors for guards. Text fields that may contain $variables are marked as templates.
+templatingSettings:
+  extraContext:
+    routeSteps:
+      body_auth:
+        doc: Sends the request with its body to an auth service
+        label: external auth
+        fields: backend max_body:int is_strict:bool method authority path signin forwarded identity relayed headers:rest
+        public: backend method authority path
+        guard: true
+        prepares: true
+      grpc_auth:
+        doc: Asks an auth service over gRPC
+        label: external auth
+        fields: backend max_body:int authority signin forwarded identity headers:rest
+        public: backend authority
+        guard: true
+        prepares: true
 templateSnippets:
   util-route-access:
     template: |
@@ -77,19 +94,40 @@ templateSnippets:
           Headers map[string]string
           // Only 200 allows a request, instead of any 2xx.
           Strict bool
+          // Sends the client's body. A larger one gets 413.
+          MaxBodySize int
+          // Calls Envoy's authorization API. Method, Path, Relayed and Strict do not apply, and Authority is literal.
+          GRPC bool
         }
 
         var ExternalAuthStep = func(auth ExternalAuth) string {
-          fields := []any{
-            auth.Backend, auth.Method, auth.Authority, auth.Path, auth.SignIn,
-            join(auth.Forwarded, " "), join(auth.Identity, " "), join(auth.Relayed, " "),
+          step, fields := "external_auth", []any{auth.Backend}
+          forwarded, identity, relayed := join(auth.Forwarded, " "), join(auth.Identity, " "), join(auth.Relayed, " ")
+          http := []any{auth.Method, auth.Authority, auth.Path, auth.SignIn, forwarded, identity, relayed}
+          switch {
+          case auth.GRPC:
+            step = "grpc_auth"
+            fields = append(fields, auth.MaxBodySize, auth.Authority, auth.SignIn, forwarded, identity)
+          case auth.MaxBodySize > 0:
+            step, fields = "body_auth", append(append(fields, auth.MaxBodySize, auth.Strict), http...)
+          case auth.Strict:
+            step, fields = "strict_auth", append(fields, http...)
+          default:
+            fields = append(fields, http...)
           }
           for name, value := range auth.Headers {
             fields = append(fields, name, value)
           }
-          if auth.Strict {
-            return Filter("strict_auth", fields...)
+          return Filter(step, fields...)
+        }
+
+        // Why an auth service cannot get bodies of this size, or "".
+        var BodySizeWarning = func(size int) string {
+          room := toint(extraContext.buffers.size) - toint(extraContext.buffers.reserve)
+          if size <= room {
+            return ""
           }
-          return Filter("external_auth", fields...)
+          problem := sprintf("a request gets 413 once its headers and body exceed HAProxy's buffer of %d bytes", room)
+          return problem + ". Lower the limit, or raise extraContext.buffers.size"
         }
       %%}

@@ -94,5 +94,8 @@ templateSnippets:
         show LoadLua("route-passwords.lua", render "route-passwords.lua")
         show LoadLua("route-json.lua", render "route-json.lua")
         show LoadLua("route-tokens.lua", render "route-tokens.lua")
+        show LoadLua("route-request-body.lua", render "route-request-body.lua")
         show LoadLua("route-external-auth.lua", render "route-external-auth.lua")
+        show LoadLua("route-grpc.lua", render "route-grpc.lua")
+        show LoadLua("route-grpc-auth.lua", render "route-grpc-auth.lua")
       -%%}

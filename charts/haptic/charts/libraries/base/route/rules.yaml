@@ -48,6 +48,8 @@ templateSnippets:
           {% rejects := sprintf("{ %s -m len gt 0 } !{ %s,%s -m str %d }", list, list, lookUp, passes) %}
           http-request set-var(txn.route_state) str(403) if native {{ rejects }}
       {% end %}
+          {% wait := "wait-for-body time " + extraContext.timeouts.client + " at-least 1" %}
+          http-request {{ wait }} if { var(txn.sends_continue) -m found }
           http-request lua.route_access if { var(txn.route_state) -m beg a }
 
   frontend-filters-400-route-filters:

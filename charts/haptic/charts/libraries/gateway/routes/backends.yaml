@@ -158,15 +158,20 @@ templateSnippets:
           }
           port := ResolveService(target.Namespace, target.Name, tostring(ref.port))
           protocol := toLower(port.AppProtocol)
-          http2 := route.kind == "GRPCRoute" or route.kind == "HTTPRoute" and IsHTTP2(ProtocolFlags(protocol))
+          isGRPC := route.kind == "GRPCRoute" or rule.isGRPCAuth == true
+          http2 := isGRPC or route.kind == "HTTPRoute" and IsHTTP2(ProtocolFlags(protocol))
 
           options := AttemptOptions(rule)
           if IsStreamRoute(route) {
             options = map[string]any{"mode": "tcp"}
-          } else if route.kind == "GRPCRoute" and []string{"https", "h2", "grpcs"} contains protocol {
+          } else if isGRPC and []string{"https", "h2", "grpcs"} contains protocol {
             options["protocol"] = "h2"
-          } else if route.kind == "GRPCRoute" {
+          } else if isGRPC {
             options["protocol"] = "h2c"
+          }
+          if rule.isGRPCAuth {
+            // Each call is a new client connection, which would otherwise open a new one to the pod.
+            options["profile"] = []string{"http-reuse always"}
           }
 
           name := ""

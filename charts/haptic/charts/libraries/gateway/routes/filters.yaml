@@ -63,15 +63,27 @@ templateSnippets:
           return MirrorStep(Mirror{Backend: backend, Numerator: numerator, Denominator: denominator})
         }
 
-        // The error backend of an unresolved Service answers 5xx, which denies the request.
-        var externalAuthSteps = func(attachment Attachment, auth any) string {
+        var grpcAuth = func(attachment Attachment, auth any) ExternalAuth {
+          ref, forwarded := auth.backendRef, toStringSlice(auth.grpc.allowedHeaders)
+          if not forwarded {
+            forwarded = []string{"*"}
+          }
+          return ExternalAuth{
+            Backend: UseBackend(attachment, map[string]any{"isGRPCAuth": true}, ref),
+            Authority: sprint(ref.name, ".", fallback(ref.namespace, attachment.Route.metadata.namespace), ".svc"),
+            Forwarded: forwarded,
+            GRPC: true,
+          }
+        }
+
+        var httpAuth = func(attachment Attachment, auth any) ExternalAuth {
           identity := toStringSlice(auth.http.allowedResponseHeaders)
           if not identity {
             identity = []string{"*"}
           }
           // The path is a template. An empty variable after each $ keeps it from starting one.
           prefix := replace(trimSuffix(tostring(auth.http.path), "/"), "$", "$${empty}")
-          return ExternalAuthStep(ExternalAuth{
+          return ExternalAuth{
             Backend: UseBackend(attachment, nil, auth.backendRef),
             Method: "*",
             Authority: "$http_host",
@@ -80,7 +92,18 @@ templateSnippets:
             Identity: identity,
             Relayed: []string{"*"},
             Strict: true,
-          }) + AuthorizeStep("all")
+          }
+        }
+
+        // The error backend of an unresolved Service answers 5xx, which denies the request.
+        var externalAuthSteps = func(attachment Attachment, auth any) string {
+          read := httpAuth
+          if auth.protocol == "GRPC" {
+            read = grpcAuth
+          }
+          check := read(attachment, auth)
+          check.MaxBodySize = toint(fallback(auth.forwardBody.maxSize, 0))
+          return ExternalAuthStep(check) + AuthorizeStep("all")
         }
 
         var redirectSteps = func(to any, prefix string) string {

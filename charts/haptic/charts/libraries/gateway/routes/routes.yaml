@@ -122,12 +122,15 @@ templateSnippets:
           return invalid, false
         }
 
-        var patchStatus = func(route any, parents []Parent, rejected any, unresolved any, errors []string) {
+        var patchStatus = func(route any, parents []Parent, rejected any, unresolved any, errors, warnings []string) {
           controllerName := extraContext.gatewayClass.controllerName
           entries := []any{}
           for _, parent := range parents[:min(len(parents), maxParents)] {
             problem := fallback(parent.Rejected, rejected)
             conditions := []any{Condition(route, "Accepted", problem), Condition(route, "ResolvedRefs", unresolved)}
+            if warnings and not problem {
+              conditions[0] = TrueCondition(route, "Accepted", "Accepted", abbreviate(join(warnings, "; "), 1024))
+            }
             if errors and not problem {
               message := abbreviate("Dropped Rule " + join(errors, "; "), 1024)
               conditions = append(conditions, TrueCondition(route, "PartiallyInvalid", "UnsupportedValue", message))
@@ -154,7 +157,7 @@ templateSnippets:
           served := attachments | filter(each => IsValid(each.Listener)) | map(each => WithoutReservedHosts(each))
 
           rules := toSlice(fallback(route.spec.rules, []any{nil}))
-          errors, denials, options := []string{}, []string{}, map[string]any{}
+          errors, warnings, denials, options := []string{}, []string{}, []string{}, map[string]any{}
           var rejected, unresolved any
           for position, rule := range rules {
             field := "spec.rules[" + position + "]"
@@ -169,6 +172,9 @@ templateSnippets:
               } else {
                 denials = append(denials, field + ": " + message)
               }
+            } else if warning := ForwardBodyWarning(rule); warning != "" {
+              warnings = append(warnings, field + ": " + warning)
+              recordEvent(route, "UnsupportedField", field + ": " + warning + ".")
             }
             if ignored := IgnoredFields(rule); ignored {
               problem := field + " is served without these unsupported settings: "
@@ -195,7 +201,7 @@ templateSnippets:
               shared.Publish("gateway-attached/" + attachment.Listener.id, ObjectKey(route), true)
             }
           }
-          patchStatus(route, parents, rejected, unresolved, errors)
+          patchStatus(route, parents, rejected, unresolved, errors, warnings)
         }
       %%}
 

@@ -6,6 +6,7 @@ templateSnippets:
       {%- import "util-gateway" for Problem -%}
       {%- import "util-gateway-backends" for BackendProblem -%}
       {%- import "util-gateway-retries" for RetryCodes -%}
+      {%- import "util-route-access" for BodySizeWarning -%}
       {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
       {%%
         var allFilters = func(rule any) []any {
@@ -53,11 +54,12 @@ templateSnippets:
 
         var externalAuthError = func(auth any) string {
           headers := append(toStringSlice(auth.http.allowedHeaders), toStringSlice(auth.http.allowedResponseHeaders)...)
+          headers = append(headers, toStringSlice(auth.grpc.allowedHeaders)...)
           switch {
-          case auth.protocol != "HTTP":
-            return "the ExternalAuth filter supports only the protocol HTTP"
-          case toint(fallback(auth.forwardBody.maxSize, 0)) > 0:
-            return "the ExternalAuth filter does not support forwardBody"
+          case auth.protocol != "HTTP" and auth.protocol != "GRPC":
+            return "the protocol of the ExternalAuth filter must be HTTP or GRPC"
+          case not regex_search(tostring(fallback(auth.forwardBody.maxSize, 0)), `^\d{1,6}$`):
+            return "forwardBody.maxSize of the ExternalAuth filter must be a number of bytes, such as 8192"
           case not regex_search(tostring(auth.http.path), `^(/[-.~\w/%@:+=!$&'()*,;]*)?$`):
             return "http.path of the ExternalAuth filter must be a plain path that starts with /"
           case len(headers | reject(name => regex_search(name, `^[-.\w]+$`))) > 0:
@@ -129,6 +131,16 @@ templateSnippets:
             }
           }
           return problem
+        }
+
+        // Why the rule is served with a lower forwardBody.maxSize than it has, or "".
+        var ForwardBodyWarning = func(rule any) string {
+          for _, each := range rule.filters {
+            if size := each.externalAuth.forwardBody.maxSize; size and BodySizeWarning(toint(size)) != "" {
+              return sprintf("forwardBody.maxSize is %d, but %s", toint(size), BodySizeWarning(toint(size)))
+            }
+          }
+          return ""
         }
 
         // Experimental fields that have no effect. The rule is served without them.

@@ -9,15 +9,21 @@ templatingSettings:
     annotationSettings:
       auth-url:
         feature: external-auth
-        type: url
+        type: auth-url
         security: true
         guard: true
-        doc: Allows a request if this URL returns 2xx.
+        doc: "Allows a request if this URL returns 2xx. With `grpc://` or `grpcs://`, calls Envoy's authorization API."
+      auth-forward-body:
+        feature: external-auth
+        type: size
+        security: true
+        optional: true
+        doc: Sends the request's body to the auth service. A body above this size gets 413.
       auth-method:
         feature: external-auth
         values: [GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS, "*"]
         security: true
-        doc: "Method of the auth request. `*` repeats the client's."
+        doc: "Method of the auth request. `*` repeats the client's. The default is GET, or `*` with a body."
       auth-signin: {feature: external-auth, type: location, doc: Redirects here when the auth service returns 401.}
       auth-signin-redirect-param:
         feature: external-auth
@@ -76,7 +82,7 @@ templateSnippets:
       {%- import "util-annotation-urls" for ParseURL, URLBackend -%}
       {%- import "util-annotation-values" for IsTemplate -%}
       {%- import "util-annotations" for Derive, Flag, Invalid, Unresolved -%}
-      {%- import "util-route-access" for ExternalAuth, ExternalAuthStep -%}
+      {%- import "util-route-access" for BodySizeWarning, ExternalAuth, ExternalAuthStep -%}
       {%%-
         if s.oauth {
           prefix := trimSuffix(s["oauth-uri-prefix"], "/")
@@ -111,7 +117,20 @@ templateSnippets:
           signin += separator + parameter + "=$scheme://$http_host$escaped_request_uri"
         }
 
-        headers := map[string]string{"x-auth-request-redirect": s["auth-request-redirect"] | fallback("$request_uri")}
+        method, maxBodySize := "GET", toint(fallback(s["auth-forward-body"], 0))
+        if maxBodySize > 0 {
+          method = "*"
+        } else if tostring(s["auth-forward-body"]) == "0" {
+          Invalid(a, "auth-forward-body", "it needs a limit such as 8k. To send no body, leave it empty")
+        }
+        if warning := BodySizeWarning(maxBodySize); warning != "" {
+          recordEvent(a.object, "UnsupportedField", sprint(a.sources["auth-forward-body"].key, ": ", warning, "."))
+        }
+
+        headers := map[string]string{}
+        if s["auth-request-redirect"] or not url.GRPC {
+          headers["x-auth-request-redirect"] = s["auth-request-redirect"] | fallback("$request_uri")
+        }
         for name, value := range ConfigMapHeaders(a, "auth-headers-configmap") {
           if not IsTemplate(value) {
             Unresolved(a, "auth-headers-configmap", "the header " + name + " has an unsupported variable")
@@ -125,7 +144,7 @@ templateSnippets:
         Flag(route, "external-auth")
         show ExternalAuthStep(ExternalAuth{
           Backend: backend,
-          Method: s["auth-method"] | fallback("GET"),
+          Method: s["auth-method"] | fallback(method),
           Authority: url.Authority,
           Path: url.Path,
           SignIn: signin,
@@ -133,5 +152,7 @@ templateSnippets:
           Identity: toStringSlice(s["auth-headers-succeed"]),
           Relayed: toStringSlice(s["auth-headers-fail"]),
           Headers: headers,
+          MaxBodySize: maxBodySize,
+          GRPC: url.GRPC,
         })
       -%%}
