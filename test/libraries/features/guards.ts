@@ -1,7 +1,8 @@
 /** The features that reject requests, in the order in which their annotations run. `features.ts` describes the fields. */
 import { once } from "node:events";
 import { backendRef, filter } from "../gateway/objects.ts";
-import { bearer, JWKS_URL } from "../policies/fixtures.ts";
+import { bearer, immutable, JWKS_URL } from "../policies/fixtures.ts";
+import { clientEntries } from "../routes/sessions.ts";
 import { basic } from "../routes/site.ts";
 import { clientCertificate, traffic } from "./pods.ts";
 
@@ -222,6 +223,23 @@ export const guards = {
     rejects: [
       { request: token({ scope: "orders:readonly" }), status: 403, challenge: /insufficient_scope/ },
       { request: token({ exp: 1 }), status: 401, challenge: /^Bearer/ },
+    ],
+  },
+  "sign-in": {
+    annotations: { "sso-auth": "client", "sso-auth-allowed-groups": "staff" },
+    policy: { authentication: { oidc: { secretRef: { name: "client" }, allowedGroups: ["staff"] } } },
+    objects: () => [immutable("client", clientEntries())],
+    // With these, a session is only one of the ways to pass.
+    excludes: [/JWT|consumer|allowed address/],
+    request: { session: { groups: ["staff"] } },
+    rejects: [
+      { request: { session: { expires: 1 } }, status: 401 },
+      { request: { session: { host: "other.test" } }, status: 401 },
+      { request: { session: { groups: ["guests"] } }, status: 403 },
+    ],
+    effects: [
+      [forwarded("x-auth-request-user"), "ann"],
+      [async ({ send }) => /haptic-sso/.test((await send()).echo.headers.cookie), false],
     ],
   },
   "external authentication": {

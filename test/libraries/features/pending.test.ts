@@ -6,16 +6,15 @@ import { agentOpsForVersion } from "../../../src/agent/index.ts";
 import { diffInPlace, workerView } from "../../../src/plan/index.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
 import { ingress } from "../harness/index.ts";
-import { withKeySet } from "../policies/fixtures.ts";
 import { features, isOnGateway, placementsOf } from "./features.ts";
-import { objectsOf, sitesOf, titleOf } from "./routes.ts";
+import { featureOptions, objectsOf, sitesOf, titleOf } from "./routes.ts";
 
 const options = { haproxyVersion: "3.2.0", agentOps: new Set(agentOpsForVersion("3.2.0")) };
 const newRoute = ingress("new", { "new.test/": "web" });
 
 for (const kind of ["Ingress", "HTTPRoute"]) {
   test(`no feature closes its own ${kind} or a new route, or names an unloaded backend`, async () => {
-    const libraries = withGatewayClass({ version: "3.2", ...withKeySet });
+    const libraries = withGatewayClass({ version: "3.2", ...featureOptions });
     const placements = features.flatMap((feature) => placementsOf([feature], kind));
     const faults = [];
     for (const [site] of placements.filter(({ placed }) => !placed.some(isOnGateway)).map((each) => sitesOf([each]))) {

@@ -3,6 +3,7 @@ import { native } from "../annotations/fixtures.ts";
 import { certificates, filter, gateway, listener, podPort, route, rule, withGatewayClass } from "../gateway/objects.ts";
 import { ingress, issue, reasons, secret, trafficSuite } from "../harness/index.ts";
 import { KIND, policy, target, withKeySet } from "../policies/fixtures.ts";
+import { sessionCookie, signInContext } from "../routes/sessions.ts";
 import { annotated } from "../routes/site.ts";
 import { isOnGateway, isReported } from "./features.ts";
 import { arrivals, copies, dependencies } from "./pods.ts";
@@ -16,6 +17,9 @@ function merge(...objects) {
     merged[key] = isMap(value) ? merge(merged[key], value) : value;
   return merged;
 }
+
+/** The options of `Libraries` that the features need. */
+export const featureOptions = merge(withKeySet, { extraContext: signInContext });
 
 export const titleOf = ({ kind, placed }) =>
   `${kind} with ${placed.map(({ name, form }) => `${name} (${form})`).join(" and ")}`;
@@ -63,10 +67,17 @@ function addressOf(client, { isDenied, isOutside, isElsewhere }) {
   return `127.${network}.${(client >> 8) & 255}.${client & 255}`;
 }
 
+/** The name of the site's OpenID Connect client, which depends on the form of its row. */
+function signInClient(site) {
+  const { form } = site.placed.find(({ annotations }) => annotations["sso-auth"]);
+  if (!form.endsWith("policy")) return "Secret default/client";
+  return `HAProxyRoutePolicy default/${form === "policy" ? site.name : gatewayName(site)}`;
+}
+
 /**
  * Returns `send` for a new client, whose requests pass all guards of the site unless the changes say otherwise.
  * Besides those of the harness, a request has the fields of `addressOf`, `addressHeader`, `identity`, `hasBody`,
- * `isChunked` and `hostPrefix`.
+ * `isChunked`, `hostPrefix` and `session`.
  */
 function newClient({ proxy, rendered }, site) {
   const client = ++clients;
@@ -77,6 +88,11 @@ function newClient({ proxy, rendered }, site) {
     const { tls, identity, addressHeader, hasBody, hostPrefix = "", body = hasBody && "{}" } = request;
     const address = addressOf(client, request);
     const headers = { ...request.headers, ...(addressHeader && { [addressHeader]: address }) };
+    if (request.session) {
+      const session = { ...request.session, tls: Boolean(tls) };
+      const cookie = sessionCookie(signInClient(site), session.host ?? hostPrefix + site.host, session);
+      headers.cookie = [headers.cookie, cookie].filter(Boolean).join("; ");
+    }
     if (request.isChunked) headers["transfer-encoding"] = "chunked";
     else if (body) headers["content-length"] = body.length;
     const response = await proxy.request({
@@ -168,5 +184,5 @@ export function objectsOf(sites) {
 
 export function featureSuite(name, sites, define) {
   const objects = objectsOf(sites);
-  trafficSuite(name, (version) => withGatewayClass({ version, ...withKeySet }).put(...objects), define);
+  trafficSuite(name, (version) => withGatewayClass({ version, ...featureOptions }).put(...objects), define);
 }
