@@ -1,11 +1,12 @@
 // runner: tier ci
 // runner: beside
 // runner: needs haproxy, kubectl, xds-protos
+// runner: open realm
 /**
  * Serves all pages of docs/recipes from one HAProxy in zone a, with zone-aware routing. A `yaml` block is saved under the name in its
  * first line, an `sh` block is run, and `kubectl` commands supply the objects. Then each other command of a `console` block is run
  * once. It must print the lines shown below it, in that order, where `…` matches any text.
- * A block named `NAME-values.yaml` has Helm values, whose `extraContext` applies to all pages.
+ * A block named `NAME-values.yaml` has Helm values, whose `extraContext` and `signIn` apply to all pages.
  */
 import { exec } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -22,6 +23,7 @@ import { missingPrograms, programPath } from "../../parts/index.ts";
 import { missingXdsProtos } from "../../parts/xds-protos.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { signInAsAlice, startSidecar, withLocalIssuer } from "./recipe-sign-in.ts";
 import { createDependents, identityProvider, publicAuthority } from "./recipe-stand-ins.ts";
 
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("kubectl") ?? missingXdsProtos());
@@ -29,15 +31,20 @@ const folder = resolve(import.meta.dirname, "../../../docs/recipes");
 const cwd = mkdtempSync(join(tmpdir(), "haptic-recipes-"));
 process.on("exit", () => rmSync(cwd, { recursive: true }));
 
+const extraContextOf = ({ controller, signIn }) => ({
+  ...controller?.config.templatingSettings.extraContext,
+  ...(signIn && { ssoAuth: signIn }),
+});
+
 function readPage(name: string) {
-  const text = readFileSync(join(folder, name), "utf8");
+  const text = withLocalIssuer(readFileSync(join(folder, name), "utf8"));
   const files = new Map<string, string>();
   const setup: string[] = [];
   const extraContext = {};
   const checks: { command: string; expected: string[] }[] = [];
   for (const [, language, body] of text.matchAll(/^```(\w*)\n(.*?)\n```$/gms)) {
     if (language === "yaml" && /^# \S+-values\.yaml/.test(body))
-      Object.assign(extraContext, parse(body).controller.config.templatingSettings.extraContext);
+      Object.assign(extraContext, extraContextOf(parse(body)));
     else if (language === "yaml") files.set(/^# (\S+)/.exec(body)![1], body);
     else if (language === "sh") setup.push(...body.split(/(?<!\\)\n/));
     else {
@@ -52,9 +59,11 @@ function readPage(name: string) {
   return { name, text, files, setup, checks, extraContext };
 }
 
+const variables = { ...identityProvider.tokens, COOKIES: "" };
+
 async function run(command: string): Promise<string> {
   const PATH = `${dirname(programPath("kubectl"))}:${process.env["PATH"]}`;
-  const env = { PATH, HOME: cwd, KUBECONFIG: join(cwd, "no-kubeconfig"), ...identityProvider.tokens };
+  const env = { PATH, HOME: cwd, KUBECONFIG: join(cwd, "no-kubeconfig"), ...variables };
   return (await promisify(exec)(command, { cwd, env, timeout: 30_000 })).stdout;
 }
 
@@ -92,6 +101,7 @@ function formatCurlConfig(objects, rendered, address: string): string {
 const pages = readdirSync(folder, { recursive: true, encoding: "utf8" }).map(readPage);
 const index = pages.find(({ name }) => name === "README.md")!;
 let proxy: Proxy | undefined;
+let sidecar;
 
 test("HAProxy serves the manifests of all recipes, and none causes an Event", async () => {
   const objects = [];
@@ -115,7 +125,10 @@ test("HAProxy serves the manifests of all recipes, and none causes an Event", as
     .put(ingressClass, watched, dependents)
     .render();
   assert.equal(rendered.events, []);
-  const started = await serve(rendered, { HAPTIC_ZONE: "a" });
+  const socket = join(cwd, "worker.sock");
+  const started = await serve(rendered, { HAPTIC_ZONE: "a", HAPTIC_WORKER_SOCKET: socket });
+  sidecar = await startSidecar(socket);
+  variables.COOKIES = await signInAsAlice(started);
   writeFileSync(join(cwd, "public-ca.crt"), publicAuthority.certificate);
   writeFileSync(join(cwd, ".curlrc"), formatCurlConfig(objects, rendered, started.address));
   proxy = started;
@@ -140,5 +153,5 @@ for (const { name, files, checks } of pages.filter((page) => page !== index)) {
   });
 }
 
-test.after(() => proxy?.close());
+test.after(() => Promise.all([proxy?.close(), sidecar?.close()]));
 test.run();
