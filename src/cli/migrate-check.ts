@@ -9,7 +9,7 @@ import { formatComparison, formatHelmValues, formatReport } from "./migrate/form
 import { fromCluster, fromFiles, loadRules } from "./migrate/input.ts";
 import { parseAddress } from "./migrate/replay.ts";
 import { readSettings } from "./migrate/values.ts";
-import { printJson } from "./output/print.ts";
+import { printJson, say } from "./output/print.ts";
 import { progressBar, showProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";
 import { clusterFlags, integer, outputFlag } from "./program/flags.ts";
@@ -76,6 +76,9 @@ export const command = defineCommand({
     const report = await checkMigration(input, rules, { classes: flags.class, accept, namespace, settings });
     if (flags.output === "json") printJson(report);
     else process.stdout.write(flags.output === "values" ? formatHelmValues(report) : formatReport(report));
-    return report.objects.some(({ verdict }) => failing.has(verdict)) ? 1 : 0;
+    const failed = report.objects.filter(({ verdict }) => failing.has(verdict)).length;
+    if (failed > 0 && flags.output === "values")
+      say(`The values are complete, but ${failed} of the objects fail the check. Run it without -o values to see why.`);
+    return failed > 0 ? 1 : 0;
   },
 });

@@ -8,12 +8,16 @@ references:
   - {apiVersion: v1, kind: Secret, resource: secrets, fieldSelector: type!=helm.sh/release.v1}
   - {apiVersion: apps/v1, kind: Deployment, resource: deployments}
   - {apiVersion: apps/v1, kind: DaemonSet, resource: daemonsets}
+  - {apiVersion: networking.k8s.io/v1, kind: IngressClass, resource: ingressclasses, clusterScoped: true}
 # Files beside this one, merged into `spec`. They render first, with extraContext.migration.translate and without routes.
 include:
   - migrate-nginx/keys.yaml
   - migrate-nginx/controller.yaml
   - migrate-nginx/settings.yaml
   - migrate-nginx/flags.yaml
+  - migrate-nginx/classes.yaml
+  - migrate-nginx/service.yaml
+  - migrate-nginx/annotations.yaml
   - migrate-requests.yaml
 events:
   missingReference: '(?<kind>Secret|ConfigMap|Service) "?(?:(?<namespace>[-\w]+)/)?(?<name>[-.\w]+)"? does not exist'
@@ -21,6 +25,8 @@ events:
   optIn: 'extraContext\.(annotations\.allow\w+|externalName\.enabled)'
   # These say nothing about the migration.
   ignoredReasons: [IngressClassNotFound, CertificateExpiring, CertificateExpired, AnnotationUnused]
+  # The old controller skips the same value.
+  sharedReasons: [AnnotationValueSkipped]
   # Requests go to another route, which may lack this one's access rules.
   reroutingReasons: [InvalidHost, InvalidPath, LiteralPath, RouteConflict]
 
@@ -101,7 +107,7 @@ spec:
           }
 
           // What migrationCoverage declares. An Event overrides it if the value is invalid, unsupported or unknown.
-          var declared = func(id string, key string, value string) map[string]any {
+          var Declared = func(id string, key string, value string) map[string]any {
             prefix := key[:index(key, "/") + 1]
             name := key[len(prefix):]
             for library, dialect := range extraContext.migrationCoverage {
@@ -129,16 +135,6 @@ spec:
             }
             return nil
           }
-
-          var AnnotationFindings = func(kind string, object any) []any {
-            findings := []any{}
-            for key, value := range to_str_map(dig(object, "metadata", "annotations")) {
-              if finding := declared(ID(kind, object), key, value); finding {
-                findings = append(findings, finding)
-              }
-            }
-            return findings
-          }
         %%}
 
   files:
@@ -146,11 +142,50 @@ spec:
       template: |
         {%- import "util-ingress-class" for ClassOf, IsOurs -%}
         {%- import "util-migration" -%}
+        {%- import "util-migration-ignored" for AnnotationFinding -%}
         {%- import "util-nginx-ingress" for IsNginxIngress, NginxPrefix -%}
+        {%- import "util-nginx-read-as" for ReadAs -%}
         {%%-
           ingresses := resources.ingresses.List() | filter(ingress => IsOurs(ingress))
+
+          // The keys as which the old controller and the checked values read an annotation, or "".
+          readings := map[string][]string{}
+          readAs := func(class string, key string, isService bool) []string {
+            id := sprint(class, " ", key, " ", isService)
+            if not readings[id] {
+              old := extraContext.migration.old
+              before := ReadAs(old, class, key, isService)
+              isForeign := not hasPrefix(before, NginxPrefix) and regex_search(before, extraContext.migration.foreignPattern)
+              if isForeign and toStringSlice(old.strictClasses) contains class {
+                before = ""
+              }
+              readings[id] = []string{before, ReadAs(extraContext.nginxIngress, class, key, isService)}
+            }
+            return readings[id]
+          }
+
+          // The annotations that had an effect, by the ID of their Ingress.
+          effective := map[string]map[string]string{}
           annotation := func(ingress any, key string) string {
-            return ingress | dig_string("", "metadata", "annotations", key)
+            return effective[ID("Ingress", ingress)][key]
+          }
+          for ingress in ingresses {
+            own, class := map[string]string{}, ClassOf(ingress)
+            for key, value := range to_str_map(dig(ingress, "metadata", "annotations")) {
+              own[readAs(class, key, false)[0]] = value
+            }
+            effective[ID("Ingress", ingress)] = own
+          }
+
+          annotationFindings := func(kind string, object any, class string) []any {
+            findings := []any{}
+            for key, value := range to_str_map(dig(object, "metadata", "annotations")) {
+              read := readAs(class, key, kind == "Service")
+              if finding := AnnotationFinding(ID(kind, object), key, value, read[0], read[1]); finding {
+                findings = append(findings, finding)
+              }
+            }
+            return findings
           }
 
           hasTLS := func(ingress any, host string) bool {
@@ -228,7 +263,7 @@ spec:
           }
 
           for _, ingress := range ingresses {
-            findings := AnnotationFindings("Ingress", ingress)
+            findings := annotationFindings("Ingress", ingress, ClassOf(ingress))
             services := []string{ingress | dig_string("", "spec", "defaultBackend", "service", "name")}
             isGuarded := len(findings | filter(each => each.security == true)) > 0
             for _, rule := range ingress.spec.rules {
@@ -241,7 +276,7 @@ spec:
               }
             }
             for name in unique(services) {
-              findings = append(findings, AnnotationFindings("Service", resources.services.GetSingle(ingress.metadata.namespace, name))...)
+              findings = append(findings, annotationFindings("Service", resources.services.GetSingle(ingress.metadata.namespace, name), ClassOf(ingress))...)
             }
             add("Ingress", ingress, map[string]any{"class": ClassOf(ingress), "findings": findings})
           }

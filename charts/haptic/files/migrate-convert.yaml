@@ -40,13 +40,13 @@ templatingSettings:
 templateSnippets:
   ingress-route-zzz-conversion:
     template: |
-      {%- import "util-read-annotations" for ReadAnnotations -%}
+      {%- import "util-read-annotations" for ReadService -%}
       {%%-
         if route.skip {
           return
         }
         namespace := ingress.metadata.namespace
-        own := ReadAnnotations(resources.services.GetSingle(namespace, tostring(path.backend.service.name)), true)
+        own := ReadService(ingress, tostring(path.backend.service.name))
         sources, settings := merge(options.annotations.sources, own.sources), map[string]any{}
         for name, value := range merge(options.annotations.settings, own.settings) {
           origin := sources[name]

@@ -4,6 +4,7 @@ files:
     template: |
       {%- import "util-ingress-class" for IsSelected -%}
       {%- import "util-migration" for ID -%}
+      {%- import "util-nginx-controller" for ConfigMapNamed, Controllers, LabeledConfigMaps -%}
       {%%-
         if not extraContext.migration.translate {
           return
@@ -47,9 +48,41 @@ files:
         // A location, or a condition on the path. The groups are its operator and its operand.
         guard := regexp(`(?:\blocation\s+|\$(?:request_|document_)?uri\s+!?)(=|\^~|~\*?|)\s*("[^"]*"|'[^']*'|[^\s{]+)`)
 
+        guardedPaths := func(snippet string) []string {
+          paths := []string{}
+          for text in guard.FindAll(snippet, -1) {
+            parts := guard.FindSubmatch(text)
+            operand := parts[2]
+            if regex_search(operand, `^["']`) {
+              operand = regexp(`^.|["']$`).ReplaceAll(operand, "")
+            } else if hasPrefix(text, "$") {
+              operand = trimSuffix(operand, ")")
+            }
+            if hasPrefix(parts[1], "~") {
+              paths = append(paths, examples(operand)...)
+            } else if hasPrefix(operand, "/") {
+              paths = append(paths, operand)
+            }
+          }
+          return paths
+        }
+
+        // The snippets of the controller's ConfigMap apply to every host.
+        everywhere, references := []string{}, toStringSlice(Controllers() | map(each => tostring(each.flags.configmap)))
+        if not references {
+          references = LabeledConfigMaps()["configmap"]
+        }
+        for reference in unique(references) {
+          for key, value := range to_str_map(ConfigMapNamed(reference).data) {
+            if hasSuffix(key, "-snippet") {
+              everywhere = append(everywhere, guardedPaths(value)...)
+            }
+          }
+        }
+
         probes := map[string]any{}
         for _, ingress := range resources.ingresses.List() | filter(each => IsSelected(each)) {
-          aliases, guarded, origin := []string{}, []string{}, "https://" + Word + ".invalid"
+          aliases, guarded, origin := []string{}, append([]string{}, everywhere...), "https://" + Word + ".invalid"
           for key, value := range to_str_map(dig(ingress, "metadata", "annotations")) {
             words := regexp(`[,\s]+`).Split(strip(value), -1)
             if regex_search(key, `/(server|host)-alias$`) {
@@ -57,20 +90,7 @@ files:
             } else if hasSuffix(key, "/cors-allow-origin") and regex_search(words[0], `^https?://[!-~]+$`) {
               origin = replace(words[0], "*", Word)
             } else if hasSuffix(key, "-snippet") {
-              for text in guard.FindAll(value, -1) {
-                parts := guard.FindSubmatch(text)
-                operand := parts[2]
-                if regex_search(operand, `^["']`) {
-                  operand = regexp(`^.|["']$`).ReplaceAll(operand, "")
-                } else if hasPrefix(text, "$") {
-                  operand = trimSuffix(operand, ")")
-                }
-                if hasPrefix(parts[1], "~") {
-                  guarded = append(guarded, examples(operand)...)
-                } else if hasPrefix(operand, "/") {
-                  guarded = append(guarded, operand)
-                }
-              }
+              guarded = append(guarded, guardedPaths(value)...)
             }
           }
 

@@ -11,7 +11,16 @@ import { InputError } from "../output/errors.ts";
 import { ofFile, ofTemplate } from "../output/problems.ts";
 import { applyEvents, applyLibraries, describeObject, renderFailure, VERDICTS, worstVerdict } from "./findings.ts";
 import type { Dialect, Finding, Input, Probe, Report, Rules, Subject, Translation } from "./types.ts";
-import { applyValues, extraContextOf, nestValues, type Settings, suggestOptIns, suggestValues } from "./values.ts";
+import {
+  applyValues,
+  extraContextOf,
+  nestValues,
+  oldScopeOf,
+  type Settings,
+  settingsOf,
+  suggestOptIns,
+  suggestValues,
+} from "./values.ts";
 
 interface Options {
   readonly classes?: readonly string[];
@@ -28,9 +37,9 @@ function loadWithRules(
   input: Input,
   rules: Rules,
   { classes = [], namespace, settings }: Options,
-  translate = false,
+  migration: object,
 ): Loaded {
-  const extraContext = { ...settings?.extraContext, migration: { classes, translate } };
+  const extraContext = { ...settings?.extraContext, migration: { classes, ...migration } };
   const spec = mergeAll([rules.spec, { templatingSettings: { extraContext } }]);
   const config = parseObjects(JSON.stringify({ ...EMPTY_CONFIG, spec }), "migrate-check.yaml");
   return loadObjects({ ...input, objects: [...config.objects, ...input.objects] }, "the input", {
@@ -74,7 +83,10 @@ const readJson = ({ plan }: RenderResult, name: string): unknown =>
   JSON.parse(joinBlocks(plan.files.get(`general/${name}`)!.blocks).toString());
 
 async function translateSettings(input: Input, rules: Rules, options: Options): Promise<Translation> {
-  const { result } = await render(loadWithRules(input, rules, { ...options, settings: undefined }, true), rules);
+  const { result } = await render(
+    loadWithRules(input, rules, { ...options, settings: undefined }, { translate: true }),
+    rules,
+  );
   return readJson(result, "migration-values.json") as Translation;
 }
 
@@ -82,27 +94,27 @@ const nothingFound = ({ subject }: Rules): UsageError =>
   new UsageError(`no ${subject.kind} found`, "Check -f, --namespace and --class.");
 
 export async function deriveProbes(input: Input, rules: Rules, options: Options): Promise<Probe[]> {
-  const { result } = await render(loadWithRules(input, rules, options, true), rules);
+  const { result } = await render(loadWithRules(input, rules, options, { translate: true }), rules);
   const probes = readJson(result, "migration-requests.json") as Probe[];
   if (probes.length === 0) throw nothingFound(rules);
   const encode = (path: string): string => path.toWellFormed().replaceAll(/[^!-~]+|[#?]/g, encodeURIComponent);
   return probes.map((probe) => ({ ...probe, path: encode(probe.path) }));
 }
 
-function settingsOf(translated: object, { dialects }: Rules): Settings {
-  return { libraries: dialects, extraContext: extraContextOf(translated), values: translated };
-}
-
-/** The settings under which `checkMigration` judges the input by default. */
-export async function suggestSettings(input: Input, rules: Rules, options: Options): Promise<Settings> {
-  return settingsOf(nestValues(await translateSettings(input, rules, options)), rules);
-}
-
 export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {
   const translation = await translateSettings(input, rules, options);
   const translated = nestValues(translation);
-  const settings = options.settings ?? settingsOf(translated, rules);
-  const loaded = loadWithRules(input, rules, { ...options, settings });
+  const settings = options.settings ?? {
+    libraries: rules.dialects,
+    extraContext: extraContextOf(translated),
+    values: translated,
+  };
+  const loaded = loadWithRules(
+    input,
+    rules,
+    { ...options, settings },
+    { old: oldScopeOf(translated), libraries: settings.libraries },
+  );
   const { result, warnings, failures } = await render(loaded, rules);
   const subjects = [...(readJson(result, "migration.json") as Subject[]), ...translation.subjects];
   if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(rules);
@@ -135,4 +147,9 @@ export async function checkMigration(input: Input, rules: Rules, options: Option
     optInValues: suggestOptIns(objects, new RegExp(rules.events.optIn)),
     notes,
   };
+}
+
+/** The libraries and settings of the Helm values that `checkMigration` suggests. */
+export async function suggestSettings(input: Input, rules: Rules, options: Options): Promise<Settings> {
+  return settingsOf((await checkMigration(input, rules, options)).helmValues);
 }

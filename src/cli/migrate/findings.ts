@@ -22,7 +22,8 @@ export function worstVerdict(findings: readonly Finding[]): Verdict {
   return VERDICTS.findLast((verdict) => counted.has(verdict)) ?? "same";
 }
 
-function classify(base: Finding, message: string, { events }: Rules, input: Input): Finding {
+function classify(base: Finding, { reason, message }: Notice, { events }: Rules, input: Input): Finding {
+  if (events.sharedReasons.includes(reason)) return { ...base, status: "different", message };
   const { kind, namespace, name = "" } = new RegExp(events.missingReference).exec(message)?.groups ?? {};
   if (kind !== undefined && !input.knows(kind, namespace, name))
     return { ...base, status: "unverified", message: `${kind} ${name} is not in the input. ${base.message}`.trim() };
@@ -48,13 +49,17 @@ export function applyEvents(
     const prefix = `${finding.key}: `;
     const matching = noticesOf(finding.object).filter(({ message }) => message.startsWith(prefix));
     for (const notice of matching) explained.add(notice);
-    if (matching.length === 0) return [finding];
-    return matching.map(({ message }) => classify(finding, message.slice(prefix.length), rules, input));
+    if (matching.length === 0 || finding.ignored) return [finding];
+    return matching.map(({ reason, message }) =>
+      classify(finding, { reason, message: message.slice(prefix.length) }, rules, input),
+    );
   });
   const isProtected = subject.findings.some(({ security }) => security);
   for (const { reason, message } of own.filter((notice) => !explained.has(notice))) {
     const security = isProtected && reroutingReasons.includes(reason);
-    findings.push(classify({ object: id, key: reason, status: "lost", message: "", security }, message, rules, input));
+    findings.push(
+      classify({ object: id, key: reason, status: "lost", message: "", security }, { reason, message }, rules, input),
+    );
   }
   return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()];
 }

@@ -69,9 +69,9 @@ export async function fromCluster(
   const listed = new Set<string>();
   const notes = namespace === undefined ? [] : [`Only ${namespace} was read. Other namespaces may share its hosts.`];
   const position = { file: "the cluster", line: 1 };
-  for (const { apiVersion, kind, resource, fieldSelector } of [subject, ...references]) {
+  for (const { apiVersion, kind, resource, fieldSelector, clusterScoped } of [subject, ...references]) {
     try {
-      const target = { apiVersion, resource, ...(namespace !== undefined && { namespace }) };
+      const target = { apiVersion, resource, ...(namespace !== undefined && !clusterScoped && { namespace }) };
       const { items } = await kube.list(target, fieldSelector === undefined ? {} : { fieldSelector });
       for (const item of items)
         objects.push({ object: { ...item, apiVersion, kind }, position, templates: new Map(), locate: () => position });

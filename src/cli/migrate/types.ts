@@ -5,6 +5,7 @@ export interface Resource {
   readonly kind: string;
   readonly resource: string;
   readonly fieldSelector?: string;
+  readonly clusterScoped?: boolean;
 }
 
 /** The content of charts/haptic/files/migrate-check.yaml. */
@@ -18,6 +19,7 @@ export interface Rules {
     readonly blocked: string;
     readonly optIn: string;
     readonly ignoredReasons: readonly string[];
+    readonly sharedReasons: readonly string[];
     readonly reroutingReasons: readonly string[];
   };
   /** Files whose content is merged into `spec`. */
@@ -43,6 +45,8 @@ export interface Finding {
   readonly impact?: "exposed" | "blocked";
   /** The paths of the suggested Helm values that carry a controller setting over. */
   readonly helmValues?: readonly string[];
+  /** Set if neither the old controller nor HAPTIC reads the annotation. */
+  readonly ignored?: true;
   /** Set if `--accept` names this finding. */
   readonly accepted?: true;
 }

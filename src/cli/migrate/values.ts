@@ -33,7 +33,10 @@ export function readSettings(paths: readonly string[]): Settings {
       .map(({ file, line }) => ({ file, line, message: "Helm values must be a map" })),
   ];
   if (errors.length > 0) throw new InputError(errors.map(({ file, message, line }) => ofFile(file, message, line)));
-  const values = mergeAll(documents.map(({ value }) => value as object));
+  return settingsOf(mergeAll(documents.map(({ value }) => value as object)));
+}
+
+export function settingsOf(values: object): Settings {
   return {
     libraries: readCatalog()
       .filter(({ valuesKey, enabled }) => (get(values, `${LIBRARIES}.${valuesKey}.enabled`) ?? enabled) === true)
@@ -47,6 +50,14 @@ export function extraContextOf(values: object): object {
   const context = get(values, CONTEXT);
   return isRecord(context) ? context : {};
 }
+
+/** The `nginxIngress` settings that describe what the old installation read. */
+export const oldScopeOf = (translated: object): object => ({
+  annotationsPrefix: "nginx.ingress.kubernetes.io",
+  sslPassthrough: true,
+  snippetAnnotations: true,
+  ...(get(translated, `${CONTEXT}.nginxIngress`) as object | undefined),
+});
 
 export const nestValues = ({ values }: Translation): object =>
   mergeAll(Object.entries(values).map(([path, value]) => nest(path, value)));

@@ -6,6 +6,7 @@ import { parseAddress } from "../../../src/cli/migrate/replay.ts";
 import { Folder } from "../../e2e/cli/harness.ts";
 import { allDialects, nginx, site } from "../annotations/fixtures.ts";
 import { ingress, issue, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { settings } from "./controller.ts";
 
 const web = await startBackend("web", {
   handle({ headers }, response) {
@@ -48,7 +49,7 @@ const list = (items) => JSON.stringify({ apiVersion: "v1", kind: "List", items }
 const folder = new Folder().write({
   "unchanged.json": list(unchanged),
   "changed.json": list(changed),
-  "guarded.json": list([guarded]),
+  "guarded.json": list([guarded, settings("main", { "server-snippet": "location ~ /\\.git { deny all; }" })]),
 });
 process.on("exit", () => folder.remove());
 const compare = (...args) => folder.haptic(["migrate-check", "--compare", ...args]);
@@ -83,7 +84,7 @@ trafficSuite(
     test("every path that a snippet names is requested", async ({ proxy }) => {
       const { err } = await compare(oldAddress, `http://${proxy.address}:8080`, "-f", "guarded.json");
       const urls = new Set(old[0].requests.map(({ url }) => url));
-      const paths = "/actuator /metrics /.sql /.env /my%20files /%C3%BCber /c++ /staff /ops /debug".split(" ");
+      const paths = "/actuator /metrics /.sql /.env /my%20files /%C3%BCber /c++ /staff /ops /debug /.git".split(" ");
       assert.deepEqual(
         paths.filter((path) => !urls.has(path)),
         [],

@@ -23,3 +23,7 @@ export function check(objects, options = {}) {
   const list = JSON.stringify({ apiVersion: "v1", kind: "List", items: objects.flat() });
   return checkMigration(fromFiles(parseObjects(list, "in.json"), rules), rules, options);
 }
+
+export const contextOf = ({ helmValues }) => helmValues.controller.config.templatingSettings.extraContext;
+
+export const findingsOf = ({ objects }, name) => objects.find((each) => each.name === name).findings;

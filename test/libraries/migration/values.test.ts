@@ -215,7 +215,7 @@ plainTest("--class selects the controller, and what cannot be translated is name
   ];
   const internal = await check(objects, { classes: ["internal"] });
   assert.deepEqual(verdicts(internal), {
-    "--annotations-prefix": "exposed",
+    "--annotations-prefix": "same",
     "whitelist-source-range": "exposed",
     "http-snippet": "exposed",
     "hsts-max-age": "lost",
@@ -228,6 +228,19 @@ plainTest("--class selects the controller, and what cannot be translated is name
   assert.deepEqual([context.proxyProtocol.enabled, context.trustedProxies], [true, undefined]);
   assert.match(formatHelmValues(internal), /^# ConfigMap nginx\/internal, http-snippet: /m);
   assert.deepEqual(verdicts(await check(objects)), { controller: "exposed" });
+});
+
+plainTest("a lost request header is exposed, unless it only tells the time", async () => {
+  const { objects } = await check([
+    site("plain", {}),
+    settings("main", { "proxy-set-headers": "nginx/request-headers" }),
+    settings("request-headers", { "X-Request-Start": "t=${msec}", "X-User": "$ssl_client_s_dn" }),
+  ]);
+  const { findings } = objects.find(({ name }) => name === "main");
+  assert.deepEqual(
+    findings.map(({ impact, status }) => impact ?? status),
+    ["lost", "exposed"],
+  );
 });
 
 plainTest.run();

@@ -24,7 +24,7 @@ const office = { "whitelist-source-range": "192.0.2.0/24" };
 
 const cases = {
   same: [
-    site("legacy-prefix", { "ingress.kubernetes.io/auth-url": "http://auth.test" }),
+    site("unknown", { colour: "red" }),
     site("unrelated", { "cert-manager.io/issuer": "a" }),
     site("allow-list", office),
     site("string-prefix", {}, "~prefix.test/api"),
@@ -32,6 +32,10 @@ const cases = {
     site("harmless-value", { "enable-modsecurity": "false" }),
   ],
   different: [
+    site("legacy-prefix", { "ingress.kubernetes.io/auth-url": "http://auth.test" }),
+    site("misspelled", { "whitelist-source-ranges": "192.0.2.0/24" }),
+    site("annotated-service", {}, "service.test/", "guarded"),
+    site("invalid-origin", { "enable-cors": "true", "cors-allow-origin": "$http_origin" }),
     site("body-size", { "proxy-body-size": "8m" }),
     site("header-snippet", { "configuration-snippet": 'more_set_headers "A: b";' }),
     site("other/open-pattern", {}, "regex.test/open"),
@@ -44,18 +48,15 @@ const cases = {
   lost: [
     site("unsupported", { "enable-opentelemetry": "true" }),
     site("invalid-timeout", { "proxy-connect-timeout": "soon" }),
-    site("unknown", { colour: "red" }),
   ],
   blocked: [
     site("invalid-list", { "whitelist-source-range": "office" }),
-    site("misspelled", { "whitelist-source-ranges": "192.0.2.0/24" }),
     site("no-global-auth", { "enable-global-auth": "true" }),
     site("waf", { "enable-modsecurity": "true" }),
     site("deny-snippet", { "configuration-snippet": "auth_jwt on;" }),
     site("unusable-secret", { "auth-secret": "empty" }),
     site("other-namespace", { "auth-secret": "shared/users" }),
     site("host-snippet", { "server-snippet": "auth_jwt on;" }),
-    site("annotated-service", {}, "service.test/", "guarded"),
   ],
   exposed: [
     site("other/snippet-sibling", {}, "host-snippet.test/api"),
@@ -99,7 +100,7 @@ for (const [verdict, objects] of Object.entries(cases))
 
 test("it suggests the libraries in use, and opt-ins separately", () => {
   const { templateLibraries, config } = report.helmValues.controller;
-  assert.deepEqual(Object.keys(templateLibraries), ["haproxytech", "haproxyIngress", "nginxIngress"]);
+  assert.deepEqual(Object.keys(templateLibraries), ["haproxytech", "nginxIngress"]);
   assert.deepEqual(config.templatingSettings.extraContext.sslRedirect, { enabled: true, code: 308 });
   assert.deepEqual(report.optInValues.controller.config.templatingSettings.extraContext, {
     annotations: { allowCrossNamespaceSecrets: true },
@@ -122,7 +123,7 @@ test("values, classes and accepted keys change the verdicts", async () => {
     "other-namespace": "unverified",
     "host-snippet": "lost",
     "controller-settings": "different",
-    "annotated-service": "exposed",
+    "annotated-service": "different",
     internal: undefined,
   };
   for (const [name, verdict] of Object.entries(expected)) assert.equal(find(checked, name)?.verdict, verdict, name);
@@ -160,7 +161,7 @@ test("a misspelled kind is an error with its file and line", () => {
   const check = (kind) => fromFiles(parseObjects(`${text("Ingress")}---\n${text(kind)}`, "in.yaml"), rules);
   for (const kind of ["ingress", "Ingres", "Ingresses"])
     assert.throws(() => check(kind), new RegExp(`in.yaml:6: unknown kind "${kind}". Did you mean Ingress\\?`));
-  assert.equal(check("IngressClass").objects.length, 1);
+  assert.equal(check("NetworkPolicy").objects.length, 1);
 });
 
 test.run();

@@ -38,7 +38,7 @@ templateSnippets:
           return flags
         }
 
-        // The workloads that serve the selected classes, each with kind, object and flags.
+        // The workloads that serve the selected classes, each with kind, object, image and flags.
         var Controllers = func() []map[string]any {
           found, classes := []map[string]any{}, toStringSlice(extraContext.migration.classes)
           add := func(kind string, object any) {
@@ -46,7 +46,7 @@ templateSnippets:
               flags := flagsOf(object.metadata.namespace, container)
               servesClassless := classes contains "" and flags["watch-ingress-without-class"] == "true"
               if flags and (not classes or classes contains flags["ingress-class"] or servesClassless) {
-                found = append(found, map[string]any{"kind": kind, "object": object, "flags": flags})
+                found = append(found, map[string]any{"kind": kind, "object": object, "image": container.image, "flags": flags})
               }
             }
           }
@@ -92,6 +92,7 @@ files:
     template: |
       {%- import "util-ingress-class" for ClassOf, IsSelected -%}
       {%- import "util-migration" for Finding, ID, Unread -%}
+      {%- import "util-nginx-classes" for IsServedByNginx -%}
       {%- import "util-nginx-controller" for ConfigMapNamed, Context, Controllers, LabeledConfigMaps -%}
       {%- import "util-nginx-ingress" for IsNginxIngress -%}
       {%%-
@@ -147,9 +148,18 @@ files:
           }
         }
 
-        if classes or flags {
+        candidates := toStringSlice(ingresses | map(ingress => ClassOf(ingress)))
+        if controller {
+          candidates = append(candidates, flags["ingress-class"])
+        }
+        strict := unique(candidates) | filter(class => IsServedByNginx(class, flags, toSlice(ingresses)))
+        for class in unique(toStringSlice(classes)) | reject(each => strict contains each) {
+          notes = append(notes, "The class " + toJSON(class) + " may not be that of ingress-nginx, so the annotations of other controllers apply. Its IngressClass and Deployment decide.")
+        }
+
+        if classes or strict or flags {
           if not controllers {
-            notes = append(notes, "The Deployment of ingress-nginx is not in the input, so the values lack its flags and its IngressClass.")
+            notes = append(notes, "The Deployment of ingress-nginx is not in the input, so the values lack its flags and its IngressClass. They assume the standard annotation prefix and --enable-ssl-passthrough.")
           }
           if not controllers and flags["configmap"] == "" {
             notes = append(notes, "The ConfigMap of ingress-nginx is not in the input, so the values assume its defaults.")
@@ -160,7 +170,7 @@ files:
               values[Context + setting + "." + name] = value
             }
           }
-          served := toStringSlice(classes)
+          served := append(toStringSlice(classes), strict...)
           if controller {
             served = append(served, flags["ingress-class"])
           }
@@ -168,6 +178,7 @@ files:
             served = append(served, "")
           }
           values[Context + "nginxIngress.classes"] = unique(append([]string{"nginx"}, served...))
+          values[Context + "nginxIngress.strictClasses"] = strict
           _ = render_glob "migration-nginx-*" inherit_context
         }
         show toJSON(map[string]any{"values": values, "subjects": keys(subjects) | map(id => subjects[id]), "notes": notes})

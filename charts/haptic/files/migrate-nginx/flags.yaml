@@ -40,8 +40,10 @@ templateSnippets:
             skip(flag, "lost", "All namespaces would be served. List them in controller.watchNamespaces.", true)
           } else if flag == "annotations-prefix" {
             if value != "nginx.ingress.kubernetes.io" {
-              skip(flag, "lost", "Annotations with this prefix are not read. Rename them to nginx.ingress.kubernetes.io/.", true)
+              set(flag, map[string]any{Context + "nginxIngress.annotationsPrefix": value}, "", true)
             }
+          } else if flag == "health-check-path" {
+            set(flag, map[string]any{Context + "nginxIngress.healthCheckPath": value}, "", false)
           } else if flag == "default-ssl-certificate" and len(id) == 2 {
             secret := map[string]any{"namespace": id[0], "name": id[1]}
             set(flag, map[string]any{"defaultCertificate.create": false, Context + "defaultCertificate": secret}, "", false)
@@ -68,6 +70,7 @@ templateSnippets:
   migration-nginx-300-tcp-services:
     template: |
       {%- import "util-nginx-controller" for ConfigMapNamed, Context -%}
+      {%- import "util-nginx-services" for ServicesOf -%}
       {%%-
         udp := ConfigMapNamed(flags["udp-services-configmap"])
         for port in keys(to_str_map(udp.data)) {
@@ -76,7 +79,10 @@ templateSnippets:
 
         tcp := ConfigMapNamed(flags["tcp-services-configmap"])
         services := to_str_map(tcp.data)
-        taken := map[int]bool{}
+        taken, publishedPorts := map[int]bool{}, []any{}
+        if own := ServicesOf(controller, flags); own {
+          publishedPorts = toSlice(own[0].spec.ports)
+        }
         for port, target := range services {
           // NAMESPACE/SERVICE:PORT[:PROXY[:PROXY]]
           parts := regexp(`[/:]`).Split(strip(target), -1)
@@ -86,6 +92,10 @@ templateSnippets:
           }
           if toUpper(join(parts[3:], "")) contains "PROXY" {
             skipped("ConfigMap", tcp, port, "lost", "The PROXY protocol of a single TCP service is not translated.", false)
+            continue
+          }
+          if publishedPorts and not (publishedPorts | filter(each => tostring(each.port) == port)) {
+            skipped("ConfigMap", tcp, port, "lost", "The Service of ingress-nginx does not publish this port, so HAPTIC's does not either.", false)
             continue
           }
           namespace, service, servicePort := parts[0], parts[1], parts[2]

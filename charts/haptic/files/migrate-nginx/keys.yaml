@@ -59,14 +59,18 @@ templatingSettings:
         enable-modsecurity: &waf {accepts: ["false"], security: true, note: Enable the library spoa-hub and connect a WAF.}
         enable-owasp-modsecurity-crs: *waf
 
+      # The untranslated keys that may hold a protection. Any other key needs a review, but does not fail the check.
+      nginxProtectiveKeys: '^((http|main|stream|global-auth|modsecurity)-snippet|plugins|bind-address|limit-rate|global-rate-limit-memcached-host)$'
+
       # Keys that change no response, as regular expressions with the reason.
       nginxHarmlessKeys:
         '^(log-format-.*|(http-|stream-)?access-log-.*|error-log-.*|skip-access-log-urls)$': The access log is JSON on stdout. Add fields with extraContext.accessLog.fields.
-        '^(allow-snippet-annotations|annotations-risk-level|annotation-value-word-blocklist|strict-validate-path-type)$': Snippets are translated, so no tenant text reaches the configuration.
+        '^(annotations-risk-level|annotation-value-word-blocklist)$': Snippets are translated, so no tenant text reaches the configuration.
+        '^strict-validate-path-type$': Admission accepts Exact and Prefix paths with special characters. No path can change the configuration.
         '^(worker-.*|max-worker-.*|.*hash-(max|bucket)-size|upstream-keepalive-.*|keep-alive-requests|reuse-port|enable-multi-accept|lua-shared-dicts)$': This tunes NGINX itself.
         '^(client-(body|header)-buffer-size|proxy-(buffers-number|busy-buffers-size|max-temp-file-size|request-buffering)|ssl-(buffer-size|session-.*))$': This tunes NGINX's buffers and caches.
         '^(brotli-.*|gzip-(level|min-length))$': HAProxy compresses with gzip at a fixed level.
         '^global-auth-cache-.*$': Every request is checked.
 
       # Flags that concern only the old controller's own process.
-      nginxHarmlessFlags: '^(election-.*|publish-.*|validating-webhook.*|.*metrics.*|health.*|profil.*|v|(http|https|status|stream|default-server|ssl-passthrough-proxy)-port|update-status.*|report-.*|sync-.*|.*-grace-period|ingress-class-by-name|enable-ssl-passthrough|enable-annotation-validation|disable-(leader-election|sync-events|full-test))$'
+      nginxHarmlessFlags: '^(election-.*|publish-.*|validating-webhook.*|.*metrics.*|healthz-.*|health-check-timeout|profil.*|v|(http|https|status|stream|default-server|ssl-passthrough-proxy)-port|update-status.*|report-.*|sync-.*|.*-grace-period|ingress-class-by-name|enable-ssl-passthrough|enable-annotation-validation|disable-(leader-election|sync-events|full-test))$'

@@ -3,7 +3,6 @@
 templateSnippets:
   migration-nginx-100-configmap:
     template: |
-      {%- import "util-migration" for LooksProtective -%}
       {%- import "util-nginx-controller" for ConfigMapNamed, Context -%}
       {%%-
         configMap := ConfigMapNamed(flags["configmap"])
@@ -43,7 +42,7 @@ templateSnippets:
           }
           if not handled[key] {
             message := "This setting is not translated. Move it to Helm values or annotations."
-            skipped("ConfigMap", configMap, key, "unverified", message, LooksProtective(key, data[key]))
+            skipped("ConfigMap", configMap, key, "unverified", message, regex_search(key, extraContext.migration.nginxProtectiveKeys))
           }
         }
       -%%}
@@ -75,7 +74,7 @@ templateSnippets:
             entry = DefaultEntry(rule.route)
           }
           value, expected := ParseValue(entry, text)
-          if entry["type"] == "url" and regex_search(text, `^[^/]*//[^/]*@`) {
+          if regex_search(text, `^[^/]*//[^/]*@`) {
             expected = "a URL without credentials"
           }
           if expected != "" {
@@ -160,7 +159,7 @@ templateSnippets:
           if usesProxyProtocol {
             set(key, nil, "Only the PROXY header describes the client. X-Forwarded-* headers are replaced.", false)
           } else if data["use-forwarded-headers"] != "true" {
-            set(key, trust, strip("The X-Forwarded-Proto and -Host of trusted proxies are kept too. " + note), true)
+            set(key, merge(trust, map[string]any{"nginxIngress.trustAddressOnly": true}), note, true)
           } else {
             set(key, trust, note, true)
           }
@@ -206,7 +205,9 @@ templateSnippets:
             if IsModifiableHeader(name) and IsHeaderValue(strip(value)) and strip(value) != "" and value not contains "$" {
               headers[name] = strip(value)
             } else {
-              lose(key, "The header " + name + " is not translated: it is empty, reserved or has a variable.", security)
+              // A forged time or request ID grants nothing.
+              isDiagnostic := regex_search(value, `^[^$]*(\$\{?(msec|time_\w+|date_\w+|request_time|req(uest)?_id)\b[^$]*)+$`)
+              lose(key, "The header " + name + " is not translated: it is empty, reserved or has a variable.", security and not isDiagnostic)
             }
           }
           if headers {
@@ -214,6 +215,20 @@ templateSnippets:
           }
           handled[key] = true
         }
+      -%%}
+
+  # The render of the Ingresses reports directives that cannot be translated.
+  migration-configmap-550-snippets:
+    template: |
+      {%%-
+        note := "Common directives are translated. Any other is reported on the Ingresses, and closes the paths that it could protect."
+        for key, setting := range map[string]string{"server-snippet": "serverSnippet", "location-snippet": "locationSnippet"} {
+          if data contains key {
+            set(key, map[string]any{"nginxIngress." + setting: replace(data[key], "\r\n", "\n")}, note, true)
+          }
+        }
+        // classes.yaml has translated this key.
+        set("allow-snippet-annotations", nil, "", false)
       -%%}
 
   # HAProxy has one buffer size, which must hold the largest headers that NGINX accepts in either direction.

@@ -86,13 +86,13 @@ templateSnippets:
 
   annotation-unused-option:
     template: |
-      {%- import "util-read-annotations" for ReadAnnotations -%}
+      {%- import "util-read-annotations" for ReadService -%}
       {%- import "util-route-features" for MissingSettings -%}
       {%%-
         missing := MissingSettings(a, name)
         // Some dialects read the main annotation from the Service.
         if serviceName := path.backend.service.name; serviceName {
-          own := ReadAnnotations(resources.services.GetSingle(ingress.metadata.namespace, serviceName), true)
+          own := ReadService(ingress, serviceName)
           if missing | filter(each => own.settings[each]) {
             return
           }

@@ -100,9 +100,9 @@ templateSnippets:
   # with add(OPTION, LINE). The annotations of a Service override those of the Ingress.
   annotation-backend:
     template: |
-      {%- import "util-read-annotations" for ReadAnnotations -%}
+      {%- import "util-read-annotations" for ReadService -%}
       {%%-
-        own := ReadAnnotations(service, true)
+        own := ReadService(ingress, svcName)
         s := merge(options.annotations.settings, own.settings)
         settings := s
         sources := merge(options.annotations.sources, own.sources)

@@ -108,12 +108,21 @@ templateSnippets:
 
         // The object's own layer has no source.
         var readLayer = func(a map[string]any, layer Layer) {
-          entries := []map[string]any{}
+          // An annotation-keys-* snippet may have a key read as another, or as "" to ignore it.
+          entries, readAs := []map[string]any{}, map[string]string{}
+          if layer.Source == "" and layer.Values {
+            _ = render_glob "annotation-keys-*" inherit_context
+          }
           for key, text := range layer.Values {
             var entry map[string]any
+            standard, isMapped := readAs[key]
             if layer.Source == "extraContext.routeDefaults" {
               entry = DefaultEntry(key)
-            } else if toSlice(extraContext.annotations.ignore) not contains key {
+            } else if toSlice(extraContext.annotations.ignore) contains key or isMapped and standard == "" {
+              continue
+            } else if isMapped and standard != key {
+              entry = merge(AnnotationEntry(standard, layer.Values), map[string]any{"key": key})
+            } else {
               entry = AnnotationEntry(key, layer.Values)
             }
             // Only the claims of a rejected object are needed, and a large value may be why it was rejected.
@@ -165,6 +174,12 @@ templateSnippets:
         // These return the context that context.yaml describes. This one reads only the object's own annotations.
         var ReadAnnotations = func(object any, isService bool) map[string]any {
           return readAll(map[string]any{"object": object, "isService": isService}, nil)
+        }
+
+        // The annotations of a Service, as they apply to the routes of this Ingress.
+        var ReadService = func(ingress any, name string) map[string]any {
+          service := resources.services.GetSingle(ingress.metadata.namespace, name)
+          return readAll(map[string]any{"object": service, "isService": true, "ingress": ingress}, nil)
         }
 
         var ReadLayers = func(kind string, object any, hostLayers ...Layer) map[string]any {

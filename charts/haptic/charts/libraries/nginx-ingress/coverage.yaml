@@ -370,6 +370,9 @@ templatingSettings:
             accepts: ["false"]
             note: Set extraContext.proxyProtocol.
           http2-push-preload: &absent {status: unsupported, accepts: ["false"], note: The libraries have no equivalent.}
+          disable-proxy-intercept-errors: *absent
+          relative-redirects: *absent
+          use-port-in-redirects: *absent
           enable-rewrite-log:
             feature: logging
             status: unsupported

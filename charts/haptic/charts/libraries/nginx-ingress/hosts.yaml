@@ -12,25 +12,23 @@ templatingSettings:
 templateSnippets:
   util-nginx-ingress:
     template: |
+      {%- import scope "util-nginx-scope" -%}
       {%%
-        const NginxPrefix = "nginx.ingress.kubernetes.io/"
+        const NginxPrefix = scope.NginxPrefix
 
         var IsNginxIngress = func(ingress any) bool {
-          class := tostring(ingress.spec.ingressClassName)
-          if class == "" {
-            class = ingress | dig_string("", "metadata", "annotations", "kubernetes.io/ingress.class")
-          }
-          if toStringSlice(extraContext.nginxIngress.classes) contains class {
+          if toStringSlice(extraContext.nginxIngress.classes) contains scope.NginxClass(ingress) {
             return true
           }
           return len(keys(ingress.metadata.annotations) | filter(key => hasPrefix(key, NginxPrefix))) > 0
         }
 
-        // The annotations whose names match the pattern, by their full keys. Empty and ignored ones are left out.
+        // The annotations whose names match the pattern, by their standard keys. Empty and ignored ones are left out.
         var NginxAnnotations = func(ingress any, pattern string) map[string]string {
-          selected := map[string]string{}
-          for key, text := range to_str_map(ingress.metadata.annotations) {
-            isRead := hasPrefix(key, NginxPrefix) and toSlice(extraContext.annotations.ignore) not contains key
+          selected, class := map[string]string{}, scope.NginxClass(ingress)
+          for written, text := range to_str_map(ingress.metadata.annotations) {
+            key := scope.StandardKey(extraContext.nginxIngress, class, written)
+            isRead := hasPrefix(key, NginxPrefix) and toSlice(extraContext.annotations.ignore) not contains written
             if isRead and strip(text) != "" and regex_search(key[len(NginxPrefix):], "^(?:" + pattern + ")$") {
               selected[key] = strip(text)
             }

@@ -2,6 +2,13 @@
 #   nginx_server, nginx_location  the programs; lua/nginx-routing.lua runs their rewrite phase right after routing
 #   nginx_access, nginx_allow     answers with the result of that phase, and applies allow and deny
 #   nginx_proxy                   sets the path and the request headers for the pod
+templatingSettings:
+  extraContext:
+    nginxIngress:
+      # These follow the server-snippet and the configuration-snippet of every Ingress of this dialect.
+      serverSnippet: ""
+      locationSnippet: ""
+
 templateSnippets:
   # The oldest server-snippet of a host applies to all of this dialect's Ingresses there. hosts.yaml publishes it.
   ingress-host-610-nginx-server-snippet:
@@ -12,6 +19,9 @@ templateSnippets:
         }
         key := join_key(" ", ingress.metadata.namespace, host, "server-snippet")
         record, found := shared.Select("route-inputs", "nginx-hosts", key)
+        if not found and (extraContext.nginxIngress.serverSnippet or extraContext.nginxIngress.locationSnippet) {
+          record, found = map[string]any{"owner": "", "text": ""}, true
+        }
         options["nginxServer"] = record
         if found and not options.annotations {
           empty := map[string]any{"object": ingress, "kind": "ingress", "cache": map[string]any{}}
@@ -87,17 +97,26 @@ templateSnippets:
         // All paths share the programs. Compiling them for each can exceed the work budget of an Ingress.
         cacheKey := "nginx-programs " + toJSON([]any{record.text, s["configuration-snippet"]})
         if isNil(a.cache[cacheKey]) {
+          global := extraContext.nginxIngress
           first := CompileSnippet(tostring(record.text), "server", namespace, nil)
-          second := CompileSnippet(tostring(s["configuration-snippet"]), "location", namespace, first.Names)
-          a.cache[cacheKey] = []Program{first, second}
+          second := CompileSnippet(tostring(global.serverSnippet), "server", namespace, first.Names)
+          third := CompileSnippet(tostring(s["configuration-snippet"]), "location", namespace, second.Names)
+          last := CompileSnippet(tostring(global.locationSnippet), "location", namespace, third.Names)
+          a.cache[cacheKey] = []Program{first, second, third, last}
         }
         var programs []Program = a.cache[cacheKey]
-        server, own := programs[0], programs[1]
+        server, own := programs[0], programs[2]
+        server.Words = append(append([]string{}, server.Words...), programs[1].Words...)
+        own.Words = append(append([]string{}, own.Words...), programs[3].Words...)
 
         report := func(setting string, program Program) {
-          key := "nginx.ingress.kubernetes.io/" + setting
+          // The author of an Ingress cannot correct a global snippet, so admission tolerates its errors.
+          key, isGlobal := setting, hasPrefix(setting, "extraContext.")
+          if not isGlobal {
+            key = "nginx.ingress.kubernetes.io/" + setting
+          }
           for problem in program.Errors[:min(5, len(program.Errors))] {
-            if renderMode == "admission" {
+            if renderMode == "admission" and not isGlobal {
               fail(key + ": " + problem + ". Remove it, or use an annotation instead.")
             }
             recordEvent(ingress, "InvalidAnnotationValue", key + ": " + problem + ". The paths it covers return 503.")
@@ -107,6 +126,8 @@ templateSnippets:
           }
         }
         report("configuration-snippet", own)
+        report("extraContext.nginxIngress.serverSnippet", programs[1])
+        report("extraContext.nginxIngress.locationSnippet", programs[3])
         if record.owner == ingress.metadata.name {
           report("server-snippet", server)
         } else if record and s["server-snippet"] and s["server-snippet"] != record.text {
@@ -167,7 +188,9 @@ templateSnippets:
     template: |
       {%- import "ingress-publish-route" for PublishRoute -%}
       {%%-
-        if options.nginxServer.owner != ingress.metadata.name or route.host == "" or route.closed {
+        isOwner := options.nginxServer.owner == ingress.metadata.name
+        isGlobal := options.nginxServer.owner == "" and extraContext.nginxIngress.serverSnippet
+        if not isOwner and not isGlobal or route.host == "" or route.closed {
           return
         }
         steps := join(regexp(`\bclient_certificate,[^!]*!`).FindAll(route.policy, -1), "") + route.nginxServerStep

@@ -1,0 +1,88 @@
+# Which annotations of an Ingress count. `haptic migrate-check` suggests values under which an annotation that had no
+# effect in ingress-nginx has none here.
+templatingSettings:
+  extraContext:
+    nginxIngress:
+      # These classes ignore names that ingress-nginx lacks, and the annotations of the HAProxy controllers.
+      strictClasses: []
+      # For Ingresses of `classes`: --annotations-prefix, --enable-ssl-passthrough and allow-snippet-annotations.
+      annotationsPrefix: nginx.ingress.kubernetes.io
+      sslPassthrough: true
+      snippetAnnotations: true
+
+templateSnippets:
+  util-nginx-scope:
+    template: |
+      {%%
+        const NginxPrefix = "nginx.ingress.kubernetes.io/"
+
+        var NginxClass = func(ingress any) string {
+          if ingress.spec.ingressClassName {
+            return tostring(ingress.spec.ingressClassName)
+          }
+          return ingress | dig_string("", "metadata", "annotations", "kubernetes.io/ingress.class")
+        }
+
+        // The key with the standard prefix, or "" if the settings turn the annotation off. Other keys are unchanged.
+        var StandardKey = func(settings any, class string, key string) string {
+          if toStringSlice(settings.classes) not contains class {
+            return key
+          }
+          prefix := tostring(settings.annotationsPrefix) + "/"
+          name := trimPrefix(key, prefix)
+          switch {
+          case name == key and not hasPrefix(key, NginxPrefix):
+            return key
+          case name == key, name == "ssl-passthrough" and not settings.sslPassthrough,
+            hasSuffix(name, "-snippet") and not settings.snippetAnnotations:
+            return ""
+          }
+          return NginxPrefix + name
+        }
+      %%}
+
+  util-nginx-read-as:
+    template: |
+      {%- import "util-annotation-entries" for AnnotationEntry -%}
+      {%- import "util-nginx-scope" for NginxPrefix, StandardKey -%}
+      {%%
+        // The library has these, but ingress-nginx does not.
+        const extensions = `^(hsts.*|custom-(request|response)-headers|session-cookie-hash|use-proxy-protocol)$`
+
+        // The key as which an annotation of an Ingress or of its Service is read, or "" if it is ignored.
+        var ReadAs = func(settings any, class string, key string, isService bool) string {
+          key = StandardKey(settings, class, key)
+          if key == "" or toStringSlice(settings.strictClasses) not contains class {
+            return key
+          }
+          if name := trimPrefix(key, NginxPrefix); name != key {
+            known := extraContext.migrationCoverage["nginx-ingress"].annotations
+            if isService or isNil(known[name]) and keys(known) not contains name or regex_search(name, extensions) {
+              return ""
+            }
+          } else if regex_search(tostring(AnnotationEntry(key, nil).library), `^(nginx-ingress|haproxy)`) {
+            return ""
+          }
+          return key
+        }
+      %%}
+
+  annotation-keys-700-nginx:
+    template: |
+      {%- import "util-annotation-entries" for AnnotationEntry -%}
+      {%- import "util-annotations" for Report -%}
+      {%- import "util-nginx-read-as" for ReadAs -%}
+      {%- import "util-nginx-scope" for NginxClass -%}
+      {%%-
+        if a.kind and a.kind != "ingress" or a.isService and isNil(a.ingress) {
+          return
+        }
+        class := NginxClass(a.ingress | fallback(a.object))
+        for key in keys(layer.Values) {
+          readAs[key] = ReadAs(extraContext.nginxIngress, class, key, a.isService == true)
+          if readAs[key] == "" and not a.isService and AnnotationEntry(key, layer.Values).security {
+            problem := "it protects nothing, as with ingress-nginx. Remove it, or run haptic migrate-check for advice"
+            Report(a, map[string]any{"key": key}, "AnnotationUnused", problem, true)
+          }
+        }
+      -%%}

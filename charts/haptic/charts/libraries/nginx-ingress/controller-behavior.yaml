@@ -1,0 +1,24 @@
+# Behavior of ingress-nginx that no Ingress asks for. It applies to all HTTP traffic.
+templatingSettings:
+  extraContext:
+    nginxIngress:
+      # Answered with 200 for hosts that no route names, which is how load balancers probe ingress-nginx.
+      healthCheckPath: ""
+      # If true, trustedProxies report only the client's address, and not its scheme, host or port.
+      trustAddressOnly: false
+
+templateSnippets:
+  # From here on, the request looks as if the client had sent it directly.
+  frontend-extra-011-nginx-address-only:
+    template: |
+      {% if extraContext.trustedProxies and extraContext.nginxIngress.trustAddressOnly %}
+          http-request set-var(txn.scheme) ssl_fc,iif(https,http)
+          http-request unset-var(txn.proxy_address)
+      {% end %}
+
+  frontend-routing-owner-010-nginx-health-check:
+    template: |
+      {% import "util-escape" for Quote %}
+      {% if path := tostring(extraContext.nginxIngress.healthCheckPath); path != "" %}
+          http-request return status 200 if !host_matched { path -- {{ Quote(path) }} }
+      {% end %}

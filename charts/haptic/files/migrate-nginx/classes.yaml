@@ -1,0 +1,50 @@
+# Decides which classes ingress-nginx served, and which of their annotations it read. The snippet sees the variables of
+# controller.yaml.
+templateSnippets:
+  util-nginx-classes:
+    template: |
+      {%- import "util-ingress-class" for ClassOf -%}
+      {%- import "util-nginx-scope" for NginxPrefix -%}
+      {%%
+        // The IngressClass or the workload decides. Without them, the class's name and annotations must leave no doubt,
+        // because the annotations of other controllers will be ignored.
+        var IsServedByNginx = func(class string, flags map[string]string, ingresses []any) bool {
+          owner := resources.ingressClasses.GetSingle(class) | dig_string("", "spec", "controller")
+          if owner != "" and owner not contains "haptic" {
+            return owner == flags["controller-class"] or owner contains "nginx" and not hasPrefix(owner, "nginx.org/")
+          }
+          if class != "" and class == flags["ingress-class"] or class == "" and flags["watch-ingress-without-class"] == "true" {
+            return true
+          }
+          prefixes := map[string]bool{}
+          for ingress in ingresses | filter(each => ClassOf(each) == class) {
+            for key in keys(ingress.metadata.annotations) {
+              prefixes[key[:index(key, "/") + 1]] = true
+            }
+          }
+          if class == "nginx" {
+            return prefixes[NginxPrefix] or not prefixes["nginx.org/"] and not prefixes["nginx.com/"]
+          }
+          rivals := keys(prefixes) | reject(each => each == NginxPrefix or each == "ingress.kubernetes.io/") |
+            filter(each => regex_search(each, `^haproxy(\.|-ingress)|` + extraContext.migration.foreignPattern))
+          return not rivals and (class contains "nginx" or prefixes[NginxPrefix] and not regex_search(class, `haproxy|haptic|traefik`))
+        }
+      %%}
+
+  migration-nginx-050-scope:
+    template: |
+      {%- import "util-nginx-controller" for ConfigMapNamed, Context -%}
+      {%%-
+        values[Context + "nginxIngress.healthCheckPath"] = "/healthz"
+        configMap := ConfigMapNamed(flags["configmap"])
+        allowed := toLower(strip(configMap | dig_string("", "data", "allow-snippet-annotations")))
+        // The default is false since 1.9. Snippets may hold guards, so they stay on if the version is unknown.
+        isKnown := not isNil(configMap) or flags["configmap"] == ""
+        isOffByDefault := isKnown and regex_search(tostring(controller.image), `controller[-\w]*:v1\.(9|[1-9]\d)\.`)
+        if allowed == "false" or allowed == "" and isOffByDefault {
+          values[Context + "nginxIngress.snippetAnnotations"] = false
+        }
+        if controller and flags["enable-ssl-passthrough"] != "true" {
+          values[Context + "nginxIngress.sslPassthrough"] = false
+        }
+      -%%}

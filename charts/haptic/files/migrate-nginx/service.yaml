@@ -1,0 +1,156 @@
+# Carries over how ingress-nginx was published. The snippet sees the variables of controller.yaml.
+templatingSettings:
+  extraContext:
+    migration:
+      # Annotations and labels that belong to one Service: bookkeeping, and DNS names.
+      serviceBookkeeping: '^(kubectl\.kubernetes\.io|(meta\.)?helm\.sh|app\.kubernetes\.io|argocd\.argoproj\.io|.*\.fluxcd\.io|field\.cattle\.io|external-dns\..*)/|^(app|chart|component|heritage|release)$|(neg-status|ip-allocated-from-pool)$|^networking\.gke\.io/(target-pool|backend-service)$'
+      # Annotations that claim an address or a load balancer, which two Services cannot share.
+      serviceIdentity: '(?i)(load-?balancer-?(ips?|ipv[46]|ip-addresses|name|id)|eip-allocations|private-ipv4-addresses|ipv6-addresses|pip-name|dns-label-name|/ips|/(name|ipv[46]))$'
+
+templateSnippets:
+  util-nginx-services:
+    template: |
+      {%%
+        // The Service port that leads to NGINX's http or https port, or nil. `usual` is its usual number.
+        var PortOf = func(service any, name string, usual int) any {
+          for port in toSlice(service.spec.ports) | filter(each => each.protocol != "UDP") {
+            if port.name == name or toint(port.port) == usual {
+              return port
+            }
+          }
+          return nil
+        }
+
+        // The Services that publish the controller, the main one first.
+        var ServicesOf = func(controller map[string]any, flags map[string]string) []any {
+          ranked := map[string]any{}
+          labels := to_str_map(dig(controller.object, "spec", "template", "metadata", "labels"))
+          for _, service := range resources.services.List() {
+            id, selector := service.metadata.namespace + "/" + service.metadata.name, to_str_map(dig(service, "spec", "selector"))
+            isOwn := id == flags["publish-service"]
+            if controller and labels {
+              isLocal := service.metadata.namespace == controller.object.metadata.namespace
+              isOwn = isOwn or isLocal and len(selector) > 0 and len(keys(selector) | reject(key => labels[key] == selector[key])) == 0
+            } else if not controller or service.metadata.namespace == controller.object.metadata.namespace {
+              label := service | dig_string("", "metadata", "labels", "app.kubernetes.io/name")
+              isOwn = isOwn or label == "ingress-nginx" or selector["app.kubernetes.io/name"] == "ingress-nginx" or id contains "ingress-nginx-controller"
+            }
+            if not isOwn or regex_search(id, `-(admission|metrics|default-?backend)$`) {
+              continue
+            }
+            isInternal := service.spec["type"] != "LoadBalancer" and service.spec["type"] != "NodePort"
+            ranked[sprint(isInternal, id != flags["publish-service"], hasSuffix(id, "-internal"), " ", id)] = service
+          }
+          return keys(ranked) | map(key => ranked[key])
+        }
+      %%}
+
+  migration-nginx-250-service:
+    template: |
+      {%- import "util-nginx-controller" for Context -%}
+      {%- import "util-nginx-services" for PortOf, ServicesOf -%}
+      {%%-
+        const Service = "haproxy.service."
+        services, pod := ServicesOf(controller, flags), dig(controller.object, "spec", "template", "spec")
+        usesNodes := pod.hostNetwork == true or toJSON(pod.containers) contains `"hostPort"`
+        if usesNodes {
+          message := "ingress-nginx holds these ports of its nodes. Set haproxy.hostPorts and the pods' placement when you switch."
+          skipped(controller.kind, controller.object, "hostPort", "lost", message, false)
+        }
+        if not services {
+          if usesNodes {
+            translated(controller.kind, controller.object, "Service", map[string]any{Service + "type": "ClusterIP"}, "", true)
+            values[Context + "gateway.service.spec"] = map[string]any{"type": "ClusterIP"}
+          } else {
+            notes = append(notes, "The Service of ingress-nginx is not in the input. Unless you set haproxy.service, HAPTIC gets a public load balancer.")
+          }
+          return
+        }
+        if not controller and len(unique(services | map(each => each.metadata.namespace + toJSON(each.spec.selector)))) > 1 {
+          for service in services {
+            skipped("Service", service, "controller", "lost", ambiguous, true)
+          }
+          return
+        }
+        for other in services[1:] | filter(each => each.spec["type"] == "LoadBalancer" or each.spec["type"] == "NodePort") {
+          skipped("Service", other, "Service", "lost", "The chart has one Service. Add a second one to extraObjects.", false)
+        }
+
+        service, gatewaySpec := services[0], map[string]any{}
+        spec := service.spec
+        carry := func(key string, field string, value any, security bool) {
+          translated("Service", service, key, map[string]any{Service + field: value}, "", security)
+        }
+        kind := service | dig_string("ClusterIP", "spec", "type")
+        if kind != "LoadBalancer" {
+          carry("spec.type", "type", kind, true)
+          gatewaySpec["type"] = kind
+        }
+        for field in split("loadBalancerClass loadBalancerSourceRanges externalTrafficPolicy ipFamilyPolicy ipFamilies", " ") {
+          // Allow lists see a node's address unless the policy is Local.
+          if value := dig(service, "spec", field); value and value != "Cluster" and value != "SingleStack" {
+            carry("spec." + field, field, value, not hasPrefix(field, "ip"))
+            gatewaySpec[field] = value
+          }
+        }
+
+        pinned, copied := map[string]string{}, map[string]map[string]any{"annotations": {}, "labels": {}}
+        for field, own := range copied {
+          for key, value := range to_str_map(dig(service, "metadata", field)) {
+            if regex_search(key, extraContext.migration.serviceBookkeeping) {
+              continue
+            }
+            if field == "annotations" and regex_search(key, extraContext.migration.serviceIdentity) {
+              pinned[key] = value
+            } else {
+              own[key] = value
+            }
+          }
+          // Each cloud has its own annotation for an internal load balancer, and some address pools select by label.
+          if own {
+            carry("metadata." + field, field, own, true)
+          }
+        }
+        // Gateways get Services of their own, which must not be more public than this one.
+        if gatewaySpec {
+          values[Context + "gateway.service.spec"] = gatewaySpec
+        }
+        if copied["annotations"] {
+          values[Context + "gateway.service.annotations"] = copied["annotations"]
+        }
+
+        for field in []string{"loadBalancerIP", "externalIPs"} | filter(each => not not dig(service, "spec", each)) {
+          pinned["spec." + field] = toJSON(dig(service, "spec", field))
+        }
+        settings := toLower(toJSON(copied["annotations"]))
+        isRestricted := kind != "LoadBalancer" or spec.loadBalancerSourceRanges or
+          regex_search(settings, `(internal|private)[^"]*":"(true|0\.0\.0\.0/0)"|":"(internal|private|intranet)"|(address-pool|source-ranges)":`)
+        for key, value := range pinned {
+          message := "Two Services cannot share this, so it is not copied. Give HAPTIC its own in haproxy.service, or move it when you switch."
+          isPrivate := regex_search(value, `(^|[", ])(10\.|172\.(1[6-9]|2\d|3[01])\.|192\.168\.|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd][\da-f]{2}:)`)
+          if isPrivate and not isRestricted {
+            message += " Nothing else keeps the new address private."
+          }
+          skipped("Service", service, key, "unverified", message, isPrivate and not isRestricted)
+        }
+
+        for name, usual := range map[string]int{"http": 80, "https": 443} {
+          port, key := PortOf(service, name, usual), "spec.ports." + name
+          if not spec.ports {
+            continue
+          }
+          if isNil(port) {
+            carry(key, name + ".enabled", false, true)
+          } else if name == "https" and []string{"http", "80"} contains tostring(port.targetPort) {
+            // The load balancer terminates TLS.
+            plain := map[string]any{"name": name, "port": toint(port.port), "targetPort": "http"}
+            translated("Service", service, key, map[string]any{Service + "https.enabled": false, Service + "extraPorts": []any{plain}}, "", false)
+          } else if toint(port.port) != usual {
+            carry(key, name + ".port", toint(port.port), false)
+          }
+          if kind == "NodePort" and port.nodePort {
+            message := "The node port is in use, so HAPTIC gets another. Set " + Service + name + ".nodePort when you switch."
+            skipped("Service", service, key + ".nodePort", "unverified", message, false)
+          }
+        }
+      -%%}

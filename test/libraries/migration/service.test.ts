@@ -1,0 +1,98 @@
+// runner: tier full
+// runner: needs helm
+/** migrate-check carries over how ingress-nginx was published. */
+import assert from "node:assert/strict";
+import { test } from "uvu";
+import { renderChart } from "../../cluster/chart/render.ts";
+import { missingPrograms } from "../../parts/index.ts";
+import { needing } from "../../support/skip.ts";
+import { site } from "../annotations/fixtures.ts";
+import { check, contextOf, deployment, findingsOf, settings } from "./controller.ts";
+
+const INTERNAL = { "service.beta.kubernetes.io/azure-load-balancer-internal": "true" };
+const labels = { "app.kubernetes.io/name": "ingress-nginx", "app.kubernetes.io/instance": "edge" };
+const shop = site("shop", {}, "web", { ingressClassName: "nginx" });
+const ports = [
+  { name: "http", port: 80, targetPort: "http" },
+  { name: "https", port: 443, targetPort: "https" },
+];
+
+function controller(podSpec = {}, ...flags) {
+  const object = deployment("controller", ...flags);
+  object.spec.template = { metadata: { labels }, spec: { ...object.spec.template.spec, ...podSpec } };
+  return object;
+}
+
+const published = (name, spec, annotations = {}) => ({
+  apiVersion: "v1",
+  kind: "Service",
+  metadata: { name, namespace: "nginx", labels, annotations },
+  spec: { type: "LoadBalancer", selector: labels, ports, ...spec },
+});
+const verdicts = (report, name) =>
+  Object.fromEntries(findingsOf(report, name).map(({ key, impact, status }) => [key, impact ?? status]));
+
+const internal = [
+  shop,
+  controller(),
+  published("edge-admission", { type: "ClusterIP" }),
+  published("another", { selector: { ...labels, "app.kubernetes.io/instance": "another" } }),
+  published(
+    "edge",
+    { loadBalancerSourceRanges: ["10.0.0.0/8"], externalTrafficPolicy: "Local", loadBalancerIP: "10.0.0.9" },
+    { ...INTERNAL, "meta.helm.sh/release-name": "edge", "external-dns.alpha.kubernetes.io/hostname": "a.test" },
+  ),
+];
+
+needing(test, missingPrograms("helm"))("an internal load balancer stays internal, also for Gateways", async () => {
+  const report = await check(internal);
+  const { metadata, spec } = (await renderChart(report.helmValues))
+    .all("Service")
+    .find(({ spec }) => spec.type === "LoadBalancer");
+  assert.deepEqual(metadata.annotations, INTERNAL);
+  assert.deepEqual(
+    [spec.loadBalancerSourceRanges, spec.externalTrafficPolicy, spec.loadBalancerIP],
+    [["10.0.0.0/8"], "Local", undefined],
+  );
+  const gateways = contextOf(report).gateway.service;
+  assert.deepEqual([gateways.annotations, gateways.spec.loadBalancerSourceRanges], [INTERNAL, ["10.0.0.0/8"]]);
+  assert.equal(verdicts(report, "edge")["spec.loadBalancerIP"], "unverified");
+  assert.equal(report.summary.exposed, 0);
+});
+
+test("values without the Service's restrictions are exposed", async () => {
+  const found = verdicts(
+    await check(internal, { settings: { libraries: ["nginx-ingress"], extraContext: {} } }),
+    "edge",
+  );
+  assert.deepEqual([found["metadata.annotations"], found["spec.loadBalancerSourceRanges"]], ["exposed", "exposed"]);
+});
+
+test("a Service that only its address keeps private is exposed, even without the Deployment", async () => {
+  const report = await check([shop, published("edge", {}, { "metallb.io/loadBalancerIPs": "192.168.1.9" })]);
+  assert.deepEqual(verdicts(report, "edge"), { "metallb.io/loadBalancerIPs": "exposed" });
+});
+
+test("the type and the ports are kept, and a second Service is reported", async () => {
+  const report = await check([
+    shop,
+    controller({}, "--tcp-services-configmap=nginx/tcp"),
+    settings("tcp", { "5432": "data/postgres:5432" }),
+    published("edge", { type: "NodePort", ports: [{ name: "https", port: 443, targetPort: "http" }] }),
+    published("edge-internal", {}, INTERNAL),
+  ]);
+  assert.deepEqual(report.helmValues.haproxy.service, {
+    type: "NodePort",
+    http: { enabled: false },
+    https: { enabled: false },
+    extraPorts: [{ name: "https", port: 443, targetPort: "http" }],
+  });
+  assert.deepEqual(verdicts(report, "edge-internal"), { Service: "lost" });
+});
+
+test("a controller on the nodes' network gets no load balancer, and a missing Service a note", async () => {
+  assert.equal((await check([shop, controller({ hostNetwork: true })])).helmValues.haproxy.service.type, "ClusterIP");
+  assert.match((await check([shop, controller()])).notes.join(), /Service of ingress-nginx is not in the input/);
+});
+
+test.run();
