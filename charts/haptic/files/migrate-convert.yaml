@@ -67,6 +67,8 @@ templateSnippets:
           "host": route.host,
           "match": route.match,
           "path": route.path,
+          "written": tostring(path.path),
+          "claimsPrefix": route.match == "regex" and not not route.prefixClaim,
           "length": toint(route.length),
           "backend": path.backend,
           "flags": toStringSlice(route.flags),

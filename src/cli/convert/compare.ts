@@ -5,6 +5,13 @@ import type { Difference } from "./types.ts";
 
 const isServed = ({ status }: Outcome): boolean => status === "200";
 
+function lacksGuard(field: string, before: Outcome, after: Outcome): boolean {
+  const present = new Set(after[field]?.split("; "));
+  return (
+    field.endsWith("guards") && (before[field] ?? "").split("; ").some((guard) => guard !== "" && !present.has(guard))
+  );
+}
+
 function differingFields(probe: Probe, before: Outcome, after: Outcome): string[] {
   if (before["status"] !== after["status"])
     return probe.guardOnly && !isServed(after) && !isServed(before) ? [] : ["status"];
@@ -37,7 +44,7 @@ export class Comparison {
       ]);
       this.#outcomes.set(key, before);
       for (const field of differingFields(probe, before, after)) {
-        const isExposed = isServed(after) && (field === "status" || field === "guards");
+        const isExposed = isServed(after) && (field === "status" || lacksGuard(field, before, after));
         const difference = {
           request: describeProbe(probe),
           field,

@@ -12,8 +12,6 @@ export interface ConversionOptions extends ProxyOptions {
   readonly foreign: RegExp;
   /** Keeps an Ingress whose routes differ, unless they lack a guard. */
   readonly allowDifferences: boolean;
-  /** Changes the objects before they are compared. */
-  readonly edit?: (output: Output) => Output;
   readonly onProgress?: (done: number, total: number) => void;
 }
 
@@ -96,7 +94,7 @@ function generalNotes({ installation }: ConversionOptions, { objects, usesDefaul
 
 /** Throws InputError or ConfigError. */
 export async function convert(options: ConversionOptions): Promise<Conversion> {
-  const { installation, edit = (output) => output } = options;
+  const { installation } = options;
   const rendered = await installation.renderIngresses();
   const converter = new Converter(installation, rendered, options.gateway, options.foreign);
   const checked: Checked = new Map();
@@ -104,7 +102,7 @@ export async function convert(options: ConversionOptions): Promise<Conversion> {
   let output: Output;
   try {
     const comparison = new Comparison(ingresses);
-    do output = edit(converter.build());
+    do output = converter.build();
     while (!(await checkRound(converter, output, comparison, checked, options)));
   } finally {
     await ingresses.close();

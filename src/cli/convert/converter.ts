@@ -7,7 +7,7 @@ import type { Installation, Rendered } from "./installation.ts";
 import { checkPath, matchesOf, type PathMatch } from "./matches.ts";
 import { mergeDrafts, Names, toObjects } from "./routes.ts";
 import { type Draft, hostsOf, redirectingHosts, redirectsToHTTPS, RuleConverter } from "./rules.ts";
-import { idOf, specOf } from "./stand-ins.ts";
+import { classOf, idOf, specOf } from "./stand-ins.ts";
 import type { Difference, HostCertificate, IngressRoute, Inventory, Reference, Style } from "./types.ts";
 import { Unconvertible } from "./types.ts";
 
@@ -63,8 +63,8 @@ export class Converter {
     const { routes, certificates, unread } = JSON.parse(Buffer.from(joinBlocks(file.blocks)).toString()) as Inventory;
     const winners = winnersOf(routes);
     [this.#installation, this.#gateway, this.#certificates] = [installation, gateway, certificates];
-    this.#rules = new RuleConverter(installation);
     this.#byHost = Map.groupBy(winners, ({ host }) => host);
+    this.#rules = new RuleConverter(installation, this.#byHost);
     this.#matches = new Map(this.#byHost.values().flatMap((same) => matchesOf(same)));
     this.wildcards = winners.filter(({ host }) => /^(\*|$)/.test(host));
     const byIngress = Map.groupBy(winners, ({ ingress }) => ingress);
@@ -81,8 +81,10 @@ export class Converter {
         .map(({ message }) => message);
       const isBroken = isolated.has(nameOf(ingress)) || own.some(({ isClosed }) => isClosed);
       const keys = (unread[idOf(ingress)] ?? []).filter((key) => !BOOKKEEPING.test(key));
+      // ingress-nginx ignored the annotations of other controllers.
+      const isStrict = installation.context.nginxIngress?.strictClasses?.includes(classOf(ingress)) === true;
       const reasons = keys
-        .filter((key) => foreign.test(key))
+        .filter((key) => !isStrict && foreign.test(key))
         .map((key) => `${key}: no enabled library reads it. Replace it with a haproxy-haptic.org/ annotation first.`);
       if (isBroken) reasons.push(["It is not served as it is, so repair it first.", ...events].join(" "));
       const ruleHosts = specOf(ingress).rules?.map(({ host = "" }) => host) ?? [""];
@@ -139,14 +141,10 @@ export class Converter {
   }
 
   #draftsOf(candidate: Candidate): Draft[] {
-    const isUnclaimed = (host: string, path?: string): boolean =>
-      !this.#byHost.get(host)?.some((route) => path === undefined || (route.path === path && route.match !== "exact"));
     try {
       for (const route of candidate.routes) checkPath(route);
       return mergeDrafts(
-        candidate.routes.flatMap((route) =>
-          this.#rules.convert(route, this.#matches.get(route)!, candidate.style, isUnclaimed),
-        ),
+        candidate.routes.flatMap((route) => this.#rules.convert(route, this.#matches.get(route)!, candidate.style)),
       );
     } catch (error) {
       if (!(error instanceof Unconvertible)) throw error;
@@ -184,7 +182,8 @@ export class Converter {
     for (const route of included.flatMap(({ routes }) => routes)) {
       const main = used.get(route.host);
       for (const host of [...hostsOf(route), ...redirectingHosts(route)])
-        if (!used.has(host) && main?.names.some((name) => covers(name, host))) used.set(host, { ...main, host });
+        if (!used.has(host) && main?.names.some((name) => [host, host.replace(/^[^.]+/, "*")].includes(name)))
+          used.set(host, { ...main, host });
     }
     return [...used.values()].sort((a, b) => (a.host < b.host ? -1 : 1));
   }

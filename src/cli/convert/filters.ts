@@ -10,7 +10,7 @@ const MAX_HEADERS = 16;
 export function take<T extends Json>(
   settings: Settings,
   name: string,
-  accepts = (_: T): boolean => true,
+  accepts: (value: T) => boolean = () => true,
 ): T | undefined {
   const source = settings.get(name);
   if (source === undefined || source.isClusterDefault || !accepts(source.value as T)) return undefined;

@@ -17,7 +17,7 @@ import type { RenderOutcome, RenderProgram } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { compile } from "../input/compile.ts";
 import { type Loaded, loadObjects } from "../input/loading.ts";
-import { loadStores } from "../input/resources.ts";
+import { allWatches, loadStores } from "../input/resources.ts";
 import type { Input } from "../migrate/types.ts";
 import type { Settings } from "../migrate/values.ts";
 import { InputError } from "../output/errors.ts";
@@ -146,7 +146,11 @@ export class Installation {
 
   /** Renders these objects in place of the Ingresses. */
   renderInstead(objects: readonly KubeObject[]): Promise<Rendered> {
-    return this.#render(objects.map((object) => asLoaded(object)));
+    // An API server serves a ReferenceGrant in each of its versions.
+    const grants = allWatches(this.#loaded.spec).find(({ target }) => target.resource === "referencegrants")!;
+    const asWatched = (object: KubeObject): KubeObject =>
+      object.kind === "ReferenceGrant" ? { ...object, apiVersion: grants.target.apiVersion } : object;
+    return this.#render(objects.map((object) => asLoaded(asWatched(object))));
   }
 
   async #render(objects: readonly LoadedObject[]): Promise<Rendered> {

@@ -115,9 +115,8 @@ export class Placer {
   }
 
   #toText(entry: Entry, { value, text }: SettingValue, namespace: string): string {
-    // CORS sends a list as it was written, and a user's type may be any text.
-    const keepsText = entry.feature === undefined || (entry.type === "tokens" && /^[-.\w*, ]+$/.test(text ?? ""));
-    if (keepsText && text !== undefined) return text;
+    // A user's own type may be any text.
+    if (entry.feature === undefined && text !== undefined) return text;
     return toAnnotation(
       entry,
       value,

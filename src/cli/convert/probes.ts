@@ -79,7 +79,9 @@ function probesOfPath(route: IngressRoute, host: string, scheme: Probe["scheme"]
   };
   const failing = [...new Set([401, 503, ...listOf(route, "custom-errors").slice(0, 2).map(Number)])];
   const clients = [...allowed, ...listOf(route, "denylist-source-range")].slice(0, 32).map(addressOf);
-  const unusual = base === "" ? [] : [`${base};a=1`, `${base}%2F${WORD}`, `/${path}`];
+  // A snippet cannot run for another route's request, so HAProxy refuses these spellings even if it guards nothing.
+  const unusual =
+    base === "" || route.flags.includes("nginx-snippet") ? [] : [`${base};a=1`, `${base}%2F${WORD}`, `/${path}`];
   return [
     anonymous,
     { ...trusted, scheme: "http" },

@@ -21,6 +21,7 @@ const CREDENTIALS_HEADER = "haptic-check-credentials";
 const GUARD_HEADER = "haptic-check-guard";
 /** The probes exercise these guards, so the steps that implement them may differ. */
 const EXERCISED = /^(allow|deny|authorize|https_redirect|respond|nginx_\w+)$/;
+const EXERCISED_FLAG = /^(https-redirect|hsts|implicit|nginx-snippet|)$/;
 /** These differ between any two requests or HAProxy processes. */
 const VARYING_TEXT = /\b[\da-f]{8}(-?[\da-f]{4}){3}-?[\da-f]{12}\b|(?<==)[\da-f]{16,}/gi;
 const IGNORED_HEADERS = new Set(["date", "alt-svc", GUARD_HEADER, BACKEND_HEADER, CREDENTIALS_HEADER]);
@@ -55,10 +56,21 @@ core.register_init(function()
 end)`;
 }
 
+/** Removes what has no meaning: the order of a cookie's attributes, the spaces in a list, and random IDs. */
+function normalize(name: string, value: string): string {
+  const text = value.replaceAll(VARYING_TEXT, "ID");
+  if (name.startsWith("access-control-")) return text.replaceAll(/, */g, ", ");
+  const [cookie, ...attributes] = text.split("; ");
+  return name === "set-cookie" ? [cookie, ...attributes.sort()].join("; ") : text;
+}
+
 function headerFields(prefix: string, headers: IncomingMessage["headersDistinct"]): [string, string][] {
   return Object.entries(headers)
     .filter(([name]) => !IGNORED_HEADERS.has(name))
-    .map(([name, values = []]) => [`${prefix} header ${name}`, values.join(", ").replaceAll(VARYING_TEXT, "ID")]);
+    .map(([name, values = []]) => [
+      `${prefix} header ${name}`,
+      values.map((value) => normalize(name, value)).join(", "),
+    ]);
 }
 
 export class Proxy {
@@ -105,20 +117,31 @@ export class Proxy {
 
   /** The Service, and what the backend's settings make of a connection to it. */
   #describeBackend(header: string): [string, string][] {
-    const [name = "", ...timeouts] = header.split(" ");
+    const [name = "", server, tunnel, flags = ""] = header.split(" ");
     const {
       servers = [],
       balance = "",
       hashType = "",
       defaultServer = "",
     } = this.#plan.backends.get(name)?.record ?? {};
-    const [{ address = "", port = 0, extra = "" } = {}] = servers;
+    const { address = "", port = 0, extra = "" } = servers[0] ?? {};
     const options = `${defaultServer} ${extra}`.replace(/\bcookie \S+/, "").match(/\S+/g) ?? [];
     return [
       ["Service", `${this.#services.get(address) ?? address}:${port}`],
-      ["timeouts", timeouts.join(" ")],
+      ["timeouts", `server ${server} ms, tunnel ${tunnel} ms`],
+      [
+        "guards",
+        [...flags.split(",").filter((flag) => !EXERCISED_FLAG.test(flag)), ...this.#rulesOf(name)].sort().join("; "),
+      ],
       ["backend options", [balance, hashType, ...options.sort()].join(" ").trim()],
     ];
+  }
+
+  /** The backend's own rules, except those that are declared to guard nothing. */
+  #rulesOf(backend: string): string[] {
+    const { body = "", profile = "" } = this.#plan.backends.get(backend)?.record ?? {};
+    const lines = `${this.#plan.profiles.get(profile)?.text ?? ""}\n${body}`.split("\n").map((line) => line.trim());
+    return lines.filter((line) => /^(http|tcp)-request /.test(line) && !line.includes("# haptic:no-guard"));
   }
 
   /** Calls must not overlap. */
@@ -132,7 +155,6 @@ export class Proxy {
       headers: sent,
       certificate,
     } = await this.#sandbox.exchange(this.#binds[scheme](), request);
-    // The last request is the pod's if the client got its response, or an error page in its place.
     const upstream = this.#received.flatMap((each, index) => {
       const prefix = this.#received.length === 1 ? "upstream" : `upstream ${index + 1}`;
       const backend = this.#describeBackend(String(each.headers[BACKEND_HEADER]));

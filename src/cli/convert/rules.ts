@@ -27,6 +27,9 @@ export interface Draft {
 }
 
 const ROOT: PathMatch = { type: "PathPrefix", value: "/" };
+/** Steps that matter only to a request that goes on to a pod. */
+const FOR_PODS =
+  /^(body_size|count_body|rewrite|replace_prefix|groups|service|hash_key|header|\w+_request_header|cookie_\w+|location|forwarded_for|request_id)$/;
 const NO_ACTION = { filters: [], backendRefs: [], policy: {} };
 
 function redirectDraft(hosts: readonly string[], scheme: Draft["scheme"], path: PathMatch, to: JsonMap): Draft {
@@ -34,6 +37,7 @@ function redirectDraft(hosts: readonly string[], scheme: Draft["scheme"], path: 
   return { hosts, scheme, annotations: {}, rules: [{ ...NO_ACTION, matches: [{ path }], filters }] };
 }
 
+const isRoot = ({ match, path }: IngressRoute): boolean => path === "/" && match !== "exact" && match !== "regex";
 const listOf = ({ settings }: IngressRoute, name: string): string[] => (settings[name]?.value ?? []) as string[];
 
 /** The route's host and its aliases. */
@@ -53,30 +57,30 @@ export const redirectsToHTTPS = ({ flags, steps }: IngressRoute): boolean =>
 export class RuleConverter {
   readonly #installation: Installation;
   readonly #placer: Placer;
+  readonly #byHost: ReadonlyMap<string, readonly IngressRoute[]>;
 
-  constructor(installation: Installation) {
+  constructor(installation: Installation, byHost: ReadonlyMap<string, readonly IngressRoute[]>) {
+    this.#byHost = byHost;
     this.#installation = installation;
     this.#placer = new Placer(installation);
   }
 
-  /** `isUnclaimed` tells whether no rule has a host, or its path `/`. Throws Unconvertible. */
-  convert(
-    route: IngressRoute,
-    path: PathMatch,
-    style: Style,
-    isUnclaimed: (host: string, path?: "/") => boolean,
-  ): Draft[] {
+  /** Throws Unconvertible. */
+  convert(route: IngressRoute, path: PathMatch, style: Style): Draft[] {
     const settings: Settings = new Map(Object.entries(route.settings));
     const steps = decodeSteps(route, this.#installation.context);
     const hosts = hostsOf(route);
-    const drafts = this.#otherPaths(route, settings, isUnclaimed);
+    const drafts = this.#otherPaths(route, settings);
     const scheme = this.#convertHTTPSRedirect(route, settings, style) ? "https" : "any";
     if (scheme === "https") {
       const { sslRedirect, publicPorts } = this.#installation.context;
       const port = take<number>(settings, "https-redirect-port") ?? publicPorts.https;
       const statusCode = Number(take(settings, "https-redirect-code") ?? sslRedirect.code);
-      drafts.push(redirectDraft(hosts, "http", path, { scheme, ...(port !== 443 && { port }), statusCode }));
+      if (!this.#isRedirectedByRoot(route))
+        drafts.push(redirectDraft(hosts, "http", path, { scheme, ...(port !== 443 && { port }), statusCode }));
     }
+    // Without a rule, a path gets 404 anyway.
+    if (!route.backend && style === "standard" && steps.every(({ name }) => FOR_PODS.test(name))) return drafts;
     this.#writeOutDialect(route, settings, steps);
     const rewrite = convertRewrite(settings, steps, path.type === "PathPrefix");
     const filters =
@@ -88,24 +92,36 @@ export class RuleConverter {
         settings.set(name, { key: name, value, isClusterDefault: false });
 
     const authHeaders = this.#takeAuthHeaders(route, settings);
-    const { policy, annotations } = this.#placer.place(settings, route.ingress.split("/")[0]!, style);
+    const { policy: fields, annotations } = this.#placer.place(settings, route.ingress.split("/")[0]!, style);
+    const policy = route.backend
+      ? fields
+      : Object.fromEntries(Object.entries(fields).filter(([name]) => name !== "backend"));
     const rules = this.#targets(route).map(({ headers, backendRefs }) => {
       return { matches: [{ path, ...(headers && { headers }) }], filters, backendRefs, policy };
     });
     return [{ hosts, scheme, rules, annotations, ...(authHeaders && { authHeaders }) }, ...drafts];
   }
 
+  /** If all paths of a host redirect to HTTPS, the redirect of `/` covers the others. */
+  #isRedirectedByRoot(route: IngressRoute): boolean {
+    const all = this.#byHost.get(route.host)!;
+    const root = all.find(isRoot);
+    if (root === undefined || root === route || hostsOf(route).some((host) => !hostsOf(root).includes(host)))
+      return false;
+    return all.every(({ flags }) => flags.includes("https-redirect"));
+  }
+
   /** The redirects that annotations add for hosts and paths without a rule. */
-  #otherPaths(route: IngressRoute, settings: Settings, isUnclaimed: (host: string, path?: "/") => boolean): Draft[] {
+  #otherPaths(route: IngressRoute, settings: Settings): Draft[] {
     const statusCode = Number(settings.get("redirect-from-code")?.value ?? 308);
     const drafts = redirectingHosts(route)
-      .filter((host) => isUnclaimed(host))
+      .filter((host) => !this.#byHost.has(host))
       .map((host) => redirectDraft([host], "any", ROOT, { hostname: route.host, statusCode }));
     const redirects = [
       ["root-redirect", "root-redirect", "Exact", undefined],
       ["default-backend-redirect", "temporary-redirect", "PathPrefix", "default-backend-redirect-code"],
     ] as const;
-    for (const [from, to, type, code] of isUnclaimed(route.host, "/") ? redirects : []) {
+    for (const [from, to, type, code] of this.#byHost.get(route.host)!.some(isRoot) ? [] : redirects) {
       const [location, status] = [settings.get(from), code && settings.get(code)];
       if (location === undefined) continue;
       const own: Settings = new Map([[to, { ...location, isClusterDefault: false }]]);
@@ -142,6 +158,11 @@ export class RuleConverter {
       set("backend-protocol", `${(protocol?.value as string | undefined)?.slice(0, 2) ?? "h1"}-ssl`);
       settings.delete("backend-tls");
     }
+    if ((settings.get("backend-protocol")?.value as string | undefined)?.endsWith("-ssl") !== true)
+      for (const name of ["backend-ciphers", "backend-ciphersuites", "backend-ssl-protocols"]) settings.delete(name);
+    // An Ingress limits the cookie to its path.
+    if (settings.has("affinity") && !settings.has("session-cookie-path") && /^\/[-.~\w/]+$/.test(route.written))
+      set("session-cookie-path", route.written.replace(/\/$/, ""));
     if (!route.isNginx) return;
     set("nginx-compatible", true);
     if (settings.has("affinity") && redirectsToHTTPS(route)) set("session-cookie-secure", true);

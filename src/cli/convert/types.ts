@@ -39,6 +39,10 @@ export interface IngressRoute {
   readonly host: string;
   readonly match: "exact" | "prefix" | "string-prefix" | "regex" | "default";
   readonly path: string;
+  /** The path as the Ingress has it. */
+  readonly written: string;
+  /** It also matches as a prefix. */
+  readonly claimsPrefix: boolean;
   /** An expression competes with prefixes as if it had this length. */
   readonly length: number;
   readonly backend: IngressBackend | null;
@@ -85,6 +89,7 @@ export interface ConversionContext {
   readonly ingressController: string;
   readonly sslRedirect: { readonly code: number };
   readonly publicPorts: { readonly http: number; readonly https: number };
+  readonly nginxIngress?: { readonly strictClasses?: readonly string[] };
   readonly trustedProxies: readonly string[];
 }
 

@@ -65,12 +65,12 @@ export interface Instruments {
   readonly pods: RequestListener;
 }
 
-/** Tells `Instruments.pods` the backend's name, and its server and tunnel timeouts. */
+/** Tells `Instruments.pods` the backend's name, its server and tunnel timeouts, and the route's flags. */
 export const BACKEND_HEADER = "haptic-explain-backend";
 const PODS_SOCKET = "pods.sock";
 
 function withPods(config: string): string {
-  const rule = `http-request set-header ${BACKEND_HEADER} "%[be_name] %[cur_server_timeout] %[cur_tunnel_timeout]"`;
+  const rule = `http-request set-header ${BACKEND_HEADER} "%[be_name] %[cur_server_timeout] %[cur_tunnel_timeout] %[var(txn.route_flags)]"`;
   return config.replaceAll(new RegExp(`^(server \\S+ unix@)${STUB_SOCKET}`, "gm"), `${rule}\n$1${PODS_SOCKET}`);
 }
 
