@@ -3,7 +3,7 @@
  * real. The API server is the embedded one, or a given one such as kube-apiserver.
  */
 import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { pino } from "pino";
 import { parseAllDocuments } from "yaml";
 import { startController } from "../../../src/controller/index.ts";
@@ -35,7 +35,7 @@ export type Replica = Awaited<ReturnType<InProcessCluster["startReplica"]>>;
 
 /** The documents of the YAML files that match a pattern, relative to the repository. */
 export const readObjects = (pattern: string): object[] =>
-  globSync(join(ROOT, pattern)).flatMap((file) =>
+  globSync(resolve(ROOT, pattern)).flatMap((file) =>
     parseAllDocuments(readFileSync(file, "utf8")).map((document) => document.toJS()),
   );
 

@@ -59,6 +59,10 @@ const agent = await listen(
     socket.on("error", () => {}).once("data", (data) => socket.end(String(data) === "state?" ? "down\n" : "up\n")),
   ),
 );
+const h2Only = await listen(
+  "h2-only",
+  createHttp2Server((_, response) => response.end()).on("sessionError", () => {}),
+);
 const rfc8441 = await listen(
   "rfc8441",
   createHttp2Server({ settings: { enableConnectProtocol: true } })
@@ -76,6 +80,7 @@ const objects = [
   serviceOf("web", web),
   serviceOf("pair", ...pair),
   serviceOf("raw", [raw]),
+  workload(h2Only),
   workload(rfc8441, { appProtocol: "kubernetes.io/h2c" }),
   ["tuned", "sticky"].flatMap((name) => site(name, "pair")),
   tuned("hashed", { hashKey: "$cookie_user" }, "pair"),
@@ -93,6 +98,7 @@ const objects = [
   site("once", "web", { ...uses("sticky"), retry: { attempts: 1, codes: [503] } })[0],
   ["v1", "v2"].flatMap((proxyProtocol) => tuned(proxyProtocol, { proxyProtocol, retry: { attempts: 0 } }, "raw")),
   tuned("websocket", { websocketProtocol: "h2" }, "rfc8441"),
+  tuned("protocol", { protocol: "h2" }, "h2-only"),
   tuned("close", { connectionHeader: "close" }),
   tuned("buffered", { requestBuffering: true }),
   tuned("throttled", { bandwidth: { download: "1k", downloadThreshold: "100k", upload: "1k" } }),
@@ -214,6 +220,10 @@ trafficSuite(
         assert.is((await context.get("close")).echo.headers.connection, "close");
       },
     );
+
+    http("protocol reaches a pod that speaks only HTTP/2, although its Service has no appProtocol", async ({ get }) => {
+      assert.is((await get("protocol")).status, 200);
+    });
 
     both("requestBuffering waits for the body", async (context) => {
       const [suffix, path] = [context.kind === "GRPCRoute" ? ".rpc" : "", `/partial-${context.kind}`];

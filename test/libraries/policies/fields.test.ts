@@ -110,6 +110,7 @@ const SPECS = [
       abortOnClose: flag,
       standalone: flag,
       proxyProtocol: or("v1", "v2"),
+      protocol: or("h2", "h1-ssl"),
       websocketProtocol: or("h1", "h2"),
       connectionHeader: or("close", "upgrade"),
       requestBuffering: flag,

@@ -1,0 +1,132 @@
+// runner: tier ci
+// runner: needs haproxy
+// runner: limit 400 s
+import assert from "node:assert/strict";
+import { test } from "uvu";
+import { EMPTY_CONFIG } from "../../../src/config/index.ts";
+import { ingress } from "../../libraries/harness/objects.ts";
+import { testHaproxy } from "../../support/parts.ts";
+import { asList, CONVERTIBLE, native, nginx, references } from "./convert/site.ts";
+import { Folder } from "./harness.ts";
+
+/** A platform team's hooks, which protect routes in ways that no setting describes. */
+const config = {
+  ...EMPTY_CONFIG,
+  spec: {
+    templateSnippets: {
+      "ingress-route-900-limit": {
+        template: `{%- import "util-route-limits" for Limit, LimitStep -%}
+          {%%- if ingress.metadata.name == "hook-limit" {
+            route["policy"] = LimitStep(Limit{Name: "own", Namespace: "default", Requests: 9, Period: 1000, Status: 429})
+          } -%%}`,
+      },
+      "backend-directives-900-rule": {
+        template: `{% if ingress.metadata.name == "hook-rule" %}http-request deny if { path_end .secret }{% end %}`,
+      },
+      "ingress-route-901-deny": {
+        template: `{%- import "util-route-backends" for RespondStep, Response -%}
+          {%%- if ingress.metadata.name == "hook-deny" { route["policy"] = RespondStep(Response{Status: 403}) } -%%}`,
+      },
+    },
+  },
+};
+
+const REFUSED = {
+  snippet: [nginx({ "configuration-snippet": "if ($arg_a) { return 403; }" }), /only directives that set or remove/],
+  passthrough: [native({ "ssl-passthrough": "true" }), /ssl-passthrough: .* Use a TLSRoute/],
+  broken: [native({ "allowlist-source-range": "office" }), /repair it first.*allowlist-source-range/],
+  traefik: [{ "traefik.ingress.kubernetes.io/router.middlewares": "auth" }, /middlewares: no enabled library reads/],
+  different: [nginx({ "configuration-snippet": "add_header X-Only-On-Success 1;" }), /behave differently/],
+};
+const HOOKED = ["hook-limit", "hook-rule", "hook-deny"];
+
+const folder = new Folder();
+const convert = (...args) => folder.haptic(["convert", "--haproxy", testHaproxy("3.4"), ...args]);
+const LIBRARIES = ["nginx-ingress", "haproxytech", "haproxy-ingress"].flatMap((name) => ["--library", name]);
+let result;
+
+const reportOn = (name) => result.ingresses.find((each) => each.name === name);
+const find = (kind, name) => result.objects.find((each) => each.kind === kind && each.metadata.name === name);
+
+test.before(async () => {
+  const others = [
+    ...Object.entries(REFUSED).map(([name, [annotations]]) =>
+      ingress(name, { [`${name}.test/a`]: "web" }, {}, annotations),
+    ),
+    ...HOOKED.map((name) => ingress(name, { [`${name}.test/`]: "web" })),
+    ingress("neighbor", { "snippet.test/": "web" }),
+  ];
+  folder.write({ "all.json": asList([config, ...CONVERTIBLE, ...others, ...(await references())]) });
+  const { code, out, err } = await convert("-f", "all.json", ...LIBRARIES, "--allow-differences", "-o", "json");
+  assert.equal(code, 1, err);
+  result = JSON.parse(out);
+});
+
+test("Ingresses of every dialect are converted, and no request shows a difference", () => {
+  const problems = CONVERTIBLE.map(({ metadata }) => reportOn(metadata.name)).filter(
+    ({ converted, differences }) => !converted || differences.length > 0,
+  );
+  assert.deepEqual(problems, []);
+  assert.ok(result.requests > 10 * CONVERTIBLE.length, `only ${result.requests} requests`);
+});
+
+test("settings become policy fields and standard filters, and annotations only where those cannot do", () => {
+  assert.deepEqual(find("HAProxyRoutePolicy", "shop").spec.rateLimit, { requests: 5, period: "5s", statusCode: 503 });
+  assert.deepEqual(find("HAProxyRoutePolicy", "shop-api").spec.sourceAddress, { allow: ["10.0.0.0/8"] });
+  assert.equal(find("HAProxyRoutePolicy", "frozen").spec.authentication.basic.secretRef.name, "frozen-users");
+  assert.equal(find("HTTPRoute", "mutable").metadata.annotations["haproxy-haptic.org/auth-secret"], "users");
+  const { spec, metadata } = find("HTTPRoute", "filters");
+  assert.deepEqual(
+    [spec.hostnames, spec.rules[0].filters.map(({ type }) => type), metadata.annotations],
+    [["filters.test", "alias.test"], ["CORS", "RequestHeaderModifier", "URLRewrite"], undefined],
+  );
+  assert.equal(find("HTTPRoute", "shop-redirect").spec.rules[0].filters[0].requestRedirect.scheme, "https");
+  assert.deepEqual(
+    find("HTTPRoute", "main")
+      .spec.rules.at(-1)
+      .backendRefs.map(({ weight }) => weight),
+    [80, 20],
+  );
+});
+
+test("an Ingress that cannot be converted gets the reason and no route", () => {
+  for (const [name, [, reason]] of Object.entries(REFUSED).filter(([each]) => each !== "different")) {
+    assert.match(reportOn(name).reasons.join(), reason);
+    assert.equal(find("HTTPRoute", name), undefined);
+  }
+});
+
+test("an Ingress is not converted without the others of its host", () => {
+  assert.match(reportOn("neighbor").reasons.join(), /shares the host snippet\.test with Ingress default\/snippet/);
+  assert.equal(find("HTTPRoute", "neighbor"), undefined);
+});
+
+test("the comparison catches a dropped guard, even with --allow-differences", () => {
+  for (const name of HOOKED) {
+    const { converted, differences } = reportOn(name);
+    assert.deepEqual([name, converted, differences[0]?.isExposed], [name, false, true]);
+    assert.equal(find("HTTPRoute", name), undefined);
+  }
+});
+
+test("--allow-differences keeps a route that differs in a header, and reports the header", () => {
+  const { converted, differences } = reportOn("different");
+  assert.deepEqual([converted, differences.map(({ field }) => field)], [true, ["response header x-only-on-success"]]);
+});
+
+test("several classes, no Ingress and an invalid Gateway name exit with 2", async () => {
+  const classes = ["public", "internal"].map((name) => ingress(name, { "a.test/": "web" }, { ingressClassName: name }));
+  folder.write({ "classes.json": asList(classes) });
+  for (const [args, message] of [
+    [[], /classes \["internal","public"\].*--class/s],
+    [["--class", "other"], /no Ingress found/],
+    [["--gateway", "A/b/c"], /not a valid name/],
+  ]) {
+    const { code, out, err } = await convert("-f", "classes.json", "--library", "default", ...args);
+    assert.deepEqual([code, out], [2, ""]);
+    assert.match(err, message);
+  }
+});
+
+test.after(() => folder.remove());
+test.run();
