@@ -280,7 +280,7 @@ trafficSuite(
       assert.equal(await page("errors", { headers: { "x-status": 500 } }), [500, "web", undefined]);
       assert.equal(await page("errors", { from: "127.0.1.9" }), [403, "other", "403"]);
       assert.equal(await page("outage"), [503, "other", "503"]);
-      assert.equal(await page("fallback"), [200, "other", undefined]);
+      assert.equal(await page("fallback"), [200, "other", "503"]);
     });
 
     test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));

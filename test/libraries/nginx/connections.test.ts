@@ -164,7 +164,8 @@ oracleSuite("connections against NGINX", objects, (test) => {
   });
 
   test("the default backend, the cluster IP and the allow list's older name behave as in NGINX", async ({ same }) => {
-    for (const name of ["fallback", "mesh"]) assert.is((await same(`${name}.test/a?b`)).outcome, "pages");
+    assert.match((await same("fallback.test/a?b")).body, "/a?b failed");
+    assert.is((await same("mesh.test/a?b")).outcome, "pages");
     assert.is((await same("listed.test/")).status, 403);
     assert.is((await same("listed.test/", { from: "127.0.1.1" })).outcome, "web");
   });

@@ -10,8 +10,8 @@ const annotationsOf = ({ metadata }) =>
   );
 
 class Cluster {
-  constructor(objects, save) {
-    Object.assign(this, { objects, save });
+  constructor(objects, save, defaultBackend) {
+    Object.assign(this, { objects, save, defaultBackend });
   }
 
   find(kind, namespace, reference) {
@@ -78,11 +78,12 @@ function externalAuth(cluster, { ingress, a }, id) {
 
 function cors(a) {
   if (a["enable-cors"] !== "true") return [];
-  const origins = list(a["cors-allow-origin"] ?? "*");
+  const written = list(a["cors-allow-origin"] ?? "*");
+  const origins = written.every((origin) => /^[-.*:/a-z\d]+$/i.test(origin)) ? written : ["*"];
   const pattern = origins.map((origin) => RegExp.escape(origin).replace("\\*", "[A-Za-z0-9-]+")).join("|");
   const allowed = "DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,Content-Type,Range";
   const headers = Object.entries({
-    "Allow-Origin": origins.includes("*") ? "*" : "$http_origin",
+    "Allow-Origin": "$http_origin",
     "Allow-Credentials": a["cors-allow-credentials"] === "false" ? "" : "true",
     "Allow-Methods": a["cors-allow-methods"] ?? "GET, PUT, POST, DELETE, PATCH, OPTIONS",
     "Allow-Headers": a["cors-allow-headers"] ?? `${allowed},Authorization`,
@@ -90,7 +91,9 @@ function cors(a) {
     "Max-Age": a["cors-max-age"] ?? "1728000",
   }).map(([name, value]) => (value ? `more_set_headers "Access-Control-${name}: ${value}";` : ""));
   return [
-    origins.includes("*") ? "set $cors true;" : `if ($http_origin ~* ${quote(`^(${pattern})$`)}) { set $cors true; }`,
+    origins.includes("*")
+      ? "set $http_origin *; set $cors true;"
+      : `if ($http_origin ~* ${quote(`^(${pattern})$`)}) { set $cors true; }`,
     "if ($request_method = OPTIONS) { set $cors ${cors}options; }",
     `if ($cors = true) { ${headers.join(" ")} }`,
     `if ($cors = trueoptions) { ${headers.join(" ")} return 204; }`,
@@ -150,10 +153,11 @@ function internalLocations(cluster, { ingress, a }, id) {
 
 function serverTls(cluster, namespace, first) {
   const ca = first("auth-tls-secret");
+  const mode = ["off", "optional", "optional_no_ca"].find((each) => each === first("auth-tls-verify-client"));
   return [
     pair("ssl_ciphers", first("ssl-ciphers")),
     ca && `ssl_client_certificate ${cluster.secretFile(namespace, ca, "ca.crt")};`,
-    ca && `ssl_verify_client ${first("auth-tls-verify-client") ?? "on"};`,
+    ca && `ssl_verify_client ${mode ?? "on"};`,
     pair("error_page 495 496 =", first("auth-tls-error-page")),
     first("auth-tls-match-cn") && `if ($ssl_client_s_dn !~ ${quote(first("auth-tls-match-cn"))}) { return 403; }`,
   ];
@@ -164,9 +168,10 @@ function locationBody(cluster, { ingress, a, path }, hasTls) {
   const { service } = path.backend;
   const allowed = list(a["allowlist-source-range"] ?? a["whitelist-source-range"]);
   const endpoint =
-    a["service-upstream"] === "true"
+    a["service-upstream"] === "true" && !path.isImplicit
       ? `${cluster.find("Service", namespace, service.name).spec.clusterIP}:${service.port.number}`
       : (cluster.endpoint(namespace, service.name) ?? cluster.endpoint(namespace, a["default-backend"]));
+  const isFallback = !path.isImplicit && a["default-backend"] && !cluster.endpoint(namespace, service.name);
   const redirectsToTls = a["force-ssl-redirect"] === "true" || (hasTls && a["ssl-redirect"] !== "false");
   const headers = {
     Host: a["upstream-vhost"] ?? "$best_http_host",
@@ -188,7 +193,17 @@ function locationBody(cluster, { ingress, a, path }, hasTls) {
       "ssl-client-cert": a["auth-tls-pass-certificate-to-upstream"] === "true" ? "$ssl_client_escaped_cert" : "",
     }),
     ...(a["auth-type"] && { Authorization: "" }),
+    ...(isFallback && {
+      "X-Code": "503",
+      "X-Format": "$http_accept",
+      "X-Original-URI": "$request_uri",
+      "X-Namespace": "$namespace",
+      "X-Ingress-Name": "$ingress_name",
+      "X-Service-Name": "$service_name",
+    }),
   };
+  const scheme = a["backend-protocol"] === "HTTPS" ? "https" : "http";
+  const pass = endpoint ? `proxy_pass ${scheme}://${endpoint};` : "return 503;";
   const rewrites = a["rewrite-target"] && a["rewrite-target"] !== path.path;
   return [
     `set $namespace ${namespace}; set $ingress_name ${name}; set $service_name ${service.name};`,
@@ -220,7 +235,7 @@ function locationBody(cluster, { ingress, a, path }, hasTls) {
     redirectsToTls && "if ($scheme = http) { return 308 https://$host$request_uri; }",
     pair("satisfy", a["satisfy"]),
     rewrites && `rewrite ${quote(`(?i)${path.path}`)} ${a["rewrite-target"]} break;`,
-    endpoint ? `proxy_pass ${a["backend-protocol"] === "HTTPS" ? "https" : "http"}://${endpoint};` : "return 503;",
+    path.isImplicit ? `proxy_pass http://${cluster.defaultBackend};` : pass,
   ];
 }
 
@@ -238,12 +253,13 @@ function server(cluster, host, ingresses, address) {
     .flatMap((ingress) =>
       ingress.spec.rules
         .filter((rule) => (rule.host ?? "_") === host)
-        .flatMap(
-          (rule) => rule.http?.paths ?? [{ path: "/", backend: { service: { name: "none", port: { number: 80 } } } }],
-        )
+        .flatMap((rule) => rule.http?.paths ?? [])
         .map((path) => ({ ingress, a: annotationsOf(ingress), path })),
     )
     .sort((x, y) => (y.path.path ?? "").length - (x.path.path ?? "").length);
+  // The paths that no rule has get the annotations of the host's first Ingress.
+  const root = { path: "/", isImplicit: true, backend: { service: { name: "none", port: { number: 80 } } } };
+  routes.push({ ingress: ingresses[0], a: host === "_" ? {} : annotationsOf(ingresses[0]), path: root });
   const first = (name) => ingresses.map((ingress) => annotationsOf(ingress)[name]).find(Boolean);
   const usesRegex = routes.some(({ a }) => a["use-regex"] === "true" || a["rewrite-target"]);
   const secured = ingresses.find(({ spec }) => spec.tls);
@@ -263,7 +279,6 @@ function server(cluster, host, ingresses, address) {
     cluster.resolve(first("server-snippet") ?? ""),
     first("app-root") && `if ($uri = /) { return 302 $scheme://$http_host${first("app-root")}; }`,
     ...locations,
-    !taken.has('"/"') && "location / { try_files /none =404; }",
     "}",
     first("from-to-www-redirect") === "true" &&
       `server { listen ${address}:8080; server_name ${host.startsWith("www.") ? host.slice(4) : `www.${host}`};
@@ -273,7 +288,7 @@ function server(cluster, host, ingresses, address) {
 
 /** The content of the `http` block. `save` stores a file and returns its path. */
 export function nginxServers(objects, address, save) {
-  const cluster = new Cluster(objects, save);
+  const cluster = new Cluster(objects, save, `${address}:8181`);
   const hosts = new Map();
   for (const ingress of objects.filter(({ kind }) => kind === "Ingress"))
     for (const host of new Set(ingress.spec.rules.map((rule) => rule.host ?? "_")))
@@ -282,6 +297,7 @@ export function nginxServers(objects, address, save) {
     "port_in_redirect off; proxy_http_version 1.1; server_names_hash_max_size 65536; variables_hash_max_size 4096;",
     'map $http_x_request_id $req_id { default $http_x_request_id; "" $request_id; }',
     ...objects.filter(({ kind }) => kind === "Ingress").map((ingress) => limitZone(ingress)),
+    `server { listen ${cluster.defaultBackend}; return 404; }`,
     !hosts.has("_") && `server { listen ${address}:8080 default_server; return 404; }`,
     ...[...hosts].flatMap(([host, ingresses]) => server(cluster, host, ingresses, address)),
   ]

@@ -92,7 +92,7 @@ templateSnippets:
               "backend": "default_backend",
               "flags": []string{},
             }
-            if path {
+            if not path.isImplicit {
               route["backend"] = BackendFor(ingress, options, path)
             }
             if not route.path {
@@ -106,7 +106,10 @@ templateSnippets:
             if not renderSubject.rejected {
               _ = render_glob "ingress-route-*" inherit_context
             }
-            if not route.skip {
+            if path.isImplicit and not route.skip {
+              // Nobody has asked for this route, so losing it is no conflict.
+              _ = PublishRoute(ingress, route, options.implicitRootRank + rank)
+            } else if not route.skip {
               claims = append(claims, PublishRoute(ingress, route, rank)...)
             }
           }
@@ -145,8 +148,8 @@ templateSnippets:
             }
             if ingress.spec.defaultBackend {
               add(host, map[string]any{"backend": ingress.spec.defaultBackend}, "default", options)
-            } else if options.hasImplicitRoot and host != "" and not rule.http.paths {
-              add(host, map[string]any{}, "default", options)
+            } else if options.hasImplicitRoot {
+              add(host, map[string]any{"isImplicit": true}, "default", options)
             }
           }
           return claims

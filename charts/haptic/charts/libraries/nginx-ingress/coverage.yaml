@@ -32,7 +32,7 @@ templatingSettings:
             status: different
             values: {round_robin: roundrobin, ewma: leastconn, least_conn: leastconn, ip_hash: source}
             note: ewma becomes leastconn.
-          upstream-hash-by: {setting: consistent-hash-by}
+          upstream-hash-by: {setting: consistent-hash-by, replace: {"$$": "$"}}
           proxy-body-size:
             status: different
             setting: max-request-body-size
@@ -108,7 +108,8 @@ templatingSettings:
             kinds: [Ingress]
             status: different
             type: text
-            note: Makes the host's paths in this namespace expressions. Only the first nine groups are available.
+            note: Makes the host's paths in this namespace expressions. Only the first nine groups are available. Pods
+              get the decoded path with merged slashes.
           app-root:
             status: different
             setting: root-redirect
@@ -199,7 +200,9 @@ templatingSettings:
               cors-allow-headers: [DNT, Keep-Alive, User-Agent, X-Requested-With, If-Modified-Since, Cache-Control,
                 Content-Type, Range, Authorization]
             doc: Adds CORS headers and answers OPTIONS requests before authentication.
-          cors-allow-origin: {lenient: true, doc: "Allowed origins. The default is `*`. A wildcard is one label."}
+          cors-allow-origin:
+            lenient: true
+            doc: "Allowed origins. A wildcard is one label. The default is `*`, also for a value like `$http_origin`."
           cors-allow-methods: {lenient: true}
           cors-allow-headers: {lenient: true}
           cors-expose-headers: {lenient: true}
@@ -243,7 +246,11 @@ templatingSettings:
           auth-tls-secret:
             status: different
             note: Protects the host's Ingresses in this namespace. A missing or untrusted certificate gets 403.
-          auth-tls-verify-client: {status: different, note: optional_no_ca is invalid.}
+          auth-tls-verify-client:
+            status: different
+            values: {"on": required, optional: optional, optional_no_ca: optional_no_ca, "off": false}
+            lenient: true
+            note: "An invalid value means on. With optional_no_ca, auth-tls-match-cn needs a verified certificate."
           auth-tls-error-page: {doc: Redirects clients without a trusted certificate.}
           auth-tls-pass-certificate-to-upstream: {setting: auth-tls-cert-header}
           auth-tls-match-cn: {}

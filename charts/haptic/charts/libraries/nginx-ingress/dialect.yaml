@@ -29,6 +29,20 @@ templateSnippets:
         }
       -%%}
 
+  # ingress-nginx skips a host name without a scheme, but takes the default for a value such as $http_origin. A list
+  # with a valid origin is never widened.
+  annotation-dialect-705-nginx-cors-origin:
+    template: |
+      {%%-
+        origin := a.sources["cors-allow-origin"]
+        if origin.library == "nginx-ingress" and not s["cors-allow-origin"] {
+          const wellFormed = `^([a-z]+://)?(\*\.)?[-.A-Za-z\d]*(:\d+)?$`
+          if split(origin.text, ",") | reject(each => regex_search(replace(each, " ", ""), wellFormed)) {
+            s["cors-allow-origin"] = []any{"*"}
+          }
+        }
+      -%%}
+
   annotation-dialect-710-nginx-retries:
     template: |
       {%- import "util-annotations" for Derive, Invalid -%}

@@ -35,7 +35,8 @@ templateSnippets:
       {# Runs before the forwarding headers are replaced, and before a route's own header steps. #}
           acl nginx_route var(txn.route_flags) -m sub ,nginx,
       {% if not extraContext.nginxIngress.underscoresInHeaders %}
-          http-request del-header _ -m sub if nginx_route
+          acl keeps_underscores var(txn.route_flags) -m sub ,nginx-underscores,
+          http-request del-header _ -m sub if nginx_route !keeps_underscores
       {% end %}
           http-request del-header Proxy if nginx_route
           http-request set-header X-Scheme %[var(txn.scheme)] if nginx_route
@@ -46,6 +47,11 @@ templateSnippets:
           http-request del-header X-Original-Forwarded-For if nginx_route
           {% sent := "req.fhdr(x-forwarded-for)" %}
           http-request set-header X-Original-Forwarded-For %[{{ sent }}] if nginx_route { {{ sent }} -m found }
+
+  frontend-filters-045-nginx-internal-headers:
+    template: |
+      {# These are meant for NGINX, and can name internal paths. #}
+          http-response del-header x-accel- -m beg if nginx_route
 
   # The pod does not get the password, unless the auth service or a snippet provides this header.
   annotation-policy-410-nginx-authorization:

@@ -43,7 +43,6 @@ templateSnippets:
     incremental:
       source: ingresses
       group: route-inputs
-      whenAnyPathExists: [metadata.annotations, spec.tls]
       effects: [publishValue]
       runsWhenRejected: true
     template: |
@@ -51,6 +50,7 @@ templateSnippets:
       {%- import "util-ingress-class" for IsOurs -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-nginx-ingress" for IsNginxIngress, NginxAnnotations, NginxPrefix -%}
+      {%- import "util-nginx-root" for PublishRoot -%}
       {%%-
         if not IsNginxIngress(item) or not IsOurs(item) {
           return
@@ -75,6 +75,7 @@ templateSnippets:
           layer := func(values map[string]string) map[string]any {
             return map[string]any{"source": "Ingress " + item.metadata.name, "values": values}
           }
+          PublishRoot(item, rule)
           if HasTLS(item, tostring(rule.host)) {
             publish("tls", true)
           }
@@ -96,8 +97,8 @@ templateSnippets:
         }
       -%%}
 
-  # Sets the options isNginx, usesExpressions, hostHasTLS and hasImplicitRoot, and adds what the host's other Ingresses
-  # provide to options.annotations.
+  # Sets the options isNginx, usesExpressions and hostHasTLS, and adds what the host's other Ingresses provide to
+  # options.annotations.
   ingress-host-600-nginx:
     template: |
       {%- import "util-nginx-ingress" for IsNginxIngress -%}
@@ -112,7 +113,6 @@ templateSnippets:
           return value
         }
         options["usesExpressions"], options["hostHasTLS"] = feature("expressions"), feature("tls")
-        options["hasImplicitRoot"] = not isNil(options.annotations)
         inherited := map[string]any{}
         for name in []string{"client-auth", "app-root", "server-alias"} {
           if record := feature(name); record and record.source != "Ingress " + ingress.metadata.name {
@@ -148,7 +148,7 @@ templateSnippets:
           layers = append(layers, HostLayer(namespace, host))
         }
         a := ReadLayers("ingress", ingress, layers...)
-        if inherited["client-auth"] and mode == "on" {
+        if inherited["client-auth"] and []string{"off", "optional", "optional_no_ca"} not contains mode {
           a.settings["auth-tls-verify-client"] = "required"
         }
         if aliases := inherited["server-alias"].values[NginxPrefix + "server-alias"]; aliases {

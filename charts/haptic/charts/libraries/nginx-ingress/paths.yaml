@@ -65,6 +65,17 @@ templateSnippets:
         }
       -%%}
 
+  global-settings-420-nginx-paths:
+    template: |
+      {%- import "util-lua" for LoadLua -%}
+      {{- LoadLua("nginx-paths.lua", render "nginx-paths.lua") -}}
+
+  frontend-matchers-advanced-890-nginx-decoded-path:
+    template: |
+      {# Only an encoded ASCII character can change the route. #}
+          {% isEncoded := "{ var(txn.ambiguous_path) -m found } { var(txn.path) -m reg '%(?!20)[2-7]' }" %}
+          http-request lua.nginx_route_decoded if {{ isEncoded }}
+
   annotation-policy-710-nginx-rewrite:
     template: |
       {%- import "util-annotation-values" for IsTemplate -%}

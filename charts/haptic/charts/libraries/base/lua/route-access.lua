@@ -100,20 +100,31 @@ function request.authorize(context, step)
   return rejection or set_identity(context.txn, step.checks.reserved, context.identity)
 end
 
-local function forward_certificate(txn, subject, whole)
+-- The X-SSL-Client-* headers describe only a verified certificate.
+local function forward_certificate(txn, step, is_verified)
   local function set(name, value) R.set_request_header(txn, name, value) end
-  set("ssl-client-subject-dn", subject)
+  local encoded = step.forward and txn.c:base64(txn.f:ssl_c_der())
+  set("ssl-client-subject-dn", txn.sf:ssl_c_s_dn("", 0, "rfc2253"))
   set("ssl-client-issuer-dn", txn.sf:ssl_c_i_dn("", 0, "rfc2253"))
+  if encoded then
+    local lines = encoded:gsub(("."):rep(64), "%0\n"):gsub("\n$", "")
+    set("ssl-client-cert", R.encode("-----BEGIN CERTIFICATE-----\n" .. lines .. "\n-----END CERTIFICATE-----\n"))
+  end
+  if not is_verified then return end
   set("x-ssl-client-dn", txn.sf:ssl_c_s_dn())
   set("x-ssl-client-cn", txn.sf:ssl_c_s_dn("cn"))
   set("x-ssl-client-sha1", txn.c:hex(txn.f:ssl_c_sha1()))
-  if whole then
-    local encoded = txn.c:base64(txn.f:ssl_c_der())
-    local lines = encoded:gsub(("."):rep(64), "%0\n"):gsub("\n$", "")
-    set("x-ssl-client-cert", encoded)
-    set("ssl-client-cert", R.encode("-----BEGIN CERTIFICATE-----\n" .. lines .. "\n-----END CERTIFICATE-----\n"))
-  end
+  if encoded then set("x-ssl-client-cert", encoded) end
 end
+
+-- OpenSSL's errors for a certificate of an unknown issuer. The mode optional_no_ca leaves these to the pod.
+local UNKNOWN_ISSUER = {
+  [18] = "self-signed certificate",
+  [19] = "self-signed certificate in certificate chain",
+  [20] = "unable to get local issuer certificate",
+  [21] = "unable to verify the first certificate",
+  [27] = "certificate not trusted",
+}
 
 -- The SNI name selects the CA, and the Host header the route. A certificate counts only if that CA is the route's.
 -- The CA must be loaded too: its map entry can arrive before the reload that brings it.
@@ -132,7 +143,10 @@ function request.client_certificate(context, step)
   if verified then
     local subject = txn.sf:ssl_c_s_dn("", 0, "rfc2253")
     if step.subject ~= "" and not R.matches(context, R.anywhere(step.subject), subject) then return { status = 403 } end
-    forward_certificate(txn, subject, step.forward)
+    forward_certificate(txn, step, true)
+  elseif step.mode == "optional_no_ca" and step.subject == "" and UNKNOWN_ISSUER[txn.f:ssl_c_verify() or 0] then
+    R.set_request_header(txn, "ssl-client-verify", "FAILED:" .. UNKNOWN_ISSUER[txn.f:ssl_c_verify()])
+    forward_certificate(txn, step, false)
   elseif step.mode == "required" or step.subject ~= "" or (txn.f:ssl_c_verify() or 0) ~= 0 then
     return step.error_page ~= "" and R.redirect(302, R.expand(context, step.error_page)) or { status = 403 }
   end

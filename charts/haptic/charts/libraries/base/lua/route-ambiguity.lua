@@ -7,7 +7,9 @@
 local R = Routes
 local CLOSED_BACKENDS = { internal_error = true, service_unavailable = true, ["haptic-reload-pending"] = true }
 -- Any other flag may select a guard in a user's snippet. The flags of a WAF count together.
-local UNGUARDING_FLAGS = { hsts = true, nginx = true, silent = true, ["external-auth"] = true }
+local UNGUARDING_FLAGS = {
+  hsts = true, nginx = true, silent = true, ["external-auth"] = true, ["nginx-underscores"] = true,
+}
 local WAF_EXEMPTIONS = { "waf-detect", "waf-no-body" }
 
 -- txn.path becomes the path that the segments lead to, for the rules and steps that test it.
@@ -66,6 +68,8 @@ end
 -- Returns the flags that the own route needs from the other one, and whether it needs that one's steps. Returns nil if
 -- the other route's protection cannot be applied.
 local function missing_protection(own, other)
+  -- An implicit route takes the paths that no rule has, so there is no application behind its guards.
+  if other.flag_set.implicit then return "", false end
   if CLOSED_BACKENDS[other.backend] then return nil end
   local flags, needs_steps = "", false
   for flag in pairs(other.flag_set) do
@@ -116,7 +120,8 @@ end
 local function admit(txn)
   local query, match = R.new_query(txn), R.matchers[txn:get_var("txn.matcher") or "paths"]
   local own = txn:get_var("txn.path_match") or ""
-  local routes = { [query.path] = own }
+  -- If a library has routed the decoded path, the path as it was sent is one of the other readings.
+  local routes = txn:get_var("txn.routed_decoded") and {} or { [query.path] = own }
   local function route_of(path)
     query.path = path
     routes[path] = routes[path] or match(query) or ""

@@ -48,10 +48,6 @@ function request.hash_key(context, step)
   if key ~= "" then R.set_var(context.txn, "txn.hash_key", context.txn.c:sha1(key)) end
 end
 
-function request.fallback(context, step)
-  if not R.has_endpoints(context.txn) then R.set_var(context.txn, "txn.backend_name", step.backend) end
-end
-
 function request.require_endpoints(context)
   if not R.has_endpoints(context.txn) then return { status = 503, reason = "no_endpoints" } end
 end

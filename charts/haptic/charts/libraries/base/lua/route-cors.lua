@@ -47,18 +47,27 @@ function R.request.cors(context, step)
   if preflight_method then return { status = 204 } end
 end
 
--- CORS as ingress-nginx does it. For other origins, the pod answers OPTIONS and its headers stay.
-function R.request.static_cors(context, step)
-  local txn, origin = context.txn, "*"
-  if R.is_subrequest(txn) then return end
+-- The names and values that static_cors sets, or nil if it does not apply to the request.
+function R.static_cors_headers(txn, step)
+  if R.is_subrequest(txn) then return nil end
+  local origin, headers = "*", {}
   if not R.has_word(step.origins, "*") then
-    R.on_response(txn, "add", "vary", "Origin")
     origin = txn.sf:req_fhdr("origin")
-    if not is_listed(step.origins, origin, "[%%w-]+", string.lower) then return end
+    if not is_listed(step.origins, origin, "[%%w-]+", string.lower) then return nil end
   end
   local values = { origin, step.credentials and "true" or "", step.methods, step.headers, step.exposed, step.max_age }
   for i, name in ipairs(HEADERS) do
-    if values[i] ~= "" then R.on_response(txn, "set", "access-control-" .. name, values[i]) end
+    if values[i] ~= "" then headers[#headers + 1] = { "access-control-" .. name, values[i] } end
   end
-  if txn.sf:method() == "OPTIONS" then return { status = 204 } end
+  return headers
+end
+
+-- CORS as ingress-nginx does it. For other origins, the pod answers OPTIONS and its headers stay.
+function R.request.static_cors(context, step)
+  local txn = context.txn
+  if R.is_subrequest(txn) then return end
+  if not R.has_word(step.origins, "*") then R.on_response(txn, "add", "vary", "Origin") end
+  local headers = R.static_cors_headers(txn, step)
+  for _, header in ipairs(headers or {}) do R.on_response(txn, "set", header[1], header[2]) end
+  if headers and txn.sf:method() == "OPTIONS" then return { status = 204 } end
 end

@@ -17,6 +17,16 @@ local function page_headers(context, step)
   return R.expand(context, PAGE_HEADERS) .. "x-service-name: " .. R.encode(step.service) .. "\r\n"
 end
 
+-- A backend that stands in for one without endpoints gets the headers of an error page.
+function R.request.fallback(context, step)
+  local txn = context.txn
+  if R.has_endpoints(txn) then return end
+  R.set_var(txn, "txn.backend_name", step.backend)
+  for name, value in (page_headers(context, step) .. "x-code: 503\r\n"):gmatch("(x%-[%a-]+): ([^\r]*)\r\n") do
+    if value == "" then txn.http:req_del_header(name) else R.set_request_header(txn, name, value) end
+  end
+end
+
 local function takes_pages(txn) return not txn:get_var("txn.grpc") and not R.is_subrequest(txn) end
 
 local function replaces(txn, step, status) return R.has_word(step.statuses, status) and takes_pages(txn) end

@@ -30,7 +30,10 @@ templatingSettings:
         doc: Sends some requests to the canary
         fields: backend header value pattern cookie weight:int total:int sticky_cookie
         public: backend header pattern cookie
-      fallback: {doc: Uses another backend while the route's own has no endpoints, fields: backend, public: backend}
+      fallback:
+        doc: Uses another backend while the route's own has no endpoints
+        fields: backend service
+        public: backend
       require_endpoints: {doc: Answers 503 while the backend has no endpoints, label: ""}
       hash_key: {doc: Chooses the pod by a hash of the request, fields: key}
       mirror:

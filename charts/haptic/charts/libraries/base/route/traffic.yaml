@@ -184,8 +184,9 @@ templateSnippets:
         }
 
         // Serves requests while the route's backend has no endpoint.
-        var FallbackStep = func(backend string) string {
-          return Filter("fallback", backend)
+        // `service` is the route's own Service, for the header X-Service-Name.
+        var FallbackStep = func(backend string, service string) string {
+          return Filter("fallback", backend, service)
         }
 
         type ErrorPages struct {

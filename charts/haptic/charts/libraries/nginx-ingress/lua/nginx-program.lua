@@ -54,12 +54,13 @@ end
 variables.document_uri, variables.query_string = variables.uri, variables.args
 variables.pass_server_port = variables.pass_port
 
--- Only a certificate that the route's own CA has verified counts. The client_certificate step reports that.
-local function has_certificate(txn, state)
-  return state.verifies_clients and txn.sf:req_fhdr("ssl-client-verify") == "SUCCESS"
+-- Only a certificate that the route's own client_certificate step has accepted counts.
+function variables.ssl_client_verify(txn, state)
+  return state.verifies_clients and txn.f:req_fhdr("ssl-client-verify") or "NONE"
 end
 
-function variables.ssl_client_verify(txn, state) return has_certificate(txn, state) and "SUCCESS" or "NONE" end
+local function has_certificate(txn, state) return variables.ssl_client_verify(txn, state) ~= "NONE" end
+
 function variables.ssl_client_s_dn(txn, state)
   return has_certificate(txn, state) and txn.sf:ssl_c_s_dn("", 0, "rfc2253")
 end

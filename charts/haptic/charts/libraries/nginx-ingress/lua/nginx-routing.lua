@@ -7,10 +7,18 @@ local MAX_ROUNDS = 11
 -- These apply to the whole server in NGINX, so a snippet's own location keeps them.
 local SERVER_GUARDS = { client_certificate = true, body_size = true }
 
-local function decode_path(path)
+function N.decode_path(path)
   local uri, count = R.decode(path):gsub("//+", "/"), 1
   while count > 0 do uri, count = uri:gsub("/%./", "/") end
   return (uri:gsub("/%.$", "/"))
+end
+
+function N.new_state(txn)
+  local request_uri = txn:get_var("txn.request_uri") or txn.sf:pathq()
+  return {
+    request_uri = request_uri, uri = N.decode_path(txn:get_var("txn.path")), args = txn.sf:query(),
+    is_encoded = request_uri:find("^[^?]*[%%+]") ~= nil, variables = {}, groups = {}, blocks = {}, expanded = 0,
+  }
 end
 
 -- Returns the server-snippet's location for the request, or nil if the Ingress path wins.
@@ -37,6 +45,18 @@ local function find_location(context, state, server, own)
   if own.pattern ~= "" then state.groups = N.match(context, "^(?:" .. own.pattern .. ")", uri) or {} end
 end
 
+-- ingress-nginx puts CORS before the snippet, as an `if` block. So its headers win over those of the snippet, and a
+-- preflight request ends here. For the origin "*", it also overwrites $http_origin.
+local function run_cors(context, state, step)
+  local headers = R.static_cors_headers(context.txn, step)
+  if not headers then return end
+  local directives = {}
+  for i, header in ipairs(headers) do directives[i] = { args = { header[1], header[2], "" } } end
+  state.blocks[3], state.variables.cors = { more_headers = directives }, "true"
+  if R.has_word(step.origins, "*") then state.variables.http_origin = "*" end
+  if context.txn.sf:method() == "OPTIONS" then return { status = 204 } end
+end
+
 local function run_location(context, state, block)
   state.blocks = { state.blocks[1], block }
   if block.internal and not state.is_internal then return { status = 404 } end
@@ -45,7 +65,8 @@ local function run_location(context, state, block)
     local methods = limit.args[1]:gsub("GET", "GET HEAD")
     if not R.has_word(methods, method) then return { status = 403 } end
   end
-  return N.run(context, state, block)
+  local cors = not state.location and context.chain.named.static_cors
+  return cors and run_cors(context, state, cors) or N.run(context, state, block)
 end
 
 local function enter(context, state, value)
@@ -71,7 +92,7 @@ end
 local function route_again(context, state)
   local txn = context.txn
   N.set_target(txn, state)
-  R.set_var(txn, "txn.path", N.encode_path(decode_path(N.target(state):match("^[^?]*"))))
+  R.set_var(txn, "txn.path", N.encode_path(N.decode_path(N.target(state):match("^[^?]*"))))
   txn:set_var("txn.ambiguous_path", 1)
   enter(context, state, R.match_path(R.new_query(txn)))
 end
@@ -136,15 +157,14 @@ end
 
 -- After a Lua error there is no private data, and nginx_access fails the request.
 core.register_action("nginx_rewrite", { "http-req" }, function(txn)
-  local context, request_uri = { txn = txn, counts = {}, chain = R.decode_chain("") }, txn.sf:pathq()
-  local state = {
-    value = txn:get_var("txn.path_match"), route = R.decode_route(txn:get_var("txn.path_match")),
-    request_uri = request_uri, uri = decode_path(txn:get_var("txn.path")), args = txn.sf:query(),
-    is_encoded = request_uri:find("^[^?]*[%%+]") ~= nil, variables = {}, groups = {}, blocks = {}, expanded = 0,
-  }
+  local context, state = { txn = txn, counts = {}, chain = R.decode_chain("") }, N.new_state(txn)
+  state.value = txn:get_var("txn.path_match")
+  state.route = R.decode_route(state.value)
   state.reply = R.catch(run_phases, context, state)
   local needs_own_route = state.location or state.reply and not context.chain.named.nginx_access
   if needs_own_route then state.value = own_route(context, state) end
+  -- For a response before nginx_access, such as the HTTPS redirect. That step reports a failure.
+  if needs_own_route or context.chain.named.nginx_access then R.catch(N.prepare_response, context, state) end
   if state.value then R.set_var(txn, "txn.path_match", state.value) else txn:unset_var("txn.path_match") end
   txn:set_priv(state)
 end)

@@ -32,7 +32,7 @@ local function expand_headers(context, state, directives)
 end
 
 -- The request is no longer readable when the response arrives.
-local function prepare_response(context, state)
+function N.prepare_response(context, state)
   state.more = expand_headers(context, state, all(state, "more_headers"))
   state.added = expand_headers(context, state, innermost(state, "add_header"))
   local size = #(context.txn:get_var("txn.filters_response") or "")
@@ -69,7 +69,7 @@ end
 function request.nginx_access(context, step)
   local state = state_of(context.txn)
   state.verifies_clients = context.chain.named.client_certificate ~= nil
-  prepare_response(context, state)
+  N.prepare_response(context, state)
   if state.reply then
     local default_type = innermost(state, "default_type")[1]
     if state.reply.body then
@@ -96,11 +96,14 @@ function request.nginx_proxy(context)
   for _, directive in ipairs(innermost(state, "auth_request_set")) do
     state.variables[directive.args[1]] = state.auth and N.expand(context, state, directive.args[2]) or ""
   end
-  prepare_response(context, state)
+  N.prepare_response(context, state)
   -- The locations of ingress-nginx set headers of their own, so they never inherit the server's.
   local headers = expand_headers(context, state, innermost(state, "proxy_set_header", not state.location and 2))
   if state.authority then R.set_request_header(txn, "host", state.authority) end
   set_request_headers(txn, headers, true)
+  if not state.location and context.chain.named.nginx_location.block.grpc then
+    set_request_headers(txn, expand_headers(context, state, innermost(state, "grpc_set_header", 2)), true)
+  end
   if state.is_rewritten then N.set_target(txn, state) end
   state.is_proxied = true
 end

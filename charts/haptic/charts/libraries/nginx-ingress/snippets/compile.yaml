@@ -136,6 +136,9 @@ templateSnippets:
                 words = append(words, Instruction("closed")...)
                 continue
               }
+              if name == "internal" {
+                warnings = append(warnings, subject + " admits rewrites, but X-Accel-Redirect is not supported")
+              }
               words = append(words, translated...)
               if inner != "" {
                 compile(toSlice(directive.block), inner, false)

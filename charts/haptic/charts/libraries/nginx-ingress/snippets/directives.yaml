@@ -13,12 +13,16 @@ templateSnippets:
         const TuningDirectives = `^(server_tokens|log_not_found|access_log|error_log|rewrite_log|sendfile|tcp_no\w+|` +
           `proxy_(http_version|buffering|request_buffering|buffers|\w*buffers?_size|max_temp_file_size)|` +
           `client_(body|header)_buffer_size|keepalive_(timeout|requests)|chunked_transfer_encoding|` +
-          `proxy_cache_bypass|proxy_no_cache|uninitialized_variable_warn)$`
+          `proxy_cache_bypass|proxy_no_cache|uninitialized_variable_warn|resolver(_timeout)?|log_subrequest|` +
+          `(proxy|grpc)_(socket_keepalive|ssl_session_reuse)|grpc_buffer_size|proxy_headers_hash_\w+|` +
+          `proxy_temp_file_write_size|keepalive_time|lingering_\w+|reset_timedout_connection|ssl_buffer_size)$`
 
         // These protect nothing, so a route can be served without them.
-        const OptionalDirectives = `^(sub_filter\w*|gzip\w*|brotli\w*|proxy_cache(_(key|lock|valid|use_stale))?|` +
+        const OptionalDirectives = `^(sub_filter\w*|gzip\w*|brotli\w*|proxy_cache(_\w+)?|charset_types|` +
           `proxy_ignore_headers|proxy_redirect|proxy_pass_header|large_client_header_buffers|charset|etag|` +
-          `(client_body|client_header|send|grpc_read|grpc_send)_timeout|http2_push_preload|open(tracing|telemetry)\w*)$`
+          `proxy_(ignore_client_abort|force_ranges)|(absolute|port_in|server_name_in)_redirect|ssl_stapling\w*|` +
+          `ssl_session_(cache|timeout)|grpc_next_upstream\w*|http2_push(_preload)?|open(tracing|telemetry)\w*|` +
+          `(client_body|client_header|send|grpc_(connect|read|send))_timeout|ignore_invalid_headers)$`
 
         // In addition to those of route-variables.lua.
         const ownVariables = `^(document_uri|request|server_protocol|https|content_type|content_length|` +
@@ -144,7 +148,7 @@ templateSnippets:
             return expires(first)
           case context == "location-if":
             return nil
-          case name == "proxy_set_header" and count == 2 and isHeader(first):
+          case (name == "proxy_set_header" or name == "grpc_set_header") and count == 2 and isHeader(first):
             return Instruction(name, first, oneLine(second))
           case name == "proxy_hide_header" and count == 1 and isHeader(first):
             return Instruction(name, first)
@@ -156,6 +160,11 @@ templateSnippets:
             return Instruction("access", name, "all")
           case (name == "allow" or name == "deny") and count == 1 and IsCIDR(first):
             return Instruction("access", name, AddressList("nginx " + first, []string{first}))
+          case name == "underscores_in_headers" and count == 1 and context == "server":
+            // It cannot turn off what nginxIngress.underscoresInHeaders has turned on.
+            if first == "on" or first == "off" and not extraContext.nginxIngress.underscoresInHeaders {
+              return Instruction(name + "_" + first)
+            }
           case name == "internal" and count == 0 and context == "location":
             return Instruction(name)
           }

@@ -137,7 +137,7 @@ templateSnippets:
 
         // How ingress-nginx would have matched this path decides whether a location of the server-snippet wins.
         match, pattern := "prefix", ""
-        if route.match == "exact" or route.match == "default" {
+        if route.match == "exact" or route.match == "default" and not path.isImplicit {
           match = route.match
         } else if route.match == "regex" or options.usesExpressions {
           match, pattern = "regex", tostring(route.pattern)
@@ -153,6 +153,9 @@ templateSnippets:
         if s["auth-url"] {
           words = append(Instruction("add_header", "Set-Cookie", "", ""), words...)
         }
+        if hasPrefix(tostring(s["backend-protocol"]), "h2") {
+          words = append(Instruction("grpc"), words...)
+        }
         rewrite, target := "", tostring(s["rewrite-target"])
         if target != tostring(path.path) and hasPrefix(target, "/") {
           rewrite = Expression("~*", tostring(path.path))
@@ -165,8 +168,11 @@ templateSnippets:
           return Filter(name, fields...)
         }
         Flag(route, "nginx-snippet")
-        route["nginxServerStep"] = step("nginx_server", []any{}, server.Words)
-        show route.nginxServerStep
+        if server.Words contains "underscores_in_headers_on" {
+          Flag(route, "nginx-underscores")
+        }
+        route["hasNginxSnippet"] = true
+        show step("nginx_server", []any{}, server.Words)
         show step("nginx_location", []any{match, tostring(path.path), pattern, access, rewrite, target}, words)
         hasAddressRules := own.Words contains "access" or server.Words contains "access"
         if hasAddressRules and s["ssl-passthrough"] {
@@ -181,29 +187,7 @@ templateSnippets:
       -%%}
 
   annotation-policy-715-nginx-snippets:
-    template: '{% if route.nginxServerStep %}nginx_proxy!{% end %}'
-
-  # A server-snippet also answers the paths that no rule has.
-  annotation-hosts-300-nginx-server-snippet:
-    template: |
-      {%- import "ingress-publish-route" for PublishRoute -%}
-      {%%-
-        isOwner := options.nginxServer.owner == ingress.metadata.name
-        isGlobal := options.nginxServer.owner == "" and extraContext.nginxIngress.serverSnippet
-        if not isOwner and not isGlobal or route.host == "" or route.closed {
-          return
-        }
-        steps := join(regexp(`\bclient_certificate,[^!]*!`).FindAll(route.policy, -1), "") + route.nginxServerStep
-        _ = PublishRoute(ingress, map[string]any{
-          "id": join_key("/", "ingress", ingress.metadata.namespace, ingress.metadata.name, "default"),
-          "host": route.host,
-          "path": "/",
-          "match": "default",
-          "backend": "default_backend",
-          "flags": route.flags,
-          "policy": steps + "nginx_location,default,,,inherited!nginx_access!nginx_proxy!",
-        }, "~~" + rank)
-      -%%}
+    template: '{% if route.hasNginxSnippet %}nginx_proxy!{% end %}'
 
   global-settings-410-nginx-snippets:
     template: |

@@ -37,19 +37,24 @@ templateSnippets:
     template: |
       {%- import "util-annotations" for Unresolved -%}
       {%- import "util-route-backends" for ErrorPages, ErrorPagesSteps, FallbackStep -%}
-      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-service-backend" for ServiceBackend, UseService -%}
       {%%
-        // `serviceName` is the route's own Service, which the pages are told.
+        // The reference is NAME[:PORT]. The port defaults to the Service's first.
+        var UseServicePort = func(namespace string, reference string) ServiceBackend {
+          target := split(reference, ":")
+          service := resources.services.GetSingle(namespace, target[0])
+          for _, port := range toSlice(dig(service, "spec", "ports")) {
+            target = append(target, tostring(port.port))
+          }
+          return UseService(namespace, target[0], append(target, "80")[1], nil)
+        }
+
+        // `serviceName` is the route's own Service, which the pages are told. `a.hasNoFallback` keeps the default
+        // backend from standing in for it.
         var ErrorPageSteps = func(a map[string]any, ownNamespace string, serviceName string) string {
           s := a.settings
-          // The reference is NAME[:PORT]. The port defaults to the Service's first.
           use := func(setting string, namespace string, reference string) string {
-            target := split(reference, ":")
-            service := resources.services.GetSingle(namespace, target[0])
-            for _, port := range toSlice(dig(service, "spec", "ports")) {
-              target = append(target, tostring(port.port))
-            }
-            backend := UseService(namespace, target[0], append(target, "80")[1], nil)
+            backend := UseServicePort(namespace, reference)
             if backend.Reason != "" {
               Unresolved(a, setting, backend.Message)
               return ""
@@ -66,8 +71,8 @@ templateSnippets:
           if statuses {
             steps += ErrorPagesSteps(ErrorPages{Backend: backend, Statuses: statuses, Service: serviceName})
           }
-          if s["default-backend"] and backend != "" and statuses not contains "503" {
-            steps += FallbackStep(backend)
+          if s["default-backend"] and backend != "" and statuses not contains "503" and not a.hasNoFallback {
+            steps += FallbackStep(backend, serviceName)
           }
           return steps
         }
@@ -78,6 +83,8 @@ templateSnippets:
       {%- import "util-error-page-steps" for ErrorPageSteps -%}
       {%%-
         if s["default-backend"] or s["custom-errors"] {
+          // The default backend stands in for the Services of the rules. It does not serve the paths that none has.
+          a["hasNoFallback"] = path.isImplicit and toSlice(ingress.spec.rules) | filter(rule => rule.http.paths)
           show ErrorPageSteps(a, ingress.metadata.namespace, path.backend.service.name)
         }
       -%%}

@@ -74,7 +74,9 @@ templateSnippets:
           }
         }
         steps := ""
-        if s["root-redirect"] {
+        // The implicit root of ingress-nginx has this step already.
+        isCovered := a.sources["root-redirect"].library == "nginx-ingress" and route.host != ""
+        if s["root-redirect"] and (not isCovered or s["default-backend-redirect"]) {
           steps += RootRedirectStep(s["root-redirect"])
         }
         if location := s["default-backend-redirect"]; location {

@@ -1,0 +1,63 @@
+# In ingress-nginx, the paths of a host that no rule has belong to a location / with the annotations of the host's
+# oldest Ingress. Its requests go to the default backend, and never to a wildcard host or to rules without a host.
+templateSnippets:
+  util-nginx-root:
+    template: |
+      {%- import "util-acme" for IsChallengePath -%}
+      {%- import "util-names" for AgeRank -%}
+      {%%
+        // Publishes the name of the Ingress that has the implicit root, or "" if a rule has all paths of the host.
+        var PublishRoot = func(ingress resources.ingresses.T, rule any) {
+          publish := func(precedence string, name string) {
+            key := join_key(" ", ingress.metadata.namespace, rule.host, "root")
+            shared.PublishRanked("nginx-hosts", key, precedence + AgeRank(ingress), name)
+          }
+          paths := toSlice(rule.http.paths)
+          if ingress.spec.defaultBackend or paths | filter(path => path.path == "/" and path.pathType != "Exact") {
+            publish("0", "")
+          } else if not paths {
+            // Such a rule has no other purpose.
+            publish("1", ingress.metadata.name)
+          } else if paths | reject(path => IsChallengePath(tostring(path.path))) {
+            // A solver's temporary Ingress must not take the host from a wildcard.
+            publish("2", ingress.metadata.name)
+          }
+        }
+      %%}
+
+  # Every rule, default backend and redirect wins over an implicit root. Among namespaces, one with a setting for the
+  # whole host wins, and then the oldest.
+  ingress-host-620-nginx-implicit-root:
+    template: |
+      {%%-
+        options["hasImplicitRoot"] = false
+        s := options.annotations.settings
+        if not options.isNginx or host == "" or s["ssl-passthrough"] {
+          return
+        }
+        name, _ := shared.Select("route-inputs", "nginx-hosts", join_key(" ", ingress.metadata.namespace, host, "root"))
+        options["hasImplicitRoot"], options["implicitRootRank"] = name == ingress.metadata.name, "~~~"
+        if s["root-redirect"] or options.nginxServer {
+          options["implicitRootRank"] = "~~"
+        }
+      -%%}
+
+  ingress-route-410-nginx-implicit-root:
+    template: |
+      {%%-
+        if path.isImplicit {
+          route["flags"] = append(toStringSlice(route.flags), "implicit")
+          _ = render "nginx-default-backend" inherit_context
+        }
+      -%%}
+
+  nginx-default-backend:
+    template: |
+      {%- import "util-error-page-steps" for UseServicePort -%}
+      {%%-
+        if id := split(tostring(extraContext.annotations.defaultBackendService), "/"); len(id) == 2 {
+          if backend := UseServicePort(id[0], id[1]); backend.Reason == "" {
+            route["backend"] = backend.Name
+          }
+        }
+      -%%}

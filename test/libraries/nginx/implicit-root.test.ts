@@ -1,0 +1,59 @@
+// runner: tier full
+/** The implicit root beside other namespaces, other dialects and the controller's default backend. */
+import * as assert from "uvu/assert";
+import { allDialects, client, native, nginx } from "../annotations/fixtures.ts";
+import { ingress, reasons, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { outcomes } from "../routes/site.ts";
+
+const backends = await Promise.all(["web", "tenant/web", "system/missing"].map((name) => startBackend(name)));
+const CLOSED = nginx({ "whitelist-source-range": "10.0.0.0/8" });
+const PLAIN = nginx({ "proxy-body-size": "1m" });
+const rule = (id, target, annotations, spec = {}) => ingress(id, { [target]: "web" }, spec, annotations);
+const defaultBackend = { service: { name: "web", port: { number: 80 } } };
+
+const objects = [
+  backends.map((backend) => workload(backend)),
+  rule("hostless", "/", {}),
+  rule("plain", "plain.test/a", PLAIN),
+  rule("native", "native.test/a", {}),
+  ["rule", "default", "redirect", "start", "snippet"].map((name) => rule(name, `${name}.test/a`, CLOSED)),
+  rule("tenant/rule", "rule.test/", {}),
+  rule("tenant/default", "default.test/b", {}, { defaultBackend }),
+  rule("tenant/redirect", "redirect.test/b", native({ "default-backend-redirect": "https://new.test/" })),
+  rule("tenant/start", "start.test/b", nginx({ "app-root": "/b" })),
+  rule("tenant/snippet", "snippet.test/b", nginx({ "server-snippet": "location /c { return 410; }" })),
+  rule("aliased", "aliased.test/a", { ...CLOSED, ...nginx({ "server-alias": "alias.test" }) }),
+  rule(
+    "anchored",
+    "~anchored.test/projects/[^/]+$",
+    nginx({ "use-regex": true, "configuration-snippet": "set $a 1;" }),
+  ),
+  rule("guarded", "shared.test/", CLOSED),
+  rule("tenant/decoded", "shared.test/@open", nginx({ "proxy-read-timeout": 5 })),
+];
+const extraContext = { annotations: { defaultBackendService: "system/missing" } };
+
+trafficSuite(
+  "the implicit root",
+  (version) => allDialects({ version, extraContext }).put(...objects),
+  (suite) => {
+    const test = (name, expected) =>
+      suite(name, async ({ proxy }) => assert.equal(await outcomes(client(proxy), expected), expected));
+
+    test("it leads to the default backend, and only for this dialect", { plain: "system/missing", native: "web" });
+    test("its guards cover aliases", { aliased: 403, alias: 403 });
+    test("it yields to a younger Ingress that serves the whole host", {
+      rule: "tenant/web",
+      default: "tenant/web",
+      redirect: 302,
+      start: 302,
+      "snippet/c": 410,
+    });
+    test("it adds no guard to an ambiguous path", { "anchored/projects/a%2Fb": "web" });
+    test("another namespace does not get a request by its decoded path", { "shared/%40open": 403 });
+
+    suite("losing it is no conflict", ({ rendered }) => {
+      for (const name of ["rule", "default", "start"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
+    });
+  },
+);
