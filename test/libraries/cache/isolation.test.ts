@@ -2,7 +2,7 @@
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { native, opaque, withTls } from "../annotations/fixtures.ts";
-import { ingress, send, startBackend, workload } from "../harness/index.ts";
+import { ingress, send, startBackend, startGrpcAuth, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { clientEntries, sessionCookie, signInContext } from "../routes/sessions.ts";
 import { APIS, basic, BCRYPT } from "../routes/site.ts";
@@ -12,6 +12,7 @@ const other = await startOrigin("team/web");
 const auth = await startBackend("auth", {
   handle: ({ headers }, response) => (response.statusCode = headers["x-session"] ? 200 : 401),
 });
+const grpcAuth = await startGrpcAuth("grpc-auth", (request) => ({ "x-user": String(request.includes("127.0.1.1")) }));
 const login = { "auth-type": "basic", "auth-secret": "users" };
 const authority = await createAuthority("ca", new Date());
 const mutual = {
@@ -25,6 +26,7 @@ const objects = [
   ingress("mutual", { "mutual.test/": "web" }, withTls, native(mutual)),
   workload(other),
   workload(auth),
+  workload(grpcAuth),
   opaque("users", { auth: `ann:${BCRYPT}\nbob:${BCRYPT}` }),
   opaque("keys", { keys: "key-a:ann\nkey-b:bob" }),
   cached("open"),
@@ -39,6 +41,7 @@ const objects = [
   opaque("client", clientEntries()),
   cached("session", { "sso-auth": "client" }),
   cached("external", { "auth-url": "http://auth.default.svc/" }),
+  cached("grpc", { "auth-url": "grpc://grpc-auth", "auth-headers-request": "X-Other" }),
   cached("consumer", { "cache-key": "consumer" }),
   cached("parts", { "cache-key": "src, header:X-Tenant, cookie:lang, query:page" }),
   cached("mistyped", { "cache-key": "heder:X-Tenant" }),
@@ -85,6 +88,8 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
         key: (name) => headers({ "x-api-key": `key-${name[0]}` }),
         session: signedIn,
         external: (name) => headers({ "x-session": name }),
+        // Only the service's answer tells these apart.
+        grpc: (name) => ({ from: name === "ann" ? "127.0.1.1" : "127.0.1.2" }),
         "consumer/token": (name) => headers({ authorization: `Bearer ${name}` }),
         "consumer/cookie": (name) => headers({ cookie: `a=1; session=${name}` }),
       };
