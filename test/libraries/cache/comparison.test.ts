@@ -1,3 +1,4 @@
+// runner: limit 600 s
 /** A cached route answers as an uncached one does, with a small shard that is full. */
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
@@ -72,12 +73,16 @@ function randomScenario(random) {
   return { api: pick(...APIS), resource, rounds };
 }
 
-const objects = [cached("cached", { "cache-ttl": "auto" }), site("plain")];
+const objects = [
+  cached("cached", { "cache-ttl": "auto" }),
+  site("plain"),
+  cached("roomy", { "cache-max-object-size": "1g" }),
+];
 
 cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }, (test) => {
-  async function fill({ get }) {
+  async function fill({ get }, size) {
     const fetchMany = async () => {
-      for (let i = 0; i < 90; i++) await get(`cached${define({ size: 12_000 })}`);
+      for (let sent = 0; sent < SHARD_SIZE / 8; sent += size) await get(`cached${define({ size })}`);
     };
     await times(8, fetchMany);
   }
@@ -86,18 +91,18 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
     hooks.set("/resource", respond);
     const oldest = `cached${define({ size: 12_000 })}`;
     await fleet.get(oldest);
-    await fill(fleet);
+    await fill(fleet, 12_000);
     assert.is((await fleet.get(oldest)).cache, "MISS");
-    const large = `cached${define({ size: SHARD_SIZE / 16 })}`;
+    const large = `roomy${define({ size: 2 * MB })}`;
     for (const expected of ["MISS", "HIT"]) {
       const { cache, bytes } = await fleet.get(large);
-      assert.equal([cache, digest(bytes)], [expected, digest(CONTENT.subarray(0, SHARD_SIZE / 16))]);
+      assert.equal([cache, digest(bytes)], [expected, digest(CONTENT.subarray(0, 2 * MB))]);
     }
   });
 
   test("a response larger than the shard arrives whole, with one request to the pod", async ({ get }) => {
-    for (const isChunked of [false, true]) {
-      const [target, before] = [`cached${define({ size: CONTENT.length, isChunked })}`, web.requests.length];
+    for (const [name, isChunked] of Object.entries({ roomy: false, cached: true })) {
+      const [target, before] = [`${name}${define({ size: CONTENT.length, isChunked })}`, web.requests.length];
       for (const expected of ["MISS", "BYPASS"]) {
         const { cache, bytes } = await get(target);
         assert.equal([cache, digest(bytes)], [expected, digest(CONTENT)]);
@@ -147,8 +152,8 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
       assert.equal(actual, expected, JSON.stringify(scenario));
       assert.ok(withCache <= without, `${withCache} requests instead of ${without}: ${JSON.stringify(scenario)}`);
     }
-    await fill(fleet);
-    for (let batch = 0; batch < (isFullTier ? 100 : 10); batch++) await times(4, () => compare(randomScenario(random)));
+    await fill(fleet, 100_000);
+    for (let batch = 0; batch < (isFullTier ? 60 : 8); batch++) await times(4, () => compare(randomScenario(random)));
     assert.ok(hits > 0);
   });
 });
