@@ -1,21 +1,4 @@
 # Constructors for guards. Text fields that may contain $variables are marked as templates.
-templatingSettings:
-  extraContext:
-    routeSteps:
-      body_auth:
-        doc: Sends the request with its body to an auth service
-        label: external auth
-        fields: backend max_body:int is_strict:bool method authority path signin forwarded identity relayed headers:rest
-        public: backend method authority path
-        guard: true
-        prepares: true
-      grpc_auth:
-        doc: Asks an auth service over gRPC
-        label: external auth
-        fields: backend max_body:int authority signin forwarded identity headers:rest
-        public: backend authority
-        guard: true
-        prepares: true
 templateSnippets:
   util-route-access:
     template: |

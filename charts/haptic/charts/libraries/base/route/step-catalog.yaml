@@ -190,6 +190,20 @@ templatingSettings:
         fields: backend method authority path signin forwarded identity relayed headers:rest
         public: backend method authority path
         guard: true
+      body_auth:
+        doc: Sends the request with its body to an auth service
+        label: external auth
+        fields: backend max_body:int is_strict:bool method authority path signin forwarded identity relayed headers:rest
+        public: backend method authority path
+        guard: true
+        prepares: true
+      grpc_auth:
+        doc: Asks an auth service over gRPC
+        label: external auth
+        fields: backend max_body:int authority signin forwarded identity headers:rest
+        public: backend authority
+        guard: true
+        prepares: true
       authorize:
         doc: Requires all or any of the checks above to pass
         label: ""
