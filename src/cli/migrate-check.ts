@@ -78,7 +78,7 @@ export const command = defineCommand({
     else process.stdout.write(flags.output === "values" ? formatHelmValues(report) : formatReport(report));
     const failed = report.objects.filter(({ verdict }) => failing.has(verdict)).length;
     if (failed > 0 && flags.output === "values")
-      say(`The values are complete, but ${failed} of the objects fail the check. Run it without -o values to see why.`);
+      say(`The values were written, but ${failed} of the objects fail the check. Run it without -o values to see why.`);
     return failed > 0 ? 1 : 0;
   },
 });

@@ -38,6 +38,14 @@ needing(test, missingPrograms("helm"))(
   },
 );
 
+test("-o values says why it exits with 1", async () => {
+  await check(
+    ["-f", "shop.json", "-o", "values", "--fail-on", "unverified"],
+    1,
+    /nginxIngress.*1 of the objects fail/s,
+  );
+});
+
 test("invalid or empty input exits with 2", async () => {
   await check(["-f", "-"], 2, /:\d+: /, "a: [");
   await check(["-f", "shop.json", "--class", "other"], 2, /no Ingress found/);

@@ -78,12 +78,27 @@ const installation = [
   }),
 ];
 const report = await check([...cluster, ...installation]);
+const gateway = [
+  ["GatewayClass", { name: "haptic" }, { controllerName: "haproxy-haptic.org/controller" }],
+  [
+    "Gateway",
+    { name: "edge", namespace: "default" },
+    { gatewayClassName: "haptic", listeners: [{ name: "http", protocol: "HTTP", port: 20080 }] },
+  ],
+].map(([kind, metadata, spec]) => ({ apiVersion: "gateway.networking.k8s.io/v1", kind, metadata, spec }));
 const classes = ["nginx", "haproxy"].map((name) => ingressClass(name, "haproxy-haptic.org/ingress"));
 
 // All dialects are enabled, as in a release that also serves another class.
 trafficSuite(
   "the values for an installation",
-  (version) => allDialects({ version, extraContext: contextOf(report) }).put(cluster, other, unrelated, classes),
+  (version) =>
+    allDialects({ version, extraContext: { ...contextOf(report), gateway: { service: { enabled: false } } } }).put(
+      cluster,
+      other,
+      unrelated,
+      classes,
+      gateway,
+    ),
   (test) => {
     const outcome = async (proxy, target, options = {}) => (await client(proxy, false)(target, options)).outcome;
 
@@ -110,6 +125,8 @@ trafficSuite(
       assert.equal((await proxy.request({ host: "10.1.2.3", path: "/" })).status, 404);
       assert.equal(await outcome(proxy, "office/healthz"), 403);
       assert.equal(await outcome(proxy, "partial/healthz"), 404);
+      const onGateway = async (host) => (await proxy.request({ host, path: "/healthz", port: 20080 })).status;
+      assert.deepEqual([await onGateway("10.1.2.3"), await onGateway("a.test")], [200, 404]);
     });
 
     test("enable-real-ip trusts the address, but not the host, scheme or port", async ({ proxy }) => {

@@ -55,7 +55,7 @@ templateSnippets:
           name, entry := key[index(key, "/") + 1:], merge(AnnotationEntry(key, nil), map[string]any{"key": key})
           finding := Finding(id, key, "same", "ingress-nginx ignores this too.", false)
           advice := disabledBy(key)
-          if advice == "" and value != "" and (entry.security or LooksProtective(key, value)) {
+          if advice == "" and value != "" and (entry.security and value != "false" or LooksProtective(key, value)) {
             advice = "It protects nothing. " + protectionAdvice(name, entry, hasPrefix(id, "Service "))
           }
           if advice != "" {

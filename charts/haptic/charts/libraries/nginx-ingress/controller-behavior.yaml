@@ -16,9 +16,13 @@ templateSnippets:
           http-request unset-var(txn.proxy_address)
       {% end %}
 
+  # A Gateway's load balancer may have the same probe. It is answered if it names an address and matches no route.
   frontend-routing-owner-010-nginx-health-check:
     template: |
       {% import "util-escape" for Quote %}
       {% if path := tostring(extraContext.nginxIngress.healthCheckPath); path != "" %}
-          http-request return status 200 if !host_matched { path -- {{ Quote(path) }} }
+          acl health_check path -- {{ Quote(path) }}
+          acl on_gateway var(txn.matcher) -m str gateway
+          http-request return status 200 if health_check !on_gateway !{ var(txn.host_match) -m len gt 0 }
+          http-request return status 200 if health_check !routed { var(txn.host) -m reg '^[0-9.]+$|:' }
       {% end %}
