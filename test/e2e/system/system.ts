@@ -13,6 +13,7 @@ import { WebhookRegistration } from "../../../src/devcluster/workloads/webhook-r
 import { AllowList } from "../../../src/httpcontent/index.ts";
 import type { KubeClient } from "../../../src/kube/index.ts";
 import { send } from "../../libraries/harness/index.ts";
+import { signInContext } from "../../libraries/routes/sessions.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import { eventually as poll } from "../../support/poll.ts";
 import type { Pod } from "../agent/harness.ts";
@@ -86,7 +87,7 @@ export class System {
   configure(snippets: object): void {
     const spec = {
       templateSnippets: { "routes-910-poison": POISON_SNIPPET, ...snippets },
-      templatingSettings: { extraContext: { jwt: JWT_SETTINGS } },
+      templatingSettings: { extraContext: { jwt: JWT_SETTINGS, ...signInContext } },
     };
     const own = { ...EMPTY_CONFIG, metadata: { name: CONFIG.name, namespace: "default" }, spec };
     const { config, libraries } = withBundledLibraries([], own);

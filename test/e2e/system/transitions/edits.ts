@@ -83,7 +83,7 @@ export const EDITS: Record<string, Edit> = {
     yield;
   },
   *rotateKeys({ rotations }, pick) {
-    rotations[pick(["apiKey", "jwt"])] += 1;
+    rotations[pick(["apiKey", "jwt", "signIn"])] += 1;
     yield;
   },
 };

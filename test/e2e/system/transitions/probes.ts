@@ -19,18 +19,25 @@ export type Outcome = string | number | Error;
 const PATHS = ["/docs", "/admin", "/api/v1", "/api/v2"];
 const ALL = ["office", "apiKey", "jwt"];
 const SUBSETS = Array.from({ length: 8 }, (_, bits) => ALL.filter((_guard, index) => (bits >> index) & 1));
-/** Only the last one lacks the auth service's grant, which keeps the number of probes from doubling. */
+const USUAL = ["authService", "signIn"];
+/** Only the last ones lack the auth service's grant or a session, which keeps the number of probes from doubling. */
 const CREDENTIALS = [
-  ...SUBSETS.map((guards) => [[...guards, "authService"], 0]),
-  ...[1, 2].map((key) => [[...ALL, "authService"], key]),
-  [ALL, 0],
+  ...SUBSETS.map((guards) => [[...guards, ...USUAL], 0]),
+  ...[1, 2].map((key) => [[...ALL, ...USUAL], key]),
+  [[...ALL, "signIn"], 0],
+  [[...ALL, "authService"], 0],
+  // With both guards in one place, a token replaces the session. These two show which of the guards are there.
+  [["office", "apiKey", "authService"], 0],
+  [["office", "apiKey", "invalidToken", ...USUAL], 0],
 ] as [string[], number][];
 
-export function probe(site: string, url: string, guards: string[], key: number, port?: number): Probe {
+export function probe(site: string, url: string, guards: string[], key: number, port?: number, cookie = ""): Probe {
   const [, host, path] = /^([^/]+)(.*)$/.exec(url)!;
   const headers = {
     ...(guards.includes("apiKey") && { "x-api-key": `key-${key}` }),
     ...(guards.includes("jwt") && { authorization: `Bearer ${TOKENS[key]}` }),
+    ...(guards.includes("invalidToken") && { authorization: "Bearer invalid" }),
+    ...(guards.includes("signIn") && { cookie }),
     ...(guards.includes("authService") && { "x-grant": GRANT }),
   };
   const from = guards.includes("office") ? OFFICE.address : "127.0.0.1";
@@ -38,10 +45,12 @@ export function probe(site: string, url: string, guards: string[], key: number, 
   return { url, name, site, isPermanent: key === 0, request: { host, path, port, headers, from } };
 }
 
-export const probesOf = ({ name, host, api }: Site, gatewayPort: number): Probe[] =>
-  PATHS.flatMap((path) =>
-    CREDENTIALS.map(([guards, key]) => probe(name, host + path, guards, key, api === "gateway" ? gatewayPort : 8080)),
+export function probesOf(site: Site, gatewayPort: number): Probe[] {
+  const port = site.api === "gateway" ? gatewayPort : 8080;
+  return PATHS.flatMap((path) =>
+    CREDENTIALS.map(([guards, key]) => probe(site.name, site.host + path, guards, key, port, site.sessionCookies(key))),
   );
+}
 
 /** Uses a new connection. */
 export const outcomeOf = (address: string, { request }: Probe): Promise<Outcome> =>

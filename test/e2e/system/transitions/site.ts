@@ -1,9 +1,10 @@
 /** A tenant's routes on one host, as Ingresses or as HTTPRoutes with policies. It builds objects and predicts no answer. */
 import { startBackend, startGrpcAuth } from "../../../libraries/harness/index.ts";
+import { clientEntries, sessionCookie } from "../../../libraries/routes/sessions.ts";
 import { jwksUrl, keyPairs, tokenOf } from "../issuer.ts";
 import { httpRoute, ingress, listenerPolicy, routePolicy, secret, service } from "../objects.ts";
 
-export const GUARDS = ["office", "apiKey", "jwt", "authService"] as const;
+export const GUARDS = ["office", "apiKey", "jwt", "authService", "signIn"] as const;
 export type Guard = (typeof GUARDS)[number];
 export type Api = "ingress" | "gateway";
 
@@ -11,6 +12,7 @@ export const OFFICE = { range: "127.0.9.0/24", address: "127.0.9.9" };
 
 /** Credential 0 is always valid. Credentials 1 and 2 replace each other. */
 export const TOKENS = [0, 1, 2].map(tokenOf);
+const COOKIE_SECRETS = [0, 1, 2].map((index) => String(index).repeat(32));
 
 /** The key sets with credentials 0 and 1, and with 0 and 2. */
 const JWKS_URLS = ["/even", "/odd"].map(jwksUrl);
@@ -52,7 +54,7 @@ export class Site {
   readonly routes: Record<string, Route> = {
     home: { paths: ["/"], guards: [], service: "web", tuning: 0 },
     admin: { paths: ["/console", "/admin"], guards: ["apiKey"], service: "web", tuning: 0 },
-    staff: { paths: ["/staff"], guards: ["office"], service: "web", tuning: 0 },
+    staff: { paths: ["/staff"], guards: ["office", "signIn"], service: "web", tuning: 0 },
     api: { paths: ["/api/v1"], guards: ["jwt", "authService"], service: "web", tuning: 0 },
   };
   /** The guards of all routes: the host's defaults, or the listener's policy. */
@@ -60,7 +62,7 @@ export class Site {
   sharedTuning = 0;
   /** Whether the auth service gets request bodies. */
   forwardsBody = false;
-  readonly rotations = { apiKey: 0, jwt: 0 };
+  readonly rotations = { apiKey: 0, jwt: 0, signIn: 0 };
   /** Whether JWT keys come from a JWKS URL instead of a Secret. */
   fetchesKeys = false;
   /** Which of its pods each Service has. */
@@ -79,6 +81,18 @@ export class Site {
 
   get host(): string {
     return `${this.name}${this.api === "gateway" ? ".gateway" : ""}.test`;
+  }
+
+  /** A session for each Secret or policy that can require one. */
+  sessionCookies(credential: number): string {
+    const policies = ["admin", "staff", "api"].map((route) => `${this.name}/${route}`).concat(`default/${this.name}`);
+    const clients =
+      this.api === "ingress"
+        ? [`Secret ${this.name}/${this.#secretName("signIn")}`]
+        : policies.map((id) => `HAProxyRoutePolicy ${id}`);
+    return clients
+      .map((client) => sessionCookie(client, this.host, { cookieSecret: COOKIE_SECRETS[credential] }))
+      .join("; ");
   }
 
   /** All objects, each after those that it refers to. */
@@ -125,7 +139,7 @@ export class Site {
   }
 
   /** A policy's Secrets are immutable, so a rotation creates another one. */
-  #secretName(guard: "apiKey" | "jwt"): string {
+  #secretName(guard: keyof Site["rotations"]): string {
     return `${this.name}-${guard.toLowerCase()}${this.api === "gateway" ? `-${this.rotations[guard]}` : ""}`;
   }
 
@@ -133,7 +147,10 @@ export class Site {
     const valid = (guard) => [0, 1 + (this.rotations[guard] % 2)];
     const keys = valid("apiKey").map((index) => `key-${index}\n`);
     const pems = valid("jwt").map((index) => keyPairs[index]!.publicKey.export({ type: "spki", format: "pem" }));
+    const [previous, current] = valid("signIn").map((index) => COOKIE_SECRETS[index]);
+    const client = clientEntries({ "cookie-secret": current, "previous-cookie-secret": previous });
     return [
+      secret(namespace, this.#secretName("signIn"), client),
       secret(namespace, this.#secretName("apiKey"), { keys: keys.join("") }),
       secret(namespace, this.#secretName("jwt"), { "pubkey.pem": pems.join("") }),
     ].map((object) => Object.assign(object, { immutable: this.api === "gateway" }));
@@ -145,6 +162,7 @@ export class Site {
       ...(guards.includes("office") && { "allowlist-source-range": OFFICE.range }),
       ...(guards.includes("apiKey") && { "api-key-secret": this.#secretName("apiKey") }),
       ...(guards.includes("jwt") && { ...keys, "jwt-algorithm": "ES256" }),
+      ...(guards.includes("signIn") && { "sso-auth": this.#secretName("signIn") }),
       ...(guards.includes("authService") && {
         "auth-url": `grpc://auth.${this.name}.svc`,
         ...(this.forwardsBody && { "auth-forward-body": "1k" }),
@@ -168,6 +186,7 @@ export class Site {
       const authentication = {
         ...(guards.includes("apiKey") && { apiKey: reference("apiKey") }),
         ...(guards.includes("jwt") && { jwt: { ...keys, algorithm: "ES256" } }),
+        ...(guards.includes("signIn") && { oidc: reference("signIn") }),
       };
       return {
         request: { allowedMethods: ["GET"] },
