@@ -1,5 +1,5 @@
 # OpenID Connect sign-in. route-sign-in.lua checks sessions, and asks the sidecar `haptic sign-in` for everything else.
-# docs/adr has the contract. annotation-sign-in.map is sensitive:
+# ADR 39 has the contract. annotation-sign-in.map is sensitive:
 #   ID                 KEY KEY…,SETTINGS   the session keys in hex, and the sidecar's settings as base64 of JSON
 #   ID/CALLBACK PATH   1
 templatingSettings:
