@@ -6,7 +6,6 @@ templatingSettings:
       nginx-compatible:
         feature: headers
         type: bool
-        kinds: [HTTPRoute, GRPCRoute]
         doc: Gives a route the request headers, the CORS responses and the body limit of an ingress-nginx Ingress.
     migrationCoverage:
       haptic-annotations:

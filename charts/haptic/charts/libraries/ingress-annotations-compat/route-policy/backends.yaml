@@ -56,7 +56,8 @@ templateSnippets:
           if object.kind == "GRPCRoute" {
             protocol = "h2" + protocol[2:]
           }
-          serverOpts["protocol"] = map[string]string{"h1": "http", "h2": "h2c", "h1-ssl": "https", "h2-ssl": "h2"}[protocol]
+          names := map[string]string{"h1": "http", "h2": "h2c", "h1-ssl": "https", "h2-ssl": "h2"}
+          serverOpts["protocol"] = names[protocol]
         }
         if hop != "http" {
           _ = render "annotation-tls-parameters" inherit_context

@@ -78,7 +78,8 @@ templatingSettings:
 
 _policySchema:
   backend.protocol:
-    description: "Replaces the Service's appProtocol. The -ssl forms do not verify pods. A BackendTLSPolicy overrides it."
+    description: Replaces the Service's appProtocol. The -ssl forms do not verify pods. A BackendTLSPolicy overrides
+      it.
     enum: [h1, h2, h1-ssl, h2-ssl]
   backend.proxyProtocol: {enum: [v1, v2, v2-ssl, v2-ssl-cn]}
   backend.tls:
