@@ -117,6 +117,11 @@ trafficSuite(
       assert.equal(await from("127.0.0.2", { "cf-connecting-ip": "192.0.2.66" }, "public"), 403);
     });
 
+    test("pods get the host that a trusted proxy reports", async ({ proxy }) => {
+      const options = { from: "127.0.0.2", headers: { "x-forwarded-host": "edge.test" } };
+      assert.equal((await client(proxy, false)("public", options)).echo.headers.host, "edge.test");
+    });
+
     test("blocked user agents and referers get 403", async ({ proxy }) => {
       const sent = (name, value) => outcome(proxy, "public", { headers: { [name]: value } });
       assert.equal(await sent("user-agent", "Mozilla/5.0 (a, b) GPTBot/1"), 403);

@@ -161,7 +161,7 @@ templateSnippets:
           } else if data["use-forwarded-headers"] != "true" {
             set(key, merge(trust, map[string]any{"nginxIngress.trustAddressOnly": true}), note, true)
           } else {
-            set(key, trust, note, true)
+            set(key, merge(trust, map[string]any{"nginxIngress.useForwardedHeaders": true}), note, true)
           }
         }
         if usesProxyProtocol {
