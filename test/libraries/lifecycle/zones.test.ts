@@ -31,7 +31,7 @@ const hintedFor = (zone: string) => ({ hints: { forZones: [{ name: zone }] } });
 const ports = [{ name: "http", port: 80 }];
 const preferring = (name: string) => service(name, { ports, trafficDistribution: "PreferSameZone" });
 /** Each pod is hinted for its own zone, unless `fields` says otherwise. */
-const slice = (name: string, pods: readonly App[], fields = (_: App): object => ({})) =>
+const slice = (name: string, pods: readonly App[], fields = (_app: App): object => ({})) =>
   endpointSlice(name, {
     ports: [{ name: "http", port: apps[0].port }],
     endpoints: pods.map((app) => ({
