@@ -13,9 +13,8 @@ function lacksGuard(field: string, before: Outcome, after: Outcome): boolean {
 }
 
 function differingFields(probe: Probe, before: Outcome, after: Outcome): string[] {
-  if (before["status"] !== after["status"])
-    return probe.guardOnly && !isServed(after) && !isServed(before) ? [] : ["status"];
-  if (probe.guardOnly) return [];
+  if (probe.guardOnly) return isServed(after) && !isServed(before) ? ["status"] : [];
+  if (before["status"] !== after["status"]) return ["status"];
   const isWeighted = (outcome: Outcome, field: string): boolean =>
     field.endsWith(" Service") && (probe.weighted ?? []).some((name) => outcome[field]?.includes(`/${name}:`));
   return Object.keys({ ...before, ...after }).filter((field) => {

@@ -17,7 +17,7 @@ export interface Probe {
   readonly hasCredentials?: boolean;
   /** The status with which pods and auth services respond. */
   readonly upstreamStatus?: number;
-  /** Only whether the request is refused must be the same. */
+  /** An unusual spelling of a path. It counts only if it gets past a guard. */
   readonly guardOnly?: boolean;
   /** Services between which HAProxy chooses at random. */
   readonly weighted?: readonly string[];

@@ -32,8 +32,14 @@ const FOR_PODS =
   /^(body_size|count_body|rewrite|replace_prefix|groups|service|hash_key|header|\w+_request_header|cookie_\w+|location|forwarded_for|request_id)$/;
 const NO_ACTION = { filters: [], backendRefs: [], policy: {} };
 
-function redirectDraft(hosts: readonly string[], scheme: Draft["scheme"], path: PathMatch, to: JsonMap): Draft {
-  const filters = [{ type: "RequestRedirect", requestRedirect: to }];
+function redirectDraft(
+  hosts: readonly string[],
+  scheme: Draft["scheme"],
+  path: PathMatch,
+  to: JsonMap,
+  others: readonly Filter[] = [],
+): Draft {
+  const filters = [...others, { type: "RequestRedirect", requestRedirect: to }];
   return { hosts, scheme, annotations: {}, rules: [{ ...NO_ACTION, matches: [{ path }], filters }] };
 }
 
@@ -72,13 +78,7 @@ export class RuleConverter {
     const hosts = hostsOf(route);
     const drafts = this.#otherPaths(route, settings);
     const scheme = this.#convertHTTPSRedirect(route, settings, style) ? "https" : "any";
-    if (scheme === "https") {
-      const { sslRedirect, publicPorts } = this.#installation.context;
-      const port = take<number>(settings, "https-redirect-port") ?? publicPorts.https;
-      const statusCode = Number(take(settings, "https-redirect-code") ?? sslRedirect.code);
-      if (!this.#isRedirectedByRoot(route))
-        drafts.push(redirectDraft(hosts, "http", path, { scheme, ...(port !== 443 && { port }), statusCode }));
-    }
+    if (scheme === "https") drafts.push(...this.#httpsRedirect(route, path, settings, steps));
     // Without a rule, a path gets 404 anyway.
     if (!route.backend && style === "standard" && steps.every(({ name }) => FOR_PODS.test(name))) return drafts;
     this.#writeOutDialect(route, settings, steps);
@@ -102,13 +102,28 @@ export class RuleConverter {
     return [{ hosts, scheme, rules, annotations, ...(authHeaders && { authHeaders }) }, ...drafts];
   }
 
+  #httpsRedirect(route: IngressRoute, path: PathMatch, settings: Settings, steps: readonly Step[]): Draft[] {
+    const { sslRedirect, publicPorts } = this.#installation.context;
+    const port = take<number>(settings, "https-redirect-port") ?? publicPorts.https;
+    const statusCode = Number(take(settings, "https-redirect-code") ?? sslRedirect.code);
+    // A snippet's response headers are on the redirect too.
+    const ofSnippets: Settings = new Map();
+    convertSnippets(ofSnippets, steps);
+    const headers = takeHeaderFilters(ofSnippets).filter(({ type }) => type === "ResponseHeaderModifier");
+    if (this.#isRedirectedByRoot(route)) return [];
+    const to = { scheme: "https", ...(port !== 443 && { port }), statusCode };
+    return [redirectDraft(hostsOf(route), "http", path, to, headers)];
+  }
+
   /** If all paths of a host redirect to HTTPS, the redirect of `/` covers the others. */
   #isRedirectedByRoot(route: IngressRoute): boolean {
     const all = this.#byHost.get(route.host)!;
     const root = all.find(isRoot);
     if (root === undefined || root === route || hostsOf(route).some((host) => !hostsOf(root).includes(host)))
       return false;
-    return all.every(({ flags }) => flags.includes("https-redirect"));
+    const hasSnippet = ({ flags }: IngressRoute): boolean => flags.includes("nginx-snippet");
+    const isAlike = root.ingress === route.ingress || !(hasSnippet(root) || hasSnippet(route));
+    return isAlike && all.every(({ flags }) => flags.includes("https-redirect"));
   }
 
   /** The redirects that annotations add for hosts and paths without a rule. */
