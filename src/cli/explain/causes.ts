@@ -1,6 +1,7 @@
 /** Describes why HAProxy answered a request itself, and how to fix that. */
 import type { BackendSection } from "./isolate.ts";
 import type { Observation, Probe } from "./sandbox.ts";
+import { isImplicitRoute } from "../route-maps/route-data.ts";
 import { stepDescription } from "../route-maps/step-descriptions.ts";
 
 export interface Cause {
@@ -123,7 +124,8 @@ export function findCause(
   if (log.reason !== undefined) return cause(log.reason, BY_REASON[log.reason] ?? describeReason(log.reason));
   if (status === 400 && log.path === undefined)
     return cause("invalid_request", ["The request is malformed.", "Correct the URL."]);
-  if (status === 404 && log.path !== undefined && log.route_id === undefined) return withoutRoute(observed, hasRules);
+  const hasRule = log.route_id !== undefined && !isImplicitRoute(log.path_match ?? "");
+  if (status === 404 && log.path !== undefined && !hasRule) return withoutRoute(observed, hasRules);
   if ([log.backend, log.backend_name].some((name) => name === "service_unavailable" || name === "internal_error"))
     return cause("invalid_backend", ["The rule's backend cannot be used, or its object was rejected.", SEE_EVENTS]);
   // Some backends forward to the real one through an internal frontend. They answer 502 instead of 503 if that one

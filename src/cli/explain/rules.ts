@@ -3,7 +3,7 @@
  * not win.
  */
 import { blockingSource, hostOfScope, type MapRoute, readMapRoutes } from "../route-maps/map-routes.ts";
-import { decodeRoute, patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
+import { decodeRoute, isImplicitRoute, patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
 import type { Observation } from "./sandbox.ts";
 
 export interface Rule {
@@ -14,9 +14,10 @@ export interface Rule {
   readonly reason?: string;
 }
 
-function describeEntry({ scope, path, match }: MapRoute): string {
+function describeEntry({ scope, path, match, value }: MapRoute): string {
   const host = hostOfScope(scope) || "any host";
   if (match === "regex") return host;
+  if (isImplicitRoute(value)) return `${host}, the paths that no rule has`;
   return `${host}, ${match === "exact" ? "exact path" : "path prefix"} ${path}`;
 }
 
@@ -59,7 +60,7 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
   for (const entry of entries) {
     const rule = { id: decodeRoute(entry.value).id, match: describeEntry(entry) };
     if (entry === chosen) rules.push(rule);
-    else if (rule.id === id) continue;
+    else if (rule.id === id || isImplicitRoute(entry.value)) continue;
     else if (!coversPath(entry)) rules.push({ ...rule, reason: OTHER_PATH });
     else if (chosen === undefined) rules.push({ ...rule, reason: PRECEDED });
     else if (entry.scope !== chosen.scope) rules.push({ ...rule, reason: "a more specific host wins" });

@@ -37,6 +37,9 @@ export function decodeRoute(value: string): RouteValue {
   return { backend, id, chain };
 }
 
+/** Whether a library added the encoded route for the paths that no rule has, as ingress-nginx does. */
+export const isImplicitRoute = (value: string): boolean => value.split(":", 4)[3]?.includes(",implicit,") === true;
+
 /**
  * The name prefix of a relay: a backend that forwards to another through an internal frontend. A deadline's relay
  * (gateway/haproxy/deadlines.yaml) has the next backend in its name. Any other (frontends.yaml) has a frontend of its

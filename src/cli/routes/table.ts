@@ -3,7 +3,7 @@ import type { DeployedRender } from "../../controller/index.ts";
 import type { RouteQuery } from "../../observe/index.ts";
 import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
-import { decodeRoute, RouteData, type Step } from "../route-maps/route-data.ts";
+import { decodeRoute, isImplicitRoute, RouteData, type Step } from "../route-maps/route-data.ts";
 import { type HostCertificate, indexCertificates } from "./certificates.ts";
 import { listEntries, type RouteEntry } from "./entries.ts";
 import { forEachSliced } from "./plan-text.ts";
@@ -115,6 +115,9 @@ export async function buildTable(
     const steps = data.steps(chain);
     const object = ownerOf(id, warnings) ?? plan.backends.get(backend)?.origin ?? "";
     const found = findCertificate(host, listener?.podPort);
+    const destination = findDestination(plan, data, backend, steps);
+    // Nobody wrote an implicit route, so it is listed only if it redirects.
+    if (isImplicitRoute(value) && Math.floor((destination.answers ?? 0) / 100) !== 3) return;
     backends.add(backend);
     add({
       host,
@@ -125,7 +128,7 @@ export async function buildTable(
       object,
       policies: listPolicies(value.split(":", 4)[3] ?? "", steps),
       certificate: found && { ...found, daysLeft: Math.floor((Date.parse(found.notAfter) - now) / DAY_MS) },
-      ...findDestination(plan, data, backend, steps),
+      ...destination,
       warnings: warningsOf(object),
     });
   });

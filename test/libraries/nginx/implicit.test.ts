@@ -1,5 +1,6 @@
 /** Compares what ingress-nginx's template implies with NGINX: the location /, decoded paths and the order of headers. */
 import * as assert from "uvu/assert";
+import { buildTable } from "../../../src/cli/routes/table.ts";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { nginx, opaque, site } from "../annotations/fixtures.ts";
 import { ingress, issue, reasons, secret, service, startBackend, workload } from "../harness/index.ts";
@@ -119,6 +120,12 @@ oracleSuite(
 
     test("on a host with expressions, the implicit root wins over a snippet's prefix location", async ({ same }) => {
       assert.equal([(await same("regex.test/prefix")).status, (await same("regex.test/exact")).status], [404, 200]);
+    });
+
+    test("the route table lists an implicit root only if it redirects", async ({ rendered }) => {
+      const { rows } = await buildTable({ plan: rendered.result.plan, faults: [] }, undefined, Date.now());
+      const hosts = rows.filter(({ row }) => row.match === "default").map(({ row }) => row.host);
+      assert.equal(hosts, ["moved.test"]);
     });
 
     test("app-root redirects the implicit root", async ({ proxy }) => {
