@@ -50,7 +50,7 @@ templateSnippets:
         type ClientCertificate struct {
           // The id under which the handshake's CA was published.
           CA string
-          // "required" or "optional".
+          // "required", "optional", or "optional_no_ca", which also passes on a certificate of an unknown issuer.
           Mode string
           SubjectPattern string
           // A template.
