@@ -52,7 +52,8 @@ for (const { library, detect, annotations } of loadCoverage()) {
   const { ingresses, ...others } = object.spec.validationTests[`${library}-coverage`].fixtures;
   const keyOf = ({ name }) => detect.annotationPrefixes[0] + name;
   const exampleOf = (annotation) => ingresses.findLast(({ metadata }) => keyOf(annotation) in metadata.annotations);
-  const implemented = annotations.filter(({ status }) => status !== "unsupported");
+  // The embedded tests of one library cannot rely on another, which nginx-compatible needs.
+  const implemented = annotations.filter(({ name, status }) => status !== "unsupported" && name !== "nginx-compatible");
 
   test(`${library}: every annotation is explained, and every implemented one has an embedded test`, () => {
     assert.ok(implemented.length >= MINIMUM[library]);

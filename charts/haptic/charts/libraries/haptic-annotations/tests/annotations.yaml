@@ -5,7 +5,7 @@ _canary: &canary {paths: [{path: /, pathType: Prefix, backend: {service: {name: 
 validationTests:
   haptic-annotations-coverage:
     description: Every implemented annotation takes effect, and an invalid access rule closes its route
-    extraContext: {classlessIngresses: serve, externalName: {enabled: true}, annotations: {allowSnippets: true, ignore: []}, sharedCache: {enabled: true}}
+    extraContext: {ssoAuth: {enabled: true, allowedIssuers: ['https://id.test']}, jwt: {allowedJWKSURLs: ['https://id.test/keys']}, classlessIngresses: serve, externalName: {enabled: true}, annotations: {allowSnippets: true, ignore: []}, sharedCache: {enabled: true}}
     fixtures:
       services:
         - {metadata: {namespace: haptic-test, name: web}, spec: {ports: [{port: 80}, {name: plain, port: 81}]}}
@@ -26,6 +26,10 @@ validationTests:
             tls.key: LS0tLS1CRUdJTiBQUklWQVRFIEtFWS0tLS0tCk1JR0hBZ0VBTUJNR0J5cUdTTTQ5QWdFR0NDcUdTTTQ5QXdFSEJHMHdhd0lCQVFRZ3FkT0FUNmdUK1RtczRGOTAKTjdEYW9KaXprbFJXaE1YYzZ6ZW9pRmJ0T25PaFJBTkNBQVI2VEo2dERtcUVMeEd0ZUdrQmo0UXJ5ZWIvT0FrVQp0TkZQOGYyeWNHbDlOKzdJUHJZYjYvczlUa3lzZzFaanJlQ3oxcUZ0RENsY0xjTUNPdDdJU3NtYQotLS0tLUVORCBQUklWQVRFIEtFWS0tLS0tCg==
             auth: dXNlcjp7UExBSU59dGVzdA==
             keys: dGVzdDpjb25zdW1lcg==
+            issuer: aHR0cHM6Ly9pZC50ZXN0
+            client-id: dGVzdA==
+            client-secret: dGVzdA==
+            cookie-secret: dGVzdHRlc3R0ZXN0dGVzdHRlc3R0ZXN0dGVzdHRlc3Q=
             pubkey.pem: LS0tLS1CRUdJTiBQVUJMSUMgS0VZLS0tLS0KTUZrd0V3WUhLb1pJemowQ0FRWUlLb1pJemowREFRY0RRZ0FFZWt5ZXJRNXFoQzhSclhocEFZK0VLOG5tL3pnSgpGTFRSVC9IOXNuQnBmVGZ1eUQ2MkcrdjdQVTVNcklOV1k2M2dzOWFoYlF3cFhDM0RBanJleUVySm1nPT0KLS0tLS1FTkQgUFVCTElDIEtFWS0tLS0tCg==
       ingresses:
         - metadata:
@@ -256,6 +260,18 @@ validationTests:
           spec: {tls: [{secretName: credentials}], rules: [{host: access.test, http: *root}]}
         - metadata:
             namespace: haptic-test
+            name: identity
+            annotations:
+              haproxy-haptic.org/sso-auth: credentials
+              haproxy-haptic.org/sso-auth-allowed-groups: crew
+              haproxy-haptic.org/jwt-jwks-url: https://id.test/keys
+              haproxy-haptic.org/jwt-leeway: 7s
+              haproxy-haptic.org/jwt-required-scopes: read
+              haproxy-haptic.org/auth-url: 'http://auth.test/a'
+              haproxy-haptic.org/auth-forward-body: 2k
+          spec: {rules: [{host: identity.test, http: *root}]}
+        - metadata:
+            namespace: haptic-test
             name: cache
             annotations:
               haproxy-haptic.org/cache-enable: 'true'
@@ -317,6 +333,9 @@ validationTests:
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,\w*,%2fe,true!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*optional,cn,.*%3fto%3d.*,back,x-map,m!.*authorize,any!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*api_key,[-\w]+,X-K,k,X-C!.*jwt,ES256,[-\w]+,[^,]+,i,a,60,0,exp,,sub%3aX-U,X-U,,roles,staff!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/identity/.*jwt,RS256,[^!]*,7,7,[^!]*read'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/identity/.*sign_in,[^!]*crew'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/identity/.*,2048'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'cache.test/ .*cache,60,1,2,3,4,1024,true,src,%2fx,text%2fcsv,\w{12},false!'}
       - {type: contains, target: "map:ssl-passthrough.map", pattern: 'passthrough.test haptic-test_web_80_'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'passthrough.test/ BACKEND:haptic-test_web_81'}
