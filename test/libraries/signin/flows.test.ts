@@ -13,12 +13,13 @@ import { needing } from "../../support/skip.ts";
 import { podPort } from "../gateway/objects.ts";
 import { send, startBackend, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
+import { guarded } from "../policies/fixtures.ts";
 import { site, withEdge } from "../routes/site.ts";
 import { CLIENT_SECRET, signInSecret, startProvider } from "./provider.ts";
 import { createVisitor } from "./visitor.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
-const origins = ["app", "other", "wrong", "thin"].map((name) => `http://${name}.test`);
+const origins = ["app", "other", "wrong", "thin", "policy"].map((name) => `http://${name}.test`);
 const APP = "http://app.test/";
 const METRICS_PORT = 9_105;
 let folder, provider, thin, rendered;
@@ -44,6 +45,8 @@ test.before(async () => {
       ...site("other", { "sso-auth": "sso" }),
       ...site("wrong", { "sso-auth": "wrong" }),
       ...site("thin", { "sso-auth": "thin" }),
+      { ...signInSecret("fixed", provider.issuer), immutable: true },
+      guarded("policy", { authentication: { oidc: { secretRef: { name: "fixed" }, allowedGroups: ["staff"] } } }),
     )
     .render();
   assert.equal(rendered.events, []);
@@ -100,6 +103,20 @@ for (const api of ["Ingress", "HTTPRoute"])
     assert.equal([headers["x-unit"], headers.cookie], ["ops", undefined]);
     assert.equal(suffixes(visitor), ["", "-i", "-r"]);
   });
+
+test("an HAProxyRoutePolicy signs a user in, refreshes the session, checks the groups and signs out", async () => {
+  const [url, options] = ["http://policy.test/reports?year=2026", { port: podPort(rendered) }];
+  assert.is((await newVisitor(options).script(url)).status, 401);
+  assert.is((await newVisitor(options).visit(url, "bob")).status, 403);
+
+  const visitor = await signedIn("alice", options, url);
+  visitor.dropSession("policy.test");
+  const { headers } = (await visitor.script(url)).echo;
+  assert.equal([headers["x-auth-request-user"], headers.cookie], ["alice", undefined]);
+
+  await visitor.request("http://policy.test/.haptic/sign-out");
+  assert.is((await visitor.script(url)).status, 401);
+});
 
 test("claims cannot add a header or a group, and an unverified email address is left out", async () => {
   const visitor = await signedIn("bob");
