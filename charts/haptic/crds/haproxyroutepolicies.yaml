@@ -181,7 +181,7 @@ spec:
                           description: Tolerance for the issuer's clock in exp and nbf. Without it, nbf has 60s and exp none.
                         requiredClaims:
                           type: array
-                          description: Claims that must be present.
+                          description: Claims that must be present. An item with spaces or commas needs the claim of that name, or else a claim for each of its words.
                           minItems: 1
                           maxItems: 32
                           items:

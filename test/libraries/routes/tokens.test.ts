@@ -75,6 +75,15 @@ const objects = [
     allowedGroups: ["staff"],
     groupsClaim: "my groups",
   }),
+  byPolicy("required", { secretRef: { name: "jwks" }, requiredClaims: ["cost center", "a+b, 100%", ","] }),
+  byPolicy("listed", { secretRef: { name: "jwks" }, requiredClaims: ["sub, org.unit\nexp "] }),
+  byPolicy("pairs", {
+    secretRef: { name: "jwks" },
+    forwardClaims: [
+      { claim: "sub:X-User, role", header: "X-Role" },
+      { claim: "custom:cost center", header: "X-Cost" },
+    ],
+  }),
   byPolicy("policy-down", { jwksURL: url("down?secret") }),
   ingress("defaults", { "layers.test/": "web" }, {}, native({ "host-defaults": true, ...fromUrl("keys") })),
   ingress("own-keys", { "layers.test/own": "web" }, {}, native({ "jwt-secret": "certificate" })),
@@ -172,6 +181,26 @@ trafficSuite(
       assert.is((await get("spaces", bearer({ my: "staff" }))).status, 403);
     });
 
+    test("a policy requires claims with spaces and commas in their names", async (context) => {
+      const all = { "cost center": 1, "a+b, 100%": 1, ",": 1 };
+      const lacking = Object.keys(all).map((name) => ({ ...all, cost: 1, [name]: undefined }));
+      const tokens = [all, ...lacking].map((claims) => bearer(claims));
+      assert.equal(await statuses(clientOf(context, "HTTPRoute"), "required", tokens), [200, 401, 401, 401]);
+    });
+
+    test("a policy that lists several required claims in one item needs each of them", async (context) => {
+      const all = { sub: "ann", org: { unit: "ops" }, exp: inSeconds(600) };
+      const lacking = Object.keys(all).map((name) => ({ ...all, [name]: undefined }));
+      const tokens = [all, ...lacking].map((claims) => bearer(claims));
+      assert.equal(await statuses(clientOf(context, "HTTPRoute"), "listed", tokens), [200, 401, 401, 401]);
+    });
+
+    test("a policy that lists several forwarded claims in one item sends each of them", async (context) => {
+      const token = bearer({ sub: "ann", role: "ops", "custom:cost center": "7" });
+      const { headers } = (await clientOf(context, "HTTPRoute")("pairs", token)).echo;
+      assert.equal([headers["x-user"], headers["x-role"], headers["x-cost"]], ["ann", "ops", "7"]);
+    });
+
     test("a policy whose issuer is down stays valid, and its routes answer 503", async (context) => {
       assert.is((await clientOf(context, "HTTPRoute")("policy-down", bearer())).status, 503);
       assert.equal(reasons(context.rendered, `${KIND} default/policy-down`), ["JWTKeysUnavailable"]);
@@ -225,6 +254,17 @@ plain("admission accepts a listed URL without its keys, and denies an unlisted o
   assert.match(await admitPolicy({ jwksURL: url("keys?a") }), /allowedJWKSURLs/);
   for (const fields of [{}, { jwksURL: url("keys"), secretRef: { name: "pem" } }])
     assert.match(await admitPolicy(fields), /secretRef or jwksURL/);
+});
+
+plain("a policy's error names the algorithm that its keys lack, and the range of the leeway", async () => {
+  const problem = (fields) =>
+    withEdge({})
+      .put(immutable("pem", { "pubkey.pem": pems(1) }))
+      .put(policy("app", { authentication: { jwt: { secretRef: { name: "pem" }, ...fields } } }))
+      .render({ alias: "routePolicies", id: "default/app" })
+      .then(() => "", String);
+  assert.match(await problem({}), /"pem" needs .* algorithm RS256/);
+  assert.match(await problem({ algorithm: "ES256", leeway: "1h" }), /leeway is invalid.* up to 99m/);
 });
 
 plain("a malformed allow list or interval is an error that names the setting", async () => {

@@ -88,9 +88,18 @@ local function includes(node, text)
   return false
 end
 
-local function satisfies(claims, step)
-  for name in step.required:gmatch("%S+") do
+-- An item of a policy is one name, even with spaces or commas. Stored policies may also list several in one item.
+local function has_required(claims, item)
+  if claim(claims, item) then return true end
+  for name in item:gmatch("[^,%s]+") do
     if not claim(claims, name) then return false end
+  end
+  return item:find("[^,%s]") ~= nil
+end
+
+local function satisfies(claims, step)
+  for item in step.required:gmatch("%S+") do
+    if not has_required(claims, R.decode_query(item)) then return false end
   end
   return is_current(claims, step)
     and (step.issuer == "" or is_text(claims.members.iss, step.issuer))

@@ -30,7 +30,9 @@ templateSnippets:
           Issuer, Audience string
           // In seconds: how long before nbf and after exp a token is accepted.
           Early, Late int
-          RequiredClaims, Scopes []string
+          // Each is a claim's name, or else several names separated by spaces or commas.
+          RequiredClaims []string
+          Scopes []string
           // As CLAIM:HEADER.
           ForwardedClaims []string
           // If there are any, the claim must have one of them.
@@ -54,9 +56,10 @@ templateSnippets:
             parts := regexp(`^(.+):(.+)$`).FindSubmatch(pair)
             forwarded, headers = append(forwarded, queryEscape(parts[1]) + ":" + parts[2]), append(headers, parts[2])
           }
+          required := jwt.RequiredClaims | map(name => queryEscape(name))
           fields := []any{
             jwt.Algorithm, join(ids, " "), jwt.Source, jwt.Issuer, jwt.Audience, jwt.Early, jwt.Late,
-            join(jwt.RequiredClaims, " "), join(jwt.Scopes, " "), join(forwarded, " "), join(headers, " "),
+            join(required, " "), join(jwt.Scopes, " "), join(forwarded, " "), join(headers, " "),
             jwt.MetadataPath, jwt.GroupsClaim,
           }
           for group in jwt.Groups {

@@ -117,10 +117,11 @@ templateSnippets:
           return ""
         }
 
+        algorithm := tostring(object.spec.authentication.jwt.algorithm | fallback("RS256"))
         contents := map[string]string{
           "apiKey": "the entry keys with one API key per line",
           "basic": "the entry auth with an htpasswd file (MD5, SHA-1, SHA-crypt or bcrypt)",
-          "jwt": "the entry pubkey.pem or jwks.json with a public key for the JWT algorithm",
+          "jwt": "the entry pubkey.pem or jwks.json with a public key for the JWT algorithm " + algorithm,
         }
         needs := []string{}
         for method in []string{"apiKey", "basic", "jwt"} | filter(each => object.spec.authentication[each].secretRef) {

@@ -36,12 +36,26 @@ templateSnippets:
           typeName, values := tostring(entry["type"]), []any{}
           for position, each := range items {
             itemField := sprintf("%s[%d]", field, position)
+            // Stored policies may have further pairs before the claim's name, as in "sub:X-User, role".
+            if typeName == "claims" and regex_search(tostring(each.claim), `^(\w[-.\w]*:\w[-.\w]*,\s*)+\w[-.\w]*$`) {
+              pairs, expected := ParseValue(entry, tostring(each.claim) + ":" + tostring(each.header))
+              if expected != "" {
+                return nil, invalid(itemField, expected)
+              }
+              values = append(values, toSlice(pairs)...)
+              continue
+            }
             if extraContext.annotationTypes[typeName].members {
               value, problem := readObject(typeName, itemField, each)
               if problem != "" {
                 return nil, problem
               }
               values = append(values, value)
+              continue
+            }
+            // A claim's name may contain the separators, so only the token tells whether an item is one name.
+            if typeName == "claim-names" {
+              values = append(values, tostring(each))
               continue
             }
             // Stored policies may have several values in one item, such as "GET, POST".

@@ -7,7 +7,7 @@ templatingSettings:
       refreshInterval: 5m
     annotationTypes:
       scopes: {pattern: '[!#-\[\]-~]+', separator: '[,\s]+', expected: a list of scopes}
-      leeway: {pattern: '\d{1,3}s?|\d{1,2}m', expected: a time such as 30s or 0s}
+      leeway: {pattern: '\d{1,3}s?|\d{1,2}m', expected: "a time from 0s to 999s, or up to 99m"}
     routeFeatures:
       jwt:
         title: JSON Web Tokens
@@ -105,6 +105,9 @@ _policySchema:
     description: An immutable Secret in the policy's namespace. It has the entry pubkey.pem or jwks.json.
     required: [name]
   authentication.jwt.algorithm: {description: The default is RS256.}
+  authentication.jwt.requiredClaims:
+    description: Claims that must be present. An item with spaces or commas needs the claim of that name, or else a
+      claim for each of its words.
   authentication.jwt.forwardClaims:
     description: Sends claims to pods as headers.
     items: {type: object, required: [claim, header], properties: {claim: {type: string}, header: {type: string}}}
