@@ -59,6 +59,7 @@ const own = (name, annotations) =>
 const OPTIONS = {
   "rate-limit-period": "1m",
   "rate-limit-burst": 5,
+  "rate-limit-algorithm": "gcra",
   "fixed-response-code": 403,
   "redirect-code": 301,
   "redirect-query": "drop",
@@ -222,6 +223,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
     assert.is((await get("options")).outcome, "web");
     for (const name of Object.keys(OPTIONS))
       assert.match(eventsOf(rendered, `${api} default/options`), `/${name}: it has no effect without`);
+    assert.match(eventsOf(rendered, `${api} default/options`), /rate-limit-algorithm: .* or rate-limit-rpm\. Add one/);
     assert.match(eventsOf(rendered, "Ingress default/cookie"), /^AnnotationUnused .* for affinity\./);
     for (const object of [`${api} default/switched-off`, "Ingress default/base", "Ingress default/layered"])
       assert.is(eventsOf(rendered, object), "");

@@ -34,6 +34,8 @@ test("admission denies a policy that does not exist or is not a name", async () 
 for (const settings of [
   { failOpen: "false" },
   { largeBodies: "deny" },
+  { address: "127.0.0.1:99999" },
+  { address: "[::1]:0" },
   { maxFrameSize: "64k" },
   { extraArgs: "a=src\nb" },
   { routes: { "Ingress/shop": "default" } },

@@ -48,6 +48,11 @@ templateSnippets:
           }
         }
         check("address", hub.address, regex_search(tostring(hub.address), address), "IP:PORT or unix@/PATH")
+        if not hasPrefix(tostring(hub.address), "unix@") {
+          parts := split(tostring(hub.address), ":")
+          port := toint(parts[len(parts) - 1])
+          check("address", hub.address, port >= 1 and port <= 65535, "a port from 1 to 65535")
+        }
         check("timeout", hub.timeout, IsDuration(tostring(hub.timeout)), "a duration such as 500ms")
         check("message", hub.message, regex_search(tostring(hub.message), name), "the name of an SPOE message")
         check("defaultPolicy", hub.defaultPolicy, policies contains tostring(hub.defaultPolicy), "a key of policies")

@@ -39,6 +39,7 @@ templatingSettings:
         feature: rate-limits
         values: [token-bucket, gcra]
         field: rateLimit.algorithm
+        enabledBy: [rate-limit-requests, rate-limit-rps, rate-limit-rpm]
         doc: Shares the rate limits among all pods if `rateLimit.shared` is enabled. Otherwise each pod counts alone.
       rate-limit-burst:
         feature: rate-limits
