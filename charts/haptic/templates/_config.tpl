@@ -64,11 +64,28 @@ Every template starts with this. It computes .haptic once:
 {{- end -}}
 {{- end -}}
 
-{{- define "haptic.maxconn" -}}
-{{- $limit := dig "resources" "limits" "memory" "" .Values.haproxy | default "1Gi" | toString -}}
+{{/* A Kubernetes quantity in bytes. */}}
+{{- define "haptic.bytes" -}}
 {{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
-{{- $unit := regexFind "[A-Za-z]*$" $limit -}}
-{{- $bytes := mulf (trimSuffix $unit $limit) (get $units $unit) -}}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) -}}
+{{- mulf (trimSuffix $unit (toString .)) (get $units $unit) | int64 -}}
+{{- end -}}
+
+{{/* (list KEY SIZE RESOURCES): a warning if a size of Varnish or Valkey, such as 1g or 96mb, does not fit its container. */}}
+{{- define "haptic.memoryWarning" -}}
+{{- $size := index . 1 -}}
+{{- $limit := ((last .).limits).memory -}}
+{{- $room := include "haptic.bytes" ($limit | default 0) | int64 -}}
+{{- $bytes := include "haptic.bytes" (print (upper $size | trimSuffix "B") "i") | int64 -}}
+{{- if and $room (ge $bytes $room) }}
+
+WARNING: {{ first . }} is {{ $size }}, but the container's memory limit is {{ $limit }}, so it is killed before it is full.
+Set resources.limits.memory beside that value to twice the size, or lower the size.
+{{- end -}}
+{{- end -}}
+
+{{- define "haptic.maxconn" -}}
+{{- $bytes := include "haptic.bytes" (dig "resources" "limits" "memory" "" .Values.haproxy | default "1Gi") -}}
 {{- /* A busy TLS connection needs two buffers and 32 KiB. The other half is for old workers and internal hops. */ -}}
 {{- $buffer := dig "templatingSettings" "extraContext" "buffers" "size" 32768 (.Values.controller.config | default dict) -}}
 {{- if .Values.config.spec }}{{ $buffer = 16384 }}{{ end -}}

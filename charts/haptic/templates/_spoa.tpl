@@ -38,7 +38,7 @@ But its files arrive only once HAProxy runs, and a native sidecar that exits wit
 {{/* Checks the spoaHub values and adds the validator to the spec. */}}
 {{- define "haptic.configureSpoa" -}}
 {{- $values := default dict .Values.spoaHub -}}
-{{- if and (or $values.agent $values.validator) (not (has "spoa-hub" .haptic.libraries)) -}}
+{{- if and (or $values.agent $values.validator (.haptic.context.spoaHub).routes) (not (has "spoa-hub" .haptic.libraries)) -}}
   {{- fail "spoaHub needs its library, or no request is inspected. Set controller.templateLibraries.spoaHub.enabled=true." -}}
 {{- end -}}
 {{- if and (.haptic.context.spoaHub).allowCatalogs (contains "corazawaf/coraza-spoa" (toString ($values.agent).image)) -}}

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { renderChart } from "./render.ts";
+import { notesOf, renderChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const render = (varnish, more) => renderChart({ cache: { varnish: { enabled: true, ...varnish } }, ...more });
@@ -31,6 +31,12 @@ test("an existing Secret, another port and a Deployment reach every object", asy
 
 test("the origin port cannot be one that clients reach", async () => {
   await assert.rejects(render({ loopbackPort: 8080 }), /already a port of the HAProxy pods/);
+});
+
+test("a cache that does not fit its memory limit gets a warning", async () => {
+  const notes = (varnish) => notesOf({ cache: { varnish: { enabled: true, ...varnish } } });
+  assert.match(await notes({ malloc: "2g" }), /WARNING: cache.varnish.malloc is 2g, .* limit is 640Mi/);
+  assert.doesNotMatch(await notes({ malloc: "2G", resources: { limits: { memory: "4.5Gi" } } }), /WARNING/);
 });
 
 test.run();

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { renderChart, storeOf } from "./render.ts";
+import { notesOf, renderChart, storeOf } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const render = (shared) => renderChart({ rateLimit: { shared: { enabled: true, ...shared } } });
@@ -68,6 +68,17 @@ test("Sentinel has resources of its own", async () => {
 
 test("a password in the URL is rejected", async () => {
   await assert.rejects(render({ externalStore: { urls: ["redis://:secret@store"] } }), /Put a password in/);
+});
+
+test("ports that cannot work are rejected", async () => {
+  await assert.rejects(render({ externalStore: { urls: ["redis://store:99999/0"] } }), /has the port 99999/);
+  await assert.rejects(render({ managedStore: { port: 26_379 } }), /is also sentinel.port/);
+});
+
+test("a store that does not fit its memory limit gets a warning", async () => {
+  const notes = (managedStore) => notesOf({ rateLimit: { shared: { enabled: true, managedStore } } });
+  assert.match(await notes({ maxMemory: "1gb" }), /WARNING: .*maxMemory is 1gb, .* limit is 256Mi/);
+  assert.doesNotMatch(await notes({}), /WARNING/);
 });
 
 test.run();

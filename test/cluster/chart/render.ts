@@ -28,6 +28,11 @@ export async function renderChart(values, ...args) {
   return { all, get, pod: (name) => get("Deployment", `haptic-${name}`).spec.template.spec };
 }
 
+/** What Helm prints after an installation. */
+export async function notesOf(values) {
+  return (await helm(["install", "haptic", chart, "--dry-run=client"], values)).split(/^NOTES:$/m).at(-1);
+}
+
 /** The Valkey StatefulSet in a configuration. Its template is one string literal. */
 export function storeOf({ spec }) {
   const template = spec.k8sResources?.["rate-limit-store"]?.template;

@@ -68,4 +68,10 @@ test("sidecars that would do nothing are rejected", async () => {
   await assert.rejects(renderChart(values({ agent: { args: [] } })), /image/);
 });
 
+test("routes that nothing would inspect are rejected", async () => {
+  const extraContext = { spoaHub: { address: "10.0.0.9:9000", routes: { "*": "default" } } };
+  const controller = { config: { templatingSettings: { extraContext } } };
+  await assert.rejects(renderChart({ controller }), /needs its library/);
+});
+
 base.run();

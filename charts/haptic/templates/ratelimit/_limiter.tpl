@@ -7,10 +7,16 @@
   {{- if not (regexMatch "^(redis|valkey)s?://([^:@/]+@)?[^@/?]+(/[0-9]*)?$" (first $values.externalStore.urls)) -}}
     {{- fail "rateLimit.shared.externalStore.urls needs the form redis://[USER@]HOST[:PORT][/DB]. Put a password in rateLimit.shared.existingSecret." -}}
   {{- end -}}
+  {{- $port := regexFind ":[0-9]+(/|$)" (first $values.externalStore.urls) | trimAll ":/" | default "6379" | atoi -}}
+  {{- if or (lt $port 1) (gt $port 65535) -}}
+    {{- fail (printf "rateLimit.shared.externalStore.urls has the port %d. Use one from 1 to 65535." $port) -}}
+  {{- end -}}
 {{- else if not $store.enabled -}}
   {{- fail "rateLimit.shared has no store. Set externalStore.urls or managedStore.enabled." -}}
 {{- else if ge (int $store.sentinel.quorum) (int $store.replicas) -}}
   {{- fail "rateLimit.shared.managedStore.sentinel.quorum must be below replicas, or the loss of a pod causes no failover." -}}
+{{- else if eq (int $store.port) (int $store.sentinel.port) -}}
+  {{- fail "rateLimit.shared.managedStore.port is also sentinel.port, and both listen in one pod. Change one." -}}
 {{- end -}}
 {{- $ca := $values.externalStore.ca -}}
 {{- if and $ca.secretName $ca.configMapName -}}
