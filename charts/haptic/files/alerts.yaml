@@ -116,7 +116,7 @@
   labels: {severity: warning}
   annotations:
     summary: Requests bypass the shared cache, so applications get more load.
-    description: Check the Varnish pods.
+    description: Check the Varnish pods. If they are ready, raise cache.varnish.malloc.
 - alert: HAProxyWAFFailingOpen
   expr: sum(rate(haptic_degraded_requests_total{RELEASE,feature="waf",mode="open"}[5m])) > 0
   labels: {severity: warning}

@@ -38,8 +38,9 @@ const DEGRADATIONS: Readonly<Record<string, Degradation>> = {
   "cache/open": {
     report: warning,
     code: "CacheBypassed",
-    cause: "It sent requests past the cache because a shard failed",
-    fix: () => "Check that the Varnish pods are ready, and that they and the HAProxy pods can reach each other.",
+    cause: "It sent requests past the cache because a shard failed or had no memory to free",
+    fix: () =>
+      "Check that the Varnish pods are ready, and that they and the HAProxy pods can reach each other. If so, raise cache.varnish.malloc.",
   },
   "waf/open": {
     report: warning,
