@@ -111,6 +111,16 @@ trafficSuite(
       assert.equal(await outcome(proxy, "service"), "annotated");
     });
 
+    test("a misspelled access rule gets a Warning Event, and other unknown names get none", ({ rendered }) => {
+      const eventsFor = (name) => {
+        const { metadata } = lacking.find((each) => `nginx.ingress.kubernetes.io/${name}` in each.metadata.annotations);
+        return rendered.events.filter((event) => event.includes(` Ingress default/${metadata.name}: `));
+      };
+      const [event, ...others] = eventsFor("whitelist-source-ranges");
+      assert.match(event, /^AnnotationUnused .*\/whitelist-source-ranges: it protects nothing/);
+      assert.deepEqual([others, eventsFor("websocket-services")], [[], []]);
+    });
+
     test("its own annotations, HAPTIC's and those of another class still guard", async ({ proxy }) => {
       for (const name of ["office", "native", "other"]) assert.equal(await outcome(proxy, name), 403, name);
     });
