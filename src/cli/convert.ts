@@ -81,6 +81,7 @@ export const command = defineCommand({
     const haproxy = await locateHaproxy({ wanted: flags.haproxy, environment: process.env, say, install: true });
     const installation = await Installation.open({
       input,
+      isFromFiles: file.length > 0,
       members,
       settings,
       classes,

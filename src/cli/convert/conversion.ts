@@ -55,7 +55,7 @@ async function checkRound(
           ({ reason, message }) =>
             !IRRELEVANT.test(reason) && reason !== "AnnotationUnused" && !candidate.notes.includes(message),
         );
-      const probes = probesOf(candidate.routes, converter.wildcards, (host) => output.gateway.servesHTTPS(host));
+      const probes = probesOf(candidate.routes, converter, (host) => output.gateway.servesHTTPS(host));
       candidate.differences = problems.length > 0 ? [] : await comparison.compare(proxy, probes);
       checked.set(candidate, { state: stateOf(candidate), requests: probes.length });
       onProgress?.(index + 1, pending.length);

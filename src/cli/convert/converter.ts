@@ -2,12 +2,14 @@
 import { joinBlocks } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { listWarnings, nameOf } from "../explain/objects.ts";
+import { classOf } from "../migrate/input.ts";
 import { covers, GatewayBuilder, intersects } from "./gateway.ts";
 import type { Installation, Rendered } from "./installation.ts";
 import { checkPath, matchesOf, type PathMatch } from "./matches.ts";
-import { mergeDrafts, Names, toObjects } from "./routes.ts";
-import { type Draft, hostsOf, redirectingHosts, redirectsToHTTPS, RuleConverter } from "./rules.ts";
-import { classOf, idOf, specOf } from "./stand-ins.ts";
+import { isWeighted } from "./probes.ts";
+import { mergeDrafts, Names, SharedPolicies, toObjects } from "./routes.ts";
+import { type Draft, hostsOf, isRoot, redirectingHosts, redirectsToHTTPS, RuleConverter } from "./rules.ts";
+import { idOf, specOf } from "./stand-ins.ts";
 import type { Difference, HostCertificate, IngressRoute, Inventory, Reference, Style } from "./types.ts";
 import { Unconvertible } from "./types.ts";
 
@@ -50,6 +52,8 @@ export class Converter {
   readonly candidates: readonly Candidate[];
   /** The routes whose host is a wildcard or absent. */
   readonly wildcards: readonly IngressRoute[];
+  /** The routes that choose between a canary and their own Service at random. */
+  readonly weighted: readonly IngressRoute[];
   readonly #installation: Installation;
   readonly #gateway: Reference;
   readonly #certificates: readonly HostCertificate[];
@@ -67,6 +71,7 @@ export class Converter {
     this.#rules = new RuleConverter(installation, this.#byHost);
     this.#matches = new Map(this.#byHost.values().flatMap((same) => matchesOf(same)));
     this.wildcards = winners.filter(({ host }) => /^(\*|$)/.test(host));
+    this.weighted = winners.filter(isWeighted);
     const byIngress = Map.groupBy(winners, ({ ingress }) => ingress);
     const warnings = Map.groupBy(
       listWarnings(rendered, new Set(installation.ingresses.map(nameOf))),
@@ -76,9 +81,8 @@ export class Converter {
 
     this.candidates = installation.ingresses.map((ingress) => {
       const own = byIngress.get(idOf(ingress)) ?? [];
-      const events = (warnings.get(nameOf(ingress)) ?? [])
-        .filter(({ reason }) => !IRRELEVANT.test(reason))
-        .map(({ message }) => message);
+      const relevant = (warnings.get(nameOf(ingress)) ?? []).filter(({ reason }) => !IRRELEVANT.test(reason));
+      const events = relevant.map(({ message }) => message);
       const isBroken = isolated.has(nameOf(ingress)) || own.some(({ isClosed }) => isClosed);
       const keys = (unread[idOf(ingress)] ?? []).filter((key) => !BOOKKEEPING.test(key));
       // ingress-nginx ignored the annotations of other controllers.
@@ -86,7 +90,12 @@ export class Converter {
       const reasons = keys
         .filter((key) => !isStrict && foreign.test(key))
         .map((key) => `${key}: no enabled library reads it. Replace it with a haproxy-haptic.org/ annotation first.`);
-      if (isBroken) reasons.push(["It is not served as it is, so repair it first.", ...events].join(" "));
+      const lacksInput =
+        installation.isFromFiles && relevant.some(({ reason }) => reason === "AnnotationReferenceUnresolved");
+      const advice = lacksInput
+        ? "It cannot be served from these files. If the cluster has what it names, add that to the input."
+        : "It is not served as it is, so repair it first.";
+      if (isBroken) reasons.push([advice, ...events].join(" "));
       const ruleHosts = specOf(ingress).rules?.map(({ host = "" }) => host) ?? [""];
       const hosts = [...new Set([...ruleHosts, ...own.flatMap(hostsOf)])];
       return {
@@ -123,15 +132,17 @@ export class Converter {
       className: gatewayClass.name,
       ports: publicPorts,
       certificates,
+      completeHosts: new Set(included.flatMap(({ routes }) => routes.filter(isRoot).flatMap(hostsOf))),
       defaultCertificate: usesDefaultCertificate
         ? { namespace: defaultCertificate.namespace, name: defaultCertificate.name }
         : undefined,
     });
     const names = new Names(this.#installation.ingresses.map(idOf));
+    const shared = new SharedPolicies(this.#gateway.name, names);
     const byCandidate = new Map(
-      included.map((each) => [each, toObjects(each.ingress, drafts.get(each)!, names, gateway)]),
+      included.map((each) => [each, toObjects(each.ingress, drafts.get(each)!, names, shared, gateway)]),
     );
-    const routes = [...byCandidate.values()].flat();
+    const routes = [...new Set([...byCandidate.values()].flat())];
     return {
       objects: routes.length === 0 ? [] : [...gateway.build(), ...routes],
       byCandidate,

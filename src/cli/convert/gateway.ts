@@ -6,6 +6,7 @@ import type { HostCertificate, Reference } from "./types.ts";
 const GROUP = "gateway.networking.k8s.io";
 export const GATEWAY_API = `${GROUP}/v1`;
 const MAX_LISTENERS = 64;
+const MAX_PARENT_REFS = 32;
 const NAME_LABEL = "kubernetes.io/metadata.name";
 
 export interface GatewayOptions {
@@ -14,6 +15,8 @@ export interface GatewayOptions {
   readonly ports: { readonly http: number; readonly https: number };
   /** Those of the converted hosts. */
   readonly certificates: readonly HostCertificate[];
+  /** The hosts with a rule for `/`, whose requests never fall to a wildcard or to rules without a host. */
+  readonly completeHosts: ReadonlySet<string>;
   /** For all other hosts. Without it, they are served only over HTTP. */
   readonly defaultCertificate: Reference | undefined;
 }
@@ -29,6 +32,10 @@ export const covers = (name: string, host: string): boolean =>
   name === "" || name === host || (name.startsWith("*.") && host.endsWith(name.slice(1)));
 
 export const intersects = (a: string, b: string): boolean => covers(a, b) || covers(b, a);
+
+/** A host's name is a valid listener name, and cannot collide with another. */
+const httpsListenerName = (host: string): string =>
+  host === "" ? "https" : `https.${host.replace(/^\*\./, "wildcard--")}`.slice(0, 253);
 
 /** Which namespaces may attach to an object in `own`. */
 function allowedFrom(own: string, namespaces: Iterable<string>): JsonMap | undefined {
@@ -69,23 +76,47 @@ export class GatewayBuilder {
 
   /** Returns the `parentRefs` of a route, and allows its namespace on the listeners that it needs. */
   attach(namespace: string, hosts: readonly string[], scheme: "http" | "https" | "any"): JsonMap[] {
-    const { ports, defaultCertificate } = this.#options;
+    const { ports, certificates, defaultCertificate } = this.#options;
     this.#attached.push({ namespace, hosts });
-    const hasListener = ({ certificates }: Parent): boolean =>
-      certificates.some((each) => hosts.some((host) => intersects(each.host, host)));
+    const hasListener = (parent: Parent): boolean =>
+      parent.certificates.some((each) => hosts.some((host) => intersects(each.host, host)));
     const usesDefault = defaultCertificate !== undefined && hosts.some((host) => !this.#hasCertificate(host));
     const parents = this.#parents.filter((parent) =>
       parent.kind === "Gateway"
         ? scheme !== "https" || usesDefault || hasListener(parent)
         : scheme !== "http" && hasListener(parent),
     );
-    return parents.map((parent) => ({
+    const reference = (parent: Parent): JsonMap => ({
       ...(parent.kind !== "Gateway" && { kind: parent.kind }),
       name: parent.name,
       ...(parent.namespace !== namespace && { namespace: parent.namespace }),
+    });
+    const avoidsListener = certificates.some(
+      (each) => hosts.some((host) => intersects(each.host, host)) && !this.#needsListener(hosts, each.host),
+    );
+    if (avoidsListener && scheme !== "http") {
+      const sections = parents.flatMap((parent) =>
+        [
+          ...(parent.kind === "Gateway" && scheme === "any" ? ["http"] : []),
+          ...(parent.kind === "Gateway" && usesDefault ? [httpsListenerName("")] : []),
+          ...parent.certificates
+            .filter(({ host }) => this.#needsListener(hosts, host))
+            .map(({ host }) => httpsListenerName(host)),
+        ].map((sectionName) => ({ ...reference(parent), sectionName })),
+      );
+      if (sections.length > 0 && sections.length <= MAX_PARENT_REFS) return sections;
+    }
+    return parents.map((parent) => ({
+      ...reference(parent),
       ...(scheme === "http" && { sectionName: "http" }),
       ...(scheme === "https" && parent.kind === "Gateway" && { port: ports.https }),
     }));
+  }
+
+  /** On the listener of a narrower host, a route takes that hostname, and its paths would beat that host's `/`. */
+  #needsListener(hosts: readonly string[], listener: string): boolean {
+    const isComplete = this.#options.completeHosts.has(listener);
+    return hosts.some((host) => covers(listener, host) || (covers(host, listener) && !isComplete));
   }
 
   #hasCertificate(host: string): boolean {
@@ -128,7 +159,7 @@ export class GatewayBuilder {
   }
 
   #allowedRoutes(parent: Parent, hostname: string): JsonMap {
-    const users = this.#attached.filter(({ hosts }) => hosts.some((host) => intersects(hostname, host)));
+    const users = this.#attached.filter(({ hosts }) => this.#needsListener(hosts, hostname));
     const allowedRoutes = allowedFrom(
       parent.namespace,
       users.map(({ namespace }) => namespace),
@@ -142,8 +173,7 @@ export class GatewayBuilder {
       ...(namespace !== parent.namespace && { namespace }),
     }));
     return {
-      // A host's name is a valid listener name, and cannot collide with another.
-      name: host === "" ? "https" : `https.${host.replace(/^\*\./, "wildcard--")}`.slice(0, 253),
+      name: httpsListenerName(host),
       protocol: "HTTPS",
       port: this.#options.ports.https,
       ...(host !== "" && { hostname: host }),

@@ -18,15 +18,18 @@ import type { KubeObject } from "../../stores/index.ts";
 import { compile } from "../input/compile.ts";
 import { type Loaded, loadObjects } from "../input/loading.ts";
 import { allWatches, loadStores } from "../input/resources.ts";
+import { classOf, nothingFound } from "../migrate/input.ts";
 import type { Input } from "../migrate/types.ts";
 import type { Settings } from "../migrate/values.ts";
 import { InputError } from "../output/errors.ts";
 import { ofTemplate } from "../output/problems.ts";
-import { classOf, clusterObjects, endpointSlices, idOf, missingCertificates, missingServices } from "./stand-ins.ts";
+import { clusterObjects, endpointSlices, idOf, missingCertificates, missingServices } from "./stand-ins.ts";
 import type { ConversionContext } from "./types.ts";
 
 export interface InstallationOptions {
   readonly input: Input;
+  /** Files may lack objects that the cluster has. */
+  readonly isFromFiles: boolean;
   /** A HAProxyTemplateConfig and its libraries. Without one, `settings` configures the bundled libraries. */
   readonly members: readonly LoadedObject[];
   readonly settings: Settings;
@@ -71,8 +74,8 @@ function loadConfiguration({ members, settings, namespace }: InstallationOptions
 
 function selectIngresses(all: readonly LoadedObject[], classes: readonly string[]): LoadedObject[] {
   const selected = all.filter(({ object }) => classes.length === 0 || classes.includes(classOf(object)));
-  if (selected.length === 0) throw new UsageError("no Ingress found", "Check -f, --namespace and --class.");
-  const found = [...new Set(selected.map(({ object }) => classOf(object)))].sort();
+  if (selected.length === 0) throw nothingFound(all);
+  const found = [...new Set(all.map(({ object }) => classOf(object)))].sort();
   if (classes.length > 0 || found.length === 1) return selected;
   throw new UsageError(
     `the Ingresses have the classes ${JSON.stringify(found)}, and one Gateway would publish them all`,
@@ -86,6 +89,7 @@ export class Installation {
   /** The configuration's namespace. */
   readonly namespace: string;
   readonly hasDefaultCertificate: boolean;
+  readonly isFromFiles: boolean;
   readonly #options: InstallationOptions;
   readonly #loaded: Loaded;
   readonly #sources: readonly LoadedObject[];
@@ -102,6 +106,7 @@ export class Installation {
 
   private constructor(options: InstallationOptions) {
     this.#options = options;
+    this.isFromFiles = options.isFromFiles;
     const objects = options.input.objects.map((each): LoadedObject => {
       const metadata = { namespace: options.namespace, ...each.object.metadata };
       return { ...each, object: { ...each.object, metadata }, locate: (field) => each.locate(field) };

@@ -11,6 +11,8 @@ export type Settings = Map<string, SettingValue>;
 export interface Placement {
   /** The `spec` of the rule's policy. */
   readonly policy: JsonMap;
+  /** The policy only repeats `routeDefaults` that routes do not inherit. */
+  readonly isDefaultPolicy: boolean;
   readonly annotations: Readonly<Record<string, string>>;
 }
 
@@ -73,10 +75,12 @@ export class Placer {
     }
 
     const annotations: Record<string, string> = {};
+    let defaultFields = 0;
     for (const [name, source] of own) {
       const entry = this.#entries.get(name);
       const prefersField = entry?.annotation === undefined || (style === "standard" && !entry.isGuardFeature);
       const field = prefersField ? this.#toField(name, source.value, namespace) : undefined;
+      if (field !== undefined && source.isClusterDefault) defaultFields++;
       if (field !== undefined) fields.push(field);
       else if (entry?.annotation !== undefined) annotations[entry.annotation] = this.#toText(entry, source, namespace);
       else if (source.value) throw this.#unsupported(name, source);
@@ -85,7 +89,7 @@ export class Placer {
     const [problem] = fields.length === 0 ? [] : this.#schema.problems(policy);
     if (problem !== undefined)
       throw new Unconvertible(`Its policy would be invalid: ${problem.field}: ${problem.message}. Convert it by hand.`);
-    return { policy, annotations };
+    return { policy, isDefaultPolicy: defaultFields === fields.length, annotations };
   }
 
   #hasClusterDefault(name: string): boolean {

@@ -1,5 +1,5 @@
 /** The requests that both forms get. */
-import { intersects } from "./gateway.ts";
+import { covers, intersects } from "./gateway.ts";
 import { examplePath } from "./matches.ts";
 import { hostsOf, redirectingHosts } from "./rules.ts";
 import type { IngressRoute } from "./types.ts";
@@ -53,14 +53,19 @@ function canaryHeaders({ canary }: IngressRoute): Record<string, string>[] {
   ];
 }
 
-function probesOfPath(route: IngressRoute, host: string, scheme: Probe["scheme"]): Probe[] {
+export const isWeighted = ({ canary }: IngressRoute): boolean => Boolean(canary?.settings["canary-weight"]);
+
+const servicesOf = ({ backend, canary }: IngressRoute): string[] =>
+  [backend, canary?.path.backend].flatMap((each) => each?.service?.name ?? []);
+
+/** `weighted` has the Services of the weighted routes that get the requests which miss this path. */
+function probesOfPath(route: IngressRoute, host: string, scheme: Probe["scheme"], weighted: string[]): Probe[] {
   const path = encode(examplePath(route));
   const base = path.replace(/\/$/, "");
   const allowed = listOf(route, "allowlist-source-range");
   const origin = (listOf(route, "cors-allow-origin")[0] ?? "")
     .replace(/^\*?$/, `https://${WORD}.invalid`)
     .replace("*", WORD);
-  const services = [route.backend, route.canary?.path.backend].flatMap((each) => each?.service?.name ?? []);
   const anonymous: Probe = {
     scheme,
     host,
@@ -69,7 +74,7 @@ function probesOfPath(route: IngressRoute, host: string, scheme: Probe["scheme"]
     headers: {},
     client: OUTSIDER,
     variant: "",
-    ...(route.canary?.settings["canary-weight"] && { weighted: services }),
+    ...(isWeighted(route) && { weighted: servicesOf(route) }),
   };
   const trusted: Probe = {
     ...anonymous,
@@ -91,7 +96,7 @@ function probesOfPath(route: IngressRoute, host: string, scheme: Probe["scheme"]
     { ...trusted, method: "DELETE" },
     ...[`${base}/${WORD}`, `${path}x`, path.toUpperCase(), base]
       .filter((each) => each !== path && each !== "")
-      .map((target) => ({ ...trusted, target })),
+      .map((target) => ({ ...trusted, target, weighted })),
     ...failing.map((status) => ({ ...trusted, upstreamStatus: status, variant: `pods respond ${status}` })),
     ...clients.map((client) => ({ ...trusted, client, variant: `from ${client}` })),
     ...unusual.map((target) => ({ ...anonymous, target, guardOnly: true })),
@@ -105,18 +110,20 @@ function probesOfPath(route: IngressRoute, host: string, scheme: Probe["scheme"]
  */
 export function probesOf(
   own: readonly IngressRoute[],
-  wildcards: readonly IngressRoute[],
+  { wildcards, weighted }: Readonly<Record<"wildcards" | "weighted", readonly IngressRoute[]>>,
   servesHTTPS: (host: string) => boolean,
 ): Probe[] {
   const probes = own.flatMap((route) => {
     const schemeOf = (host: string): Probe["scheme"] => (servesHTTPS(host) ? "https" : "http");
     const root: IngressRoute = { ...route, match: "prefix", path: "/", canary: null };
+    const weightedOn = (host: string): string[] =>
+      weighted.filter((each) => hostsOf(each).some((name) => covers(name, host))).flatMap(servicesOf);
     const outline = (each: IngressRoute, host: string): Probe[] =>
-      probesOfPath(each, concreteHost(host), schemeOf(host)).filter(
-        ({ method, variant }) => method === "GET" && /^(authorized)?$/.test(variant),
-      );
+      probesOfPath(each, concreteHost(host), schemeOf(host), [])
+        .filter(({ method, variant }) => method === "GET" && /^(authorized)?$/.test(variant))
+        .map((probe) => ({ ...probe, weighted: weightedOn(host) }));
     return [
-      ...probesOfPath(route, concreteHost(route.host), schemeOf(route.host)),
+      ...probesOfPath(route, concreteHost(route.host), schemeOf(route.host), weightedOn(route.host)),
       ...hostsOf(route)
         .slice(1)
         .flatMap((alias) => outline(route, alias)),

@@ -10,6 +10,10 @@ import { POLICY_KIND } from "./values.ts";
 /** The limits of the API. A route takes 128 matches in all. */
 const MAX = { rules: 16, matchesPerRule: 8, hostnames: 16, nameLength: 240 };
 
+/** With these labels, Helm and GitOps tools would take the new objects for their own, and might prune them. */
+const OWNERSHIP_LABEL =
+  /^(app\.kubernetes\.io\/(managed-by|instance)|heritage|chart)$|^(helm\.sh|argocd\.argoproj\.io|\w+\.toolkit\.fluxcd\.io|applyset\.kubernetes\.io|kapp\.k14s\.io)\//;
+
 export function chunks<T>(items: readonly T[], size: number): T[][] {
   return Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size));
 }
@@ -77,13 +81,37 @@ export class Names {
   }
 }
 
+/** The policies that only repeat the release's defaults. The routes of a namespace share them. */
+export class SharedPolicies {
+  readonly #gateway: string;
+  readonly #names: Names;
+  readonly #policies = new Map<string, KubeObject>();
+
+  constructor(gateway: string, names: Names) {
+    [this.#gateway, this.#names] = [gateway, names];
+  }
+
+  get(namespace: string, spec: JsonMap): KubeObject {
+    const key = JSON.stringify([namespace, spec]);
+    if (!this.#policies.has(key)) {
+      const policy = { apiVersion: API_VERSION, kind: POLICY_KIND, metadata: { name: this.#gateway, namespace }, spec };
+      const name = this.#names.next(POLICY_KIND, policy, "-defaults");
+      this.#policies.set(key, { ...policy, metadata: { name, namespace } });
+    }
+    return this.#policies.get(key)!;
+  }
+}
+
 export function toObjects(
   ingress: KubeObject,
   drafts: readonly Draft[],
   names: Names,
+  shared: SharedPolicies,
   gateway: GatewayBuilder,
 ): KubeObject[] {
-  const { namespace = "", labels } = ingress.metadata;
+  const { namespace = "" } = ingress.metadata;
+  const copied = Object.entries(ingress.metadata.labels ?? {}).filter(([name]) => !OWNERSHIP_LABEL.test(name));
+  const labels = copied.length > 0 && Object.fromEntries(copied);
   const objects = new Map<string, KubeObject>();
   /** Returns the name of the object with this content, which it adds if there is none. */
   const add = (apiVersion: string, kind: string, content: object, suffix = "", annotations = {}): string => {
@@ -95,10 +123,17 @@ export function toObjects(
     }
     return objects.get(key)!.metadata.name;
   };
-  const toRule = ({ matches, filters, backendRefs, policy }: Rule): JsonMap => {
+  const addPolicy = ({ policy: spec, isDefaultPolicy }: Rule): string => {
+    if (!isDefaultPolicy) return add(API_VERSION, POLICY_KIND, { spec }, spec["fixedResponse"] ? "-response" : "");
+    const policy = shared.get(namespace, spec);
+    objects.set(policy.metadata.name, policy);
+    return policy.metadata.name;
+  };
+  const toRule = (rule: Rule): JsonMap => {
+    const { matches, filters, backendRefs, policy } = rule;
     const all = [...filters];
     if (Object.keys(policy).length > 0) {
-      const name = add(API_VERSION, POLICY_KIND, { spec: policy });
+      const name = addPolicy(rule);
       all.unshift({
         type: "ExtensionRef",
         extensionRef: { group: API_VERSION.split("/")[0]!, kind: POLICY_KIND, name },

@@ -13,6 +13,7 @@ export interface Rule {
   readonly filters: readonly Filter[];
   readonly backendRefs: readonly JsonMap[];
   readonly policy: JsonMap;
+  readonly isDefaultPolicy?: boolean;
 }
 
 /** Rules for some hosts, with what their HTTPRoute needs. */
@@ -43,7 +44,8 @@ function redirectDraft(
   return { hosts, scheme, annotations: {}, rules: [{ ...NO_ACTION, matches: [{ path }], filters }] };
 }
 
-const isRoot = ({ match, path }: IngressRoute): boolean => path === "/" && match !== "exact" && match !== "regex";
+export const isRoot = ({ match, path }: IngressRoute): boolean =>
+  path === "/" && match !== "exact" && match !== "regex";
 const listOf = ({ settings }: IngressRoute, name: string): string[] => (settings[name]?.value ?? []) as string[];
 
 /** The route's host and its aliases. */
@@ -92,12 +94,13 @@ export class RuleConverter {
         settings.set(name, { key: name, value, isClusterDefault: false });
 
     const authHeaders = this.#takeAuthHeaders(route, settings);
-    const { policy: fields, annotations } = this.#placer.place(settings, route.ingress.split("/")[0]!, style);
+    const [namespace = ""] = route.ingress.split("/");
+    const { policy: fields, isDefaultPolicy, annotations } = this.#placer.place(settings, namespace, style);
     const policy = route.backend
       ? fields
       : Object.fromEntries(Object.entries(fields).filter(([name]) => name !== "backend"));
     const rules = this.#targets(route).map(({ headers, backendRefs }) => {
-      return { matches: [{ path, ...(headers && { headers }) }], filters, backendRefs, policy };
+      return { matches: [{ path, ...(headers && { headers }) }], filters, backendRefs, policy, isDefaultPolicy };
     });
     return [{ hosts, scheme, rules, annotations, ...(authHeaders && { authHeaders }) }, ...drafts];
   }
@@ -108,7 +111,7 @@ export class RuleConverter {
     const statusCode = Number(take(settings, "https-redirect-code") ?? sslRedirect.code);
     // A snippet's response headers are on the redirect too.
     const ofSnippets: Settings = new Map();
-    convertSnippets(ofSnippets, steps);
+    convertSnippets(ofSnippets, steps, this.#installation.context);
     const headers = takeHeaderFilters(ofSnippets).filter(({ type }) => type === "ResponseHeaderModifier");
     if (this.#isRedirectedByRoot(route)) return [];
     const to = { scheme: "https", ...(port !== 443 && { port }), statusCode };
@@ -167,7 +170,7 @@ export class RuleConverter {
   #writeOutDialect(route: IngressRoute, settings: Settings, steps: readonly Step[]): void {
     const set = (name: string, value: Json): unknown =>
       settings.set(name, { key: name, value, isClusterDefault: false });
-    convertSnippets(settings, steps);
+    convertSnippets(settings, steps, this.#installation.context);
     const protocol = settings.get("backend-protocol");
     if (settings.get("backend-tls")?.value === true && !settings.get("backend-verify")?.value) {
       set("backend-protocol", `${(protocol?.value as string | undefined)?.slice(0, 2) ?? "h1"}-ssl`);

@@ -1,6 +1,7 @@
 /** Objects that the comparison needs besides the input. They never appear in the output. */
 import { createAuthority } from "../../devcluster/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
+import { classOf } from "../migrate/input.ts";
 import type { Input } from "../migrate/types.ts";
 import type { ConversionContext, IngressBackend, IngressSpec, Reference } from "./types.ts";
 
@@ -14,9 +15,6 @@ export const idOf = ({ metadata }: KubeObject): string => `${metadata.namespace}
 export const specOf = ({ spec }: KubeObject): IngressSpec => spec ?? {};
 export const portsOf = (service: KubeObject | undefined): readonly ServicePort[] =>
   (service?.spec as { ports?: ServicePort[] } | undefined)?.ports ?? [];
-
-export const classOf = (ingress: KubeObject): string =>
-  specOf(ingress).ingressClassName ?? ingress.metadata.annotations?.["kubernetes.io/ingress.class"] ?? "";
 
 export function backendsOf(ingress: KubeObject): IngressBackend[] {
   const { defaultBackend, rules = [] } = specOf(ingress);

@@ -77,14 +77,21 @@ const HEADER_INSTRUCTIONS: Readonly<Record<string, "request" | "response">> = {
 };
 
 /** Replaces snippets that only set or remove headers with the settings for that. */
-export function convertSnippets(settings: Settings, steps: readonly Step[]): void {
-  for (const [step, name] of [
-    ["nginx_server", "server-snippet"],
-    ["nginx_location", "configuration-snippet"],
+export function convertSnippets(settings: Settings, steps: readonly Step[], { nginxIngress }: ConversionContext): void {
+  for (const [step, name, global] of [
+    ["nginx_server", "server-snippet", "serverSnippet"],
+    ["nginx_location", "configuration-snippet", "locationSnippet"],
   ] as const) {
     const key = `nginx.ingress.kubernetes.io/${name}`;
     const words = [...(steps.find((each) => each.name === step)?.rest ?? [])];
-    settings.delete(name);
+    // The step has the instructions of both the annotation and the release's snippet.
+    const [hasOwn, hasGlobal] = [settings.delete(name), Boolean(nginxIngress?.[global])];
+    const source = [(hasOwn || !hasGlobal) && key, hasGlobal && `extraContext.nginxIngress.${global}`]
+      .filter(Boolean)
+      .join(" or ");
+    const fix = hasGlobal
+      ? "Routes do not run the release's snippet, so replace it with a template snippet first"
+      : "Replace the others first";
     while (words.length > 0) {
       const [instruction = "", count] = words.splice(0, 2);
       const [header = "", value = "", option = ""] = words.splice(0, Number(count));
@@ -93,7 +100,7 @@ export function convertSnippets(settings: Settings, steps: readonly Step[]): voi
       if (instruction === "add_header" && value === "") continue;
       if (side === undefined || /[$*]/.test(header) || value.includes("$") || /^\d/.test(option))
         throw new Unconvertible(
-          `${key}: only directives that set or remove literal headers can be converted. Replace the others first.`,
+          `${source}: only directives that set or remove literal headers can be converted. ${fix}.`,
         );
       if (value === "") append(settings, `${side}-remove-header`, key, header);
       else append(settings, `${side}-set-header`, key, [header, value]);

@@ -89,7 +89,11 @@ export interface ConversionContext {
   readonly ingressController: string;
   readonly sslRedirect: { readonly code: number };
   readonly publicPorts: { readonly http: number; readonly https: number };
-  readonly nginxIngress?: { readonly strictClasses?: readonly string[] };
+  readonly nginxIngress?: {
+    readonly strictClasses?: readonly string[];
+    readonly serverSnippet?: string;
+    readonly locationSnippet?: string;
+  };
   readonly trustedProxies: readonly string[];
 }
 

@@ -1,6 +1,5 @@
 /** Renders the input with the annotation libraries and builds the report. */
 import { EMPTY_CONFIG, mergeAll, parseObjects, PODS_ALIAS } from "../../config/index.ts";
-import { UsageError } from "../../common/errors.ts";
 import { capabilitiesOf } from "../../haproxy/index.ts";
 import { joinBlocks } from "../../plan/index.ts";
 import type { RenderResult } from "../../render/index.ts";
@@ -10,6 +9,7 @@ import { loadStores } from "../input/resources.ts";
 import { InputError } from "../output/errors.ts";
 import { ofFile, ofTemplate } from "../output/problems.ts";
 import { applyEvents, applyLibraries, describeObject, renderFailure, VERDICTS, worstVerdict } from "./findings.ts";
+import { nothingFound } from "./input.ts";
 import type { Dialect, Finding, Input, Probe, Report, Rules, Subject, Translation } from "./types.ts";
 import {
   applyValues,
@@ -90,13 +90,10 @@ async function translateSettings(input: Input, rules: Rules, options: Options): 
   return readJson(result, "migration-values.json") as Translation;
 }
 
-const nothingFound = ({ subject }: Rules): UsageError =>
-  new UsageError(`no ${subject.kind} found`, "Check -f, --namespace and --class.");
-
 export async function deriveProbes(input: Input, rules: Rules, options: Options): Promise<Probe[]> {
   const { result } = await render(loadWithRules(input, rules, options, { translate: true }), rules);
   const probes = readJson(result, "migration-requests.json") as Probe[];
-  if (probes.length === 0) throw nothingFound(rules);
+  if (probes.length === 0) throw nothingFound(input.objects);
   const encode = (path: string): string => path.toWellFormed().replaceAll(/[^!-~]+|[#?]/g, encodeURIComponent);
   return probes.map((probe) => ({ ...probe, path: encode(probe.path) }));
 }
@@ -117,7 +114,7 @@ export async function checkMigration(input: Input, rules: Rules, options: Option
   );
   const { result, warnings, failures } = await render(loaded, rules);
   const subjects = [...(readJson(result, "migration.json") as Subject[]), ...translation.subjects];
-  if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(rules);
+  if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(input.objects);
 
   const events = Map.groupBy(result.effects.events.values(), ({ object }) => describeObject(object));
   const accept = (finding: Finding): Finding =>

@@ -1,11 +1,12 @@
 /** Collects the objects to check, from files or from a cluster. */
 import { readFileSync } from "node:fs";
 import { type LoadedFiles, type LoadedObject, mergeAll } from "../../config/index.ts";
-import { KubeError } from "../../common/errors.ts";
+import { KubeError, UsageError } from "../../common/errors.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { parseYaml } from "../../manifest/index.ts";
 import { packagePath } from "../../common/package-path.ts";
 import { editDistance } from "../../common/spelling.ts";
+import type { KubeObject } from "../../stores/index.ts";
 import { InputError } from "../output/errors.ts";
 import { ofFile } from "../output/problems.ts";
 import type { Input, Rules } from "./types.ts";
@@ -21,6 +22,20 @@ export function loadRules(): Rules {
 export function foreignPattern({ spec }: Rules): RegExp {
   type Spec = { templatingSettings: { extraContext: { migration: { foreignPattern: string } } } };
   return new RegExp((spec as Spec).templatingSettings.extraContext.migration.foreignPattern);
+}
+
+export const classOf = ({ spec, metadata }: KubeObject): string =>
+  (spec as { ingressClassName?: string } | undefined)?.ingressClassName ??
+  metadata.annotations?.["kubernetes.io/ingress.class"] ??
+  "";
+
+/** The error for a selection without Ingresses. It lists the classes that the input has. */
+export function nothingFound(objects: readonly LoadedObject[]): UsageError {
+  const ingresses = objects.filter(({ object }) => object.kind === "Ingress");
+  const classes = [...new Set(ingresses.map(({ object }) => classOf(object)))].sort();
+  const hint =
+    classes.length === 0 ? "Check -f and --namespace." : `Check --class. The input has ${JSON.stringify(classes)}.`;
+  return new UsageError("no Ingress found", hint);
 }
 
 /** `namespace` applies to objects that have none. Throws InputError for an object that cannot be checked. */

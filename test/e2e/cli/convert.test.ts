@@ -2,7 +2,7 @@
 // runner: needs haproxy
 // runner: limit 400 s
 import assert from "node:assert/strict";
-import { test } from "uvu";
+import { suite, test } from "uvu";
 import { EMPTY_CONFIG } from "../../../src/config/index.ts";
 import { ingress } from "../../libraries/harness/objects.ts";
 import { testHaproxy } from "../../support/parts.ts";
@@ -35,6 +35,7 @@ const REFUSED = {
   snippet: [nginx({ "configuration-snippet": "if ($arg_a) { return 403; }" }), /only directives that set or remove/],
   passthrough: [native({ "ssl-passthrough": "true" }), /ssl-passthrough: .* Use a TLSRoute/],
   broken: [native({ "allowlist-source-range": "office" }), /repair it first.*allowlist-source-range/],
+  unresolved: [native({ "auth-secret": "absent" }), /add that to the input.*Secret default\/absent/],
   traefik: [{ "traefik.ingress.kubernetes.io/router.middlewares": "auth" }, /middlewares: no enabled library reads/],
   different: [nginx({ "configuration-snippet": "add_header X-Only-On-Success 1;" }), /behave differently/],
 };
@@ -89,6 +90,17 @@ test("settings become policy fields and standard filters, and annotations only w
   );
 });
 
+test("the random choice of a canary is no difference for another path of its host", () => {
+  assert.deepEqual(find("HAProxyRoutePolicy", "beside-canary").spec.sourceAddress, { allow: ["10.0.0.0/8"] });
+});
+
+test("a wildcard's route stays off the listener of a host that has a rule for /", () => {
+  assert.deepEqual(
+    find("HTTPRoute", "wild").spec.parentRefs.map(({ sectionName }) => sectionName),
+    ["http"],
+  );
+});
+
 test("an Ingress that cannot be converted gets the reason and no route", () => {
   for (const [name, [, reason]] of Object.entries(REFUSED).filter(([each]) => each !== "different")) {
     assert.match(reportOn(name).reasons.join(), reason);
@@ -114,12 +126,46 @@ test("--allow-differences keeps a route that differs in a header, and reports th
   assert.deepEqual([converted, differences.map(({ field }) => field)], [true, ["response header x-only-on-success"]]);
 });
 
+const ofRelease = suite("a release with defaults and a global snippet");
+
+ofRelease.before(async (context) => {
+  const labels = { team: "shop", "app.kubernetes.io/instance": "shop", "kustomize.toolkit.fluxcd.io/name": "apps" };
+  const ingresses = ["a", "b", "nginx"].map((name) => {
+    const { metadata, ...rest } = ingress(name, { [`${name}.test/`]: "web" }, { ingressClassName: name });
+    return { ...rest, metadata: { ...metadata, labels } };
+  });
+  const extraContext = {
+    routeDefaults: { "compress-enable": "true" },
+    nginxIngress: { classes: ["nginx"], serverSnippet: "location ~ /\\.git { deny all; }" },
+  };
+  folder.write({
+    "release.json": asList([{ ...EMPTY_CONFIG, spec: { templatingSettings: { extraContext } } }, ...ingresses]),
+  });
+  const flags = ["--library", "nginx-ingress", ...["a", "b", "nginx"].flatMap((name) => ["--class", name])];
+  Object.assign(context, JSON.parse((await convert("-f", "release.json", ...flags, "-o", "json")).out));
+});
+
+ofRelease("the routes of a namespace share one policy for the defaults that they do not inherit", ({ objects }) => {
+  assert.deepEqual(
+    objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
+    ["Gateway haptic", "HAProxyRoutePolicy haptic-defaults", "HTTPRoute a", "HTTPRoute b"],
+  );
+});
+
+ofRelease("labels are copied, except those by which a tool would prune the route", ({ objects }) => {
+  assert.deepEqual(objects.at(-1).metadata.labels, { team: "shop" });
+});
+
+ofRelease("the reason names the global snippet, and no annotation", ({ ingresses }) => {
+  assert.match(ingresses.at(-1).reasons.join(), /^extraContext\.nginxIngress\.serverSnippet: .*template snippet/);
+});
+
 test("several classes, no Ingress and an invalid Gateway name exit with 2", async () => {
   const classes = ["public", "internal"].map((name) => ingress(name, { "a.test/": "web" }, { ingressClassName: name }));
   folder.write({ "classes.json": asList(classes) });
   for (const [args, message] of [
     [[], /classes \["internal","public"\].*--class/s],
-    [["--class", "other"], /no Ingress found/],
+    [["--class", "other"], /no Ingress found.*The input has \["internal","public"\]/s],
     [["--gateway", "A/b/c"], /not a valid name/],
   ]) {
     const { code, out, err } = await convert("-f", "classes.json", "--library", "default", ...args);
@@ -128,5 +174,6 @@ test("several classes, no Ingress and an invalid Gateway name exit with 2", asyn
   }
 });
 
-test.after(() => folder.remove());
+ofRelease.after(() => folder.remove());
 test.run();
+ofRelease.run();

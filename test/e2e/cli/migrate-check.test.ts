@@ -48,7 +48,7 @@ test("-o values says why it exits with 1", async () => {
 
 test("invalid or empty input exits with 2", async () => {
   await check(["-f", "-"], 2, /:\d+: /, "a: [");
-  await check(["-f", "shop.json", "--class", "other"], 2, /no Ingress found/);
+  await check(["-f", "shop.json", "--class", "other"], 2, /no Ingress found.*The input has \["nginx"\]/s);
 });
 
 needing(test, missingRealPlane())(

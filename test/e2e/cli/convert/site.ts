@@ -78,13 +78,16 @@ export const CONVERTIBLE = [
     {},
     native({ canary: "true", "canary-weight": "20", "canary-by-header": "X-Canary", "canary-by-cookie": "beta" }),
   ),
+  ingress("beside-canary", { "canary.test/admin": "web" }, {}, native({ "allowlist-source-range": "10.0.0.0/8" })),
+  ingress("wild", { "*.wild.test/any": "api" }),
+  ingress("tame", { "tame.wild.test/": "web" }, tls("tame.wild.test")),
   ingress("team/site", { "team.test/": "web" }, tls("team.test")),
 ];
 
 export async function references() {
   return [
     ...["web", "api", "team/web"].map((id) => service(id)),
-    secret("tls", await issue(["shop.test"])),
+    secret("tls", await issue(["shop.test", "tame.wild.test"])),
     secret("team/tls", await issue(["team.test"])),
     users("users", false),
     users("frozen-users", true),
