@@ -313,14 +313,14 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     const follower = new Follower(through);
     await follower.until("the list", () => follower.content.includes("resume=0"));
     for (let round = 1; round <= 3; round++) {
+      const faults = follower.count("FAULT");
       relay.down();
       await client.mergePatch(CONFIGMAPS, "resume", { data: { v: String(round) } });
-      await delay(100);
+      await follower.until(`the fault of round ${round}`, () => follower.count("FAULT") > faults);
       relay.up();
       await follower.until(`round ${round}`, () => follower.content.includes(`resume=${round}`));
     }
     assert.is(follower.count("RELIST"), 1);
-    assert.ok(follower.count("FAULT") >= 3);
     follower.stop();
     await client.delete(CONFIGMAPS, "resume");
   });

@@ -40,6 +40,8 @@ export interface SystemOptions {
   /** The number of controllers, and of pods. Default: 2. */
   readonly size?: 1 | 2;
   readonly reloadIntervalMs?: number;
+  /** How long `withChecksHeld` blocks one check at most. */
+  readonly holdSeconds?: number;
   /** The API server's clock. */
   readonly now?: () => number;
 }
@@ -242,7 +244,8 @@ export class System {
     // A check of the full configuration has a niceness of 19. Admission passes the configuration through a pipe.
     const kind = `$([ "$(nice)" = 19 ] && echo full || echo reduced)`;
     const isHeld = `[ -e ${this.root}/hold-all ] || [ -e "${this.root}/hold-${kind}" ]`;
-    const wait = `case "$*" in *.pipe) ;; *) for _ in $(seq 1200); do ${isHeld} || break; sleep 0.1; done ;; esac`;
+    const hold = `timeout ${this.#options.holdSeconds ?? 120} sh -c 'while ${isHeld}; do sleep 0.1; done'`;
+    const wait = `case "$*" in *.pipe) ;; *) ${hold} ;; esac`;
     // In a session of its own, a check gets CPU time although the test's clients never rest.
     const interpreter = "#!/usr/bin/env -S setsid --wait sh";
     writeFileSync(join(this.root, "haproxy"), `${interpreter}\n${wait}\nexec ${this.#binary} "$@"\n`, { mode: 0o755 });

@@ -74,7 +74,7 @@ function comparable({ status, headers, body, echo }) {
   } = echo?.headers ?? {};
   const seen = { status, headers: kept, body: echo ? { url: echo.url, headers: received } : body };
   return JSON.stringify(seen)
-    .replaceAll(/site-\d+\.test|127(\.\d+){3}|\b[\da-f]{32}\b|(?<=pod=)[^;]+/g, "*")
+    .replaceAll(/site-\d+(\.test)?|127(\.\d+){3}|\b[\da-f]{32}\b|(?<=pod=)[^;]+/g, "*")
     .replaceAll(/(?<="(retry-after|x-request-id)":")[^"]+/g, "*");
 }
 

@@ -12,6 +12,8 @@ import { Site } from "./site.ts";
 
 /** The default. A shorter one can end before a reload does on a busy machine, and no reload would then be pending. */
 const RELOAD_INTERVAL_MS = 5_000;
+/** The controller gives up on a check after a minute, and then deploys nothing that needs a reload. */
+const HOLD_SECONDS = 40;
 /** Short pauses let changes coalesce, and long ones deploy each alone. */
 const PAUSES_MS = [0, 20, 150, 250];
 
@@ -79,7 +81,7 @@ export async function runTransitions(seed: number, version: HaproxyVersion): Pro
   ];
   const rounds = shuffle(ROUNDS, pick).map((choices) => pick(choices));
 
-  const system = new TestedSystem(version, { reloadIntervalMs: RELOAD_INTERVAL_MS });
+  const system = new TestedSystem(version, { reloadIntervalMs: RELOAD_INTERVAL_MS, holdSeconds: HOLD_SECONDS });
   const recording = new Recording(system);
   let probes: Probe[];
   try {
