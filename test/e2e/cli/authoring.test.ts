@@ -42,7 +42,7 @@ test("diff names the snippet and the object that cause a reload", async () => {
     "b.yaml": overrides(
       FILTER,
       "http-response set-header X-Region {{ extraContext.region }}",
-      "{region: eu, timeouts: {connect: 7s}}",
+      "{region: eu, timeouts: {httpKeepAlive: 77s}}",
     ),
   });
   const { out } = await haptic("diff a.yaml b.yaml --library default --haproxy-version 3.4 -o json");
