@@ -13,7 +13,7 @@ import { readSettings } from "./migrate/values.ts";
 import { printJson, say } from "./output/print.ts";
 import { progressBar, showProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";
-import { clusterFlags, haproxyFlag, libraryFlag, outputFlag } from "./program/flags.ts";
+import { haproxyFlag, ingressInputFlags, libraryFlag, outputFlag } from "./program/flags.ts";
 
 function parseGateway(flag: string, text: string): Partial<Reference> & Pick<Reference, "name"> {
   const [, namespace, name] =
@@ -30,13 +30,7 @@ export const command = defineCommand({
     "Convert Ingresses to a Gateway, HTTPRoutes and HAProxyRoutePolicies, and compare both forms in a private HAProxy. " +
     "The objects go to standard output, and the report to standard error.",
   flags: {
-    file: {
-      short: "f",
-      value: "path",
-      multiple: true,
-      help: "Read this file or directory instead of the cluster; - is standard input",
-    },
-    ...clusterFlags("Read only this namespace (default: all); with -f, the namespace of objects that have none"),
+    ...ingressInputFlags,
     class: { value: "name", multiple: true, help: "Convert only this ingress class; '' selects objects without one" },
     gateway: {
       value: "name",

@@ -12,7 +12,7 @@ import { readSettings } from "./migrate/values.ts";
 import { printJson, say } from "./output/print.ts";
 import { progressBar, showProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";
-import { clusterFlags, integer, outputFlag } from "./program/flags.ts";
+import { ingressInputFlags, integer, outputFlag } from "./program/flags.ts";
 
 export const command = defineCommand({
   description:
@@ -22,13 +22,7 @@ export const command = defineCommand({
     { name: "[new]", help: "With --compare, HAPTIC's address" },
   ],
   flags: {
-    file: {
-      short: "f",
-      value: "path",
-      multiple: true,
-      help: "Read this file or directory instead of the cluster; - is standard input",
-    },
-    ...clusterFlags("Read only this namespace (default: all); with -f, the namespace of objects that have none"),
+    ...ingressInputFlags,
     class: { value: "name", multiple: true, help: "Check only this ingress class; '' selects objects without one" },
     values: { value: "file", multiple: true, help: "Check with these Helm values instead of the suggested ones" },
     accept: { value: "key", multiple: true, help: "Count findings with this key only as differences" },

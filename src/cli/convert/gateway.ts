@@ -1,12 +1,14 @@
 /** Builds the Gateway: a listener for HTTP, one for each host with a certificate, and one for the default certificate. */
 import type { JsonMap } from "../../config/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
+import { chunks } from "./chunks.ts";
 import type { HostCertificate, Reference } from "./types.ts";
 
 const GROUP = "gateway.networking.k8s.io";
 export const GATEWAY_API = `${GROUP}/v1`;
 const MAX_LISTENERS = 64;
 const MAX_PARENT_REFS = 32;
+const MAX_GRANT_TARGETS = 16;
 const NAME_LABEL = "kubernetes.io/metadata.name";
 
 export interface GatewayOptions {
@@ -58,15 +60,13 @@ export class GatewayBuilder {
     this.#parents = [{ kind: "Gateway", ...gateway, certificates: fit ? certificates : [] }];
     // Beyond the Gateway's limit, the listeners go into ListenerSets beside their Secrets.
     for (const [namespace, own] of Map.groupBy(fit ? [] : certificates, ({ secrets }) => secrets[0]!.namespace))
-      for (let start = 0; start < own.length; start += MAX_LISTENERS) {
-        const name = `${gateway.name}-${start / MAX_LISTENERS + 1}`;
+      for (const [index, some] of chunks(own, MAX_LISTENERS).entries())
         this.#parents.push({
           kind: "ListenerSet",
           namespace,
-          name,
-          certificates: own.slice(start, start + MAX_LISTENERS),
+          name: `${gateway.name}-${index + 1}`,
+          certificates: some,
         });
-      }
   }
 
   servesHTTPS(host: string): boolean {
@@ -188,13 +188,13 @@ export class GatewayBuilder {
     const foreign = secrets.filter(({ namespace }) => namespace !== gateway.namespace);
     return [...Map.groupBy(foreign, ({ namespace }) => namespace)].flatMap(([namespace, own]) => {
       const names = [...new Set(own.map(({ name }) => name))];
-      return Array.from({ length: Math.ceil(names.length / 16) }, (_, index) => ({
+      return chunks(names, MAX_GRANT_TARGETS).map((some, index) => ({
         apiVersion: `${GROUP}/v1beta1`,
         kind: "ReferenceGrant",
         metadata: { name: `${gateway.name}-certificates${index === 0 ? "" : `-${index + 1}`}`, namespace },
         spec: {
           from: [{ group: GROUP, kind: "Gateway", namespace: gateway.namespace }],
-          to: names.slice(index * 16, index * 16 + 16).map((name) => ({ group: "", kind: "Secret", name })),
+          to: some.map((name) => ({ group: "", kind: "Secret", name })),
         },
       }));
     });

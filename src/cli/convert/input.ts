@@ -4,9 +4,9 @@ import { API_VERSION, CONFIG_KIND, LIBRARY_KIND, loadFiles, type LoadedObject } 
 import type { KubeClient } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { listLibraries } from "../input/cluster.ts";
-import { fromCluster, fromFiles } from "../migrate/input.ts";
+import { asLoaded, fromCluster, fromFiles } from "../migrate/input.ts";
 import type { Input, Rules } from "../migrate/types.ts";
-import { asLoaded, isMember } from "./installation.ts";
+import { isMember } from "./installation.ts";
 import { idOf } from "./stand-ins.ts";
 
 export interface Source {

@@ -19,6 +19,7 @@ import { compile } from "../input/compile.ts";
 import { type Loaded, loadObjects } from "../input/loading.ts";
 import { allWatches, loadStores } from "../input/resources.ts";
 import { classOf, nothingFound } from "../migrate/input.ts";
+import { asLoaded } from "../migrate/input.ts";
 import type { Input } from "../migrate/types.ts";
 import type { Settings } from "../migrate/values.ts";
 import { InputError } from "../output/errors.ts";
@@ -41,16 +42,13 @@ export interface InstallationOptions {
 
 export type Rendered = RenderOutcome & { readonly result: NonNullable<RenderOutcome["result"]> };
 
-export function asLoaded(object: KubeObject, file = "haptic convert"): LoadedObject {
-  const position = { file, line: 1 };
-  return { object, position, templates: new Map(), locate: () => position };
-}
+const generated = (object: KubeObject): LoadedObject => asLoaded(object, "haptic convert");
 
 export const isMember = ({ object }: LoadedObject): boolean => [CONFIG_KIND, LIBRARY_KIND].includes(object.kind);
 
 function loadConfiguration({ members, settings, namespace }: InstallationOptions): Loaded {
   const overlay = parseYaml(readFileSync(packagePath("charts/haptic/files/migrate-convert.yaml"), "utf8"))[0] as object;
-  const own = members.find(({ object }) => object.kind === CONFIG_KIND) ?? asLoaded(EMPTY_CONFIG);
+  const own = members.find(({ object }) => object.kind === CONFIG_KIND) ?? generated(EMPTY_CONFIG);
   const spec = mergeAll([
     { templatingSettings: { extraContext: settings.extraContext } },
     own.object.spec ?? {},
@@ -125,7 +123,7 @@ export class Installation {
   async #prepare(): Promise<void> {
     const { input } = this.#options;
     const missingDefault = this.hasDefaultCertificate ? undefined : this.context.defaultCertificate;
-    const add = (objects: readonly KubeObject[]): number => this.#others.push(...objects.map((each) => asLoaded(each)));
+    const add = (objects: readonly KubeObject[]): number => this.#others.push(...objects.map(generated));
     add(missingServices(this.ingresses, input));
     add(await missingCertificates(this.ingresses, input, missingDefault));
     add(endpointSlices(this.#others.map(({ object }) => object).filter(({ kind }) => kind === "Service")));
@@ -155,12 +153,12 @@ export class Installation {
     const grants = allWatches(this.#loaded.spec).find(({ target }) => target.resource === "referencegrants")!;
     const asWatched = (object: KubeObject): KubeObject =>
       object.kind === "ReferenceGrant" ? { ...object, apiVersion: grants.target.apiVersion } : object;
-    return this.#render(objects.map((object) => asLoaded(asWatched(object))));
+    return this.#render(objects.map((object) => generated(asWatched(object))));
   }
 
   async #render(objects: readonly LoadedObject[]): Promise<Rendered> {
     const namespaces = objects.flatMap(({ object }) => object.metadata.namespace ?? []);
-    const cluster = clusterObjects(this.ingresses, namespaces, this.context).map((each) => asLoaded(each));
+    const cluster = clusterObjects(this.ingresses, namespaces, this.context).map(generated);
     const snapshot = loadStores({
       ...this.#loaded,
       resources: [...objects, ...this.#others, ...cluster],

@@ -1,7 +1,8 @@
 /** The requests that both forms get. */
+import { encodePath } from "../migrate/replay.ts";
 import { covers, intersects } from "./gateway.ts";
 import { examplePath } from "./matches.ts";
-import { hostsOf, redirectingHosts } from "./rules.ts";
+import { hostsOf, listOf, redirectingHosts } from "./rules.ts";
 import type { IngressRoute } from "./types.ts";
 
 export interface Probe {
@@ -34,9 +35,7 @@ const VISITOR_HEADERS = {
   "x-forwarded-for": "198.51.100.7",
 };
 
-const listOf = ({ settings }: IngressRoute, name: string): string[] => (settings[name]?.value ?? []) as string[];
 const addressOf = (network: string): string => network.replaceAll(/^!|\/.*/g, "");
-const encode = (path: string): string => path.toWellFormed().replaceAll(/[^!-~]+|[#?]/g, encodeURIComponent);
 export const concreteHost = (host: string): string => (host === "" ? `${WORD}.invalid` : host.replace("*", WORD));
 
 export const describeProbe = ({ method, scheme, host, target, variant }: Probe): string =>
@@ -60,7 +59,7 @@ const servicesOf = ({ backend, canary }: IngressRoute): string[] =>
 
 /** `weighted` has the Services of the weighted routes that get the requests which miss this path. */
 function probesOfPath(route: IngressRoute, host: string, scheme: Probe["scheme"], weighted: string[]): Probe[] {
-  const path = encode(examplePath(route));
+  const path = encodePath(examplePath(route));
   const base = path.replace(/\/$/, "");
   const allowed = listOf(route, "allowlist-source-range");
   const origin = (listOf(route, "cors-allow-origin")[0] ?? "")

@@ -1,6 +1,7 @@
 /** Combines the converted paths of an Ingress into as few HTTPRoutes and policies as possible, and names them. */
 import { API_VERSION, type JsonMap } from "../../config/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
+import { chunks } from "./chunks.ts";
 import { GATEWAY_API, type GatewayBuilder } from "./gateway.ts";
 import { PREFIX } from "./placement.ts";
 import type { Draft, Rule } from "./rules.ts";
@@ -13,10 +14,6 @@ const MAX = { rules: 16, matchesPerRule: 8, hostnames: 16, nameLength: 240 };
 /** With these labels, Helm and GitOps tools would take the new objects for their own, and might prune them. */
 const OWNERSHIP_LABEL =
   /^(app\.kubernetes\.io\/(managed-by|instance)|heritage|chart)$|^(helm\.sh|argocd\.argoproj\.io|\w+\.toolkit\.fluxcd\.io|applyset\.kubernetes\.io|kapp\.k14s\.io)\//;
-
-export function chunks<T>(items: readonly T[], size: number): T[][] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, i) => items.slice(i * size, (i + 1) * size));
-}
 
 const groupBy = <T>(items: readonly T[], key: (item: T) => unknown): T[][] => [
   ...Map.groupBy(items, (item) => JSON.stringify(key(item))).values(),

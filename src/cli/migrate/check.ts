@@ -10,6 +10,7 @@ import { InputError } from "../output/errors.ts";
 import { ofFile, ofTemplate } from "../output/problems.ts";
 import { applyEvents, applyLibraries, describeObject, renderFailure, VERDICTS, worstVerdict } from "./findings.ts";
 import { nothingFound } from "./input.ts";
+import { encodePath } from "./replay.ts";
 import type { Dialect, Finding, Input, Probe, Report, Rules, Subject, Translation } from "./types.ts";
 import {
   applyValues,
@@ -94,8 +95,7 @@ export async function deriveProbes(input: Input, rules: Rules, options: Options)
   const { result } = await render(loadWithRules(input, rules, options, { translate: true }), rules);
   const probes = readJson(result, "migration-requests.json") as Probe[];
   if (probes.length === 0) throw nothingFound(input.objects);
-  const encode = (path: string): string => path.toWellFormed().replaceAll(/[^!-~]+|[#?]/g, encodeURIComponent);
-  return probes.map((probe) => ({ ...probe, path: encode(probe.path) }));
+  return probes.map((probe) => ({ ...probe, path: encodePath(probe.path) }));
 }
 
 export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {

@@ -11,6 +11,12 @@ import { InputError } from "../output/errors.ts";
 import { ofFile } from "../output/problems.ts";
 import type { Input, Rules } from "./types.ts";
 
+/** For an object that has no file. `file` names its origin in messages. */
+export function asLoaded(object: KubeObject, file: string): LoadedObject {
+  const position = { file, line: 1 };
+  return { object, position, templates: new Map(), locate: () => position };
+}
+
 export function loadRules(): Rules {
   const read = (name: string): object =>
     parseYaml(readFileSync(packagePath(`charts/haptic/files/${name}`), "utf8"))[0] as object;
@@ -83,13 +89,11 @@ export async function fromCluster(
   const objects: LoadedObject[] = [];
   const listed = new Set<string>();
   const notes = namespace === undefined ? [] : [`Only ${namespace} was read. Other namespaces may share its hosts.`];
-  const position = { file: "the cluster", line: 1 };
   for (const { apiVersion, kind, resource, fieldSelector, clusterScoped } of [subject, ...references]) {
     try {
       const target = { apiVersion, resource, ...(namespace !== undefined && !clusterScoped && { namespace }) };
       const { items } = await kube.list(target, fieldSelector === undefined ? {} : { fieldSelector });
-      for (const item of items)
-        objects.push({ object: { ...item, apiVersion, kind }, position, templates: new Map(), locate: () => position });
+      for (const item of items) objects.push(asLoaded({ ...item, apiVersion, kind }, "the cluster"));
       listed.add(kind);
     } catch (error) {
       if (kind === subject.kind || !(error instanceof KubeError && error.status === 403)) throw error;

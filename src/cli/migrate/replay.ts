@@ -21,6 +21,9 @@ const TIMEOUT_MS = 10_000;
 const COMPARED_HEADERS =
   /^(location|www-authenticate|strict-transport-security|access-control-.*|content-security-policy|x-frame-options|x-content-type-options|(referrer|permissions)-policy)$/;
 
+/** Encodes the characters that a request's path cannot contain. */
+export const encodePath = (path: string): string => path.toWellFormed().replaceAll(/[^!-~]+|[#?]/g, encodeURIComponent);
+
 /** Accepts `HOST`, `HOST:HTTP_PORT`, `HOST:HTTP_PORT:HTTPS_PORT` and a URL without a path. */
 export function parseAddress(text: string): Address {
   const pattern = /^(?:(?<scheme>https?):\/\/)?(?<host>[-.\w]+|\[[\da-f:.]+\])(?<ports>(?::\d+){0,2})\/?$/i;

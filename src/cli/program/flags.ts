@@ -14,6 +14,17 @@ export function clusterFlags(namespaceHelp: string) {
   } as const;
 }
 
+/** For the commands that read Ingresses from files or from a cluster. */
+export const ingressInputFlags = {
+  file: {
+    short: "f",
+    value: "path",
+    multiple: true,
+    help: "Read this file or directory instead of the cluster; - is standard input",
+  },
+  ...clusterFlags("Read only this namespace (default: all); with -f, the namespace of objects that have none"),
+} as const;
+
 export const haproxyFlag = {
   value: "path|version",
   help: "HAProxy binary or version used to validate configurations (default: HAPTIC_HAPROXY, PATH, the cache)",
