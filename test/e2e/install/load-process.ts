@@ -3,11 +3,12 @@
  * reachable. Runs until standard input ends. Each output line reports the requests completed so far, and the last line
  * is the final total.
  *
- *     load-process.ts ADDRESS HOST PAUSE_MS
+ *     load-process.ts ADDRESS HOST PAUSE_MS [ROUTES_JSON]
  */
 import { type LanePlan, startLane } from "../../../src/devcluster/smoke/load/index.ts";
+import type { Route } from "./load.ts";
 
-const [address = "", host = "", pause = "0"] = process.argv.slice(2);
+const [address = "", host = "", pause = "0", routes = "[]"] = process.argv.slice(2);
 
 type Kind = Pick<LanePlan, "protocol" | "connection" | "method" | "workers"> & { readonly tls: boolean };
 
@@ -32,6 +33,22 @@ const lanes = KINDS.map(({ tls, ...kind }) =>
     pauseMs: Number(pause),
   }),
 );
+
+for (const route of JSON.parse(routes) as Route[])
+  for (const connection of ["keep-alive", "one-shot"] as const)
+    lanes.push(
+      startLane({
+        ...route,
+        name: `http/1.1 ${connection} ${route.host}`,
+        target: { address: route.address, port: 80 },
+        protocol: "http/1.1",
+        connection,
+        method: "GET",
+        path: "/",
+        workers: 1,
+        pauseMs: Number(pause),
+      }),
+    );
 
 const report = (): void => {
   const reports = lanes.map((lane) => lane.report());

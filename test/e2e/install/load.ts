@@ -16,6 +16,14 @@ export interface LoadCounts {
   readonly h2: Count;
 }
 
+/** A further route that gets GET requests, over HTTP/1.1 on port 80. */
+export interface Route {
+  readonly address: string;
+  readonly host: string;
+  /** The statuses that count as success. The default is 200. */
+  readonly expect?: readonly number[];
+}
+
 export interface LoadOptions {
   readonly address: string;
   readonly host: string;
@@ -23,6 +31,7 @@ export interface LoadOptions {
   readonly pauseMs: number;
   /** HTTP/1.1 requests to wait for. */
   readonly least: number;
+  readonly routes?: readonly Route[];
 }
 
 /** Runs `happens` under load. The load continues until at least `options.least` HTTP/1.1 requests have been made. */
@@ -31,9 +40,9 @@ export async function underLoad(
   options: LoadOptions,
   happens: () => Promise<void>,
 ): Promise<LoadCounts> {
-  const { address, host, pauseMs, least } = options;
+  const { address, host, pauseMs, least, routes = [] } = options;
   const program = join(import.meta.dirname, "load-process.ts");
-  const child = node.spawn([process.execPath, program, address, host, String(pauseMs)]);
+  const child = node.spawn([process.execPath, program, address, host, String(pauseMs), JSON.stringify(routes)]);
   let counts: LoadCounts | undefined;
   let said = "";
   child.stderr!.setEncoding("utf8").on("data", (part: string) => (said += part));

@@ -22,15 +22,17 @@ export const until = (what, condition, seconds = 90) => poll(what, condition, se
 export class Release {
   #folder = mkdtempSync(join(tmpdir(), "haptic-install-"));
   node;
+  /** The name that Helm commands use. */
+  name = "haptic";
 
-  async start(archives = []) {
+  async start(archives = [], options = {}) {
     const image = await (process.env.HAPTIC_QUICK_IMAGE ? rebuildImage : buildImage)(this.#folder);
-    await this.startWith([image.archive, ...archives]);
+    await this.startWith([image.archive, ...archives], options);
   }
 
   /** Starts the node with these image archives and builds none. */
-  async startWith(archives) {
-    this.node = await realNode(archives, { loadBalancer: true });
+  async startWith(archives, options = {}) {
+    this.node = await realNode(archives, { loadBalancer: true, ...options });
     await this.node.kubectl("apply", "-f", join(import.meta.dirname, "web.yaml"));
     await this.node.kubectl("create", "namespace", NAMESPACE);
     await this.node.kubectl("label", "namespace", NAMESPACE, "pod-security.kubernetes.io/enforce=restricted");
@@ -43,14 +45,14 @@ export class Release {
 
   kubectl = (...args) => this.node.kubectl("-n", NAMESPACE, ...args);
   get = (what, jsonPath) => this.kubectl("get", what, `--output=jsonpath=${jsonPath}`);
-  address = () => this.get("service/haptic", "{.spec.clusterIP}");
+  address = () => this.get(`service/${this.name}`, "{.spec.clusterIP}");
   curl = async (host = HOST) =>
     this.node.exec(["curl", "-si", "-m10", "-H", `Host: ${host}`, `http://${await this.address()}/`]).catch(String);
 
   /** A failure includes the state of the pods and the controllers' last warnings. */
   helm = async (verb, ...args) => {
     try {
-      return await this.node.helm(verb, "haptic", ...args, `--namespace=${NAMESPACE}`, "--wait", "--timeout=300s");
+      return await this.node.helm(verb, this.name, ...args, `--namespace=${NAMESPACE}`, "--wait", "--timeout=300s");
     } catch (error) {
       throw new Error(
         `${error.message}\n${await this.kubectl("get", "pods")}${(await this.warnings()).slice(-5).join("\n")}`,
@@ -93,9 +95,9 @@ export class Release {
     );
 
   /** Runs `action` under HTTP/1.1 and HTTP/2 load and asserts that no request fails. */
-  withoutLoss = async (action) => {
+  withoutLoss = async (action, settings = {}) => {
     const options = { address: await this.address(), host: HOST, pauseMs: isThorough ? 2 : 25, least: MIN_REQUESTS };
-    const { h1, h2 } = await underLoad(this.node, options, action);
+    const { h1, h2 } = await underLoad(this.node, { ...options, ...settings }, action);
     console.log(
       `\n  note: HTTP/1.1: ${h1.requests} requests, ${h1.failed} failed; HTTP/2: ${h2.requests}, ${h2.failed} failed, ${h2.repeated} retried`,
     );

@@ -1,5 +1,5 @@
 // An SPOP agent for tests that runs Coraza with the Core Rule Set. It has the configuration file, the message and the
-// variables of Coraza SPOA. Usage: coraza-agent CONFIG. It prints the loopback port that it listens on.
+// variables of Coraza SPOA. Usage: coraza-agent CONFIG [PORT]. It prints the loopback port that it listens on.
 package main
 
 import (
@@ -113,7 +113,11 @@ func (ruleSets agent) HandleSPOE(_ context.Context, ack *encoding.ActionWriter, 
 
 func main() {
 	server := spop.Agent{Handler: load(os.Args[1])}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	port := "0"
+	if len(os.Args) > 2 {
+		port = os.Args[2]
+	}
+	listener, err := net.Listen("tcp", "127.0.0.1:"+port)
 	check(err)
 	fmt.Println(listener.Addr().(*net.TCPAddr).Port)
 	check(server.Serve(listener))
