@@ -3,7 +3,9 @@ const path = require("node:path");
 
 /** From the top; a layer may import itself and what stands below it. Layers on one line do not see each other. */
 const layers = [
-  ["cli", "devcluster"],
+  ["cli"],
+  ["diagnosis"],
+  ["devcluster"],
   ["controller"],
   ["admission", "publish", "agent", "kube", "observe", "telemetry", "ratelimit", "signin"],
   ["validation", "httpcontent"],
@@ -54,7 +56,12 @@ module.exports = {
       from: { path: "^src/([^/]+)/" },
       to: {
         path: "^src/([^/]+)/",
-        pathNot: ["^src/($1|common)/", "^src/[^/]+/(index|types|api|ops|client|generated|[^/]+\\.generated)\\.ts$"],
+        pathNot: [
+          "^src/($1|common)/",
+          "^src/[^/]+/(index|types|api|ops|client|generated|[^/]+\\.generated)\\.ts$",
+          // Each subfolder has its own index, so that a command loads only the part that it uses.
+          "^src/diagnosis/[^/]+/index\\.ts$",
+        ],
         dependencyTypesNot: ["type-only"],
       },
     },

@@ -32,7 +32,7 @@ const result = await build({
   entryPoints: {
     main: "src/main.ts",
     "test-process": "src/validation/gate/test-process.ts",
-    "explain-process": "src/cli/routes/explain-process.ts",
+    "explain-process": "src/diagnosis/routes/explain-process.ts",
   },
   outdir: "dist",
   outExtension: { ".js": ".mjs" },

@@ -1,14 +1,19 @@
 /** `haptic explain`: shows what HAProxy does with a request, and why. */
 import { checkStructure, objectName } from "../config/index.ts";
 import { UsageError } from "../common/errors.ts";
+import {
+  explain,
+  findListeners,
+  parseClient,
+  parseHeader,
+  parseMethod,
+  parseRequest,
+  startSandbox,
+} from "../diagnosis/explain/index.ts";
 import { locateHaproxy } from "../haproxy/index.ts";
 import { ClusterSides } from "./diff/cluster-sides.ts";
 import type { SideContent } from "./diff/rendering.ts";
-import { explain } from "./explain/explanation.ts";
-import { findListeners } from "./explain/listeners.ts";
 import { formatExplanation } from "./explain/report.ts";
-import { parseClient, parseHeader, parseMethod, parseRequest } from "./explain/request.ts";
-import { startSandbox } from "./explain/sandbox.ts";
 import { renderSubject } from "./explain/subject.ts";
 import { type Cluster, getConfig, listLibraries, mergeLibraries, withCluster } from "./input/cluster.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";

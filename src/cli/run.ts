@@ -11,7 +11,7 @@ import { AllowList } from "../httpcontent/index.ts";
 import { createKubeClient, findConnection, selectProxy } from "../kube/index.ts";
 import { isLogLevel, LOG_LEVELS } from "../observe/index.ts";
 import { clusterFlags, haproxyFlag, inspectFlag, milliseconds, port } from "./program/flags.ts";
-import { LiveRoutes } from "./routes/live-routes.ts";
+import { LiveRoutes } from "../diagnosis/routes/index.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";
 

@@ -1,5 +1,5 @@
 /** Converts Ingresses, and keeps only the results that a comparison with them confirms. */
-import { listWarnings, nameOf } from "../explain/objects.ts";
+import { listWarnings, nameOf } from "../../diagnosis/explain/index.ts";
 import { Comparison } from "./compare.ts";
 import { type Candidate, Converter, IRRELEVANT, type Output } from "./converter.ts";
 import { probesOf } from "./probes.ts";

@@ -1,7 +1,7 @@
 /** Keeps the state of each Ingress, and builds the objects for those that can be converted. */
 import { joinBlocks } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
-import { listWarnings, nameOf } from "../explain/objects.ts";
+import { listWarnings, nameOf } from "../../diagnosis/explain/index.ts";
 import { classOf } from "../migrate/input.ts";
 import { covers, GatewayBuilder, intersects } from "./gateway.ts";
 import type { Installation, Rendered } from "./installation.ts";

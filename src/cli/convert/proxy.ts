@@ -1,9 +1,7 @@
 /** Runs one form in a private HAProxy, and reports what the client and the pods see of a request. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { RenderPlan } from "../../plan/index.ts";
-import type { Bind } from "../explain/isolate.ts";
-import { findListeners } from "../explain/listeners.ts";
-import { BACKEND_HEADER, type Sandbox, startSandbox } from "../explain/sandbox.ts";
+import { BACKEND_HEADER, type Bind, findListeners, type Sandbox, startSandbox } from "../../diagnosis/explain/index.ts";
 import type { Installation, Rendered } from "./installation.ts";
 import type { Probe } from "./probes.ts";
 import type { ConversionContext } from "./types.ts";

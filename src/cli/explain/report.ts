@@ -1,5 +1,5 @@
 /** The text form of an explanation. */
-import type { Explanation } from "./explanation.ts";
+import type { Explanation } from "../../diagnosis/explain/index.ts";
 
 const MAX_ITEMS = 10;
 

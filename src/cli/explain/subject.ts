@@ -8,7 +8,7 @@ import { compile } from "../input/compile.ts";
 import { InputError } from "../output/errors.ts";
 import { ofTemplate } from "../output/problems.ts";
 import { shortenPath } from "../render/explain-lines.ts";
-import type { Subject } from "./explanation.ts";
+import type { Subject } from "../../diagnosis/explain/index.ts";
 
 /** Throws InputError if the configuration does not render. */
 export async function renderSubject(

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { mock } from "node:test";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { listPublicFiles } from "../../../src/cli/routes/public-files.ts";
+import { listPublicFiles } from "../../../src/diagnosis/routes/public-files.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { annotated, demoSite, pods, SECRET, startRoutesServer } from "../../support/routes-server.ts";
 import { needing } from "../../support/skip.ts";

@@ -1,8 +1,8 @@
 /** A proxy whose every response is compared with what `haptic explain` says about the request. */
 import * as assert from "uvu/assert";
-import { explain } from "../../../src/cli/explain/explanation.ts";
-import { listOwnedListeners } from "../../../src/cli/explain/listeners.ts";
-import { startSandbox } from "../../../src/cli/explain/sandbox.ts";
+import { explain } from "../../../src/diagnosis/explain/explanation.ts";
+import { listOwnedListeners } from "../../../src/diagnosis/explain/listeners.ts";
+import { startSandbox } from "../../../src/diagnosis/explain/sandbox.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { backendNames } from "./backend.ts";
 import { type Proxy, serve } from "./proxy.ts";

@@ -1,10 +1,10 @@
 // runner: tier ci
 /** Zone-aware routing and slow start on a pod whose node is in zone a. */
 import * as assert from "uvu/assert";
-import { explain } from "../../../src/cli/explain/explanation.ts";
+import { explain } from "../../../src/diagnosis/explain/explanation.ts";
 import { formatExplanation } from "../../../src/cli/explain/report.ts";
-import { parseRequest } from "../../../src/cli/explain/request.ts";
-import { startSandbox } from "../../../src/cli/explain/sandbox.ts";
+import { parseRequest } from "../../../src/diagnosis/explain/request.ts";
+import { startSandbox } from "../../../src/diagnosis/explain/sandbox.ts";
 import { classifyDifference } from "../../../src/controller/fast-lane/structure.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { until } from "../../support/poll.ts";

@@ -11,7 +11,9 @@ import { packagePath } from "../../common/package-path.ts";
 import type { FilePart, Job, JobResult } from "./messages.ts";
 import type { PublicFile } from "./public-files.ts";
 
-const ENTRY = import.meta.filename.endsWith(".ts") ? "src/cli/routes/explain-process.ts" : "dist/explain-process.mjs";
+const ENTRY = import.meta.filename.endsWith(".ts")
+  ? "src/diagnosis/routes/explain-process.ts"
+  : "dist/explain-process.mjs";
 const NICENESS = 10;
 
 async function sendAll(child: ChildProcess, files: readonly PublicFile[], job: Job): Promise<void> {

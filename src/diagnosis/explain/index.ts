@@ -1,0 +1,7 @@
+/** Sends a request to a private HAProxy and explains the result. */
+export { explain, type Explanation, type Subject } from "./explanation.ts";
+export type { Bind } from "./isolate.ts";
+export { findListeners } from "./listeners.ts";
+export { listWarnings, nameOf } from "./objects.ts";
+export { parseClient, parseHeader, parseMethod, parseRequest } from "./request.ts";
+export { BACKEND_HEADER, type Sandbox, startSandbox } from "./sandbox.ts";

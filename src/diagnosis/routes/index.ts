@@ -1,0 +1,2 @@
+/** The data of the live page's Routes view. */
+export { LiveRoutes } from "./live-routes.ts";
