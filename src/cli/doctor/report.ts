@@ -10,7 +10,7 @@ import { checkController, checkLeader, checkVersions } from "./checks/pods.ts";
 import { checkRbac } from "./checks/rbac.ts";
 import { checkCache, checkStore } from "./checks/shared-services.ts";
 import { checkWebhook } from "./checks/webhook.ts";
-import type { Finding } from "./finding.ts";
+import type { Finding } from "../../diagnosis/findings/index.ts";
 import type { Release } from "./release.ts";
 
 const CHECKS: Readonly<Record<string, (release: Release) => AsyncIterable<Finding>>> = {
@@ -33,6 +33,12 @@ const CHECKS: Readonly<Record<string, (release: Release) => AsyncIterable<Findin
 /** Text output shows this many findings of one code. */
 const MAX_SHOWN = 10;
 
+/** A finding as `-o json` prints it. */
+interface ReportedFinding extends Omit<Finding, "cause"> {
+  readonly check: string;
+  readonly message: string;
+}
+
 export interface Report {
   /** True if every check finished and none found an error. */
   readonly healthy: boolean;
@@ -40,7 +46,7 @@ export interface Report {
   readonly complete: boolean;
   readonly namespace: string;
   readonly checks: readonly string[];
-  readonly findings: readonly (Finding & { readonly check: string })[];
+  readonly findings: readonly ReportedFinding[];
   readonly incomplete: readonly { readonly check: string; readonly reason: string }[];
 }
 
@@ -48,9 +54,10 @@ export interface Report {
 export async function diagnose(release: Release): Promise<Report> {
   const results = await Promise.all(
     Object.entries(CHECKS).map(async ([check, run]) => {
-      const findings: Report["findings"][number][] = [];
+      const findings: ReportedFinding[] = [];
       try {
-        for await (const finding of run(release)) findings.push({ check, ...finding });
+        for await (const { severity, code, object, cause, fix } of run(release))
+          findings.push({ check, severity, code, object, message: cause, fix });
         return { findings, incomplete: [] };
       } catch (error) {
         if (error instanceof UsageError) throw error;

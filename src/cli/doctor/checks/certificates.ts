@@ -1,7 +1,7 @@
 /** Checks the certificates of the controller, the agents and the webhook, and those that HAProxy serves. */
 import type { X509Certificate } from "node:crypto";
 import { readPublishedCertificates } from "../../../publish/index.ts";
-import { error, type Finding, warning } from "../finding.ts";
+import { error, type Finding, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 import { isTrusted, parseCertificates, readTlsSecret, type TlsSecret } from "../tls-secret.ts";
 import { controllerFlag, mountedSecret } from "../workloads.ts";

@@ -7,7 +7,7 @@ import { type JsonMap, settingAt, watchSpecs } from "../../../config/index.ts";
 import { parseYaml } from "../../../manifest/index.ts";
 import { packagePath } from "../../../common/package-path.ts";
 import type { KubeObject } from "../../../stores/index.ts";
-import { type Finding, nameOf, warning } from "../finding.ts";
+import { type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 
 interface Reference {

@@ -4,7 +4,7 @@
  */
 import { assemble, CONFIG_KIND } from "../../../config/index.ts";
 import { QuarantineStore } from "../../../controller/index.ts";
-import { error, type Finding, nameOf, warning } from "../finding.ts";
+import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 
 export async function* checkConfig(release: Release): AsyncGenerator<Finding> {

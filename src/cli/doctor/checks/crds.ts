@@ -5,7 +5,7 @@ import { candidateVersions, type Condition } from "../../../config/index.ts";
 import { parseYaml } from "../../../manifest/index.ts";
 import { packagePath } from "../../../common/package-path.ts";
 import type { KubeObject } from "../../../stores/index.ts";
-import { error, type Finding, nameOf, warning } from "../finding.ts";
+import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 
 const CRDS = { apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" };

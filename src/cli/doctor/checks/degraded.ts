@@ -1,7 +1,7 @@
 /** Reports HAProxy pods that recently handled requests without the rate limit store, the cache or the WAF. */
 import { messageOf } from "../../../common/errors.ts";
 import { type JsonMap, settingAt } from "../../../config/index.ts";
-import { error, type Finding, nameOf, warning } from "../finding.ts";
+import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 import { findContainer, isReady, type Pod } from "../workloads.ts";
 

@@ -1,7 +1,7 @@
 /** Checks that every HAProxy pod runs the configuration that the controller published in its HAProxyCfg object. */
 import { CONFIG_KIND, type HAProxyCfg } from "../../../config/index.ts";
 import { PLAN_ANNOTATION } from "../../../publish/index.ts";
-import { error, type Finding, nameOf, warning } from "../finding.ts";
+import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 import { isReady, type Pod } from "../workloads.ts";
 import { checkReadiness } from "./pods.ts";

@@ -1,7 +1,7 @@
 /** Checks the controller's pods, leader election, and the versions of all pods. */
 import { leaseNameOf } from "../../../config/index.ts";
 import { readLease } from "../../../kube/index.ts";
-import { error, type Finding, nameOf, warning } from "../finding.ts";
+import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 import { describeUnready, findContainer, isReady, type Pod } from "../workloads.ts";
 

@@ -1,6 +1,6 @@
 /** Asks the API server whether the controller's service account has the permissions that it needs. */
 import { API_VERSION, watchSpecs } from "../../../config/index.ts";
-import { error, type Finding } from "../finding.ts";
+import { error, type Finding } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 
 const REVIEWS = { apiVersion: "authorization.k8s.io/v1", resource: "subjectaccessreviews" };

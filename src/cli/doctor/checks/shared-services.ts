@@ -1,7 +1,7 @@
 /** Checks the pods of the managed rate limit store and of the shared cache. */
 import { type JsonMap, settingAt } from "../../../config/index.ts";
 import type { KubeObject } from "../../../stores/index.ts";
-import { error, type Finding, warning } from "../finding.ts";
+import { error, type Finding, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 import { containersOf, isReady, type Pod } from "../workloads.ts";
 import { checkReadiness } from "./pods.ts";

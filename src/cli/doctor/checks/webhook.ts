@@ -1,6 +1,6 @@
 /** Checks that the API server can call the admission webhook. */
 import type { KubeObject } from "../../../stores/index.ts";
-import { error, type Finding, nameOf, warning } from "../finding.ts";
+import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import { INSTANCE_LABEL, type Release } from "../release.ts";
 import { isTrusted, parseCertificates, readTlsSecret } from "../tls-secret.ts";
 import { controllerFlag, mountedSecret } from "../workloads.ts";

@@ -1,0 +1,13 @@
+export {
+  bySeverity,
+  distinctFindings,
+  error,
+  type Finding,
+  formatObject,
+  nameOf,
+  type ObjectName,
+  type Severity,
+  warning,
+} from "./finding.ts";
+export { type Advice, adviceFor, REASONS } from "./reasons.ts";
+export { fromConditions, fromWarning, type RaisedWarning, toWarningJson, type WarningJson } from "./warnings.ts";

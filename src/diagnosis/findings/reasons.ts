@@ -1,0 +1,147 @@
+/** The severity and the fix for each reason of an Event, a fault or a failed condition. */
+import type { Finding } from "./finding.ts";
+
+export type Advice = Pick<Finding, "severity" | "fix">;
+
+const fails = (fix: string): Advice => ({ severity: "error", fix });
+const warns = (fix: string): Advice => ({ severity: "warning", fix });
+
+const CREATE_SERVICE = "Create the Service, or correct the backend's name and port.";
+const CREATE_TLS_SECRET = "Create the Secret with a matching tls.crt and tls.key, or correct its name.";
+const PROVIDE_CA = "Refer to an existing ConfigMap or Secret whose ca.crt holds PEM certificates.";
+const SEE_LISTENERS = "Correct the listeners whose conditions fail.";
+const RENEW = "Renew the certificate in the Secret.";
+const CORRECT_OBJECT = "Correct or undo the object's last change. `haptic validate` reproduces the failure.";
+const ALLOW_WRITE = "Check the controller's RBAC, quotas and other admission webhooks. The write is retried.";
+
+const ROUTES = {
+  IngressClassNotFound: fails("Correct spec.ingressClassName, or create the class."),
+  InvalidHost: fails("Use a lower-case DNS name as the host."),
+  InvalidPath: fails("Correct the path."),
+  LiteralPath: warns("Use a plain path, or turn on regular expressions for the Ingress."),
+  RouteConflict: warns("Remove the host and path from one of the two objects."),
+  HostReserved: fails("Use another host, or move the route to the namespace that owns the host."),
+  HostDefaultsConflict: warns("Move the host's settings to the Ingress that provides them."),
+  ServiceNotFound: fails(CREATE_SERVICE),
+  BackendNotFound: fails(CREATE_SERVICE),
+  ServicePortNotFound: fails("Use a TCP port of the Service, by its name or number."),
+  InvalidBackend: fails("Use a Service as the backend."),
+  UnsupportedService: fails("Use a Service with endpoints, or an ExternalName that the settings allow."),
+  InvalidTimeout: warns("Use a duration such as 500ms, 30s or 5m."),
+  TopologyIgnored: warns("Remove the setting that conflicts with zone-aware routing."),
+  CanaryUnused: warns("Give the canary the host and path of a main Ingress, and another Service."),
+  CanaryWeightExceeded: warns("Lower the canary's weight, or raise the total."),
+  GovernanceViolation: warns("Change the object to follow the rule, or ask the cluster's operator for an exemption."),
+};
+
+const CERTIFICATES = {
+  CertificateNotFound: fails(CREATE_TLS_SECRET),
+  InvalidCertificate: fails("Put a PEM certificate and its key into the Secret's tls.crt and tls.key."),
+  CertificateExpired: fails(RENEW),
+  CertificateExpiring: warns(RENEW),
+  CertificateConflict: warns("List one certificate for each host and key algorithm."),
+  OCSPNotStapled: warns("Allow the certificate's OCSP responder, and include its issuer in the chain."),
+};
+
+const GATEWAY_API = {
+  NoMatchingParent: fails("Correct the sectionName and port in parentRefs."),
+  NoMatchingListenerHostname: fails("Use a hostname that a listener of the Gateway covers."),
+  NotAllowedByListeners: fails("Allow the route's namespace and kind in the listener's allowedRoutes."),
+  NotAllowed: fails("Allow the ListenerSet's namespace in the Gateway's allowedListeners."),
+  ParentNotAccepted: fails("Correct the failed conditions of the Gateway."),
+  RefNotPermitted: fails("Create a ReferenceGrant in the namespace of the referenced object."),
+  InvalidKind: fails("Refer to a supported kind."),
+  InvalidRouteKinds: fails("List only kinds in allowedRoutes that fit the listener's protocol."),
+  InvalidCertificateRef: fails(CREATE_TLS_SECRET),
+  InvalidClientCertificateRef: fails(CREATE_TLS_SECRET),
+  InvalidCACertificateRef: fails(PROVIDE_CA),
+  InvalidCACertificateKind: fails(PROVIDE_CA),
+  NoValidCACertificate: fails(PROVIDE_CA),
+  InvalidParameters: fails("Correct or remove the parametersRef."),
+  ListenersNotValid: fails(SEE_LISTENERS),
+  ListenersNotResolved: fails(SEE_LISTENERS),
+  HostnameConflict: fails("Give the listeners on this port different hostnames."),
+  ProtocolConflict: fails("Move one of the listeners to another port."),
+  PortUnavailable: fails("Move the listener to another port."),
+  UnsupportedProtocol: fails("Use a protocol that the Gateway API reference lists."),
+  UnsupportedAddress: fails("Use an address of the type IPAddress, or remove spec.addresses."),
+  AddressNotUsable: fails("Correct or remove spec.addresses."),
+  AddressNotAssigned: fails("Check the Events of the Gateway's Service, and that the cluster provides load balancers."),
+  UnsupportedValue: fails("Change or remove the field."),
+  UnsupportedField: warns("Remove the field, or see the Gateway API reference for an alternative."),
+  InvalidSessionPersistence: warns("Correct or remove sessionPersistence."),
+  TargetNotFound: warns("Correct spec.targetRefs."),
+  Conflicted: warns("Attach only one such policy to the target."),
+  Invalid: fails("Correct the field, or the object's other failed conditions."),
+  Pending: warns("Wait for the deployment. If this lasts, run `haptic doctor`."),
+};
+
+const FEATURES = {
+  InvalidAnnotationValue: warns("Correct the annotation's value."),
+  AnnotationFamilyConflict: warns("Remove one of the two annotations."),
+  AnnotationNotAllowed: warns("Remove the annotation, or ask the cluster's operator to allow it."),
+  AnnotationValueSkipped: warns("Correct or remove the value."),
+  AnnotationUnused: warns("Add the annotation that it depends on, or remove it."),
+  AnnotationReferenceUnresolved: warns("Create or correct the object that the annotation refers to."),
+  AnnotationLibraryDisabled: warns("Enable the library for this prefix, or remove the annotation."),
+  UnsupportedAnnotation: warns("Remove the annotation. The annotation reference lists alternatives."),
+  UnknownAnnotation: warns("Correct the annotation's name, or remove it."),
+  UnsupportedDirective: warns("Remove the directive from the snippet."),
+  UnsupportedGuard: fails("Remove the guard, or attach it to an HTTP route."),
+  AuthenticationConflict: warns("Use one of the two methods, or read the token from another header."),
+  UnsupportedAPIKey: warns("Correct the Secret's lines, and give each consumer its own key."),
+  UnsupportedPasswordHash: warns("Hash the passwords in a supported format."),
+  PasswordBudgetExceeded: warns("Use a lower bcrypt cost."),
+  TooManyJWTKeys: warns("Keep at most 32 keys, and 8 without a kid."),
+  JWTKeysUnavailable: fails("Check that the controller can download the JWKS URL."),
+  CacheDisabled: warns("Enable the shared cache, or remove the cache settings."),
+  WAFPolicyOverridden: warns("Remove one of the WAF settings."),
+  PolicyNotFound: fails("Create the policy, or remove the filter that refers to it."),
+  InvalidRoutePolicy: fails("Correct the HAProxyRoutePolicy. Its status names the field."),
+  InvalidConfigMapRef: fails("Create or correct the ConfigMap that the policy refers to."),
+  InvalidCredentialRef: fails("Create or correct the Secret that the policy refers to."),
+  RoutesClosed: fails("Correct the policy, so that its routes open again."),
+};
+
+const CONTROLLER = {
+  Rejected: fails(CORRECT_OBJECT),
+  TemplateFailed: fails(CORRECT_OBJECT),
+  RenderFailed: fails(CORRECT_OBJECT),
+  HAProxyValidationFailed: fails(CORRECT_OBJECT),
+  OutputValidationFailed: fails(CORRECT_OBJECT),
+  ResourceApplyFailed: fails(ALLOW_WRITE),
+  StatusPatchFailed: warns(ALLOW_WRITE),
+  StatusWriteFailed: warns(ALLOW_WRITE),
+  PodLagging: warns("Read the agent's log in the pod that lags, or delete that pod."),
+  EventWriteFailed: warns(ALLOW_WRITE),
+  PublishFailed: warns(ALLOW_WRITE),
+  Unpublishable: warns("Reduce the size of the rendered files, to have them published."),
+  ConfigMissing: fails("Apply the HAProxyTemplateConfig again, for example with `helm upgrade`."),
+  ConfigInvalid: fails("Correct the configuration. `haptic validate` reproduces the failure."),
+  LoadGateFailed: fails("Correct the configuration. `haptic validate` reproduces the failure."),
+  WatchFailed: fails(
+    "Check that the API server is reachable, and that the controller may list and watch the resource.",
+  ),
+  LeaseUnreachable: fails("Check that the API server is reachable, and that the controller may update its Lease."),
+  LeadershipContested: fails("Let only one release select these HAProxy pods, and enable leader election."),
+  AgentUnreachable: fails("Read the log of the pod's agent container, and check the NetworkPolicies."),
+  ApplyFailed: fails("Read the log of the pod's agent container."),
+  Unproven: warns("Check that the controller can start HAProxy, and has space in /dev/shm."),
+  ComponentFailed: fails("Read the controller's log. If the fault stays, restart the pod."),
+  HTTPFetchFailed: warns("Check the URL, and that the controller can reach it."),
+  HTTPContentRejected: warns("Correct the content at the URL."),
+  HTTPContentRevoked: warns("Correct the content at the URL."),
+};
+
+export const REASONS: Readonly<Record<string, Advice>> = {
+  ...ROUTES,
+  ...CERTIFICATES,
+  ...GATEWAY_API,
+  ...FEATURES,
+  ...CONTROLLER,
+};
+
+/** Users' templates may raise any reason. */
+const UNKNOWN = warns("Correct what the message reports.");
+
+export const adviceFor = (reason: string): Advice => (Object.hasOwn(REASONS, reason) ? REASONS[reason]! : UNKNOWN);

@@ -1,0 +1,42 @@
+/** Converts between findings and the forms in which the controller reports problems. */
+import { type Finding, formatObject, type ObjectName, type Severity } from "./finding.ts";
+import { adviceFor } from "./reasons.ts";
+
+/** A template's `recordEvent`, a fault of the controller, or a Kubernetes Event. */
+export interface RaisedWarning {
+  readonly object: string | ObjectName;
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** A finding in the JSON of `explain` and of the Routes view, which name its fields as an Event does. */
+export interface WarningJson {
+  readonly object: string;
+  readonly reason: string;
+  readonly message: string;
+  readonly severity: Severity;
+  readonly fix: string;
+}
+
+export function fromWarning({ object, reason, message }: RaisedWarning): Finding {
+  const { severity, fix } = adviceFor(reason);
+  const name = typeof object === "string" ? object : formatObject(object);
+  return { object: name, code: reason, severity, cause: message, fix };
+}
+
+export function toWarningJson({ object, code, cause, severity, fix }: Finding): WarningJson {
+  return { object, reason: code, message: cause, severity, fix };
+}
+
+/** The conditions that report a problem when they are true. */
+const NEGATIVE_CONDITIONS = new Set(["Conflicted", "PartiallyInvalid"]);
+
+/** The failed conditions anywhere in a status, including those of its listeners, parents and ancestors. */
+export function fromConditions(object: string | ObjectName, status: unknown): Finding[] {
+  if (typeof status !== "object" || status === null) return [];
+  const { type, status: value, reason, message } = status as Record<string, unknown>;
+  if (typeof type !== "string" || typeof reason !== "string")
+    return Object.values(status).flatMap((member) => fromConditions(object, member));
+  if (value !== (NEGATIVE_CONDITIONS.has(type) ? "True" : "False")) return [];
+  return [fromWarning({ object, reason, message: typeof message === "string" ? message : type })];
+}
