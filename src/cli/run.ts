@@ -210,7 +210,7 @@ export const command = defineCommand({
       relativeBaseDir: flags["relative-base-dir"],
       ...(leaseTimes !== undefined && { leaseTimes }),
       ...(debugPort > 0 && { debugPort }),
-      routes: (current) => new LiveRoutes({ current, haproxy: haproxy.path }),
+      routes: (current, status) => new LiveRoutes({ current, status, haproxy: haproxy.path }),
       inspectorUrl: flags.inspect,
       debugHost: flags["debug-address"],
       ...(metricsPort > 0 && { metricsPort }),

@@ -5,6 +5,7 @@ import type { Bus } from "./runtime/bus.ts";
 import { followElectionSettings } from "./leader/election.ts";
 import type { ControllerObserver } from "./telemetry/observer.ts";
 import type { ControllerPorts } from "./ports.ts";
+import { type ControllerStatus, readStatus } from "./telemetry/controller-status.ts";
 import { debugVariables } from "./telemetry/debug-vars.ts";
 import { type DeployedRender, followDeployedRender } from "./telemetry/deployed-render.ts";
 import { features } from "./features.ts";
@@ -16,6 +17,7 @@ export interface ControllerCore {
   readonly observation: ControllerObserver;
   readonly variables: Readonly<Record<string, () => unknown>>;
   readonly deployedRender: () => DeployedRender | undefined;
+  readonly status: () => ControllerStatus;
   /** Returns the state value of every actor, by name. */
   states(): Readonly<Record<string, unknown>>;
   faults(): readonly ActiveFault[];
@@ -61,6 +63,7 @@ export function createController(ports: ControllerPorts): ControllerCore {
     observation,
     variables,
     deployedRender,
+    status: () => readStatus(services),
     states: () => actors.states(),
     faults: () => faults.list(),
     health: () =>

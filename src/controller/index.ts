@@ -2,6 +2,7 @@
 export { type ControllerHandle, type ControllerOptions, startController } from "./start.ts";
 export type { Bus, BusMetrics } from "./runtime/bus.ts";
 export { createController, type ControllerCore } from "./compose.ts";
+export type { ControllerStatus } from "./telemetry/controller-status.ts";
 export type { DeployedRender } from "./telemetry/deployed-render.ts";
 export type { ControllerPorts, Log } from "./ports.ts";
 export { diffOptionsOf, MAX_OPS, type PodState, podStateOf } from "./deploy/apply-request.ts";

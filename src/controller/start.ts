@@ -46,8 +46,8 @@ export interface ControllerOptions {
   readonly debugPort?: number;
   /** Default 127.0.0.1. */
   readonly debugHost?: string;
-  /** Creates the data source of the live page's Routes view. */
-  readonly routes?: (current: ControllerCore["deployedRender"]) => RouteSource;
+  /** Creates the data source of the live page's health view and tables. */
+  readonly routes?: (current: ControllerCore["deployedRender"], status: ControllerCore["status"]) => RouteSource;
   /** Absent = no admission webhook. */
   readonly webhook?: WebhookOptions;
   /** WebSocket URL of a Stately Inspector relay. */
@@ -152,7 +152,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
     closers.push(() => core.close());
     const webhookPort = await webhook?.listen();
     if (webhook !== undefined) closers.push(() => webhook.close());
-    const routes = options.routes?.(core.deployedRender);
+    const routes = options.routes?.(core.deployedRender, core.status);
     if (routes !== undefined) closers.push(() => routes.close());
     const server =
       options.debugPort === undefined

@@ -9,7 +9,8 @@ export { type DebugServer, type DebugServerOptions, startDebugServer } from "./d
 export { type Fault, FaultRegistry, type ActiveFault } from "./faults.ts";
 export { EventHistory, type PastEvent } from "./tracing/event-history.ts";
 export { choose, LiveFeed, type Page, toFeedEvent } from "./live/feed.ts";
-export { type ExplainQuery, failure, type RouteQuery, type RouteReply, type RouteSource } from "./live/routes-api.ts";
+export { type ExplainQuery, failure, type RouteReply, type RouteSource } from "./live/routes-api.ts";
+export type { Health, SortColumn, TableQuery, ViewQuery } from "./live/view-query.ts";
 export { LiveServer } from "./live/server.ts";
 export { type ApplyNote, type RenderMetrics, type RenderTrace, RenderTraces } from "./tracing/render-traces.ts";
 export { isLogLevel, LOG_LEVELS, type LogLevel, readLogLevel } from "./logging/log-level.ts";

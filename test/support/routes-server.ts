@@ -65,6 +65,13 @@ export async function demoSite(): Promise<Libraries> {
   );
 }
 
+const haproxyPod = (name: string) => ({
+  name: `haptic/${name}`,
+  haproxy: "3.4.7",
+  applied: "",
+  last: { mode: "runtime", ok: true, tookMs: 12, at: Date.now() },
+});
+
 /**
  * Starts the server. The returned `show` renders the given libraries for the Routes view, or clears the view without
  * them.
@@ -72,7 +79,13 @@ export async function demoSite(): Promise<Libraries> {
 export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}) {
   let current;
   const counts = { builds: 0 };
-  const routes = new LiveRoutes({ current: () => current, haproxy: testHaproxy("3.4")!, ...options });
+  const status = { isLeader: true, pods: [haproxyPod("haproxy-1"), haproxyPod("haproxy-2")], faults: [] as object[] };
+  const routes = new LiveRoutes({
+    current: () => current,
+    status: () => status,
+    haproxy: testHaproxy("3.4")!,
+    ...options,
+  });
   const server = await startDebugServer({
     port: 0,
     variables: {},
@@ -86,8 +99,11 @@ export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}
   return {
     origin,
     counts,
+    status,
     async show(libraries: Libraries | undefined, faults: object[] = []) {
       const result = (await libraries?.render())?.result;
+      status.faults = faults;
+      for (const pod of status.pods) pod.applied = result?.plan.id ?? "";
       current = result && {
         plan: result.plan,
         state: "deployed",
@@ -98,6 +114,7 @@ export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}
       };
       return result;
     },
+    get: (path: string) => fetch(`${origin}/live/api/${path}`).then(read),
     list: (query = "") => fetch(`${origin}/live/api/routes?${query}`).then(read),
     explain: (body: unknown, headers: object = {}) =>
       fetch(`${origin}/live/api/explain`, {

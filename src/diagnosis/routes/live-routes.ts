@@ -1,22 +1,24 @@
 /**
- * Serves the Routes view of the controller's debug web page: a table of routes, and explanations of what HAProxy does
- * with a URL. Both are computed on demand, and may use only a fraction of the controller's time.
+ * Serves the data of the controller's debug web page: health, tables, and explanations of what HAProxy does with a URL.
+ * All are computed on demand, and may use only a fraction of the controller's time.
  */
 import { debounceTime, Subject } from "rxjs";
-import type { DeployedRender } from "../../controller/index.ts";
+import type { ControllerStatus, DeployedRender } from "../../controller/index.ts";
 import { UsageError } from "../../common/errors.ts";
-import { type ExplainQuery, failure, type RouteQuery, type RouteReply, type RouteSource } from "../../observe/index.ts";
+import { type ExplainQuery, failure, type RouteReply, type RouteSource, type ViewQuery } from "../../observe/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
 import type { PortSettings } from "../explain/listeners.ts";
 import { parseRequest } from "../explain/request.ts";
+import { type AssessedRender, assessTable, NO_PLAN, readView } from "../health/views.ts";
 import { publicAnswer } from "./answer.ts";
 import type { Job } from "./messages.ts";
 import { listPublicFiles } from "./public-files.ts";
 import { runJob } from "./run-job.ts";
-import { buildTable, type RouteTable, searchTable } from "./table.ts";
+import { buildTable } from "./table.ts";
 
 export interface LiveRoutesOptions {
   readonly current: () => DeployedRender | undefined;
+  readonly status: () => ControllerStatus;
   /** Path of the HAProxy binary. */
   readonly haproxy: string;
   readonly timeLimitMs?: number;
@@ -24,10 +26,8 @@ export interface LiveRoutesOptions {
   readonly now?: () => number;
 }
 
-interface Snapshot {
-  readonly render: DeployedRender;
+interface Snapshot extends AssessedRender {
   readonly effects: RenderEffects | undefined;
-  readonly table: RouteTable;
   readonly key: string;
   /** Until this time, the snapshot is served even if it is outdated. */
   readonly keptUntil: number;
@@ -47,8 +47,6 @@ const HOUR_MS = 3_600_000;
 const MAX_URL_LENGTH = 2_048;
 const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 const CLIENT = "192.0.2.1";
-
-const NO_PLAN = failure(503, "This controller has not rendered a configuration yet.", "The overview shows its faults.");
 
 /**
  * Builds the request to explain. It has no headers, query or chosen client address, because each can be a credential.
@@ -87,11 +85,9 @@ export class LiveRoutes implements RouteSource {
     this.#options = { timeLimitMs: TIME_LIMIT_MS, now: Date.now, ...options };
   }
 
-  async list(query: RouteQuery): Promise<RouteReply> {
+  async read(query: ViewQuery): Promise<RouteReply> {
     const snapshot = await this.#load();
-    if (snapshot === undefined) return NO_PLAN;
-    const { plan, state } = snapshot.render;
-    return { status: 200, body: { plan: plan.id, state, ...searchTable(snapshot.table, query) } };
+    return readView(query, this.#options.status(), snapshot);
   }
 
   async explain(query: ExplainQuery, signal: AbortSignal): Promise<RouteReply> {
@@ -161,8 +157,9 @@ export class LiveRoutes implements RouteSource {
       .loadEffects(AbortSignal.any([this.#closed.signal, AbortSignal.timeout(timeLimitMs)]))
       .catch(() => undefined);
     const table = await buildTable(render, effects, startedAt);
+    const assessment = await assessTable(table);
     const keptUntil = startedAt + Math.min(MAX_STALE_MS, (now() - startedAt) / TABLE_SHARE);
-    this.#snapshot = { render, effects, table, key, keptUntil };
+    this.#snapshot = { render, effects, table, assessment, key, keptUntil };
     return this.#snapshot;
   }
 }

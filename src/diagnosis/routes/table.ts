@@ -1,6 +1,5 @@
 /** The rows of the route table on the controller's debug web page, built from one render. */
 import type { DeployedRender } from "../../controller/index.ts";
-import type { RouteQuery } from "../../observe/index.ts";
 import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
 import { decodeRoute, isImplicitRoute, RouteData, type Step } from "../route-maps/route-data.ts";
@@ -12,6 +11,8 @@ import { collectWarnings, type ObjectWarnings } from "./warnings.ts";
 
 export interface BackendHealth {
   readonly name: string;
+  /** `namespace/name:port`, if the templates declare it as the backend's `upstream`. */
+  readonly service?: string | undefined;
   readonly ready: number;
   readonly total: number;
 }
@@ -23,6 +24,8 @@ export interface Row extends Pick<RouteEntry, "host" | "path"> {
   readonly port?: number | undefined;
   readonly object: string;
   readonly policies: readonly string[];
+  /** The names of the steps, without their settings. */
+  readonly steps: readonly string[];
   readonly certificate?: (HostCertificate & { readonly daysLeft: number }) | undefined;
   readonly backends: readonly BackendHealth[];
   /** The status with which HAProxy itself answers all requests. */
@@ -31,16 +34,12 @@ export interface Row extends Pick<RouteEntry, "host" | "path"> {
 }
 
 export interface RouteTable {
-  readonly rows: readonly { readonly row: Row; readonly text: string; readonly hasProblem: boolean }[];
+  readonly rows: readonly Row[];
   readonly isCustom: boolean;
   readonly warnings: ObjectWarnings;
 }
 
-const PAGE_SIZE = 50;
-const MAX_WORDS = 8;
 const DAY_MS = 86_400_000;
-/** Must match the threshold in route-rows.js. */
-const EXPIRY_WARNING_DAYS = 14;
 const ERROR_BACKENDS = new Map([
   ["service_unavailable", 503],
   ["internal_error", 500],
@@ -51,7 +50,7 @@ export function healthOf(plan: RenderPlan, name: string): BackendHealth | undefi
   const record = plan.backends.get(name)?.record;
   if (record === undefined || (record.servers.length === 0 && /^\s*server/m.test(record.body ?? ""))) return undefined;
   const ready = record.servers.filter(({ disabled, weight }) => disabled !== true && weight !== 0).length;
-  return { name, ready, total: record.servers.length };
+  return { name, service: record.upstream, ready, total: record.servers.length };
 }
 
 /** `Kind namespace/name` for a route id. */
@@ -74,20 +73,7 @@ function findDestination(
   return { backends, answers: backends.length === 0 ? ERROR_BACKENDS.get(backend) : undefined };
 }
 
-const hasProblem = ({ warnings, answers = 0, backends, certificate }: Row): boolean =>
-  warnings.length > 0 ||
-  answers >= 500 ||
-  backends.some(({ ready }) => ready === 0) ||
-  (certificate?.isFallback === false && certificate.daysLeft < EXPIRY_WARNING_DAYS);
-
-const searchText = ({ host, path, conditions, object, policies, backends, warnings }: Row): string =>
-  [host + path, ...conditions, object, ...policies]
-    .concat(backends.map(({ name }) => name))
-    .concat(warnings.map(({ reason, message }) => `${reason} ${message}`))
-    .join("\n")
-    .toLowerCase();
-
-const NO_ROUTE = { host: "", path: "", conditions: [], policies: [], backends: [] } as const;
+const NO_ROUTE = { host: "", path: "", conditions: [], policies: [], steps: [], backends: [] } as const;
 
 export async function buildTable(
   render: DeployedRender,
@@ -99,13 +85,13 @@ export async function buildTable(
   const warnings = await collectWarnings(render, effects);
   const findCertificate = await indexCertificates(plan);
   const warningsOf = (object: string): Row["warnings"] => warnings.byObject.get(object) ?? [];
-  const rows: (RouteTable["rows"][number] & { order: string })[] = [];
+  const rows: { row: Row; order: string }[] = [];
   const [objects, backends] = [new Set<string>(), new Set<string>()];
   const add = (row: Row): void => {
     // Routes for any host follow those with a host, and objects without a route come last.
     const group = row.match === "none" ? 2 : Number(row.host === "");
     const order = `${group}${row.host} ${row.path} ${row.object}`;
-    rows.push({ row, text: searchText(row), hasProblem: hasProblem(row), order });
+    rows.push({ row, order });
     objects.add(row.object);
   };
 
@@ -127,6 +113,7 @@ export async function buildTable(
       port: listener?.port,
       object,
       policies: listPolicies(value.split(":", 4)[3] ?? "", steps),
+      steps: [...new Set(steps.map(({ name }) => name))],
       certificate: found && { ...found, daysLeft: Math.floor((Date.parse(found.notAfter) - now) / DAY_MS) },
       ...destination,
       warnings: warningsOf(object),
@@ -146,24 +133,5 @@ export async function buildTable(
     if (!objects.has(object)) add({ ...NO_ROUTE, match: "none", object, warnings: own });
   });
   rows.sort((a, b) => (a.order < b.order ? -1 : Number(a.order > b.order)));
-  return { rows, isCustom: !data.hasRouteModel, warnings };
-}
-
-/** One page of the rows that match. An offset beyond the end gives the last page. */
-export function searchTable({ rows, isCustom }: RouteTable, { search, onlyProblems, offset: wanted }: RouteQuery) {
-  // Strip the scheme, so that a pasted URL finds its routes.
-  const words = (search.toLowerCase().match(/\S+/g) ?? [])
-    .slice(0, MAX_WORDS)
-    .map((w) => w.replace(/^https?:\/\//, ""));
-  const found = rows.filter((each) => (each.hasProblem || !onlyProblems) && words.every((w) => each.text.includes(w)));
-  const offset = wanted < found.length ? wanted : Math.max(0, Math.ceil(found.length / PAGE_SIZE) - 1) * PAGE_SIZE;
-  return {
-    isCustom,
-    total: rows.length,
-    problems: rows.reduce((count, each) => count + Number(each.hasProblem), 0),
-    matches: found.length,
-    offset,
-    pageSize: PAGE_SIZE,
-    rows: found.slice(offset, offset + PAGE_SIZE).map(({ row }) => row),
-  };
+  return { rows: rows.map(({ row }) => row), isCustom: !data.hasRouteModel, warnings };
 }

@@ -1,15 +1,7 @@
-/**
- * The HTTP API behind the Routes view of the controller's web page. docs/reference/cluster-access.md has its limits.
- */
+/** The HTTP API behind the controller's web page. docs/reference/cluster-access.md has its limits. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { json } from "node:stream/consumers";
-
-export interface RouteQuery {
-  /** Search words. A route must contain all of them. */
-  readonly search: string;
-  readonly onlyProblems: boolean;
-  readonly offset: number;
-}
+import { isView, parseViewQuery, type ViewQuery } from "./view-query.ts";
 
 export interface ExplainQuery {
   readonly url: string;
@@ -24,25 +16,17 @@ export interface RouteReply {
 
 /** Routes are defined by the templates, not by the controller, so the code that starts the controller supplies this. */
 export interface RouteSource {
-  list(query: RouteQuery): Promise<RouteReply>;
+  read(query: ViewQuery): Promise<RouteReply>;
   explain(query: ExplainQuery, signal: AbortSignal): Promise<RouteReply>;
   close(): Promise<void>;
 }
 
-const MAX_SEARCH_LENGTH = 200;
 const MAX_BODY_BYTES = 4_096;
 
 export const failure = (status: number, error: string, hint?: string): RouteReply => ({
   status,
   body: { error, hint },
 });
-
-async function list(source: RouteSource, query: URLSearchParams): Promise<RouteReply> {
-  const [search, offset] = [query.get("search") ?? "", Number(query.get("offset") ?? 0)];
-  if (search.length > MAX_SEARCH_LENGTH) return failure(400, `A search has at most ${MAX_SEARCH_LENGTH} characters.`);
-  if (!Number.isSafeInteger(offset) || offset < 0) return failure(400, "offset must be a whole number from 0.");
-  return source.list({ search, offset, onlyProblems: query.get("problems") === "true" });
-}
 
 async function readQuery(request: IncomingMessage): Promise<ExplainQuery | undefined> {
   try {
@@ -83,8 +67,11 @@ export async function serveRoutes(
   // Reject requests from other sites. They could not read the response, but they could cause load.
   if (request.headers["sec-fetch-site"]?.endsWith("-site") === true)
     return failure(403, "Other sites cannot use this API.");
-  const method = { "/live/api/routes": "GET", "/live/api/explain": "POST" }[pathname];
-  if (source === undefined || method === undefined) return failure(404, `not found: ${pathname}`);
+  const name = pathname.slice("/live/api/".length);
+  if (source === undefined || !(isView(name) || name === "explain")) return failure(404, `not found: ${pathname}`);
+  const method = name === "explain" ? "POST" : "GET";
   if (request.method !== method) return failure(405, `Use ${method}.`);
-  return method === "GET" ? list(source, searchParams) : explain(source, request, response);
+  if (name === "explain") return explain(source, request, response);
+  const query = parseViewQuery(name, searchParams);
+  return "error" in query ? failure(400, query.error) : source.read(query);
 }

@@ -1,0 +1,107 @@
+/** Searches, sorts and pages one table of the live page, without blocking the controller's event loop. */
+import type { Health, TableQuery } from "../../observe/index.ts";
+import type { Finding } from "../findings/index.ts";
+import { forEachSliced } from "../routes/plan-text.ts";
+
+export interface Assessed {
+  /** Absent for a row that is listed only for its findings, and is not counted. */
+  readonly health?: Health | undefined;
+  readonly findings: readonly Finding[];
+}
+
+export interface Entry<T> {
+  readonly row: T;
+  /** The lowercase text that a search looks in. */
+  readonly text: string;
+  /** The objects that the row depends on, as `Kind namespace/name`. */
+  readonly objects: readonly string[];
+}
+
+export type Counts = Record<Health, number>;
+
+export interface Page<T> {
+  readonly total: number;
+  readonly problems: number;
+  readonly counts: Counts;
+  readonly matches: number;
+  readonly offset: number;
+  readonly pageSize: number;
+  readonly rows: readonly T[];
+}
+
+/** Rows without a value come last in both directions. */
+type SortKey<T> = (row: T) => string | number | undefined;
+
+const PAGE_SIZE = 50;
+const MAX_WORDS = 8;
+const RANKS: Counts = { failing: 0, warning: 1, healthy: 2 };
+
+export function healthOfFindings(findings: readonly Finding[]): Health {
+  if (findings.some(({ severity }) => severity === "error")) return "failing";
+  return findings.length > 0 ? "warning" : "healthy";
+}
+
+export function toEntry<T extends Assessed>(row: T, words: readonly string[], objects: readonly string[]): Entry<T> {
+  const findings = row.findings.map(({ code, cause }) => `${code} ${cause}`);
+  return { row, objects, text: [...words, ...findings].join("\n").toLowerCase() };
+}
+
+export class Listing<T extends Assessed> {
+  readonly counts: Counts = { failing: 0, warning: 0, healthy: 0 };
+  readonly #entries: readonly Entry<T>[];
+  readonly #keys: Readonly<Record<string, SortKey<T>>>;
+  readonly #sorted = new Map<string, Promise<readonly Entry<T>[]>>();
+
+  /** The entries' order is the default one, and breaks ties in the others. */
+  constructor(entries: readonly Entry<T>[], keys: Readonly<Record<string, SortKey<T>>>) {
+    this.#entries = entries;
+    this.#keys = { health: ({ health }) => health && RANKS[health], ...keys };
+    for (const { row } of entries) if (row.health !== undefined) this.counts[row.health] += 1;
+  }
+
+  /** One page of the rows that match. An offset beyond the end gives the last page. */
+  async page(query: TableQuery): Promise<Page<T>> {
+    const { search, onlyProblems, health, object, offset: wanted } = query;
+    // Strip the scheme, so that a pasted URL finds its routes.
+    const words = (search.toLowerCase().match(/\S+/g) ?? [])
+      .slice(0, MAX_WORDS)
+      .map((word) => word.replace(/^https?:\/\//, ""));
+    const found: T[] = [];
+    await forEachSliced(await this.#inOrder(query), ({ row, text, objects }) => {
+      if (onlyProblems && row.health === "healthy") return;
+      if (health !== undefined && row.health !== health) return;
+      if (object !== undefined && !objects.includes(object)) return;
+      if (words.every((word) => text.includes(word))) found.push(row);
+    });
+    const offset = wanted < found.length ? wanted : Math.max(0, Math.ceil(found.length / PAGE_SIZE) - 1) * PAGE_SIZE;
+    return {
+      total: this.#entries.length,
+      problems: this.#entries.length - this.counts.healthy,
+      counts: this.counts,
+      matches: found.length,
+      offset,
+      pageSize: PAGE_SIZE,
+      rows: found.slice(offset, offset + PAGE_SIZE),
+    };
+  }
+
+  async #inOrder({ sort, isDescending }: TableQuery): Promise<readonly Entry<T>[]> {
+    if (sort === undefined) return this.#entries;
+    const id = `${sort} ${isDescending}`;
+    if (!this.#sorted.has(id)) this.#sorted.set(id, this.#sort(this.#keys[sort]!, isDescending));
+    return this.#sorted.get(id)!;
+  }
+
+  /** Groups in time slices and then sorts only the distinct values, which is the one step that cannot yield. */
+  async #sort(keyOf: SortKey<T>, isDescending: boolean): Promise<Entry<T>[]> {
+    const groups = new Map<ReturnType<SortKey<T>>, Entry<T>[]>();
+    await forEachSliced(this.#entries, (entry) => {
+      const key = keyOf(entry.row);
+      if (!groups.has(key)) groups.set(key, []);
+      groups.get(key)!.push(entry);
+    });
+    const keys = [...groups.keys()].filter((key) => key !== undefined);
+    keys.sort((a, b) => (a < b === isDescending ? 1 : -1));
+    return [...keys, undefined].flatMap((key) => groups.get(key) ?? []);
+  }
+}

@@ -1,0 +1,96 @@
+/** Gives each row of the route table its id, health and findings. */
+import { hash } from "node:crypto";
+import type { Health, SortColumn } from "../../observe/index.ts";
+import { bySeverity, error, type Finding, fromWarning, warning } from "../findings/index.ts";
+import { forEachSliced } from "../routes/plan-text.ts";
+import type { BackendHealth, RouteTable, Row } from "../routes/table.ts";
+import { type Assessed, type Entry, healthOfFindings, Listing, toEntry } from "./listing.ts";
+
+export interface RouteRow extends Row, Assessed {
+  /** Stays the same from one plan to the next, as long as the route's object and match do. */
+  readonly id: string;
+}
+
+export interface Routes {
+  readonly listing: Listing<RouteRow>;
+  readonly byId: ReadonlyMap<string, RouteRow>;
+}
+
+const ROUTE_KIND = /^(Ingress|\w*Route) /;
+
+/** `Service namespace/name`, or the backend's own name if the templates declare no Service for it. */
+const objectOf = ({ name, service }: BackendHealth): string =>
+  service === undefined ? `Backend ${name}` : `Service ${service.replace(/:\d+$/, "")}`;
+
+function checkBackend(backend: BackendHealth): Finding | undefined {
+  if (backend.ready > 0) return undefined;
+  const cause = `${backend.service ?? backend.name} has no ready endpoint, so its requests fail.`;
+  return error("NoEndpoints", objectOf(backend), cause, "Check that its pods are ready, and that it selects them.");
+}
+
+function checkCertificate({ certificate, object, host }: Row): Finding | undefined {
+  if (certificate?.isFallback !== false || certificate.daysLeft >= 14) return undefined;
+  return (certificate.daysLeft < 0 ? error : warning)(
+    "CertificateExpiring",
+    object,
+    `The certificate of ${host} expires.`,
+    "Renew it.",
+  );
+}
+
+/** For a route that fails without a known cause. It may be meant to, or a standby lacks the leader's faults. */
+function describeFixedError({ object, answers }: Row): Finding {
+  const fix = "If this is not intended, read the object's Events, or open the leader's page.";
+  return error("ErrorResponse", object, `HAProxy answers every request with ${answers}.`, fix);
+}
+
+/**
+ * A warning belongs to an object, and may concern only another of its routes. Only what is known about this route can
+ * therefore make it fail.
+ */
+function assess(row: Row): Assessed {
+  const { object, match, answers = 0, backends, warnings } = row;
+  const ofObject = warnings.map((each) => fromWarning({ ...each, object }));
+  if (match === "none") {
+    const isRoute = ROUTE_KIND.test(object);
+    return { health: isRoute ? "failing" : undefined, findings: ofObject.sort(bySeverity) };
+  }
+  const own = [...backends.map(checkBackend), checkCertificate(row)].filter((finding) => finding !== undefined);
+  if (answers >= 500 && ofObject.length === 0) own.push(describeFixedError(row));
+  const isReported = ({ code }: Finding): boolean => own.some((finding) => finding.code === code);
+  const findings = [...own, ...ofObject.filter((finding) => !isReported(finding))].sort(bySeverity);
+  let health: Health = findings.length > 0 ? "warning" : "healthy";
+  if (answers >= 500 || healthOfFindings(own) === "failing") health = "failing";
+  return { health, findings };
+}
+
+function describe(row: RouteRow): Entry<RouteRow> {
+  const { host, path, conditions, object, policies, backends, findings } = row;
+  const names = backends.flatMap(({ name, service = "" }) => [name, service]);
+  const objects = [object, ...backends.map(objectOf), ...findings.map((finding) => finding.object)];
+  return toEntry(row, [host + path, ...conditions, object, ...policies, ...names], objects);
+}
+
+const SORT_KEYS = {
+  host: ({ host }) => host || undefined,
+  object: ({ object }) => object || undefined,
+  expiry: ({ certificate }) => (certificate?.isFallback === false ? certificate.notAfter : undefined),
+  endpoints: ({ backends }) => (backends.length === 0 ? undefined : Math.min(...backends.map(({ ready }) => ready))),
+} satisfies Record<SortColumn<"routes">, (row: RouteRow) => unknown>;
+
+export async function assessRoutes({ rows }: RouteTable): Promise<Routes> {
+  const byId = new Map<string, RouteRow>();
+  const entries: Entry<RouteRow>[] = [];
+  /** Two rules can look the same, because the values in their conditions are masked. */
+  const repeats = new Map<string, number>();
+  await forEachSliced(rows, (row) => {
+    const { object, host, path, match, port, conditions, backends } = row;
+    const key = JSON.stringify([object, host, path, match, port, conditions, match === "backend" && backends[0]?.name]);
+    repeats.set(key, (repeats.get(key) ?? 0) + 1);
+    const id = hash("sha256", `${key}${repeats.get(key)}`).slice(0, 16);
+    const route = { ...row, id, ...assess(row) };
+    byId.set(id, route);
+    entries.push(describe(route));
+  });
+  return { listing: new Listing(entries, SORT_KEYS), byId };
+}

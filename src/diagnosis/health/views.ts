@@ -1,0 +1,87 @@
+/** The data of the live page's views: health, the three tables and one route. */
+import type { ControllerStatus, DeployedRender } from "../../controller/index.ts";
+import { failure, type RouteReply, type ViewQuery } from "../../observe/index.ts";
+import { stepDescription, stepLabel } from "../route-maps/step-descriptions.ts";
+import type { RouteTable } from "../routes/table.ts";
+import { type CertificateRow, listCertificates } from "./certificates.ts";
+import type { Listing } from "./listing.ts";
+import { assessPods, listPods } from "./pods.ts";
+import { assessRoutes, type RouteRow, type Routes } from "./routes.ts";
+import { addControllerFindings, rankFindings, type Ranking } from "./summary.ts";
+
+/** Everything that is computed once for a route table. */
+export interface Assessment {
+  readonly routes: Routes;
+  readonly certificates: Listing<CertificateRow>;
+  readonly ranking: Ranking;
+}
+
+export interface AssessedRender {
+  readonly render: DeployedRender;
+  readonly table: RouteTable;
+  readonly assessment: Assessment;
+}
+
+const MAX_SERVERS = 100;
+
+export const NO_PLAN = failure(
+  503,
+  "This controller has not rendered a configuration yet.",
+  "Health shows its faults.",
+);
+const NO_ROUTE = failure(404, "This route no longer exists.", "Its host, path or object may have changed.");
+
+export async function assessTable(table: RouteTable): Promise<Assessment> {
+  const routes = await assessRoutes(table);
+  const certificates = await listCertificates(routes.byId.values());
+  return { routes, certificates, ranking: await rankFindings(routes.byId.values()) };
+}
+
+function summarize(status: ControllerStatus, current: AssessedRender | undefined): object {
+  const { routes, certificates, ranking = { worst: [], total: 0 } } = current?.assessment ?? {};
+  const pods = assessPods(status);
+  const { worst, total } = addControllerFindings(ranking, status, pods, current?.table.warnings.kinds ?? new Set());
+  return {
+    routes: routes?.listing.counts,
+    certificates: certificates?.counts,
+    pods: listPods(pods).counts,
+    findings: worst,
+    moreFindings: total - worst.length,
+  };
+}
+
+function describeRoute(route: RouteRow, { plan }: DeployedRender): object {
+  const stepsByLabel = Map.groupBy(route.steps, stepLabel);
+  const steps = route.policies.map((name) => ({
+    name,
+    descriptions: (stepsByLabel.get(name) ?? []).flatMap((step) => stepDescription(step) ?? []),
+  }));
+  const backends = route.backends.map((backend) => {
+    const servers = (plan.backends.get(backend.name)?.record.servers ?? []).map(({ name, disabled, weight }) => ({
+      name,
+      state: disabled === true ? "not ready" : weight === 0 ? "draining" : "unknown",
+    }));
+    return { ...backend, servers: servers.slice(0, MAX_SERVERS) };
+  });
+  return { ...route, steps, backends };
+}
+
+/** Health and the pods need no plan, so that they can show why there is none. */
+export async function readView(
+  query: ViewQuery,
+  status: ControllerStatus,
+  current: AssessedRender | undefined,
+): Promise<RouteReply> {
+  const basis = { plan: current?.render.plan.id, state: current?.render.state, isLeader: status.isLeader };
+  const reply = (body: object): RouteReply => ({ status: 200, body: { ...basis, ...body } });
+  if (query.view === "health") return reply(summarize(status, current));
+  if (query.view === "pods") return reply(await listPods(assessPods(status)).page(query));
+  if (current === undefined) return NO_PLAN;
+  const { routes, certificates } = current.assessment;
+  if (query.view === "route") {
+    const route = routes.byId.get(query.id);
+    return route === undefined ? NO_ROUTE : reply({ route: describeRoute(route, current.render) });
+  }
+  if (query.view === "certificates") return reply(await certificates.page(query));
+  return reply({ isCustom: current.table.isCustom, ...(await routes.listing.page(query)) });
+}
