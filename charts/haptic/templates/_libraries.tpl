@@ -8,12 +8,13 @@
 {{- /* Requirements stand earlier in the catalog, so one backward pass finds them all. */ -}}
 {{- range $library := reverse $catalog -}}
   {{- $known = prepend $known .valuesKey -}}
-  {{- $dependent := get $requiredBy .name -}}
-  {{- if dig .valuesKey "enabled" (or .enabled $dependent) $switches -}}
+  {{- $dependents := get $requiredBy .name | default list -}}
+  {{- if dig .valuesKey "enabled" (or .enabled $dependents) $switches -}}
     {{- $enabled = prepend $enabled . -}}
-    {{- range .requires }}{{ $_ := set $requiredBy . $library.valuesKey }}{{ end -}}
-  {{- else if $dependent -}}
-    {{- fail (printf "controller.templateLibraries.%s is disabled, but %s requires it. Disable both or neither." .valuesKey $dependent) -}}
+    {{- if dig .valuesKey "enabled" .enabled $switches }}{{ $dependents = append $dependents .valuesKey }}{{ end -}}
+    {{- range .requires }}{{ $_ := set $requiredBy . (concat (get $requiredBy . | default list) $dependents | uniq) }}{{ end -}}
+  {{- else if $dependents -}}
+    {{- fail (printf "controller.templateLibraries.%s is disabled, but another library requires it. Disable %s too, or enable it." .valuesKey (join ", " $dependents)) -}}
   {{- end -}}
 {{- end -}}
 {{- range keys $switches -}}
@@ -45,6 +46,12 @@
 {{- $_ := set $state.spec "watchedResourcesIgnoreFields" (concat (default list $state.spec.watchedResourcesIgnoreFields) (default list $spec.watchedResourcesIgnoreFields)) -}}
 {{- $spec = omit $spec "watchedResources" "watchedResourcesIgnoreFields" -}}
 {{- if not (last .) }}{{ $_ := unset $spec "validationTests" }}{{ end -}}
+{{- /* A library may extend an earlier one that is off, as annotations extend Gateway routes. Those parts are left out. */ -}}
+{{- range $entries := pick $spec "templateSnippets" "validationTests" -}}
+  {{- range $name, $entry := $entries -}}
+    {{- range $entry.requires }}{{ if not (hasKey $state.spec.watchedResources .) }}{{ $_ := unset $entries $name }}{{ end }}{{ end -}}
+  {{- end -}}
+{{- end -}}
 {{- include "haptic.removeNulls" (list $spec $root.Values.controller.config) -}}
 {{- $_ := mustMergeOverwrite $state.context (dig "templatingSettings" "extraContext" dict $spec | deepCopy) -}}
 {{- $_ := set $spec "revision" (printf "%s-%s" $library.name (toJson $spec | sha256sum | trunc 16)) -}}

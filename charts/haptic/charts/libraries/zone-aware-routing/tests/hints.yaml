@@ -1,6 +1,7 @@
 validationTests:
   zone-aware-routing-hints:
     description: The hints of a Service with trafficDistribution reach HAProxy
+    requires: [ingresses]
     extraContext: {classlessIngresses: serve}
     fixtures:
       services:
