@@ -23,6 +23,8 @@ const CONDA_PACKAGES: Readonly<Record<string, string>> = {
   "valkey-server": "valkey-server",
   "valkey-cli": "valkey-server",
   helm: "kubernetes-helm=4",
+  // The oldest version that the chart supports.
+  helm3: "kubernetes-helm=3.14",
   "oauth2-proxy": "oauth2-proxy=7",
   traefik: "traefik=3.7",
   kubectl: `kubernetes-client=${PREBUILT_KUBERNETES}`,
@@ -71,7 +73,7 @@ const fromConda: Source = async (program) => {
   if (fromPath("micromamba") === undefined) return undefined;
   const spec = CONDA_PACKAGES[program] ?? `kubernetes-server=${PREBUILT_KUBERNETES}`;
   const prefix = cacheFolder("conda", spec.replace("=", "-"));
-  const path = join(prefix, "bin", program);
+  const path = join(prefix, "bin", program === "helm3" ? "helm" : program);
   if (existsSync(path)) return path;
   process.stderr.write(`installing ${spec} into ${prefix}\n`);
   await run("micromamba", ["create", "-y", "-q", "-p", prefix, "-c", "conda-forge", spec]);

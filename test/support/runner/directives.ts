@@ -13,6 +13,7 @@ export const PARTS = [
   "kubectl",
   "kubernetes",
   "helm",
+  "helm3",
   "node",
   "aioquic",
   "xds-protos",

@@ -33,6 +33,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     kubernetes: () => providePrograms(CONTROL_PLANE, options),
     kubectl: () => providePrograms(["kubectl"], options),
     helm: () => providePrograms(["helm"], options),
+    helm3: () => providePrograms(["helm3"], { compile: false }),
     actionlint: () => providePrograms(["actionlint"], { compile: false }),
     "oauth2-proxy": () => providePrograms(["oauth2-proxy"], { compile: false }),
     node: () => provideNode(),
