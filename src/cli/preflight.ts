@@ -2,6 +2,7 @@
  * `haptic preflight`: checks a Helm release before it is applied, as the controller checks a configuration when it
  * loads it.
  */
+import { existsSync } from "node:fs";
 import { type LoadedFiles, loadFiles } from "../config/index.ts";
 import { KubeConfigError, UsageError } from "../common/errors.ts";
 import { withCluster } from "./input/cluster.ts";
@@ -10,6 +11,7 @@ import { listing } from "./output/errors.ts";
 import { say } from "./output/print.ts";
 import { findConfig, readClusterInputs, renderRelease } from "./preflight/release.ts";
 import { checkResources } from "./preflight/resources.ts";
+import { readStoredRelease } from "./preflight/stored-release.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
 import { clusterFlags, haproxyFlag, schemaDirFlag, strictFlag } from "./program/flags.ts";
 import { checkStrict, runTests } from "./validate/run-tests.ts";
@@ -25,6 +27,8 @@ const flagSpecs = {
     multiple: true,
     help: "Check these rendered manifests instead of running helm; - is standard input",
   },
+  "stored-release": { value: "file", help: "Check the release in this file of a mounted Helm release Secret" },
+  "skip-if-missing": { help: "Succeed without checking if the file of --stored-release does not exist" },
   resources: {
     value: "path",
     multiple: true,
@@ -52,11 +56,16 @@ const flagSpecs = {
  */
 const WORKERS = 4;
 
-function readRelease(flags: FlagValues<typeof flagSpecs>): LoadedFiles {
+/** Undefined if there is nothing to check. */
+function readRelease(flags: FlagValues<typeof flagSpecs>): LoadedFiles | undefined {
   const hasValues = flags.values.length + flags.set.length > 0;
-  if (hasValues === flags.rendered.length > 0)
-    throw new UsageError("pass either Helm values (-f, --set) or --rendered");
-  return hasValues ? renderRelease(flags) : loadFiles(flags.rendered);
+  const stored = flags["stored-release"];
+  if ([hasValues, flags.rendered.length > 0, stored !== undefined].filter(Boolean).length !== 1)
+    throw new UsageError("pass either Helm values (-f, --set) or --rendered or --stored-release");
+  if (stored === undefined) return hasValues ? renderRelease(flags) : loadFiles(flags.rendered);
+  if (existsSync(stored)) return readStoredRelease(stored);
+  if (!flags["skip-if-missing"]) throw new UsageError(`--stored-release: ${stored} does not exist`);
+  return undefined;
 }
 
 function suggestOffline(error: unknown): never {
@@ -79,6 +88,10 @@ export const command = defineCommand({
       );
     const { namespace, "schema-dir": schemaDirs, "expect-chart-version": expected } = flags;
     const release = readRelease(flags);
+    if (release === undefined) {
+      say("Skipped: Helm stores this release elsewhere. The controllers run the same tests when they start.");
+      return 0;
+    }
     const config = findConfig(release, expected);
     const inputs =
       flags.offline || schemaDirs.length > 0

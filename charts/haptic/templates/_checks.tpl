@@ -74,26 +74,3 @@
 {{- $_ := set $names $key $name -}}
 {{- end -}}
 {{- end -}}
-
-{{/*
-An oversized object would fail an upgrade halfway. Helm stores the chart's files (not its subchart's), the manifest and the hooks in one Secret,
-gzipped and in base64. Templates cannot compress, so that size is estimated from ratios measured on the bundled libraries.
-*/}}
-{{- define "haptic.checkSizes" -}}
-{{- $limits := .Values.sizeLimits -}}
-{{- $rendered := 0 -}}
-{{- range .haptic.objects -}}
-  {{- $size := len (toRawJson .) -}}
-  {{- $rendered = add $rendered $size -}}
-  {{- if and $limits.object (gt $size (int $limits.object)) -}}
-    {{- fail (printf "%s %s has %d bytes, more than sizeLimits.object (%d). Move templates or tests into your own HAProxyTemplateLibrary and list it in libraryRefs." .kind .metadata.name $size (int $limits.object)) -}}
-  {{- end -}}
-{{- end -}}
-{{- $files := 0 -}}
-{{- range .Files }}{{ $files = add $files (len .) }}{{ end -}}
-{{- $text := add (mul $rendered (ternary 2 1 .Values.preRolloutValidation.enabled)) (len (toRawJson .Values)) -}}
-{{- $estimate := addf 50000 (mulf $files 0.5) (mulf $text 0.3) | int -}}
-{{- if and $limits.release (gt $estimate (int $limits.release)) -}}
-  {{- fail (printf "The release needs about %d bytes, more than sizeLimits.release (%d). Disable unused libraries or preRolloutValidation, or keep large templates in a HAProxyTemplateLibrary outside the release." $estimate (int $limits.release)) -}}
-{{- end -}}
-{{- end -}}

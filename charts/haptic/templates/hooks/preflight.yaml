@@ -7,6 +7,12 @@
 {{- $name := printf "%s-preflight" (include "haptic.fullname" .) }}
 {{- $sources := list }}
 {{- $args := list "preflight" (print "--namespace=" .Release.Namespace) }}
+{{- /* Copies of the objects would nearly double the stored release, so the Job reads that release where it can. */}}
+{{- with include "haptic.releaseSecret" . }}
+{{- $sources = list (dict "secret" (dict "name" . "optional" $.Release.IsInstall)) }}
+{{- $args = append $args "--stored-release=/etc/haptic/release/release" }}
+{{- if $.Release.IsInstall }}{{ $args = append $args "--skip-if-missing" }}{{ end }}
+{{- else }}
 {{- range $index, $object := .haptic.objects }}
 {{- $file := print .metadata.name ".json" }}
 {{- $sources = append $sources (dict "configMap" (dict "name" (printf "%s-%d" $name $index))) }}
@@ -19,6 +25,7 @@ metadata:
 data:
   {{ $file }}: |
     {{ toRawJson $object }}
+{{- end }}
 {{- end }}
 {{- $account := ternary $name (include "haptic.serviceAccount" .) .Values.controller.serviceAccount.create }}
 {{- if eq $account $name }}

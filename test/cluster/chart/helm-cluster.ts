@@ -1,0 +1,64 @@
+/** A real kube-apiserver without a node, on which Helm 3 and Helm 4 install the chart. No controller or Job ever runs. */
+import { execFileSync } from "node:child_process";
+import { missingPrograms, programPath } from "../../parts/index.ts";
+import { startRealPlane } from "../kube/real-plane.ts";
+import { chart } from "./render.ts";
+
+export const HELMS = Object.entries({ "Helm 3": "helm3", "Helm 4": "helm" });
+export const missingParts = missingPrograms("helm", "helm3", "kubectl", "kube-apiserver", "etcd");
+const WITHOUT_JOBS = { preRolloutValidation: { enabled: false }, crds: { upgradeJob: { enabled: false } } };
+
+export class HelmCluster {
+  plane;
+
+  async start(address) {
+    this.plane = await startRealPlane(address);
+  }
+
+  run = (program, args, input) =>
+    execFileSync(programPath(program), [`--kubeconfig=${this.plane.kubeconfig}`, ...args], {
+      input: input && JSON.stringify(input),
+      encoding: "utf8",
+      stdio: "pipe",
+      maxBuffer: 1 << 26,
+    });
+
+  kubectl = (command, object) => this.run("kubectl", command.split(" "), object);
+
+  /** A release in a namespace of the same name. Its objects are called `haptic`. */
+  release(program, name) {
+    const helm = (verb, args = [], input) => this.run(program, [verb, name, `--namespace=${name}`, ...args], input);
+    const kubectl = (command, object) => this.kubectl(`--namespace=${name} ${command}`, object);
+    const base = { image: { repository: "example.com/haptic" }, fullnameOverride: "haptic", ...WITHOUT_JOBS };
+    return {
+      helm,
+      kubectl,
+      get: (object) => JSON.parse(kubectl(`get ${object} -o json`)),
+      upgrade: (values = {}, args = [], from = chart, [verb, flag] = ["upgrade", "--install"]) =>
+        helm(verb, [from, flag, "--create-namespace", "--values=-", ...args], { ...base, ...values }),
+      uninstall: () => helm("uninstall", ["--ignore-not-found"]),
+    };
+  }
+
+  /** Defines kinds of the Gateway API without their schemas. */
+  defineGatewayApi() {
+    const group = "gateway.networking.k8s.io";
+    const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+    for (const [kind, plural, scope] of [
+      ["GatewayClass", "gatewayclasses", "Cluster"],
+      ["Gateway", "gateways", "Namespaced"],
+    ])
+      this.kubectl("create -f -", {
+        apiVersion: "apiextensions.k8s.io/v1",
+        kind: "CustomResourceDefinition",
+        metadata: { name: `${plural}.${group}`, annotations: { "api-approved.kubernetes.io": "unapproved" } },
+        spec: {
+          group,
+          scope,
+          names: { plural, kind },
+          versions: [{ name: "v1", served: true, storage: true, schema }],
+        },
+      });
+    this.kubectl("wait --for=condition=Established crd --all");
+  }
+}

@@ -1,0 +1,145 @@
+// runner: tier full
+// runner: needs helm, helm3, kubernetes, haproxy
+// runner: limit 400 s
+/** The size of the release that Helm stores, and the preflight Job that reads it from there. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { hash } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test as base } from "uvu";
+import { parse } from "yaml";
+import { withBundledLibraries } from "../../../src/config/bundled.ts";
+import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { HelmCluster, HELMS, missingParts } from "./helm-cluster.ts";
+import { allLibraries, chart, everything } from "./render.ts";
+
+const test = needing(base, missingParts ?? missingHaproxy("3.4"));
+const cluster = new HelmCluster();
+const folder = mkdtempSync(join(tmpdir(), "haptic-size-"));
+const withPreflight = { preRolloutValidation: { enabled: true } };
+const all = {
+  ...everything,
+  ...withPreflight,
+  controller: { ...everything.controller, templateLibraries: allLibraries },
+};
+const library = (name, spec) => ({
+  apiVersion: "haproxy-haptic.org/v1alpha1",
+  kind: "HAProxyTemplateLibrary",
+  metadata: { name },
+  spec: { ...spec, revision: "1" },
+});
+const digests = (count) => Array.from({ length: count }, (_, index) => hash("sha512", `${index}`, "buffer"));
+
+/** Installs the values, and asserts that the chart's estimate is at most `margin` above the stored size. */
+function measure(program, values, margin) {
+  const release = cluster.release(program, "size");
+  let estimate;
+  assert.throws(
+    () => release.upgrade({ ...values, sizeLimits: { release: 1 } }),
+    ({ stderr }) => (estimate = Number(/about (\d+) bytes/.exec(stderr)?.[1] ?? assert.fail(stderr))) > 0,
+  );
+  release.upgrade(values, ["--no-hooks"]);
+  const size = atob(release.get("secret/sh.helm.release.v1.size.v1").data.release).length;
+  release.uninstall();
+  console.log(`\n  note: the release has ${size} bytes, estimated ${estimate}`);
+  assert.ok(estimate >= size && estimate < size * (1 + margin), `${size} bytes, estimated ${estimate}`);
+  return size;
+}
+
+const preflightJob = (release) =>
+  parse(
+    cluster
+      .run("helm", ["get", "hooks", release, `--namespace=${release}`])
+      .split(/^---$/m)
+      .find((text) => text.includes("\nkind: Job\n")),
+  ).spec.template.spec;
+
+/** Runs the Job's command with the Secret that it mounts. */
+function runPreflight(name) {
+  const { containers, volumes } = preflightJob(name);
+  const [{ secret }] = volumes.find((volume) => volume.name === "haptic-release").projected.sources;
+  const stored = cluster.kubectl(`get secret ${secret.name} -n ${name} --ignore-not-found -o jsonpath={.data.release}`);
+  rmSync(join(folder, "release"), { force: true });
+  if (stored !== "") writeFileSync(join(folder, "release"), atob(stored));
+  const args = containers[0].args.map((each) => each.replace("/etc/haptic/release", folder));
+  const { status, output } = spawnSync(
+    process.execPath,
+    [join(chart, "../../bin/haptic.mjs"), ...args, `--haproxy=${testHaproxy("3.4")}`],
+    { env: { ...process.env, KUBECONFIG: cluster.plane.kubeconfig } },
+  );
+  return { status, output: output.join(""), secret };
+}
+
+test.before(() => cluster.start("127.98.42.1"));
+test.after(async () => {
+  await cluster.plane?.close();
+  rmSync(folder, { recursive: true });
+});
+
+for (const [title, program] of HELMS)
+  test(`${title}: every library and feature leaves a third of the Secret free, and the estimate is close`, () => {
+    assert.ok(measure(program, all, 0.08) < 700_000);
+  });
+
+test("the estimate is close for the default values", () => {
+  measure("helm", withPreflight, 0.1);
+});
+
+test("every feature and four further libraries of the size of the bundled ones fit", () => {
+  const extraObjects = withBundledLibraries(["nginx-ingress", "haproxytech", "governance"])
+    .libraries.filter(({ object }) => /nginx|haproxytech|governance|gateway/.test(object.metadata.name))
+    .map(({ object }, index) => library(`mine-${index}`, object.spec));
+  assert.equal(extraObjects.length, 4);
+  measure("helm", { ...all, extraObjects }, 0.15);
+});
+
+test("the estimate covers keys and address lists, which hardly compress", () => {
+  const keys = digests(1_500).map((bytes) => bytes.toString("base64"));
+  const addresses = digests(8_000).map((bytes) => `${bytes.subarray(0, 4).join(".")}/32`);
+  for (const mine of [keys, addresses])
+    measure("helm", { controller: { config: { templatingSettings: { extraContext: { mine } } } } }, 0.2);
+});
+
+for (const [title, program] of HELMS)
+  test(`${title}: the preflight Job checks the stored revision, with the libraries in extraObjects`, () => {
+    const release = cluster.release(program, "stored");
+    const valuesWith = (template) => ({
+      ...withPreflight,
+      config: { spec: { libraryRefs: [{ name: "mine", revision: "1" }] } },
+      extraObjects: [library("mine", { maps: { "mine.map": { template } } })],
+    });
+    release.upgrade(valuesWith("a b"), ["--no-hooks"]);
+    const first = runPreflight("stored");
+    assert.equal(first.status, 0, first.output);
+    assert.doesNotMatch(first.output, /Skipped/);
+    release.upgrade(valuesWith("{{ typo }}"), ["--no-hooks"]);
+    const second = runPreflight("stored");
+    assert.deepEqual([second.status, second.secret.optional], [1, false]);
+    assert.match(second.output, /mine\.map[^]*typo/);
+    release.helm("uninstall", ["--keep-history"]);
+    release.upgrade(valuesWith("a b"), ["--no-hooks"], chart, ["install", "--replace"]);
+    assert.equal(runPreflight("stored").status, 0);
+    release.uninstall();
+  });
+
+test("a release that is stored elsewhere skips the first preflight, and its upgrades get copies", () => {
+  const release = cluster.release("helm", "elsewhere");
+  const values = { ...withPreflight, config: { spec: { dataplane: { port: 5555 } } } };
+  process.env.HELM_DRIVER = "configmap";
+  try {
+    release.upgrade(values, ["--no-hooks"]);
+    const { status, output } = runPreflight("elsewhere");
+    assert.equal(status, 0);
+    assert.match(output, /Skipped/);
+    release.upgrade(values, ["--no-hooks"]);
+    assert.match(preflightJob("elsewhere").containers[0].args.at(-1), /^--rendered=/);
+    assert.throws(() => release.upgrade({ ...values, sizeLimits: { release: 1 } }), /second copy/);
+  } finally {
+    delete process.env.HELM_DRIVER;
+  }
+});
+
+test.run();
