@@ -936,8 +936,8 @@ spec:
                     type: string
                     maxLength: 32768
                 conditions:
-                  description: Conditions by type. The controller writes one type, Validated, with the reasons ValidationSucceeded,
-                    ConfigInvalid, HAProxyValidationFailed and LoadGateFailed.
+                  description: Conditions by type. Validated has the reasons ValidationSucceeded, ConfigInvalid,
+                    HAProxyValidationFailed and LoadGateFailed. While it is false, Stalled or Reconciling is true.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map

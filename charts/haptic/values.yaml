@@ -160,6 +160,8 @@ ingressClass:
   name: haptic
   # Ingresses of every class with this controller are served. Each release needs its own value.
   controller: haproxy-haptic.org/ingress
+  # Allow other releases to have the same controller name, so that each serves the others' Ingresses and Gateways.
+  shared: false
   # Make it the cluster's default class.
   default: false
   # Ingresses without a class: serve, ignore, or auto (serve unless the default class belongs to another controller).

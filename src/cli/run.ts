@@ -93,6 +93,11 @@ const flagSpecs = {
     parse: (_name: string, text: string) => new AllowList(text),
     help: "Comma-separated hosts and CIDR ranges that templates may fetch from; defaults to all but loopback, link-local and metadata addresses",
   },
+  "controller-revision": {
+    value: "id",
+    env: "CONTROLLER_REVISION",
+    help: "Set by the Helm chart; a rejected configuration that is meant for another revision is not reported as Stalled",
+  },
   "relative-base-dir": { help: "Resolve the base directory to HAProxy's working directory; used by haptic dev" },
   "lease-times": {
     value: "l,d,r",
@@ -223,6 +228,7 @@ export const command = defineCommand({
         },
       },
       version: manifest.version,
+      revision: flags["controller-revision"],
       log,
     });
     const leave = controller.bus.subscribe("V8's thresholds", ["DEPLOYMENT.COMPLETED"], () => {

@@ -689,7 +689,7 @@ export interface HAProxyTemplateConfigStatus {
    */
   readonly validationErrors?: readonly string[];
   /**
-   * Conditions by type. The controller writes one type, Validated, with the reasons ValidationSucceeded, ConfigInvalid, HAProxyValidationFailed and LoadGateFailed.
+   * Conditions by type. Validated has the reasons ValidationSucceeded, ConfigInvalid, HAProxyValidationFailed and LoadGateFailed. While it is false, Stalled or Reconciling is true.
    */
   readonly conditions?: readonly Condition[];
 }

@@ -45,6 +45,8 @@ export interface ControllerPorts {
   readonly haproxyFeatures?: readonly string[] | undefined;
   /** HAPTIC's version; "" or absent if unknown. */
   readonly version?: string;
+  /** Identifies this pod's image and settings among those of a Helm release's revisions. */
+  readonly revision?: string | undefined;
   /** Overrides `spec.dataplane.port`. */
   readonly agentPort?: number;
   /** Where templates may fetch from. */

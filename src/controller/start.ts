@@ -60,6 +60,7 @@ export interface ControllerOptions {
   readonly logLevel?: LogLevel;
   /** Version of this program, for metrics and the live page. */
   readonly version?: string;
+  readonly revision?: string | undefined;
   /** This replica's unique name, used as the Lease holder. Default: `haptic`. */
   readonly identity?: string;
   /** The election timings to use where the configuration sets none. */
@@ -141,6 +142,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
       haproxyVersion: version,
       haproxyFeatures: features,
       ...(options.version !== undefined && { version: options.version }),
+      revision: options.revision,
       httpAllowList: options.httpAllowList,
       ...(options.agentPort !== undefined && { agentPort: options.agentPort }),
       pause: () =>

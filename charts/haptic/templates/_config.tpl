@@ -18,10 +18,12 @@ Every template starts with this. It computes .haptic once:
   {{- include "haptic.initTelemetry" . -}}
   {{- include "haptic.initSignIn" . -}}
   {{- include "haptic.checks" . -}}
+  {{- $_ := set .haptic "controllerRevision" (include "haptic.controllerRevision" .) -}}
   {{- if .Values.config.create -}}
     {{- include "haptic.buildConfig" . -}}
     {{- include "haptic.checkSignIn" . -}}
     {{- include "haptic.checkSizes" . -}}
+    {{- include "haptic.checkClasses" . -}}
   {{- end -}}
   {{- $webhook := .Values.controller.webhook -}}
   {{- $_ := set .haptic "webhook" (ternary (concat .haptic.webhook (default list $webhook.extraRules)) list $webhook.enabled) -}}
@@ -113,6 +115,11 @@ templatingSettings:
     publishService: {{ include "haptic.fullname" . | quote }}
     defaultCertificate: {namespace: {{ quote .Release.Namespace }}, name: {{ include "haptic.defaultCertificate" . | quote }}}
     ingressController: {{ quote .Values.ingressClass.controller }}
+    {{- if .haptic.libraries }}
+    classCheck:
+      enabled: {{ not .Values.ingressClass.shared }}
+      ingressClass: {{ ternary .Values.ingressClass.name "" .Values.ingressClass.create | quote }}
+    {{- end }}
     classlessIngresses: {{ .Values.ingressClass.classless }}
     maxconn: {{ include "haptic.maxconn" . }}
     ports: {{ toJson $haproxy.ports }}
@@ -176,7 +183,7 @@ https-proxy: {{ $settings.httpsPort | default 8444 | int }}
 {{- define "haptic.addObject" -}}
 {{- $root := first . -}}
 {{- /* The bundled tests assert on the libraries' defaults. */ -}}
-{{- $annotations := ternary (dict "haproxy-haptic.org/isolated-tests" "true") dict (eq (index . 1) "HAProxyTemplateLibrary") -}}
+{{- $annotations := ternary (dict "haproxy-haptic.org/isolated-tests" "true") (dict "haproxy-haptic.org/controller-revision" $root.haptic.controllerRevision) (eq (index . 1) "HAProxyTemplateLibrary") -}}
 {{- $metadata := include "haptic.metadata" (list $root (index . 2) "configuration" (dict "annotations" $annotations)) | fromYaml -}}
 {{- $object := dict "apiVersion" "haproxy-haptic.org/v1alpha1" "kind" (index . 1) "metadata" $metadata "spec" (last .) -}}
 {{- $_ := set $root.haptic "objects" (append $root.haptic.objects $object) -}}

@@ -1,4 +1,4 @@
 {{- range .Values.extraObjects }}
 ---
-{{ if kindIs "string" . }}{{ tpl . $ }}{{ else }}{{ toYaml . }}{{ end }}
+{{ include "haptic.extraObject" (list $ .) }}
 {{- end }}

@@ -1,8 +1,16 @@
 /**
- * Derives the configuration's `Validated` condition from bus events, and builds the status to write. It does no I/O.
+ * Derives the configuration's conditions from bus events, and builds the status to write. It does no I/O.
  */
 import type { BusEvent, BusEventOf } from "../../../machines/controller/events.ts";
 import type { Condition, HAProxyTemplateConfig } from "../../config/index.ts";
+import { isInconclusive } from "../isolation/first-render.ts";
+
+/** The chart names the controllers that it rolls out together with a configuration. */
+const CONTROLLER_REVISION = "haproxy-haptic.org/controller-revision";
+
+/** The conditions by which Helm 4 and Flux tell an object that has failed from one that is not ready yet. */
+const PROGRESS_TYPES = ["Stalled", "Reconciling"] as const;
+type ProgressType = (typeof PROGRESS_TYPES)[number];
 
 type Reason = "ValidationSucceeded" | "ConfigInvalid" | "HAProxyValidationFailed" | "LoadGateFailed";
 
@@ -17,6 +25,8 @@ export interface ConditionState {
   /** The generation that `config` refers to; 0 if there is no result yet. */
   readonly generation: number;
   readonly config: Verdict | undefined;
+  /** True if `config` is a rejection that only another configuration or controller can change. */
+  readonly isFinal?: boolean;
   /** The error if the active configuration fails to render with the current objects; otherwise "". */
   readonly render: string;
   /** Set while a validator caused the render error, and the configuration has not been blamed for it. */
@@ -38,6 +48,7 @@ const PASSED: Verdict = {
 export function noteEvent(state: ConditionState, event: BusEvent): ConditionState {
   const failed = (generation: number, reason: Reason, message: string): ConditionState => ({
     ...state,
+    isFinal: event.type !== "CONFIG.HELD" && !isInconclusive(message),
     generation: generation === 0 ? state.generation : generation,
     config: { status: "False", reason, message },
   });
@@ -83,16 +94,35 @@ export function verdictOf(state: ConditionState): Verdict | undefined {
 
 const cut = (text: string): string => (text.length <= MAX_MESSAGE ? text : `${text.slice(0, MAX_MESSAGE - 1)}…`);
 
-const liveCondition = (config: HAProxyTemplateConfig): Condition | undefined =>
-  config.status?.conditions?.find((condition) => condition.type === "Validated");
+const liveCondition = (config: HAProxyTemplateConfig, type = "Validated"): Condition | undefined =>
+  config.status?.conditions?.find((condition) => condition.type === type);
 
-/** Whether the object's condition differs from the wanted one, ignoring timestamps. */
-export function conditionDiffers(state: ConditionState, config: HAProxyTemplateConfig | undefined): boolean {
+/**
+ * `Stalled` fails an upgrade at once, and may roll it back. So a failure is only `Reconciling` while it can end by
+ * itself: the cluster's objects may change, a library may arrive, or new controllers may accept what this one rejects.
+ */
+function progressOf(
+  state: ConditionState,
+  { metadata }: HAProxyTemplateConfig,
+  revision: string,
+): ProgressType | undefined {
+  if (verdictOf(state)?.status !== "False") return undefined;
+  const isBeingReplaced = revision !== "" && (metadata.annotations?.[CONTROLLER_REVISION] ?? revision) !== revision;
+  return state.isFinal === true && !isBeingReplaced ? "Stalled" : "Reconciling";
+}
+
+/** Whether the object's conditions differ from the wanted ones, ignoring timestamps. `revision` is this controller's. */
+export function conditionDiffers(
+  state: ConditionState,
+  config: HAProxyTemplateConfig | undefined,
+  revision = "",
+): boolean {
   const verdict = verdictOf(state);
   if (verdict === undefined || config === undefined || state.generation === 0) return false;
   const live = liveCondition(config);
   return (
     live === undefined ||
+    PROGRESS_TYPES.find((type) => liveCondition(config, type) !== undefined) !== progressOf(state, config, revision) ||
     live.status !== verdict.status ||
     live.reason !== verdict.reason ||
     live.message !== cut(verdict.message) ||
@@ -102,11 +132,21 @@ export function conditionDiffers(state: ConditionState, config: HAProxyTemplateC
 }
 
 /** Builds the status for a server-side apply, which keeps other managers' conditions. `now` is in RFC 3339. */
-export function conditionStatus(state: ConditionState, config: HAProxyTemplateConfig, now: string): unknown {
+export function conditionStatus(
+  state: ConditionState,
+  config: HAProxyTemplateConfig,
+  now: string,
+  revision = "",
+): unknown {
   const verdict = verdictOf(state);
   if (verdict === undefined) return {};
-  const live = liveCondition(config);
   const message = cut(verdict.message);
+  const progress = progressOf(state, config, revision);
+  const buildCondition = (type: string, status: Verdict["status"]): Condition => {
+    const live = liveCondition(config, type);
+    const lastTransitionTime = live?.status === status ? live.lastTransitionTime : now;
+    return { type, status, reason: verdict.reason, message, observedGeneration: state.generation, lastTransitionTime };
+  };
   const valid = verdict.status === "True";
   const lastValidated = valid ? now : config.status?.lastValidated;
   return {
@@ -121,14 +161,8 @@ export function conditionStatus(state: ConditionState, config: HAProxyTemplateCo
           .slice(0, 256),
     ...(lastValidated !== undefined && { lastValidated }),
     conditions: [
-      {
-        type: "Validated",
-        status: verdict.status,
-        reason: verdict.reason,
-        message,
-        observedGeneration: state.generation,
-        lastTransitionTime: live?.status === verdict.status ? live.lastTransitionTime : now,
-      },
+      buildCondition("Validated", verdict.status),
+      ...(progress === undefined ? [] : [buildCondition(progress, "True")]),
     ],
   };
 }

@@ -34,6 +34,7 @@ export function statusWriterFeature({
             faultReporter.conditionState,
             config,
             new Date(ports.wallClock()).toISOString(),
+            ports.revision,
           );
           source.adopt(await applyStatus(kube, target, configName, status, { signal }));
         }),
@@ -47,7 +48,7 @@ export function statusWriterFeature({
   return {
     components: [
       component("term", machine, () => ({
-        differs: () => conditionDiffers(faultReporter.conditionState, source.config),
+        differs: () => conditionDiffers(faultReporter.conditionState, source.config, ports.revision),
         backoffMs,
       })),
     ],

@@ -16,6 +16,7 @@ const ALLOW_WRITE = "Check the controller's RBAC, quotas and other admission web
 
 const ROUTES = {
   IngressClassNotFound: fails("Correct spec.ingressClassName, or create the class."),
+  ClassOfAnotherRelease: fails("Give each release its own ingressClass.controller."),
   InvalidHost: fails("Use a lower-case DNS name as the host."),
   InvalidPath: fails("Correct the path."),
   LiteralPath: warns("Use a plain path, or turn on regular expressions for the Ingress."),

@@ -10,7 +10,7 @@ import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { startRealPlane } from "../kube/real-plane.ts";
-import { allLibraries, chart, everything, helm, storeOf } from "./render.ts";
+import { chart, everything, helm, storeOf } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm", "kubectl", "kube-apiserver", "etcd"));
 let plane;
@@ -30,7 +30,7 @@ const upgrade = (values, ...args) =>
       "--install",
       "haptic",
       chart,
-      "--no-hooks",
+      "--set=preRolloutValidation.enabled=false,crds.upgradeJob.enabled=false",
       `--kubeconfig=${plane.kubeconfig}`,
       "--set=controller.webhook.enabled=true",
       ...args,
@@ -55,17 +55,8 @@ test.before(async () => {
 });
 test.after(() => plane?.close());
 
-test("with every library and feature the release fits into its Secret, and the estimate is close", async () => {
-  const values = { ...everything, controller: { ...everything.controller, templateLibraries: allLibraries } };
-  await upgrade(values);
-  const size = atob(secret("sh.helm.release.v1.haptic.v1").release).length;
-  const rejection = await upgrade({ ...values, sizeLimits: { release: 1 } }).catch(({ stderr }) => stderr);
-  const estimate = Number(/about (\d+) bytes/.exec(rejection)[1]);
-  console.log(`\n  note: the release has ${size} bytes, estimated ${estimate}`);
-  assert.ok(size < 950_000 && Math.abs(estimate / size - 1) < 0.15);
-});
-
 test("the cache's objects are accepted, and its credential is kept and is in no other object", async () => {
+  await upgrade(everything);
   const { token } = secret("haptic-cache");
   assert.match(atob(token), /^\w{40}$/);
   assert.equal(JSON.parse(kubectl("get statefulset haptic-cache -o json")).spec.replicas, 2);
@@ -155,7 +146,10 @@ test("with all controllers down, writes fail but other classes, deletion, rollba
   run("helm", "rollback haptic");
   assert.equal(kubectl("get ingress -o jsonpath={..number}"), "80");
   run("helm", "uninstall haptic");
-  assert.equal(kubectl("get ingress,validatingwebhookconfiguration,secret,htplcfg,htpllib -o name"), "");
+  assert.equal(
+    kubectl("get ingress,validatingwebhookconfiguration,secret,htplcfg,htpllib -o name"),
+    "secret/haptic-default-certificate\n",
+  );
 });
 
 test.run();

@@ -30,8 +30,10 @@ export class InstalledRelease {
   async start(prefix, values) {
     this.plane = await startRealPlane(`${prefix}.1`);
     this.client = createKubeClient(await findConnection({ kubeconfig: this.plane.kubeconfig }));
-    const install = ["install", "haptic", chart, "--namespace=edge", "--create-namespace", "--no-hooks"];
-    await helm([...install, `--kubeconfig=${this.plane.kubeconfig}`], values);
+    const install = ["install", "haptic", chart, "--namespace=edge", "--create-namespace"];
+    // No pod runs here, so a Job would never finish.
+    const withoutJobs = "--set=preRolloutValidation.enabled=false,crds.upgradeJob.enabled=false";
+    await helm([...install, withoutJobs, `--kubeconfig=${this.plane.kubeconfig}`], values);
     await this.kubectl("create serviceaccount default");
     await this.#startHaproxy(`${prefix}.2`);
     await this.#startController();

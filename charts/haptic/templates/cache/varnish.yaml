@@ -40,17 +40,19 @@ spec:
   selector: {{ $haproxy }}
   ports: [{name: origin, port: {{ int $varnish.loopbackPort }}}]
 ---
+{{- $replicas := include "haptic.replicas" (list $ $kind $name $varnish.replicas $varnish.autoscaling) }}
+{{- $annotations := include "haptic.replicasAnnotations" (list $replicas $varnish.autoscaling) | fromYaml }}
 apiVersion: apps/v1
 kind: {{ $kind }}
 metadata:
-  {{- $metadata | nindent 2 }}
+  {{- include "haptic.metadata" (list $ $name "cache" (dict "annotations" $annotations)) | nindent 2 }}
 spec:
   {{- if eq $kind "StatefulSet" }}
   serviceName: {{ $name }}
   podManagementPolicy: Parallel
   {{- end }}
-  {{- if not $varnish.autoscaling.enabled }}
-  replicas: {{ int $varnish.replicas }}
+  {{- with $replicas }}
+  replicas: {{ . }}
   {{- end }}
   selector: {matchLabels: {{ $selector }}}
   template:

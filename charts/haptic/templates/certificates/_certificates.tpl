@@ -23,15 +23,16 @@
 {{- end -}}
 {{- end -}}
 
-{{/* (list . NAME COMPONENT NAMES DATA) */}}
+{{/* (list . NAME COMPONENT NAMES DATA [ANNOTATIONS]) */}}
 {{- define "haptic.certificateSecret" -}}
+{{- $annotations := merge (dict "haproxy-haptic.org/dns-names" (join "," (index . 3))) (ternary (last .) dict (eq (len .) 6)) -}}
 apiVersion: v1
 kind: Secret
 metadata:
-  {{- include "haptic.metadata" (append (slice . 0 3) (dict "annotations" (dict "haproxy-haptic.org/dns-names" (join "," (index . 3))))) | nindent 2 }}
+  {{- include "haptic.metadata" (append (slice . 0 3) (dict "annotations" $annotations)) | nindent 2 }}
 type: kubernetes.io/tls
 data:
-  {{- pick (last .) "ca.crt" "tls.crt" "tls.key" | toYaml | nindent 2 }}
+  {{- pick (index . 4) "ca.crt" "tls.crt" "tls.key" | toYaml | nindent 2 }}
 {{- end -}}
 
 {{/* helm, certManager or existing, like tls.source; empty without a webhook. */}}

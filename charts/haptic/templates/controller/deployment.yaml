@@ -5,7 +5,7 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "haptic.metadata" (list . (printf "%s-controller" $full) "controller") | nindent 2 }}
+  {{- include "haptic.metadata" (list . (printf "%s-controller" $full) "controller" (dict "annotations" (include "haptic.defaultCertificateAnnotations" . | fromYaml))) | nindent 2 }}
 spec:
   replicas: {{ $values.replicas }}
   # A new follower is ready before an old replica stops, so one can always lead.
@@ -66,6 +66,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: CONTROLLER_REVISION
+              value: {{ quote .haptic.controllerRevision }}
             - name: LOG_LEVEL
               value: {{ $values.logLevel }}
             {{- with ($values.httpFetch).allow }}

@@ -41,12 +41,31 @@ metadata:
 {{- /* A class with another name may still be ours, so its Ingresses are validated whenever a controller answers. */}}
 {{- $annotated := "object.metadata.?annotations[?'kubernetes.io/ingress.class'].orValue('')" }}
 {{- $otherClass := printf "request.resource.resource == 'ingresses' && !(object.?spec.?ingressClassName.orValue(%s) in ['', '%s'])" $annotated .Values.ingressClass.name }}
-{{- $hooks := list (dict "name" "validate" "policy" $values.failurePolicy "rules" .haptic.webhook) }}
+{{- $hooks := list (dict "name" "validate" "policy" $values.failurePolicy "rules" .haptic.webhook "conditions" dict) }}
 {{- $ingressRules := list }}
 {{- range .haptic.webhook }}{{ if has "ingresses" .resources }}{{ $ingressRules = append $ingressRules . }}{{ end }}{{ end }}
 {{- if and $ingressRules (eq $values.failurePolicy "Fail") }}
-  {{- $_ := set (first $hooks) "class" (printf "!(%s)" $otherClass) }}
-  {{- $hooks = append $hooks (dict "name" "other-classes" "policy" "Ignore" "rules" $ingressRules "class" $otherClass) }}
+  {{- $_ := set (first $hooks).conditions "by-ingress-class" (printf "!(%s)" $otherClass) }}
+  {{- $hooks = append $hooks (dict "name" "other-classes" "policy" "Ignore" "rules" $ingressRules "conditions" (dict "by-ingress-class" $otherClass)) }}
+{{- end }}
+{{- /*
+Helm may create extraObjects before a controller is ready. Those in other namespaces are listed by name, because a tenant there could copy
+the release's labels. They too are validated whenever a controller answers.
+*/}}
+{{- $listed := list }}
+{{- range $entry := .Values.extraObjects }}
+  {{- range regexSplit "(?m)^---.*$" (include "haptic.extraObject" (list $ $entry)) -1 }}
+    {{- $object := fromYaml . }}
+    {{- range default (list $object) $object.items }}
+      {{- $home := (.metadata).namespace | default $namespace | toString }}
+      {{- if and (.metadata).name (ne $home $namespace) }}{{ $listed = append $listed (printf "%v/%s/%v" .kind $home .metadata.name) }}{{ end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if and $listed (eq $values.failurePolicy "Fail") }}
+  {{- $isListed := printf "[request.kind.kind, request.?namespace.orValue(''), request.?name.orValue('')].join('/') in %s" (toJson $listed) }}
+  {{- $_ := set (first $hooks).conditions "by-name" (printf "!(%s)" $isListed) }}
+  {{- $hooks = append $hooks (dict "name" "extra-objects" "policy" "Ignore" "rules" .haptic.webhook "conditions" (dict "by-name" $isListed)) }}
 {{- end }}
 webhooks:
   {{- range $hook := $hooks }}
@@ -78,9 +97,9 @@ webhooks:
           object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') == '{{ $.Release.Name }}' ||
           object.metadata.?labels[?'app.kubernetes.io/instance'].orValue('') == '{{ $.Release.Name }}' ||
           request.?name.orValue('').startsWith('sh.helm.release.v1.')))
-      {{- with $hook.class }}
-      - name: by-ingress-class
-        expression: {{ quote . }}
+      {{- range $condition, $expression := $hook.conditions }}
+      - name: {{ $condition }}
+        expression: {{ quote $expression }}
       {{- end }}
       {{- with $values.matchConditions }}
       {{- toYaml . | nindent 6 }}

@@ -2,15 +2,16 @@
 {{- $full := include "haptic.fullname" . }}
 {{- $values := .Values.haproxy }}
 {{- $agent := $values.agent }}
-{{- $scales := $values.autoscaling }}
+{{- $replicas := include "haptic.replicas" (list . $values.kind (printf "%s-haproxy" $full) $values.replicas $values.autoscaling) }}
+{{- $annotations := include "haptic.replicasAnnotations" (list $replicas $values.autoscaling) | fromYaml }}
 apiVersion: apps/v1
 kind: {{ $values.kind }}
 metadata:
-  {{- include "haptic.metadata" (list . (printf "%s-haproxy" $full) "loadbalancer") | nindent 2 }}
+  {{- include "haptic.metadata" (list . (printf "%s-haproxy" $full) "loadbalancer" (dict "annotations" $annotations)) | nindent 2 }}
 spec:
   {{- if eq $values.kind "Deployment" }}
-  {{- if not $scales.enabled }}
-  replicas: {{ $values.replicas }}
+  {{- with $replicas }}
+  replicas: {{ . }}
   {{- end }}
   strategy:
     {{- toYaml (default (dict "rollingUpdate" (dict "maxSurge" 1 "maxUnavailable" 0)) $values.updateStrategy) | nindent 4 }}

@@ -1,13 +1,13 @@
 /**
- * Checks that IngressClasses and GatewayClasses select this controller. The chart's files/doctor.yaml lists the kinds
- * and fields.
+ * Checks that this release's IngressClass and GatewayClass select this controller, and that no other release's do. The
+ * chart's files/doctor.yaml lists the kinds and fields.
  */
 import { readFileSync } from "node:fs";
 import { type JsonMap, settingAt, watchSpecs } from "../../../config/index.ts";
 import { parseYaml } from "../../../manifest/index.ts";
 import { packagePath } from "../../../common/package-path.ts";
 import type { KubeObject } from "../../../stores/index.ts";
-import { type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
+import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 
 interface Reference {
@@ -19,11 +19,43 @@ interface Reference {
 interface ClassRule extends Reference {
   readonly setting: string;
   readonly enabledSetting?: string;
+  readonly nameSetting: string;
+  readonly releaseLabels: Readonly<Record<string, string>>;
   readonly defaultAnnotation?: string;
   readonly usedBy: Reference;
 }
 
 const fieldOf = (object: KubeObject, path: string): unknown => settingAt(object as unknown as JsonMap, path);
+
+const isOfRelease = ({ metadata: { labels = {} } }: KubeObject, { releaseLabels }: ClassRule): boolean =>
+  Object.entries(releaseLabels).every(([key, value]) => (value === "*" ? key in labels : labels[key] === value));
+
+/** Reports the classes through which one release serves the routes of another. */
+function* checkOwners(
+  rule: ClassRule,
+  classes: readonly KubeObject[],
+  controller: string,
+  ownName: unknown,
+): Generator<Finding> {
+  const { kind, field, usedBy } = rule;
+  for (const each of classes.filter((candidate) => isOfRelease(candidate, rule))) {
+    const [isOwn, named] = [each.metadata.name === ownName, String(fieldOf(each, field))];
+    if (!isOwn && named === controller)
+      yield error(
+        "ClassOfAnotherRelease",
+        nameOf(kind, each),
+        `Another release created it with ${field}: ${controller}, so this release also serves each ${usedBy.kind} of it.`,
+        "Give each release its own ingressClass.controller, or delete the class if its release is gone.",
+      );
+    if (isOwn && named !== controller)
+      yield error(
+        "ClassControllerOutdated",
+        nameOf(kind, each),
+        `It has ${field}: ${named} instead of ${controller}, so another release may serve each ${usedBy.kind} of it.`,
+        `The field is immutable. Delete the ${kind}, then run \`helm upgrade\`.`,
+      );
+  }
+}
 
 export async function* checkClasses(release: Release): AsyncGenerator<Finding> {
   const { spec } = (await release.resolved()).assembled;
@@ -43,7 +75,12 @@ export async function* checkClasses(release: Release): AsyncGenerator<Finding> {
     const classes = typeof controller === "string" ? await listWatched(rule) : undefined;
     if (typeof controller !== "string" || classes === undefined) continue;
     const ours = classes.filter((each) => fieldOf(each, field) === controller);
-    if (ours.length === 0 && (enabledSetting === undefined || settingAt(settings, enabledSetting) !== false))
+    const isEnabled = enabledSetting === undefined || settingAt(settings, enabledSetting) !== false;
+    const ownName = isEnabled ? settingAt(settings, rule.nameSetting) : undefined;
+    const isChecked = settingAt(settings, "classCheck.enabled") === true;
+    const conflicts = isChecked ? [...checkOwners(rule, classes, controller, ownName)] : [];
+    yield* conflicts;
+    if (ours.length === 0 && conflicts.length === 0 && isEnabled)
       yield warning(
         "ClassMissing",
         kind,

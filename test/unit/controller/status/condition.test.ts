@@ -89,4 +89,30 @@ test("a held configuration's condition says that the last good one keeps serving
   assert.is(held.generation, 5);
 });
 
+test("only a final rejection by the intended controller is Stalled, and other failures are Reconciling", () => {
+  const invalid = { type: "CONFIG.INVALID", generation: 4, message: "typo" };
+  const annotated = (status) => ({
+    ...config(status),
+    metadata: { annotations: { "haproxy-haptic.org/controller-revision": "new" } },
+  });
+  const cases = [
+    [[invalid], "new", ["Stalled"]],
+    [[invalid], "", ["Stalled"]],
+    [[invalid], "old", ["Reconciling"]],
+    [[{ ...invalid, type: "CONFIG.HELD" }], "new", ["Reconciling"]],
+    [[invalid, accepted, { type: "RENDER.FAILED", iteration: 1, message: "bad object" }], "new", ["Reconciling"]],
+    [[invalid, accepted], "new", []],
+  ];
+  for (const [events, revision, expected] of cases) {
+    const status = conditionStatus(conditionState(...events), annotated(), NOW, revision);
+    assert.equal(
+      status.conditions.slice(1).map(({ type, status: value }) => value === "True" && type),
+      expected,
+    );
+    assert.is(conditionDiffers(conditionState(...events), annotated(status), revision), false);
+  }
+  const byOldController = conditionStatus(conditionState(invalid), annotated(), NOW, "old");
+  assert.is(conditionDiffers(conditionState(invalid), annotated(byOldController), "new"), true);
+});
+
 test.run();

@@ -5,6 +5,8 @@ watchedResourcesIgnoreFields:
 templatingSettings:
   extraContext:
     controllerNamespace: default
+    # Warns of another release's class that names this controller. ingressClass is this release's. The chart sets both.
+    classCheck: {enabled: false, ingressClass: ""}
     # The ports that HAProxy binds, and those that clients connect to.
     ports: {http: 8080, https: 8443, status: 8404}
     publicPorts: {http: 80, https: 443}

@@ -45,6 +45,25 @@ templateSnippets:
         }
       %%}
 
+  features-020-check-ingress-classes:
+    template: |
+      {%%
+        if extraContext.classCheck.enabled {
+          for _, class := range resources.ingressClasses.List() {
+            isOfChart := dig_string(class, "", "metadata", "labels", "helm.sh/chart") != "" and
+              dig_string(class, "", "metadata", "labels", "app.kubernetes.io/component") == "configuration"
+            isOwn := dig_string(class, "", "metadata", "name") == extraContext.classCheck.ingressClass
+            namesUs := dig_string(class, "", "spec", "controller") == extraContext.ingressController
+            if isOfChart and namesUs and not isOwn {
+              recordEvent(class, "ClassOfAnotherRelease", sprintf(
+                "The release %s/%s also serves the Ingresses of this class, because it has the same controller name.",
+                extraContext.controllerNamespace, extraContext.publishService,
+              ) + " Give each release its own ingressClass.controller.")
+            }
+          }
+        }
+      %%}
+
   util-ingress-class:
     template: |
       {%%

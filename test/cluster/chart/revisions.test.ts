@@ -1,0 +1,151 @@
+// runner: tier full
+// runner: needs helm, helm3, kubernetes
+// runner: limit 600 s
+/** Installs, upgrades and rollbacks with Helm 3 and Helm 4 lose no certificate and no capacity. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test as base } from "uvu";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { needing } from "../../support/skip.ts";
+import { HelmCluster, HELMS, missingParts } from "./helm-cluster.ts";
+import { chart } from "./render.ts";
+
+const test = needing(base, missingParts);
+const cluster = new HelmCluster();
+const folder = mkdtempSync(join(tmpdir(), "haptic-revisions-"));
+/** The last release whose manifest always holds the default certificate. */
+const RELEASED = "dc5e03d0";
+const released = join(folder, "charts/haptic");
+const SECRET = "haptic-default-certificate";
+/** The libraries play no part here, and the single-file configuration renders several times faster. */
+const small = { config: { spec: { dataplane: { port: 5555 } } } };
+let issued;
+
+test.before(async () => {
+  execFileSync("git", ["archive", `--output=${folder}/chart.tar`, RELEASED, "charts"], { cwd: join(chart, "../..") });
+  execFileSync("tar", ["-xf", "chart.tar"], { cwd: folder });
+  const { certificate, key } = await (await createAuthority("company", new Date())).issue(["shop.example"], "server");
+  issued = { "tls.crt": btoa(certificate), "tls.key": btoa(key) };
+  await cluster.start("127.98.43.1");
+});
+test.after(async () => {
+  await cluster.plane?.close();
+  rmSync(folder, { recursive: true });
+});
+
+let releases = 0;
+for (const [title, program] of HELMS) {
+  const scenario = (name, steps) =>
+    test(`${title}: ${name}`, () => {
+      const release = cluster.release(program, `release-${++releases}`);
+      try {
+        steps({
+          ...release,
+          upgrade: (values, ...rest) => release.upgrade({ ...small, ...values }, ...rest),
+          certificate: () => release.get(`secret/${SECRET}`).data,
+          putCertificate: () => release.kubectl(`patch secret ${SECRET} -p ${JSON.stringify({ data: issued })}`),
+        });
+      } finally {
+        release.uninstall();
+      }
+    });
+
+  scenario("a default certificate from a CA survives upgrade, rollback, uninstall and reinstall", (release) => {
+    const { upgrade, helm, certificate, putCertificate } = release;
+    upgrade();
+    const generated = certificate();
+    upgrade();
+    assert.deepEqual(certificate(), generated);
+    const renamed = { defaultCertificate: { dnsNames: ["new.example"] } };
+    upgrade(renamed);
+    assert.equal(new X509Certificate(atob(certificate()["tls.crt"])).subjectAltName, "DNS:new.example");
+    putCertificate();
+    const force = program === "helm" ? ["--force-conflicts"] : [];
+    for (const step of [
+      upgrade,
+      () => helm("rollback"),
+      () => helm("rollback", ["1", ...force]),
+      release.uninstall,
+      upgrade,
+    ]) {
+      step();
+      assert.deepEqual(certificate(), issued);
+    }
+  });
+
+  scenario("an upgrade from the released chart keeps its certificates, and can be rolled back", (release) => {
+    const { upgrade, helm, kubectl } = release;
+    const certificates = () => kubectl("get secrets --field-selector=type=kubernetes.io/tls -o jsonpath={..data}");
+    upgrade({}, [], released);
+    const before = certificates();
+    for (const step of [upgrade, upgrade, () => helm("rollback", ["1"]), upgrade]) {
+      step();
+      assert.equal(certificates(), before);
+    }
+  });
+
+  scenario("a certificate that replaced the released chart's Secret leaves the manifest and is kept", (release) => {
+    const { upgrade, helm, kubectl, certificate } = release;
+    upgrade({}, [], released);
+    kubectl("replace -f -", {
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: SECRET },
+      type: "kubernetes.io/tls",
+      data: issued,
+    });
+    for (const step of [upgrade, upgrade, upgrade, () => helm("rollback"), release.uninstall]) {
+      step();
+      assert.deepEqual(certificate(), issued);
+    }
+  });
+
+  scenario("a rollback to a manifest with the generated certificate fails instead of restoring it", (release) => {
+    const { upgrade, helm, certificate, putCertificate } = release;
+    upgrade({}, [], released);
+    upgrade();
+    putCertificate();
+    upgrade();
+    assert.throws(() => helm("rollback"), new RegExp(SECRET));
+    assert.deepEqual(certificate(), issued);
+  });
+
+  scenario("turning autoscaling on keeps the pods, and later upgrades keep the autoscaler's count", (release) => {
+    const { upgrade, helm, kubectl } = release;
+    const workloads = "deployment/haptic-haproxy statefulset/haptic-cache";
+    const replicas = () => kubectl(`get ${workloads} -o jsonpath={.items[*].spec.replicas}`);
+    const sized = (settings) => ({ config: {}, haproxy: settings, cache: { varnish: { enabled: true, ...settings } } });
+    const scaled = sized({ autoscaling: { enabled: true, minReplicas: 3 } });
+    upgrade(sized({ replicas: 4 }));
+    for (const step of [() => upgrade(scaled), () => upgrade(scaled), () => helm("rollback")]) {
+      step();
+      assert.equal(replicas(), "4 4");
+    }
+    kubectl(`scale ${workloads} --replicas=6`);
+    upgrade(scaled);
+    assert.equal(replicas(), "6 6");
+    // The autoscaler owns the field now.
+    if (program === "helm") assert.throws(() => upgrade(sized({ replicas: 5 })), /conflict[^]*\.spec\.replicas/);
+    upgrade(sized({ replicas: 5 }), program === "helm" ? ["--force-conflicts"] : []);
+    assert.equal(replicas(), "5 5");
+  });
+
+  scenario(
+    "a release that was always autoscaled leaves its replicas to the autoscaler",
+    ({ upgrade, helm, kubectl }) => {
+      const scaled = { haproxy: { autoscaling: { enabled: true } } };
+      upgrade(scaled, [], released);
+      upgrade(scaled);
+      kubectl("scale deployment/haptic-haproxy --replicas=6");
+      upgrade(scaled);
+      helm("rollback");
+      assert.equal(kubectl("get deployment/haptic-haproxy -o jsonpath={.spec.replicas}"), "6");
+    },
+  );
+}
+
+test.run();
