@@ -1,4 +1,5 @@
 /** Decides how much of HAProxy's or a validator's message the author of an object may see. */
+import { maskWords } from "../haproxy/index.ts";
 import { findLocations } from "../plan/index.ts";
 import type { Attribution, RenderTransaction } from "../render/types.ts";
 import { isInNamespace, isSubject, type Proposal } from "./proposal.ts";
@@ -11,22 +12,7 @@ export interface Diagnostic {
 
 /** Limits the messages that are traced to their templates, because locating a line costs a pass over its file. */
 const MAX_DIAGNOSTICS = 16;
-/** Quoted text, and unquoted words that look like names, addresses or paths. */
-const DATA = /(?<!\w)'.*?'(?!\w)|".*?"|<.*?>|`.*?`|\w+(?:[-./:@=+]+\w+)+|\w*[\d_]\w*/gs;
 const PREFIX = /^(?:validator [\w-]+: )?/;
-const HAPROXY_WORDS = [
-  "global",
-  "defaults",
-  "frontend",
-  "backend",
-  "listen",
-  "server",
-  "bind",
-  "default",
-  "use",
-  "ipv4",
-  "ipv6",
-];
 
 export function locateDiagnostics(messages: readonly string[], transaction: RenderTransaction): Diagnostic[] {
   const plan = transaction.outcome.result!.plan;
@@ -52,23 +38,21 @@ export const concernsNoObject = ({ writers }: Diagnostic): boolean =>
   writers.flat().every(({ source }) => source === undefined);
 
 /**
- * Returns the message to show to the client. Unless it concerns only lines that the proposed object wrote, names and
- * values that do not occur in that object are masked.
+ * Returns the message to show to the client. HAProxy's messages arrive masked but for paths and addresses, and those of
+ * validators arrive whole. Unless a message concerns only lines that the proposed object wrote, all names and values
+ * that do not occur in that object are masked.
  */
 export function disclose(proposal: Proposal, { text, writers }: Diagnostic): string {
   const message = text.replace(/^\[ALERT\] (?:config ?: )?(?:(?:parsing )?\[[^\]]*\] ?: )?/, "HAProxy: ");
   const isOwn =
     writers.length > 0 && writers.every((runs) => runs.length > 0 && runs.every((run) => isWrittenBy(proposal, run)));
-  // A line can make HAProxy load any file, whose content the alert may then quote.
+  // A line can make HAProxy load any file, which the alert then names.
   if (isOwn && !(text.startsWith("[ALERT]") && /file|lua/i.test(message))) return message;
-  const known = new Set([
-    ...HAPROXY_WORDS,
-    ...wordsOf(JSON.stringify(proposal.request.object).replace(/\\[nrt]/g, " ")),
-  ]);
+  const known = new Set(wordsOf(JSON.stringify(proposal.request.object).replace(/\\[nrt]/g, " ")));
   const [prefix] = PREFIX.exec(message)!;
-  // Keep only the first line. Further lines quote the configuration without delimiters, so they cannot be masked.
+  // Further lines may repeat other objects' configuration without quotes.
   const [firstLine = ""] = message.slice(prefix.length).split("\n");
-  return prefix + firstLine.replace(DATA, (data) => (wordsOf(data).every((word) => known.has(word)) ? data : "***"));
+  return prefix + maskWords(firstLine, (data) => wordsOf(data).every((word) => known.has(word)));
 }
 
 const wordsOf = (text: string): string[] => text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [];

@@ -9,7 +9,6 @@ export {
   type CheckVerdict,
   createChecker,
   parseCheckResult,
-  rejectionMessage,
 } from "./binary/check.ts";
 export {
   cacheFolder,
@@ -19,7 +18,10 @@ export {
   locateHaproxy,
   type HaproxySource,
 } from "./binary/locate.ts";
-export { haproxyEnvironment, maskVariables } from "./binary/environment.ts";
+export { haproxyEnvironment } from "./binary/environment.ts";
+export { maskMessage, maskWords } from "./messages/mask.ts";
+export { hideSecrets } from "./messages/secrets.ts";
+export { summarizeRejection } from "./messages/summary.ts";
 export { claimScratch } from "./binary/scratch.ts";
 export { type Comparison, reducePlan } from "./reduce/reduce.ts";
 export { createSpawner, type Spawner, type SpawnRequest, type SpawnResult } from "./binary/spawner.ts";

@@ -89,4 +89,4 @@ export type * from "./ops.ts";
 export { LINE_LIMIT } from "./files/payloads.ts";
 export { pemBlocks, withoutEmptyLines } from "./files/pem.ts";
 export { annotateAlerts, findLocations, type Location, splitDiagnostics } from "./diagnostics.ts";
-export { redactOperations, redactSecrets } from "./redaction.ts";
+export { redactOperations } from "./redaction.ts";

@@ -12,6 +12,8 @@ export type CheckPlan = (
 ) => Promise<{
   readonly passed: boolean;
   readonly message: string;
+  /** `message` with the input that HAProxy quotes, to find its author. It must not be reported. */
+  readonly unmasked?: (() => string) | undefined;
   /** Set when a validator sidecar, not HAProxy, rejected the output. */
   readonly reason?: "OutputValidationFailed";
   readonly warnings?: readonly string[];
@@ -24,6 +26,7 @@ export interface DryRun {
   readonly failure?: {
     readonly reason: "RenderFailed" | "HAProxyValidationFailed" | "OutputValidationFailed";
     readonly message: string;
+    readonly unmasked?: (() => string) | undefined;
   };
 }
 
@@ -49,5 +52,6 @@ export async function dryRun(
   const verdict = await check?.(result.plan, signal);
   signal.throwIfAborted();
   if (verdict?.passed !== false) return { transaction };
-  return { transaction, failure: { reason: verdict.reason ?? "HAProxyValidationFailed", message: verdict.message } };
+  const { reason = "HAProxyValidationFailed", message, unmasked } = verdict;
+  return { transaction, failure: { reason, message, unmasked } };
 }

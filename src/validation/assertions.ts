@@ -20,19 +20,13 @@ export interface Subject {
   context(): unknown;
 }
 
-/** Shortens alerts in which HAProxy lists every keyword that it knows before it names the wrong one. */
-export function shortenAlerts(message: string): string {
-  return message.replaceAll(/expects (?:'[^']+', ){10,}but got/g, "expects a known keyword, but got");
-}
-
 export async function checkWithHaproxy(rendered: Rendered, checks: CheckPool): Promise<Failure | undefined> {
   const { accepted, message } = await checks.check(rendered.files);
   if (accepted) return undefined;
   const line = /haproxy\.cfg:(\d+)/.exec(message)?.[1];
-  const error = shortenAlerts(message);
   const origins = findErrorOrigins(message, await rendered.trace());
   return {
-    error: [error, ...origins.map(describeErrorOrigin)].join("\n"),
+    error: [message, ...origins.map(describeErrorOrigin)].join("\n"),
     excerpt: line && excerptAround(rendered.get(MAIN_TEMPLATE), Number(line)),
     origin: origins[0]?.origin,
   };

@@ -12,8 +12,10 @@ export class CheckPool {
   readonly #limit: Limiter;
   readonly #verdicts = new Map<string, Promise<CheckVerdict>>();
   readonly #signal: AbortSignal;
+  readonly #masksInput: boolean;
 
-  constructor(binary: string, size: number, signal: AbortSignal) {
+  constructor(binary: string, size: number, signal: AbortSignal, masksInput: boolean) {
+    this.#masksInput = masksInput;
     const options = { binary, spawner: this.#spawner, nice: 0, limitMs: CHECK_TIMEOUT_MS };
     this.#idle = Array.from({ length: size }, () => createChecker(options));
     this.#limit = createLimiter(size);
@@ -27,9 +29,10 @@ export class CheckPool {
 
   check(files: readonly PlanFile[]): Promise<CheckVerdict> {
     const key = hash("sha256", files.map(({ path, digest }) => `${path} ${digest}`).join("\n"));
-    const run = (): Promise<CheckVerdict> => {
+    const run = async (): Promise<CheckVerdict> => {
       const checker = this.#idle.pop()!;
-      return checker.check(files, this.#signal).finally(() => this.#idle.push(checker));
+      const verdict = await checker.check(files, this.#signal).finally(() => this.#idle.push(checker));
+      return this.#masksInput ? verdict : { ...verdict, message: verdict.unmasked() };
     };
     if (!this.#verdicts.has(key)) this.#verdicts.set(key, this.#limit(run));
     return this.#verdicts.get(key)!;

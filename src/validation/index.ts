@@ -1,6 +1,5 @@
 /** Validation tests: the tests that a configuration carries in `spec.validationTests`. */
 export { listTests, runSuite, type SuiteOptions } from "./run-suite.ts";
-export { shortenAlerts } from "./assertions.ts";
 export { mergeContext } from "./context.ts";
 export { findRepeatedFailures } from "./failures.ts";
 export type * from "./types.ts";

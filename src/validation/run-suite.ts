@@ -25,6 +25,8 @@ export interface SuiteOptions extends Pick<
   readonly stripped?: Readonly<Record<string, string>>;
   /** Parallel `haproxy -c` processes. Default, and for 0: the number of CPUs. */
   readonly workers?: number;
+  /** Masks the input that HAProxy quotes. Set it if others than the author see the results. */
+  readonly masksInput?: boolean;
   readonly onResult?: (result: TestResult) => void;
 }
 
@@ -47,7 +49,7 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteResult> {
   const { spec, haproxy, signal, stripped = {}, names = listTests(spec) } = options;
   const elapsed = startStopwatch();
   const workers = options.workers || availableParallelism();
-  const checks = new CheckPool(haproxy.path, workers, signal);
+  const checks = new CheckPool(haproxy.path, workers, signal, options.masksInput ?? false);
   const environment: TestEnvironment = {
     ...options,
     checks,

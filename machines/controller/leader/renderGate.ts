@@ -12,6 +12,8 @@ import { assign, emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, CheckSelection, RenderGateEmitted, Verdict } from "../events.ts";
 
 export interface CheckVerdict extends Verdict {
+  /** `message` with the input that HAProxy quotes. It must not be reported. */
+  readonly unmasked?: () => string;
   readonly tookMs: number;
   /**
    * The duration without the time spent waiting for a CPU. A low-priority check on a busy node mostly waits, which must

@@ -6,6 +6,7 @@
 import { rmSync } from "node:fs";
 import { AgentRequestError, messageOf } from "../../common/errors.ts";
 import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
+import { summarizeRejection } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { AppliedMode, Manifest, OwnReload } from "../api.ts";
 import * as changes from "./steps.ts";
@@ -169,7 +170,8 @@ export class ApplyHandler {
   async requireReload(id: number): Promise<void> {
     const context = this.#context(id);
     const rejected = context.outcomes.find((outcome) => !outcome.ok)?.output;
-    const reason = rejected ?? context.failure ?? "an operation failed";
+    const reason =
+      rejected === undefined ? (context.failure ?? "an operation failed") : summarizeRejection(rejected).message;
     await changes.requireReload(this.#store, context.entry!, context.set!, reason);
     context.taken = true;
   }

@@ -2,6 +2,7 @@
  * Brings the HAProxy worker up to date after the agent starts or the worker is replaced. The journal has an entry, with
  * runtime API operations, for each change since the last checkpoint, when the files were last written to disk.
  */
+import { summarizeRejection } from "../../haproxy/index.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { adoptStarted, operateEntry } from "../apply/steps.ts";
 import { differsFrom } from "./verify.ts";
@@ -40,8 +41,10 @@ export async function reconcile(store: StateStore): Promise<boolean> {
     : store.pendingEntries;
   for (const entry of entries) {
     const { ok, outcomes } = await operateEntry(store, entry, undefined, true);
-    if (!ok)
-      return requireReload(store, outcomes.find((outcome) => !outcome.ok)?.output ?? "an operation was rejected");
+    if (!ok) {
+      const output = outcomes.find((outcome) => !outcome.ok)?.output ?? "an operation was rejected";
+      return requireReload(store, summarizeRejection(output).message);
+    }
     const { pid, startMicros } = store.worker;
     store.append({ type: "done", seq: store.nextSeq(), entry: entry.seq, worker: { pid, startMicros } });
   }

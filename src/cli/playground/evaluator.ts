@@ -22,7 +22,7 @@ import {
   traceOrigins,
 } from "../../render/index.ts";
 import { CompileCache, type LineOrigin } from "../../templating/index.ts";
-import { listTests, runSuite, shortenAlerts, type TestResult } from "../../validation/index.ts";
+import { listTests, runSuite, type TestResult } from "../../validation/index.ts";
 import { diffText } from "../diff/report.ts";
 import { compile } from "../input/compile.ts";
 import { httpSources } from "../input/http.ts";
@@ -228,7 +228,7 @@ export class Evaluator {
       return { type: "checked", version: "", message: "HAProxy is not installed.", problems: [] };
     const verdict = await checker.check(plan.files.values(), signal);
     const { accepted } = verdict;
-    const message = shortenAlerts(verdict.message);
+    const message = verdict.unmasked();
     const problems = findErrorOrigins(accepted ? "" : message, explained).map((found): Problem => {
       const alert = message.split("\n").find((line) => new RegExp(`:${found.line}\\b`).test(line)) ?? message;
       const position = toLineSource(found.origin) ?? undefined;

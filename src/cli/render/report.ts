@@ -77,7 +77,7 @@ export function printReport(report: Report): number {
       // This field is deprecated and always empty.
       notCarriedOut: [],
       ...(verdict !== undefined && {
-        check: { accepted: verdict.accepted, message: verdict.message, ...(rejected && { origins: errorOrigins }) },
+        check: { accepted: verdict.accepted, message: verdict.unmasked(), ...(rejected && { origins: errorOrigins }) },
       }),
       ...(profile !== undefined && { profile: profile.rows() }),
     });
@@ -90,7 +90,7 @@ export function printReport(report: Report): number {
   for (const { object, reason, message } of result?.events ?? [])
     say(`event: ${reason} ${object.kind} ${object.namespace}/${object.name}: ${message}`);
   if (profile !== undefined) process.stderr.write(formatProfile(profile));
-  if (verdict !== undefined && verdict.message !== "") say(verdict.message);
+  if (verdict !== undefined && verdict.message !== "") say(verdict.unmasked());
   for (const origin of errorOrigins) say(describeErrorOrigin(origin));
   if (verdict !== undefined)
     say(verdict.accepted ? "HAProxy accepted the configuration" : "HAProxy rejected the configuration");

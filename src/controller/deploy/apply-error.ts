@@ -3,21 +3,22 @@
  * in the HAProxyCfg status.
  */
 import type { ApplyResult } from "../../agent/api.ts";
-import { rejectionMessage } from "../../haproxy/index.ts";
+import { summarizeRejection } from "../../haproxy/index.ts";
+import type { PlanFile } from "../../plan/types.ts";
 
 /**
  * Returns `STAGE: MESSAGE`. For the stages `reload` and `known_bad`, the agent's message contains HAProxy's full
- * output. That is replaced by the rejection itself, without any passwords in quoted lines.
+ * output, which is replaced by its masked alerts.
  */
-export function describeRejection({
-  error,
-  op_results,
-  reload,
-}: Pick<ApplyResult, "error" | "op_results" | "reload">): string {
+export function describeRejection(
+  { error, op_results, reload }: Pick<ApplyResult, "error" | "op_results" | "reload">,
+  files: readonly PlanFile[] = [],
+): string {
+  const summarize = (text: string): string => summarizeRejection(text, files).message;
   const output = reload?.output ?? "";
-  const words = (text: string): string => (output === "" ? text : text.replace(output, () => rejectionMessage(output)));
-  if (error !== undefined) return `${error.stage}: ${words(error.message)}`;
+  if (error !== undefined)
+    return `${error.stage}: ${output ? error.message.replace(output, summarize) : error.message}`;
   const failed = op_results.find((op) => !op.ok);
-  if (failed !== undefined) return `${failed.kind}: ${failed.output}`;
-  return words(output) || "the agent rejected the apply";
+  if (failed !== undefined) return `${failed.kind}: ${summarize(failed.output ?? "")}`;
+  return summarize(output) || "the agent rejected the apply";
 }

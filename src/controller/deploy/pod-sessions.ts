@@ -13,9 +13,9 @@ import {
   REFUSED_PLAN,
   UNKNOWN_BASELINE,
   WHOLE_SET,
-  redactSecrets,
 } from "../../plan/index.ts";
-import type { RenderPlan } from "../../plan/types.ts";
+import { hideSecrets } from "../../haproxy/index.ts";
+import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { ApplyForm, ApplyReply, BlobReport, KnownState } from "../../../machines/controller/leader/podApply.ts";
 import type { AgentConnect, AgentPort, ApplyPart } from "../agents/port.ts";
 import {
@@ -283,7 +283,7 @@ export class PodSessions {
     const before = session.lastSeenReloadAt;
     session.lastSeenReloadAt = reload?.at ?? before ?? "";
     if (reload === undefined || before === undefined || before === reload.at) return [];
-    const reasons = describeReasons([agentReload(this.#redact(reload.reason, reload.plan_id))]);
+    const reasons = describeReasons([agentReload(hideSecrets(reload.reason, this.#filesOf(reload.plan_id)))]);
     this.#deps.onApply({
       pod: session.pod.id,
       planId: reload.plan_id,
@@ -369,8 +369,8 @@ export class PodSessions {
     }
   }
 
-  #redact(message: string, planId: string): string {
-    return redactSecrets(message, this.#deps.plans.get(planId)?.files.values() ?? []);
+  #filesOf(planId: string): PlanFile[] {
+    return [...(this.#deps.plans.get(planId)?.files.values() ?? [])];
   }
 
   async #post(
@@ -399,7 +399,7 @@ export class PodSessions {
     const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);
     this.#served = this.#deps.epoch();
     this.#storeState(session, afterApply(session.state, result));
-    const message = result.ok ? "" : this.#redact(describeRejection(result), manifest.plan_id);
+    const message = result.ok ? "" : describeRejection(result, this.#filesOf(manifest.plan_id));
     this.#deps.onApply({
       pod: session.pod.id,
       planId: manifest.plan_id,
@@ -409,7 +409,7 @@ export class PodSessions {
         ...ownReloadReasons,
         ...(reasons.length === 0 && (result.mode === "reload" || result.mode === "scheduled")
           ? describeReasons(agentReasons(result, operationsOf(manifest), this.#deps.plans.get(manifest.plan_id))).map(
-              (reason) => this.#redact(reason, manifest.plan_id),
+              (reason) => hideSecrets(reason, this.#filesOf(manifest.plan_id)),
             )
           : reasons),
       ],

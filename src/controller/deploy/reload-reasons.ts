@@ -1,5 +1,6 @@
 /** Describes why a pod's HAProxy was reloaded: because of the change, the pod's state, or a decision of the agent. */
 import type { ApplyResult } from "../../agent/api.ts";
+import { summarizeRejection } from "../../haproxy/index.ts";
 import { objectName, reloadReason, type ReloadReason, describeReason } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { RenderPlan } from "../../plan/types.ts";
@@ -20,10 +21,11 @@ export function agentReasons(
   const failed = results[at];
   if (failed !== undefined) {
     const op = ops[at]?.kind === failed.kind ? ops[at] : undefined;
+    const { message } = summarizeRejection(failed.output ?? "", [...(plan?.files.values() ?? [])]);
     return [
       reloadReason(
         "operation-refused",
-        `the runtime operation ${failed.kind} failed: ${failed.output}`,
+        `the runtime operation ${failed.kind} failed: ${message}`,
         op === undefined ? { field: failed.kind } : { ...subjectOf(op, plan), field: failed.kind },
       ),
     ];

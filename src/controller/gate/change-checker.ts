@@ -15,6 +15,7 @@ export type CheckFiles = (
 ) => Promise<{
   readonly accepted: boolean;
   readonly message: string;
+  readonly unmasked?: () => string;
   readonly tookMs: number;
   readonly costMs?: number;
 }>;
@@ -75,7 +76,7 @@ export class ChangeChecker {
     const checkAll = (): Promise<CheckVerdict> => this.#run([...plan.files.values()], run, signal, plan.id);
     if (reduction === undefined) return checkAll();
     let verdict = await this.#run(reduction.compactFiles(), run, signal);
-    if (!verdict.passed && reduction.namesOmitted(verdict.message)) return checkAll();
+    if (!verdict.passed && reduction.namesOmitted(verdict.unmasked?.() ?? verdict.message)) return checkAll();
     if (!verdict.passed) verdict = await this.#run(reduction.paddedFiles(), run, signal);
     if (verdict.passed) for (const digest of reduction.certificates) this.#certificates.set(digest, true);
     return verdict;

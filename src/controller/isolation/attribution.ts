@@ -43,7 +43,7 @@ const isKeyMaterial = ({ file, line }: Location): boolean =>
 
 /** Returns the suspected objects for each alert. The caller must confirm them by validating a render without them. */
 export async function attribute(
-  { reason, message, transaction }: Failure,
+  { reason, message, unmasked, transaction }: Failure,
   scope: AttributionScope,
 ): Promise<Rejection[]> {
   const plan = transaction.outcome.result?.plan;
@@ -53,10 +53,11 @@ export async function attribute(
   // cause thousands of alerts.
   const seenWords = new Set<string>();
   const seenFiles = new Set<PlanFile>();
-  for (const alert of splitDiagnostics(message)) {
+  const masked = splitDiagnostics(message);
+  for (const [index, alert] of splitDiagnostics(unmasked?.() ?? message).entries()) {
     const note = (input: Input | undefined, origins: readonly Attribution[]): void => {
       if (input !== undefined && !found.has(input.key))
-        found.set(input.key, { input, reason, message: alert, related: sourcesOf(origins) });
+        found.set(input.key, { input, reason, message: masked[index] ?? message, related: sourcesOf(origins) });
     };
     const locations = findLocations(alert, plan);
     const pem = locations.find(isKeyMaterial)?.file;

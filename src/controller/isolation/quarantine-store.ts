@@ -8,6 +8,7 @@ import { gunzip, gzip } from "node:zlib";
 import { API_VERSION, CONFIG_KIND } from "../../config/index.ts";
 import { KubeError } from "../../common/errors.ts";
 import { isRecord } from "../../common/json.ts";
+import { summarizeRejection } from "../../haproxy/index.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import { sha256 } from "../../plan/index.ts";
 import type { StoredKeySet } from "../http/stored-key-sets.ts";
@@ -50,6 +51,12 @@ function fittingKeySets(keySets: readonly StoredKeySet[]): StoredKeySet[] {
   return sortBySize(keySets).flatMap(({ item, size }) => ((total += size) <= MAX_KEY_SET_BYTES ? [item] : []));
 }
 
+/** Earlier releases stored HAProxy's messages with the input that they quote. */
+const maskRecord = (record: QuarantineRecord): QuarantineRecord =>
+  record.reason === "HAProxyValidationFailed"
+    ? { ...record, message: summarizeRejection(record.message).message }
+    : record;
+
 export class QuarantineStore {
   readonly #ports: Ports;
   readonly #target: ResourceTarget;
@@ -81,7 +88,7 @@ export class QuarantineStore {
       const stored = JSON.parse(text) as StoredQuarantine & { readonly format: unknown };
       if (stored.format !== FORMAT || !Array.isArray(stored.records)) throw new TypeError("unknown format");
       this.#stored = sha256(text);
-      return stored;
+      return { ...stored, records: stored.records.map(maskRecord) };
     } catch (error) {
       signal.throwIfAborted();
       if (error instanceof KubeError && error.status === 404) return NOTHING;

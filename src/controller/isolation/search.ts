@@ -119,6 +119,9 @@ async function findSuspects(
 const absence = (keys: readonly ObjectKey[]): OverlayEntry[] =>
   keys.map(({ alias, id }) => ({ alias, id, object: undefined }));
 
+/** Two failures may differ only in a masked word. */
+const wholeMessage = (failure: Failure | undefined): string => failure?.unmasked?.() ?? failure?.message ?? "";
+
 /**
  * Finds the first change that makes validation fail when added to those before it. Returns nothing if the failure does
  * not depend on the changes.
@@ -134,10 +137,10 @@ async function bisectChanges(
   for (let required = 0; ; required += 1) {
     const base = await validateFirst(0);
     if (base === undefined) break;
-    if (required === MAX_REQUIRED || isSameMessage(base.message, failure.message)) return [];
+    if (required === MAX_REQUIRED || isSameMessage(wholeMessage(base), wholeMessage(failure))) return [];
     const firstFix = await bisect(
       changes.length,
-      async (count) => !isSameMessage((await validateFirst(count))?.message ?? "", base.message),
+      async (count) => !isSameMessage(wholeMessage(await validateFirst(count)), wholeMessage(base)),
     );
     changes.splice(firstFix, 1);
   }

@@ -9,6 +9,8 @@ export interface Failure {
   /** Also the reason of the Event. */
   readonly reason: "RenderFailed" | "HAProxyValidationFailed" | "OutputValidationFailed";
   readonly message: string;
+  /** `message` with the input that HAProxy quotes, to find its author. It must not be reported. */
+  readonly unmasked?: (() => string) | undefined;
   readonly transaction: RenderTransaction;
 }
 

@@ -10,8 +10,8 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { ConfigError } from "../../common/errors.ts";
-import { claimScratch, haproxyEnvironment, parseCheckResult, maskVariables } from "../../haproxy/index.ts";
-import { joinBlocks, redactSecrets, type RenderPlan } from "../../plan/index.ts";
+import { claimScratch, haproxyEnvironment, parseCheckResult } from "../../haproxy/index.ts";
+import { joinBlocks, type RenderPlan } from "../../plan/index.ts";
 import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS, STUB_SOCKET } from "./isolate.ts";
 import type { VARIABLES } from "./isolate.ts";
 import { type Certificate, replaceKeys } from "./keys.ts";
@@ -189,11 +189,7 @@ export async function startSandbox(
   const assertRunning = async (): Promise<void> => {
     if (!hasExited) return;
     await close();
-    const { message } = parseCheckResult(
-      1,
-      maskVariables(redactSecrets(messages, plan.files.values()), process.env),
-      binary,
-    );
+    const { message } = parseCheckResult(1, messages, binary, [...plan.files.values()]);
     throw new ConfigError(
       `the private HAProxy stopped:\n${message}`,
       [],

@@ -8,7 +8,7 @@ import { randomUUID } from "node:crypto";
 import { symlinkSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
 import { HaproxyBinaryError } from "../../common/errors.ts";
-import { haproxyEnvironment, maskVariables } from "./environment.ts";
+import { haproxyEnvironment } from "./environment.ts";
 import type { Mirror } from "./mirror.ts";
 import type { SpawnResult } from "./spawner.ts";
 
@@ -63,7 +63,7 @@ export class CheckLoop {
       shell.stdin.write("\n");
       const { code, text: raw } = await promise;
       const output = raw.replaceAll(this.#pipe, this.#mirror.config);
-      return { code, cpuMs: 0, output: code === 0 ? output : maskVariables(output, process.env) };
+      return { code, cpuMs: 0, output };
     } catch (error) {
       this.close();
       throw error;

@@ -4,19 +4,15 @@
  */
 import { createLimiter } from "../../common/concurrency.ts";
 import { HaproxyBinaryError } from "../../common/errors.ts";
-import { redactSecrets } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";
+import { type HaproxyMessage, summarizeRejection, summarizeWarnings } from "../messages/summary.ts";
 import { CheckLoop } from "./check-loop.ts";
 import { createMirror, type Mirror } from "./mirror.ts";
 import type { Spawner, SpawnResult } from "./spawner.ts";
 
-/** Maximum length of a result's message, in characters. */
-const MAX_MESSAGE = 4096;
-
-export interface CheckVerdict {
+/** The message has HAProxy's alerts on rejection, or its warnings on success, with the pod's paths. It may be empty. */
+export interface CheckVerdict extends HaproxyMessage {
   readonly accepted: boolean;
-  /** HAProxy's alerts on rejection, or its warnings on success, with the pod's paths. May be empty. */
-  readonly message: string;
   readonly tookMs: number;
   /** `tookMs` without the time that HAProxy waited for a CPU. */
   readonly costMs?: number;
@@ -94,11 +90,7 @@ export function createChecker(options: CheckerOptions): Checker {
       throw new HaproxyBinaryError(`${options.binary} did not finish its check within ${limitMs / 1_000} s`);
     });
     return {
-      ...parseCheckResult(
-        code,
-        (code === 0 ? output : redactSecrets(output, files)).replaceAll(held.directory, baseDir),
-        options.binary,
-      ),
+      ...parseCheckResult(code, output.replaceAll(held.directory, baseDir), options.binary, files),
       tookMs: now() - started,
       costMs: prepareMs + cpuMs,
     };
@@ -131,57 +123,17 @@ export function parseCheckResult(
   code: number,
   output: string,
   binary: string,
-): Pick<CheckVerdict, "accepted" | "message"> {
-  const entries = splitMessages(output);
-  const alerts = entries.filter((entry) => entry.startsWith("[ALERT]"));
-  if (code === 0 && alerts.length === 0) {
-    return { accepted: true, message: clean(entries.filter((entry) => entry.startsWith("[WARNING]"))) };
-  }
-  if (code === 2 && /no listener/.test(output)) {
-    return {
-      accepted: false,
-      message: "the configuration has no listener, so HAProxy would not start: add a frontend with a bind line",
-    };
-  }
+  files: readonly PlanFile[] = [],
+): HaproxyMessage & Pick<CheckVerdict, "accepted"> {
+  const reject = (message: string) => ({ accepted: false, message, unmasked: () => message });
+  if (code === 0 && !/^\[ALERT\]/m.test(output)) return { accepted: true, ...summarizeWarnings(output, files) };
+  if (code === 2 && /no listener/.test(output))
+    return reject("the configuration has no listener, so HAProxy would not start: add a frontend with a bind line");
   if (code === 126 || code === 127)
     throw new HaproxyBinaryError(`${binary} cannot be started: ${output.trim().slice(0, 200)}`);
   if (code > 128)
     throw new HaproxyBinaryError(`${binary} was killed by signal ${code - 128} while checking the configuration`);
-  const message = rejectionMessage(output);
-  return {
-    accepted: false,
-    message: message === "" ? `HAProxy rejected the configuration with status ${code}` : message,
-  };
-}
-
-/**
- * A readable message from HAProxy's output for a rejected configuration: its alerts, or everything if there are none.
- */
-export function rejectionMessage(output: string): string {
-  const entries = splitMessages(output);
-  const alerts = entries.filter((entry) => entry.startsWith("[ALERT]"));
-  return clean(alerts.length > 0 ? alerts : entries);
-}
-
-/** HAProxy's messages begin with a tag; lines without one continue the message before. */
-function splitMessages(output: string): string[] {
-  const entries: string[] = [];
-  for (const line of output.split("\n")) {
-    if (line.trim() === "") continue;
-    if (/^\[(ALERT|WARNING|NOTICE|DIAG)\]/.test(line) || entries.length === 0) entries.push(line);
-    else entries.push(`${entries.pop()}\n${line}`);
-  }
-  return entries;
-}
-
-/** Joins messages, removes PIDs and summary lines, masks passwords in quoted lines, and limits the length. */
-function clean(entries: readonly string[]): string {
-  const text = entries
-    .map((entry) => entry.replace(/^\[(\w+)\]\s+\(\d+\) : /, "[$1] "))
-    .filter((entry) => !/Fatal errors found in configuration\.|Error\(s\) found in configuration file/.test(entry))
-    .join("\n")
-    .replace(/\b((?:insecure-)?password|stats\s+auth|Basic|Bearer)(\s+)[^\s'"]+/gi, "$1$2***");
-  return text.length <= MAX_MESSAGE
-    ? text
-    : `${text.slice(0, MAX_MESSAGE)} … (${text.length - MAX_MESSAGE} characters more)`;
+  const summary = summarizeRejection(output, files);
+  if (summary.message === "") return reject(`HAProxy rejected the configuration with status ${code}`);
+  return { accepted: false, ...summary };
 }

@@ -4,10 +4,8 @@
  */
 
 const PREFIX = "HAPTIC_HAPROXY_ENV_";
-/** Shorter values are ports and counts; masking them would garble line numbers. */
-const MIN_MASKED_LENGTH = 6;
 
-function forwardedVariables(env: NodeJS.ProcessEnv): (readonly [string, string])[] {
+export function forwardedVariables(env: NodeJS.ProcessEnv): (readonly [string, string])[] {
   return Object.entries(env).flatMap(([name, value = ""]) =>
     name.startsWith(PREFIX) ? [[name.slice(PREFIX.length), value] as const] : [],
   );
@@ -23,12 +21,4 @@ export function haproxyEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
     ...Object.fromEntries(forwardedVariables(env)),
     PATH: env["PATH"] ?? "/usr/bin:/bin",
   };
-}
-
-/** HAProxy quotes expanded arguments in its errors, which end up in logs and Events. A variable may hold a password. */
-export function maskVariables(output: string, env: NodeJS.ProcessEnv): string {
-  return forwardedVariables(env)
-    .filter(([, value]) => value.length >= MIN_MASKED_LENGTH)
-    .sort(([, a], [, b]) => b.length - a.length)
-    .reduce((text, [name, value]) => text.replaceAll(value, () => `\${${name}}`), output);
 }

@@ -1,6 +1,7 @@
 /** Runs `haproxy -c` as a plain child process, for the command that prepares a pod's files and starts HAProxy. */
 import { execFile } from "node:child_process";
 import { dirname } from "node:path";
+import { summarizeRejection } from "../messages/summary.ts";
 
 export interface CheckOutcome {
   readonly ok: boolean;
@@ -17,7 +18,7 @@ export function checkConfig(binary: string, path: string): Promise<CheckOutcome>
       (error, stdout, stderr) => {
         const output = `${stdout}${stderr}`.trim();
         const message = output === "" && error !== null ? error.message : output;
-        resolve({ ok: error === null && !/^\[ALERT\]/m.test(output), output: message });
+        resolve({ ok: error === null && !/^\[ALERT\]/m.test(output), output: summarizeRejection(message).message });
       },
     );
   });

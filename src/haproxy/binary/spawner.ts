@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { HaproxyBinaryError } from "../../common/errors.ts";
-import { haproxyEnvironment, maskVariables } from "./environment.ts";
+import { haproxyEnvironment } from "./environment.ts";
 import { claimScratch, type Scratch } from "./scratch.ts";
 
 const SEPARATOR = "\x1f";
@@ -166,7 +166,7 @@ export function createSpawner(
       });
       request.signal.throwIfAborted();
       const output = await readHead(out, request.outputLimit ?? 64 * 1024);
-      return { code, cpuMs, output: code === 0 ? output : maskVariables(output, process.env) };
+      return { code, cpuMs, output };
     } finally {
       await Promise.allSettled([unlink(out), unlink(`${out}.times`)]);
     }

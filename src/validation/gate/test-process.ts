@@ -22,7 +22,8 @@ async function run({ assembled, documents, haproxy }: GateRequest): Promise<Gate
       sources: toTemplateSources(assembled),
     });
     const workers = Math.min(MAX_WORKERS, availableParallelism());
-    return { result: await runSuite({ spec, isolatedTests, schemas, program, haproxy, workers, signal: stop.signal }) };
+    const suite = { spec, isolatedTests, schemas, program, haproxy, workers };
+    return { result: await runSuite({ ...suite, masksInput: true, signal: stop.signal }) };
   } catch (error) {
     return { error: String(error) };
   }

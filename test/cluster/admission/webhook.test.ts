@@ -16,7 +16,7 @@ import { ingress, service, startCluster } from "./harness.ts";
 const templateSnippets = {
   "backend-directives-900-raw": { template: '{{ fallback(dig(ingress, "metadata", "annotations", "raw"), "") }}\n' },
 };
-const BAD = { annotations: { raw: "no-such-keyword 1" } };
+const BAD = { annotations: { raw: "retrys 1" } };
 const UNCHECKED = { labels: { unchecked: "yes" } };
 let cluster, a, b, sidecar;
 const socketPath = () => join(cluster.folder, "validator.sock");
@@ -80,7 +80,7 @@ test("every kind of write is denied with HAProxy's reason, and nothing is stored
     ["update", "shop"],
   ]) {
     const { message } = await expectCode(403, verb, ingress(name, BAD), query);
-    assert.match(message, "denied the request: HAProxy: unknown keyword 'no-such-keyword' in 'backend' section");
+    assert.match(message, "denied the request: HAProxy: unknown keyword 'retrys' in 'backend' section");
   }
   await expectCode(404, "get", ingress("new"));
   assert.is((await cluster.send("get", ingress("shop"))).body.metadata.annotations.raw, "retries 3");

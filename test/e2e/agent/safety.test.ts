@@ -447,7 +447,7 @@ check("the start wrapper skips a set that HAProxy rejects and starts the last kn
   const paths = agentPaths({ baseDir: pod.baseDir });
   const prepared = await prepareStart({ ...paths, haproxy: binary!, now: Date.now });
   assert.is(prepared.set, "last-good");
-  assert.match(prepared.refusals[0] ?? "", "unknown keyword 'this'");
+  assert.match(prepared.refusals[0] ?? "", "unknown keyword");
   assert.is(readFileSync(prepared.configPath, "utf8"), one["haproxy.cfg"]);
   await pod.startHaproxy();
   await until(

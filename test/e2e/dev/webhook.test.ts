@@ -37,7 +37,7 @@ for (const webhook of [true, false]) {
     try {
       await cluster.live;
       assert.is(await create(route("good")), "stored");
-      assert.match(await create(route("bad", { line: "nonsense" })), webhook ? "unknown keyword 'nonsense'" : "stored");
+      assert.match(await create(route("bad", { line: "retrys" })), webhook ? "unknown keyword 'retrys'" : "stored");
     } finally {
       await cluster.stop();
       rmSync(manifests, { recursive: true });

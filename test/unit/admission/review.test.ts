@@ -224,14 +224,15 @@ test("effects on another namespace reach only their cause, without that namespac
   assert.equal(c.warnings, []);
   assert.match(d.message, "unable to find required default_backend");
   assert.not.match([a.message, b.warnings, d.message].join(), "private");
-  assert.match(d.detail, "private_name");
+  assert.match(d.detail, "unable to find required default_backend");
 });
 
 test("masking keeps the object's own words and drops other data", () => {
-  const text = "[ALERT] config : 'nonsense' isn't valid for 'acme' at 10.1.2.3, <acme> or acme_web_80\n  acme secret";
+  const text =
+    "[ALERT] config : 'nonsense' isn't valid for 'umbra' at 10.1.2.3, <umbra> or umbra_web_80\n  acme secret";
   assert.is(
     disclose({ request: { object: route("a", { line: "x\nnonsense" }) } }, { text, writers: [] }),
-    "HAProxy: 'nonsense' isn't valid for *** at ***, *** or ***",
+    "HAProxy: 'nonsense' isn't valid for '***' at ***, <***> or ***",
   );
 });
 

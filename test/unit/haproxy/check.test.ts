@@ -50,19 +50,19 @@ test("a valid configuration is accepted without a message", async () => {
   assert.is(verdict.message, "");
 });
 
-test("a rejection quotes the entries of ordinary maps, but not of secret ones", async () => {
+test("the unmasked rejection quotes the entries of ordinary maps, but not of secret ones", async () => {
   const lookup = config("    http-request deny if { src,map_ip(maps/paths.map) -m found }\n");
   const tokens = map("hunter2 b\n");
-  assert.match((await checker.check([lookup, tokens], never)).message, "'hunter2'");
-  const { message } = await checker.check([lookup, { ...tokens, secret: true }].values(), never);
-  assert.match(message, /'\*\*\*'.* line 1 of file 'maps\/paths.map'/);
+  assert.match((await checker.check([lookup, tokens], never)).unmasked(), "'hunter2'");
+  const { unmasked } = await checker.check([lookup, { ...tokens, secret: true }].values(), never);
+  assert.match(unmasked(), /'\*\*\*'.* line 1 of file 'maps\/paths.map'/);
 });
 
 test("a rejection names the production paths and lines, not those of the temporary copy", async () => {
-  const { accepted, message } = await checker.check([config("    nonsense here\n"), map("/a b\n")], never);
+  const { accepted, message } = await checker.check([config("    retrys here\n"), map("/a b\n")], never);
   assert.is(accepted, false);
   assert.match(message, "/etc/haproxy/haproxy.cfg:14");
-  assert.match(message, "nonsense");
+  assert.match(message, "retrys");
   assert.not.match(message, parent);
 });
 
@@ -80,7 +80,7 @@ test("an alert is a refusal even where HAProxy ends with status 0", async () => 
     never,
   );
   assert.is(accepted, false);
-  assert.match(message, "a/b");
+  assert.match(message, "'/'");
   assert.is(parseCheckResult(0, "[ALERT]    (12) : config : odd\n", "haproxy").accepted, false);
 });
 
@@ -175,7 +175,7 @@ test("passwords in a quoted line are not shown, and messages are bounded", () =>
     1,
     '[ALERT]    (1) : parsing [f:1]: bad\n  user joe insecure-password hunter2 "\n  ^\n',
     "haproxy",
-  ).message;
+  ).unmasked();
   assert.not.match(secret, "hunter2");
   assert.ok(parseCheckResult(1, `[ALERT] (1) : ${"x".repeat(100_000)}`, "haproxy").message.length < 5000);
 });

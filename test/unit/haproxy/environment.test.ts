@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { haproxyEnvironment } from "../../../src/haproxy/binary/environment.ts";
-import { createSpawner } from "../../../src/haproxy/index.ts";
+import { createSpawner, summarizeRejection } from "../../../src/haproxy/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 
 test("in a pod only prefixed variables reach HAProxy; elsewhere all do", () => {
@@ -23,7 +23,8 @@ test("haproxy -c expands forwarded variables, and its errors do not reveal them"
     return spawner.run({ command: [testHaproxy("3.4"), "-c", "-f", "cfg"], cwd, signal: new AbortController().signal });
   };
   assert.is((await check("MODE")).code, 0);
-  assert.match((await check("PASSWORD")).output, /unknown proxy mode '\$\{PASSWORD\}'/);
+  const { message, unmasked } = summarizeRejection((await check("PASSWORD")).output);
+  for (const text of [message, unmasked()]) assert.match(text, "unknown proxy mode '${PASSWORD}'");
   await spawner.close();
   rmSync(cwd, { recursive: true });
 });

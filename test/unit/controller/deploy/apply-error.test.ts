@@ -12,9 +12,8 @@ const OUTPUT = `[NOTICE]   (31107) : Initializing new worker (31998)
 [ALERT]    (31998) : config : Error(s) found in configuration file : /etc/haproxy/current/haproxy.cfg
 [ALERT]    (31998) : config : Fatal errors found in configuration.
 [WARNING]  (31107) : Failed to load worker (31998) exited with code 1 (Exit)`;
-const WORDS = `[ALERT] config : parsing [/etc/haproxy/current/haproxy.cfg:10]: unmatched quote at position 30:
-  user admin insecure-password *** "
-                                       ^`;
+const WORDS =
+  "[ALERT] config : parsing [/etc/haproxy/current/haproxy.cfg:10]: unmatched quote at position 30: 'user ***'";
 
 const refused = (performed: boolean, output = OUTPUT): Pick<ApplyResult, "op_results" | "reload"> => ({
   op_results: [],

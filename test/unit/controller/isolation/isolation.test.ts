@@ -147,8 +147,8 @@ test("several bad objects at once each get their own cause", async () => {
   const world = cluster(20);
   await world.load();
   const bad = {
-    a: { line: "first" },
-    b: { line: "second" },
+    a: { line: "retrys" },
+    b: { line: "balanse" },
     c: { owner: "x" },
     d: { rule: "third" },
     e: { fail: "y" },
@@ -163,8 +163,8 @@ test("several bad objects at once each get their own cause", async () => {
     Object.keys(bad),
   );
   const { message } = world.inputs.quarantine.get("routes default/a")!;
-  assert.match(message, "'first'");
-  assert.not.match(message, "'second'");
+  assert.match(message, "'retrys'");
+  assert.not.match(message, "'balanse'");
 });
 
 test("of two objects that fail only together the newer waits until the older is gone", async () => {
@@ -255,7 +255,7 @@ test("a cold start that fails on most objects names them and does not condemn th
   const world = cluster(4);
   for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
   const { message } = await world.load();
-  assert.match(message, /ConfigMap default\/r0, .*r1, .*r2[^]*nonsense/);
+  assert.match(message, /ConfigMap default\/r0, .*r1, .*r2[^]*unknown keyword/);
   assert.is(isInconclusive(message), true);
   assert.is(isInconclusive((await world.load(undefined, true)).message), false);
 });
@@ -279,12 +279,12 @@ test("a fixed route is not blamed for the bad certificate that it brings into us
 test("a bad edit falls back to the revision before it, although that was never validated", async () => {
   const world = cluster(3);
   await world.load();
-  for (const line of ["retries 7", "first", "second"]) {
+  for (const line of ["retries 7", "retrys", "balanse"]) {
     world.put("r1", { line });
     await world.inputs.render(signal);
   }
   assert.match(await world.settle(), "retries 7");
-  assert.match(world.inputs.quarantine.get("routes default/r1")!.message, "'second'");
+  assert.match(world.inputs.quarantine.get("routes default/r1")!.message, "'balanse'");
 });
 
 test("a resource that fails closed keeps no earlier revision, and its deletion is not held back", async () => {

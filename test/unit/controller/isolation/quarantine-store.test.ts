@@ -43,6 +43,13 @@ test("another process reads what was written, and does not write it again", asyn
   assert.is(writes(), before);
 });
 
+test("an alert that an earlier release stored is read without the input that it quotes", async () => {
+  const alert = (word) => `[ALERT] config : parsing [/etc/haproxy/haproxy.cfg:9] : unknown keyword '${word}'`;
+  const records = [{ ...record("old"), reason: "HAProxyValidationFailed", message: alert("hunter2") }];
+  await open("config").write({ validated: "", records }, uid, signal);
+  assert.equal((await open("config").read(signal)).records, [{ ...records[0], message: alert("***") }]);
+});
+
 test("a record that does not fit displaces no smaller one", async () => {
   const records = [record("huge", 1_100_000), record("small")];
   assert.is(await open("config").write({ validated: "", records }, uid, signal), 1);
