@@ -1,21 +1,23 @@
 /** Wires the three `writeBack` actors: `statusPatcher`, `resourceApplier` and `endpointUpdater`. */
-import { hash } from "node:crypto";
 import { writeBackMachine, writeBackReads } from "../../../machines/controller/leader/writeBack.ts";
 import type { WriteBackInput } from "../../../machines/controller/leader/writeBack.ts";
 import { failureOf } from "../../../machines/controller/plans/queries.ts";
-import { type EventSubject, FIELD_MANAGER } from "../../kube/index.ts";
+import { FIELD_MANAGER } from "../../kube/index.ts";
+import type { KubeObject } from "../../stores/types.ts";
 import { onBus } from "../runtime/component.ts";
 import { type Component, component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
 import { EndpointUpdater } from "./endpoint-updater.ts";
+import { instanceName, MANAGED_BY } from "./instance.ts";
 import { Inventory } from "./inventory.ts";
-import { MANAGED_BY, ResourceApplier } from "./resource-applier.ts";
-import { createScopedWatcher } from "./scoped-watcher.ts";
+import { OwnerConditions } from "./owner-conditions.ts";
+import { ResourceApplier } from "./resource-applier.ts";
+import { createScopedWatchers } from "./scoped-watcher.ts";
 import { StatusPatcher } from "./status-patcher.ts";
-import { Synchronizer } from "./synchronizer.ts";
+import { Synchronizer, type SynchronizerDeps } from "./synchronizer.ts";
 import type { WriteStrategy } from "./types.ts";
 import { WorkQueue } from "./work-queue.ts";
-import { ownerOf, WriteFailures } from "./write-failures.ts";
+import { WriteFailures } from "./write-failures.ts";
 
 const CONCURRENCY = 8;
 
@@ -31,8 +33,8 @@ interface Writer {
   readonly start: () => void;
   readonly stop: () => void;
   readonly size: () => number;
-  /** The object on which a failed write is reported; by default the configuration. */
-  readonly ownerOf?: (key: string) => EventSubject | undefined;
+  /** The written object. A failure is reported on its owner, or else on the configuration. */
+  readonly objectOf?: (key: string) => KubeObject | undefined;
 }
 
 interface WriterDefinition {
@@ -43,19 +45,14 @@ interface WriterDefinition {
   readonly create: (context: WriterContext) => Writer;
 }
 
-/** `NAMESPACE.NAME`, shortened with a hash to fit a label value. */
-function instanceName(namespace: string, name: string): string {
-  const full = `${namespace}.${name}`;
-  return full.length <= 63 ? full : `${full.slice(0, 50)}-${hash("sha256", full).slice(0, 12)}`;
-}
-
 export function writeBackFeature(services: ControllerServices): Feature {
   const { ports, bus, actors, source, iterations, pool, planState, faultReporter, backoffMs } = services;
   const { kube, namespace, log, wallClock, pause } = ports;
   const instance = instanceName(namespace, ports.configName);
   const now = (): number => ports.clock.now();
   const statistics = new Map<string, () => object>();
-  const watcher = createScopedWatcher(services);
+  const watchers = createScopedWatchers(services);
+  const ownerConditions = new OwnerConditions();
   let resourceKinds = new Inventory(kube, source, "resources");
   let endpoints: EndpointUpdater | undefined;
 
@@ -72,13 +69,12 @@ export function writeBackFeature(services: ControllerServices): Feature {
   function synchronize<Desired>(
     strategy: WriteStrategy<Desired> & { refresh(objects: Synchronizer<Desired>): void },
     inventory: Inventory,
-    context: WriterContext,
+    context: WriterContext & Pick<SynchronizerDeps<Desired>, "watcherOf">,
   ): Writer & { readonly objects: Synchronizer<Desired> } {
     const refresh = (): void => strategy.refresh(objects);
     const objects: Synchronizer<Desired> = new Synchronizer({
       ...context,
       kube,
-      watcher,
       strategy,
       inventory,
       now,
@@ -97,12 +93,16 @@ export function writeBackFeature(services: ControllerServices): Feature {
       kube,
       planState,
       events: faultReporter.eventQueue,
+      ownerConditions,
       isQuarantined: (object) => iterations.serving?.inputs.quarantine.holds(object) === true,
       now,
       wallClock,
       fieldManager: `${FIELD_MANAGER}/${instance}`,
     });
-    const writer = synchronize(patcher, new Inventory(kube, source, "statuses"), context);
+    const writer = synchronize(patcher, new Inventory(kube, source, "statuses"), {
+      ...context,
+      watcherOf: ({ namespaced }) => (namespaced ? watchers.statuses : watchers.objects),
+    });
     const stop = (): void => {
       writer.stop();
       patcher.stop();
@@ -116,19 +116,20 @@ export function writeBackFeature(services: ControllerServices): Feature {
     resourceKinds = new Inventory(kube, source, "resources");
     const writer = synchronize(applier, resourceKinds, {
       ...context,
+      watcherOf: () => watchers.objects,
       onWrite: (key, action) => {
         context.onWrite(key, action);
         // This write may have created the first EndpointSlice, which then needs a watch.
         endpoints?.refresh();
       },
     });
-    return { ...writer, ownerOf: (key) => ownerOf(writer.objects.desiredOf(key)?.object) };
+    return { ...writer, objectOf: (key) => writer.objects.desiredOf(key)?.object };
   }
 
   function createEndpointUpdater({ queue, onWrite }: WriterContext): Writer {
     const updater = new EndpointUpdater({
       kube,
-      watcher,
+      watcher: watchers.objects,
       queue,
       namespace,
       managedBy: `${MANAGED_BY}=${instance}`,
@@ -146,14 +147,14 @@ export function writeBackFeature(services: ControllerServices): Feature {
       start: () => updater.start(),
       stop: () => updater.stop(),
       size: () => updater.size,
-      ownerOf: (key) => ownerOf(updater.sliceOf(key)),
+      objectOf: (key) => updater.sliceOf(key),
     };
   }
 
   function createInput({ name, topic, faultReason, create }: WriterDefinition): WriteBackInput {
-    const failures = new WriteFailures(services, name, faultReason);
+    const failures = new WriteFailures(services, ownerConditions, name, faultReason);
     const counts = { applied: 0, removed: 0 };
-    const onError: WriterContext["onError"] = (key, error) => failures.set(key, error, writer.ownerOf?.(key));
+    const onError: WriterContext["onError"] = (key, error) => failures.set(key, error, writer.objectOf?.(key));
     const queue = new WorkQueue({ concurrency: CONCURRENCY, now, backoffMs, pause, onError });
     const writer = create({
       queue,

@@ -1,6 +1,6 @@
 /** Applies and prunes the objects that `k8sResources` templates render. */
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
-import { ControllerError } from "../../common/errors.ts";
+import { ControllerError, KubeError } from "../../common/errors.ts";
 import { FIELD_MANAGER } from "../../kube/index.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import type { EffectTable, RenderedResource } from "../../render/types.ts";
@@ -8,12 +8,17 @@ import { parseJsonPath } from "../../stores/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import { API_VERSION } from "../ports.ts";
 import { appliedBy, asList, getPath, isApplied, withPath } from "./fields.ts";
+import { instanceExists, MANAGED_BY } from "./instance.ts";
 import { ENDPOINTS_LABEL, HAPROXY_PODS } from "./pod-endpoints.ts";
 import type { Synchronizer } from "./synchronizer.ts";
 import type { ObjectAddress, Scope, WriteStrategy } from "./types.ts";
 
-export const MANAGED_BY = "haproxy-haptic.org/managed-by";
 const OWNERSHIP = "haproxy-haptic.org/ownership";
+/** Marks an object that was rendered from its live state. Once it is deleted, only a newer render may create it. */
+const UPDATE_ONLY = "haproxy-haptic.org/update-only";
+/** The dotted path of a field that stays when a later render, or an earlier release of HAPTIC, omits it. */
+const RETAINED_FIELD = "haproxy-haptic.org/retained-field";
+const RETAINING_MANAGER = `${FIELD_MANAGER}-retained`;
 
 export interface ResourceApplierDeps {
   readonly kube: KubeClient;
@@ -48,11 +53,29 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
   }
 
   project(object: KubeObject): KubeObject {
-    return {
-      ...object,
-      status: undefined,
-      metadata: { ...object.metadata, managedFields: appliedBy(object, FIELD_MANAGER) },
-    };
+    const managedFields = [FIELD_MANAGER, RETAINING_MANAGER].flatMap((manager) => appliedBy(object, manager));
+    return { ...object, status: undefined, metadata: { ...object.metadata, managedFields } };
+  }
+
+  /** Allows adopting the objects of a configuration that no longer exists, as after a reinstall under another name. */
+  async checkManager({ template, object }: RenderedResource, live: KubeObject, signal: AbortSignal): Promise<void> {
+    const manager = live.metadata.labels?.[MANAGED_BY];
+    if (isPartial(object) || manager === this.#deps.instance) return;
+    let detail = "";
+    if (appliedBy(live, FIELD_MANAGER).length > 0) {
+      if (manager === undefined) return;
+      try {
+        if (!(await instanceExists(this.#deps.kube, manager, signal))) return;
+        detail = ` but by ${manager}`;
+      } catch (error) {
+        if (!(error instanceof KubeError && error.status === 403)) throw error;
+        detail = ` but by ${manager}, which may still exist (no permission to list haproxytemplateconfigs)`;
+      }
+    }
+    throw new ControllerError(
+      `k8sResources.${template}: the object exists and is not managed by this configuration${detail}. ` +
+        `Label it ${this.labelSelector} to hand it over, or render the annotation ${OWNERSHIP}: partial to share it.`,
+    );
   }
 
   plan({ template, object, createOnlyFields }: RenderedResource, live: KubeObject | undefined): KubeObject | undefined {
@@ -62,13 +85,7 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
     }
     let body = withoutUnappliedFields(object);
     if (!isPartial(object)) body = this.#withOwner(body);
-    if (live === undefined) return body;
-    if (!isPartial(object) && !this.#mayManage(live)) {
-      throw new ControllerError(
-        `k8sResources.${template}: the object exists and is not managed by this configuration. ` +
-          `Label it ${this.labelSelector} to hand it over, or render the annotation ${OWNERSHIP}: partial to share it.`,
-      );
-    }
+    if (live === undefined) return object.metadata.annotations?.[UPDATE_ONLY] === "true" ? undefined : body;
     for (const field of createOnlyFields) body = withLiveValue(body, live, field);
     // Keep the live endpoints. They are updated directly from the HAProxy pods, and are newer than those of a validated
     // render.
@@ -77,13 +94,22 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
     const { name: _name, namespace: _namespace, ...metadata } = body.metadata;
     const { metadata: _metadata, ...content } = body;
     const compared = Object.keys(metadata).length === 0 ? content : { ...content, metadata };
-    if (isApplied(compared, live, appliedBy(live, FIELD_MANAGER)[0]?.fieldsV1)) return undefined;
+    const isRetained = !body.metadata.annotations?.[RETAINED_FIELD] || appliedBy(live, RETAINING_MANAGER).length > 0;
+    if (isRetained && isApplied(compared, live, appliedBy(live, FIELD_MANAGER)[0]?.fieldsV1)) return undefined;
     // Include the resourceVersion, so that the write fails if the object was scaled or replaced since it was read.
     return withPath(body, ["metadata", "resourceVersion"], live.metadata.resourceVersion) as KubeObject;
   }
 
-  apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject> {
-    return this.#deps.kube.apply(target, body, { force: true, signal });
+  async apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject> {
+    const { kube } = this.#deps;
+    const written = await kube.apply(target, body, { force: true, signal });
+    const path = body.metadata.annotations?.[RETAINED_FIELD]?.split(".");
+    if (path === undefined) return written;
+    // Server-side apply keeps a field while a second manager owns it. The UID keeps this from creating an object.
+    const { name, uid } = written.metadata;
+    const identity = { apiVersion: body.apiVersion, kind: body.kind, metadata: { name, uid } };
+    const retained = withPath(identity, path, getPath(body, ...path)) as KubeObject;
+    return kube.apply(target, retained, { fieldManager: RETAINING_MANAGER, force: true, signal });
   }
 
   /** The label alone is not enough: other controllers copy labels to the objects that they derive from ours. */
@@ -103,11 +129,6 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
     signal: AbortSignal,
   ): Promise<void> {
     return this.#deps.kube.delete(target, name, { resourceVersion, signal });
-  }
-
-  #mayManage(live: KubeObject): boolean {
-    const manager = live.metadata.labels?.[MANAGED_BY];
-    return manager === undefined ? appliedBy(live, FIELD_MANAGER).length > 0 : manager === this.#deps.instance;
   }
 
   /** Objects in the configuration's namespace get their own watch, so that a Role is enough for them. */
@@ -145,10 +166,10 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
   }
 }
 
-/** Drops the ownership annotation, and the server-set metadata that a copy of a watched object has. */
+/** Drops the annotations that only direct the write, and the server-set metadata that a copy of a watched object has. */
 function withoutUnappliedFields(object: KubeObject): KubeObject {
   const { name, namespace, labels, annotations, ownerReferences, finalizers } = object.metadata;
-  const { [OWNERSHIP]: _, ...kept } = annotations ?? {};
+  const { [OWNERSHIP]: _ownership, [UPDATE_ONLY]: _updateOnly, ...kept } = annotations ?? {};
   const fields = Object.entries({ namespace, labels, annotations: kept, ownerReferences, finalizers });
   return {
     ...object,

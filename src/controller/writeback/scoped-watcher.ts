@@ -3,12 +3,29 @@
  * suffice.
  */
 import { distinctUntilChanged, map, startWith, Subject, switchMap } from "rxjs";
-import { watchedNamespaces } from "../../config/index.ts";
-import type { KubeClient } from "../../kube/types.ts";
+import { type HAProxyTemplateConfigSpec, watchedNamespaces, watchSpecs } from "../../config/index.ts";
+import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import { sameJson } from "../../stores/index.ts";
 import type { ControllerServices } from "../services.ts";
 
-export function createScopedWatcher({ ports, bus, iterations }: ControllerServices): Pick<KubeClient, "listWatch"> {
+type Watcher = Pick<KubeClient, "listWatch">;
+/** Undefined stands for all namespaces. */
+type NamespacesOf = (spec: HAProxyTemplateConfigSpec, target: ResourceTarget) => readonly string[] | undefined;
+
+/**
+ * For the status of a namespaced resource. One that is no longer watched is cleaned up in the namespaces of the
+ * remaining watches, if these are all limited.
+ */
+const patchedNamespaces: NamespacesOf = (spec, target) => {
+  const watches = watchSpecs(spec);
+  if (watches.some((watch) => watch.target.resource === target.resource)) return watchedNamespaces(spec, target);
+  const limits = watches.filter(({ indexBy }) => indexBy[0] === "metadata.namespace").map((watch) => watch.namespaces);
+  if (limits.length === 0 || limits.includes(undefined)) return undefined;
+  return [...new Set(limits.flatMap((namespaces) => namespaces!))].sort();
+};
+
+export function createScopedWatchers(services: ControllerServices): { objects: Watcher; statuses: Watcher } {
+  const { ports, bus, iterations } = services;
   const activated = new Subject<void>();
   let serving = iterations.serving;
   bus.observe("writeBackScope", () => {
@@ -16,13 +33,14 @@ export function createScopedWatcher({ ports, bus, iterations }: ControllerServic
     serving = iterations.serving;
     if (serving !== undefined) activated.next();
   });
-  return {
+  const createWatcher = (namespacesOf: NamespacesOf): Watcher => ({
     listWatch: (target, options) =>
       activated.pipe(
         startWith(undefined),
-        map(() => watchedNamespaces(iterations.serving?.config.assembled.spec ?? {}, target)),
+        map(() => namespacesOf(iterations.serving?.config.assembled.spec ?? {}, target)),
         distinctUntilChanged((before, after) => sameJson(before, after)),
         switchMap((namespaces) => ports.kube.listWatch(target, { ...options, namespaces })),
       ),
-  };
+  });
+  return { objects: createWatcher(watchedNamespaces), statuses: createWatcher(patchedNamespaces) };
 }

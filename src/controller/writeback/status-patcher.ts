@@ -11,6 +11,7 @@ import type { KubeObject } from "../../stores/types.ts";
 import type { EventQueue } from "../status/event-queue.ts";
 import { appliedBy, asList, getPath, isApplied } from "./fields.ts";
 import { GracePeriods } from "./grace-periods.ts";
+import type { OwnerConditions } from "./owner-conditions.ts";
 import {
   checkOwnership,
   finalPhase,
@@ -44,6 +45,7 @@ export interface StatusPatcherDeps {
    */
   readonly fieldManager: string;
   readonly events: EventQueue;
+  readonly ownerConditions: OwnerConditions;
   /** Whether this generation of the object is quarantined, so that an earlier one is rendered on purpose. */
   readonly isQuarantined: (object: KubeObject) => boolean;
   readonly now: () => number;
@@ -86,6 +88,8 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   constructor(deps: StatusPatcherDeps) {
     this.#deps = deps;
     this.#gracePeriods = new GracePeriods(deps.now);
+    deps.ownerConditions.onChange = ({ apiVersion, kind, namespace, name }) =>
+      this.#objects?.requeue({ scope: { apiVersion, kind }, namespace, name });
   }
 
   /** Queues the objects whose patch or phase has changed. */
@@ -135,7 +139,7 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     if (live === undefined || (patch.object.uid !== "" && patch.object.uid !== live.metadata.uid)) return undefined;
     checkOwnership(patch);
     const planStatus = (status: JsonObject | undefined): KubeObject | undefined =>
-      status && this.#planStatus(status, live, patch.ownership);
+      status && this.#planStatus(this.#deps.ownerConditions.applyTo(patch.object.uid, status), live, patch.ownership);
     const phase = this.#phaseOf(desired);
     const final = finalPhase(patch.variants);
     const hasFailed = phase === "renderFailed" || phase === "deployFailed";

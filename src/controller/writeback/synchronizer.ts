@@ -16,8 +16,7 @@ import type { WorkQueue } from "./work-queue.ts";
 
 export interface SynchronizerDeps<Desired> {
   readonly kube: KubeClient;
-  /** Default: `kube`. */
-  readonly watcher?: Pick<KubeClient, "listWatch">;
+  readonly watcherOf: (resource: ServedResource) => Pick<KubeClient, "listWatch">;
   readonly strategy: WriteStrategy<Desired>;
   readonly queue: WorkQueue;
   readonly inventory: Inventory;
@@ -194,7 +193,6 @@ export class Synchronizer<Desired> {
       group.isSwept = true;
     }
     const isGone = error instanceof KubeError && error.status === 404;
-    // A missing permission is not reported for a kind that is no longer rendered. The kind stays in the inventory.
     this.#reportWatch(group);
     if (group.members.size === 0 && (group.isSwept === true || isGone)) this.#close(group);
     else if (group.isSwept !== true) this.#queueGroup(group, SWEEP_DELAY_MS);
@@ -225,7 +223,7 @@ export class Synchronizer<Desired> {
         if (group.cache?.objects === undefined) this.#queueMembers(group);
       },
     });
-    group.cache.start(this.#deps.watcher ?? kube, {
+    group.cache.start(this.#deps.watcherOf(served), {
       apiVersion,
       resource: served.resource,
       ...(served.namespaced && namespace !== undefined && { namespace }),
@@ -236,11 +234,18 @@ export class Synchronizer<Desired> {
     group.cache?.stop();
     for (const key of group.members) this.#entries.delete(key);
     this.#groups.delete(group.key);
+    this.#deps.onError(`watch of ${group.key}`, undefined);
     this.#queueInventory();
   }
 
   #reportWatch({ key, members, cache }: Group): void {
-    this.#deps.onError(`watch of ${key}`, members.size === 0 ? undefined : cache?.error);
+    const error = cache?.error;
+    if (members.size > 0) return this.#deps.onError(`watch of ${key}`, error);
+    const isDenied = error instanceof KubeError && error.status === 403 && this.#deps.isComplete();
+    const problem =
+      "this kind is no longer rendered, and the controller lacks the permission to clean it up. " +
+      "Grant it (Helm: rbac.cleanup or rbac.extraRules), or clean up yourself and remove the kind from status.writeBack.";
+    this.#deps.onError(`watch of ${key}`, isDenied ? new ControllerError(problem) : undefined);
   }
 
   /** Backs off, so that a dispute with another controller does not flood the API server. */
@@ -294,6 +299,7 @@ export class Synchronizer<Desired> {
   ): Promise<void> {
     const { strategy, now, onWrite } = this.#deps;
     const live = await this.#read(entry, target, signal);
+    if (live !== undefined) await strategy.checkManager?.(desired, live, signal);
     const body = strategy.plan(desired, live);
     if (body === undefined || (live !== undefined && fingerprint(body, live) === entry.lastWrite?.fingerprint)) return;
     entry.minVersion = Infinity;

@@ -33,6 +33,8 @@ export interface WriteStrategy<Desired> {
   readonly repairDelayMs?: number;
   /** The part of a live object that is cached and compared. */
   project(object: KubeObject): KubeObject;
+  /** Rejects if the existing object is not this configuration's to write. */
+  checkManager?(desired: Desired, live: KubeObject, signal: AbortSignal): Promise<void>;
   /** The body to apply; undefined when the live object needs no change. */
   plan(desired: Desired, live: KubeObject | undefined): KubeObject | undefined;
   apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject>;

@@ -7,6 +7,7 @@ import type { EventSubject } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import type { ControllerServices } from "../services.ts";
 import { asList, getPath } from "./fields.ts";
+import { OWNER_CONDITION, type OwnerConditions } from "./owner-conditions.ts";
 
 /** One missing RBAC rule fails every object of a kind; a few examples are enough. */
 const MAX_EXAMPLES = 20;
@@ -16,9 +17,11 @@ const PERSISTENT_STATUSES: ReadonlySet<number | undefined> = new Set([400, 403, 
 const isPersistent = (error: Error): boolean =>
   error instanceof ControllerError || (error instanceof KubeError && PERSISTENT_STATUSES.has(error.status));
 
-/** The object's controller, or else its first owner. */
-export function ownerOf(object: KubeObject | undefined): EventSubject | undefined {
-  const owners = asList(object?.metadata["ownerReferences"]);
+/** The object's controller, or else its first owner, apart from the configuration. */
+function ownerOf(object: KubeObject | undefined): EventSubject | undefined {
+  const owners = asList(object?.metadata["ownerReferences"]).filter(
+    (each) => getPath(each, "kind") !== "HAProxyTemplateConfig",
+  );
   const owner = owners.find((each) => getPath(each, "controller") === true) ?? owners[0];
   const [apiVersion, kind, name, uid] = ["apiVersion", "kind", "name", "uid"].map((field) => getPath(owner, field));
   if (typeof apiVersion !== "string" || typeof kind !== "string" || typeof name !== "string") return undefined;
@@ -33,14 +36,21 @@ export function ownerOf(object: KubeObject | undefined): EventSubject | undefine
 
 export class WriteFailures {
   readonly #services: Pick<ControllerServices, "faults" | "faultReporter">;
+  readonly #conditions: OwnerConditions;
   readonly #source: string;
   readonly #reason: string;
   readonly #errors = new Map<string, string>();
   /** Keys that are reported on the configuration, for lack of another owner. */
   readonly #unowned = new Set<string>();
 
-  constructor(services: Pick<ControllerServices, "faults" | "faultReporter">, source: string, reason: string) {
+  constructor(
+    services: Pick<ControllerServices, "faults" | "faultReporter">,
+    conditions: OwnerConditions,
+    source: string,
+    reason: string,
+  ) {
     this.#services = services;
+    this.#conditions = conditions;
     this.#source = source;
     this.#reason = reason;
   }
@@ -50,27 +60,37 @@ export class WriteFailures {
   }
 
   /** Without an error, resolves the key's failure. */
-  set(key: string, error: Error | undefined, owner?: EventSubject): void {
+  set(key: string, error: Error | undefined, written?: KubeObject): void {
     const { faults, faultReporter } = this.#services;
     const reason = this.#reason;
     const source = `${this.#source}:${key}`;
     if (error === undefined) {
       this.#errors.delete(key);
       this.#unowned.delete(key);
+      this.#conditions.resolve(source);
       faultReporter.eventQueue.state(source, []);
     } else {
+      const owner = ownerOf(written);
+      const message = `${key}: ${error.message}`;
+      const type = written?.metadata.annotations?.[OWNER_CONDITION];
+      // A single timeout or server error does not change a status.
+      if (owner !== undefined && type !== undefined && (isPersistent(error) || this.#errors.has(key)))
+        this.#conditions.set(source, owner, { type, reason, message });
       this.#errors.set(key, error.message);
       if (isPersistent(error) && owner === undefined && this.#unowned.size < MAX_EXAMPLES) this.#unowned.add(key);
       const object = owner ?? (this.#unowned.has(key) ? faultReporter.configSubject : undefined);
       if (isPersistent(error) && object !== undefined)
-        faultReporter.eventQueue.state(source, [{ object, reason, message: `${key}: ${error.message}` }]);
+        faultReporter.eventQueue.state(source, [{ object, reason, message }]);
     }
     const examples = this.#errors.entries().take(MAX_EXAMPLES);
     faults.state(this.#source, examples.map(([object, message]) => ({ object, reason, message })).toArray());
   }
 
   clear(): void {
-    for (const key of this.#errors.keys()) this.#services.faultReporter.eventQueue.state(`${this.#source}:${key}`, []);
+    for (const key of this.#errors.keys()) {
+      this.#services.faultReporter.eventQueue.state(`${this.#source}:${key}`, []);
+      this.#conditions.resolve(`${this.#source}:${key}`);
+    }
     this.#errors.clear();
     this.#unowned.clear();
     this.#services.faults.state(this.#source, []);

@@ -3,6 +3,7 @@
 // runner: open realm
 // runner: limit 300 s
 /** What the bundled libraries write back: status, a Gateway's Service and EndpointSlices, and Events. */
+import { hash } from "node:crypto";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { CONFIG } from "../../e2e/harness/configuration.ts";
@@ -176,6 +177,58 @@ test("a denied Service is reported on its Gateway, and the warning returns after
   await stage.until("the failure is resolved", () => serviceOf("denied") && stage.events("denied", "Resolved")[0], {
     stepMs: 500,
   });
+});
+
+test("a Gateway is not programmed while its EndpointSlice or its Service cannot be written", async () => {
+  setAddress(serviceOf("edge").metadata.name, "192.0.2.2");
+  const fault = { type: "status", code: 403, reason: "Forbidden", message: "denied by a policy" };
+  for (const [resource, kind, change] of [
+    ["endpointslices.discovery.k8s.io", "EndpointSlice", () => stage.setReady("a", false)],
+    ["services", "Service", () => stage.put(gateway("edge", [http], { infrastructure: { labels: { a: "b" } } }))],
+  ]) {
+    await stage.until("it is programmed", () => programmed().status === "True", { stepMs: 500 });
+    const denial = stage.api.faults.add({ fault, verbs: ["patch"], resources: [resource] });
+    change();
+    await stage.until("the failure is reported", () => programmed().reason === "ResourceApplyFailed");
+    assert.is(programmed().status, "False");
+    assert.match(programmed().message, new RegExp(`^${kind}\\S* default/gateway-edge-.*denied by a policy`));
+    stage.api.faults.remove(denial);
+  }
+  stage.setReady("a", true);
+  await stage.until("it is programmed again", () => programmed().status === "True", { stepMs: 500 });
+});
+
+test("a Service is adopted once its configuration no longer exists, and not before", async () => {
+  const MANAGED_BY = "haproxy-haptic.org/managed-by";
+  const { name, uid, labels } = serviceOf("edge").metadata;
+  const ours = labels[MANAGED_BY];
+  const { apiVersion, kind, spec } = stage.get("HAProxyTemplateConfig", CONFIG.name);
+  const long = "x".repeat(70);
+  for (const [other, label] of [
+    ["other", "default.other"],
+    [long, `default.${"x".repeat(42)}-${hash("sha256", `default.${long}`).slice(0, 12)}`],
+  ]) {
+    stage.put({ apiVersion, kind, metadata: { name: other, namespace: "default" }, spec });
+    stage.patch("Service", name, { metadata: { labels: { [MANAGED_BY]: label } } });
+    await stage.until("the other release is named", () => programmed().message.includes(`but by ${label}.`));
+    assert.is(serviceOf("edge").metadata.labels[MANAGED_BY], label);
+    stage.remove(kind, other);
+    await stage.until("it is adopted", () => programmed().status === "True", { stepMs: 500 });
+    assert.equal([serviceOf("edge").metadata.labels[MANAGED_BY], serviceOf("edge").metadata.uid], [ours, uid]);
+  }
+});
+
+test("a load balancer keeps its class until its Service is deleted", async () => {
+  const service = { inherited: { spec: { loadBalancerClass: "example.com/internal" } } };
+  const spec = { templatingSettings: { extraContext: { gateway: { service } } } };
+  stage.patch("HAProxyTemplateConfig", CONFIG.name, { spec });
+  const outdated = () => condition(stage.get("Gateway", "edge").status, "haproxy-haptic.org/ServiceUpToDate");
+  await stage.until("it is reported", () => outdated() && stage.events("edge", "RecreationRequired")[0]);
+  assert.equal([serviceOf("edge").spec.loadBalancerClass, programmed().status], [undefined, "True"]);
+  stage.remove("Service", serviceOf("edge").metadata.name);
+  await stage.until("the Service is back", () => serviceOf("edge"));
+  assert.is(serviceOf("edge").spec.loadBalancerClass, "example.com/internal");
+  await stage.until("the report ends", () => !outdated());
 });
 
 test("EndpointSlices follow the pods while a check hangs", async () => {

@@ -22,7 +22,14 @@ templatingSettings:
       service:
         enabled: true
         annotations: {}
-        spec: {type: LoadBalancer}
+        spec: {}
+        # The defaults for annotations, labels and spec. The Helm chart takes them from haproxy.service.
+        inherit: true
+        inherited: {}
+        # An existing load balancer keeps inherited annotations whose names match, since a change may replace it.
+        replacingAnnotations: '(?i)internal|private|public|scheme|type$|class|subnet|network|vpc|vlan|pool|tier|zone|location|rbs$|resource-group'
+        # The labels of the HAProxy pods, for Services in controllerNamespace. The Helm chart sets them.
+        podSelector: {}
     settingRules:
       gateway.service.spec: {open: true}
       gateway.sidecarPorts: {open: true}

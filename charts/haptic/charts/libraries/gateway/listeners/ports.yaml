@@ -8,19 +8,31 @@ templateSnippets:
       {%- import "util-names" for AgeRank -%}
       {%- import "util-proxy-ports" for ProxyPort -%}
       {%%
-        // A Gateway has one Service for each address it requests, and at least one.
-        var ServiceName = func(gateway resources.gateways.T, position int) string {
+        // The CRD's limit of spec.addresses.
+        const MaxAddresses = 16
+
+        // A Gateway's Services are numbered. A number stays with its address when other addresses come and go.
+        var ServiceName = func(gateway resources.gateways.T, number int) string {
           name := replace(gateway.metadata.name, ".", "-")
-          hash := sha256(gateway.metadata.name + " " + extraContext.gatewayClass.controllerName + " " + position)
+          hash := sha256(gateway.metadata.name + " " + extraContext.gatewayClass.controllerName + " " + number)
           return "gateway-" + name[:min(len(name), 40)] + "-" + hash[:8]
         }
 
-        var GatewayService = func(gateway resources.gateways.T, position int) any {
-          return resources.services.GetSingle(gateway.metadata.namespace, ServiceName(gateway, position))
+        var NumberedService = func(gateway resources.gateways.T, number int) any {
+          return resources.services.GetSingle(gateway.metadata.namespace, ServiceName(gateway, number))
+        }
+
+        var FirstService = func(gateway resources.gateways.T) any {
+          for number := 0; number < MaxAddresses; number++ {
+            if service := NumberedService(gateway, number); service {
+              return service
+            }
+          }
+          return nil
         }
 
         var recordedPort = func(gateway resources.gateways.T, port int) int {
-          for _, each := range GatewayService(gateway, 0).spec.ports {
+          for _, each := range FirstService(gateway).spec.ports {
             if each.port == port and isdigit(tostring(each.targetPort)) {
               return toint(each.targetPort)
             }
@@ -51,7 +63,7 @@ templateSnippets:
         }
 
         // The pod ports that a listener port may use, best first.
-        var candidates = func(gateway resources.gateways.T, port int) []int {
+        var candidates = func(gateway resources.gateways.T, port int, recorded int) []int {
           first, last := toint(extraContext.gateway.podPorts.first), toint(extraContext.gateway.podPorts.last)
           proposed := []int{port}
           if extraContext.gateway.service.enabled {
@@ -61,7 +73,7 @@ templateSnippets:
               number, _ := parseInt(hash[at:at+8], 16)
               proposed = append(proposed, first + number % (last - first + 1))
             }
-            if recorded := recordedPort(gateway, port); proposed contains recorded {
+            if proposed contains recorded {
               proposed = append([]int{recorded}, proposed...)
             }
           }
@@ -75,7 +87,7 @@ templateSnippets:
 
         var ClaimPodPort = func(gateway resources.gateways.T, port int) {
           recorded := recordedPort(gateway, port)
-          for i, candidate := range candidates(gateway, port) {
+          for i, candidate := range candidates(gateway, port, recorded) {
             preference := i + 1
             if candidate == recorded {
               preference = 0
@@ -87,7 +99,7 @@ templateSnippets:
 
         // The best candidate that this Gateway won, or 0.
         var PodPort = func(gateway resources.gateways.T, port int) int {
-          for _, candidate := range candidates(gateway, port) {
+          for _, candidate := range candidates(gateway, port, recordedPort(gateway, port)) {
             winner, _ := shared.Select("gateway-listeners", "ports", tostring(candidate))
             if winner == claimant(gateway, port) {
               return candidate

@@ -1,5 +1,6 @@
-# A Service lives in its Gateway's namespace. Selectors cannot cross namespaces, so its EndpointSlices are rendered too.
-# Their label haproxy-haptic.org/endpoints makes the controller update their endpoints without a render.
+# A Service lives in its Gateway's namespace. Selectors cannot cross namespaces, so outside the pods' namespace its
+# EndpointSlices are rendered too. Their label haproxy-haptic.org/endpoints makes the controller update their endpoints
+# without a render.
 k8sResources:
   gateway:
     template: '{{ render_glob "gateway-resources-*" }}'
@@ -34,33 +35,67 @@ templateSnippets:
         }
       %%}
 
+  util-gateway-service-names:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway-ports" for MaxAddresses, NumberedService, ServiceName -%}
+      {%%
+        // One Service of a Gateway. Address is the requested IP address or "", and Existing the object or nil.
+        type GatewayService struct {
+          Name, Address string
+          Existing any
+        }
+
+        // How well a Service suits an address, from 0 (it was created for it) to 3 (it does not exist).
+        var distance = func(service any, address string) int {
+          if isNil(service) {
+            return 3
+          }
+          if tostring(service.spec.loadBalancerIP) == address {
+            return 0
+          }
+          if map_extract(toSlice(service.status.loadBalancer.ingress), "ip") contains address {
+            return 1
+          }
+          return 2
+        }
+
+        // One Service for each entry of spec.addresses, and at least one.
+        var GatewayServices = func(gateway resources.gateways.T) []GatewayService {
+          services := []GatewayService{}
+          for _, address := range gateway.spec.addresses {
+            services = append(services, GatewayService{Address: tostring(address.value)})
+          }
+          if not services {
+            services = append(services, GatewayService{})
+          }
+          existing, isTaken := []any{}, map[int]bool{}
+          for number := 0; number < max(MaxAddresses, len(services)); number++ {
+            existing = append(existing, NumberedService(gateway, number))
+          }
+          for wanted := 0; len(isTaken) < len(services); wanted++ {
+            for i, service := range services {
+              for number := 0; services[i].Name == "" and number < len(existing); number++ {
+                if not isTaken[number] and distance(existing[number], service.Address) == wanted {
+                  services[i] = GatewayService{ServiceName(gateway, number), service.Address, existing[number]}
+                  isTaken[number] = true
+                }
+              }
+            }
+          }
+          return services
+        }
+      %%}
+
   util-gateway-services:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Group -%}
       {%- import "util-gateway-pods" for PodEndpoints -%}
-      {%- import "util-gateway-ports" for GatewayService, ServiceName -%}
+      {%- import "util-gateway-service-names" for GatewayService -%}
+      {%- import "util-gateway-service-settings" for SettingsOfService -%}
       {%- import "util-names" for BoundedName -%}
       {%%
-        // One entry for each Service: an IP address, or "" for any.
-        var RequestedAddresses = func(gateway resources.gateways.T) []string {
-          if not gateway.spec.addresses {
-            return []string{""}
-          }
-          return toStringSlice(toSlice(gateway.spec.addresses) | map(address => tostring(address.value)))
-        }
-
-        // HAPTIC's own keys control how an object is applied, so a Gateway cannot set them.
-        var propagated = func(entries any) map[string]any {
-          kept := map[string]any{}
-          for key, value := range entries {
-            if not hasPrefix(key, "haproxy-haptic.org/") {
-              kept[key] = value
-            }
-          }
-          return kept
-        }
-
         var metadata = func(gateway resources.gateways.T, name string, labels map[string]any) map[string]any {
           labels[Group + "/gateway-name"] = BoundedName(gateway.metadata.name, 63)
           labels[Group + "/gateway-class-name"] = BoundedName(gateway.spec.gatewayClassName, 63)
@@ -70,63 +105,97 @@ templateSnippets:
           }
           return map[string]any{
             "namespace": gateway.metadata.namespace, "name": name, "labels": labels, "ownerReferences": []any{owner},
+            "annotations": map[string]any{"haproxy-haptic.org/owner-condition": "Programmed"},
           }
         }
 
-        // One Service of a Gateway. Address is the requested IP address or "". PodPorts is keyed by listener port, and
-        // UDP has the listener ports that also serve HTTP/3.
-        type ServiceSettings struct {
-          Name, Address string
+        // PodPorts is keyed by listener port, and UDP has the listener ports that also serve HTTP/3.
+        type Ports struct {
           PodPorts map[int]int
           UDP map[int]bool
         }
 
-        var servicePorts = func(service ServiceSettings) []map[string]any {
+        var servicePorts = func(listening Ports) []map[string]any {
           ports := []map[string]any{}
-          for port, podPort := range service.PodPorts {
+          for port, podPort := range listening.PodPorts {
             tcp := map[string]any{"name": "tcp-" + port, "protocol": "TCP", "port": port, "targetPort": podPort}
             ports = append(ports, tcp)
-            if service.UDP[port] {
+            if listening.UDP[port] {
               ports = append(ports, merge(tcp, map[string]any{"name": "udp-" + port, "protocol": "UDP"}))
             }
           }
           return ports
         }
 
-        // The settings of the Gateway's existing Service. Name is "" if there is none.
-        var ExistingService = func(gateway resources.gateways.T, position int) ServiceSettings {
-          existing := GatewayService(gateway, position)
+        var existingPorts = func(service any) Ports {
           podPorts, udp := map[int]int{}, map[int]bool{}
-          for _, each := range existing.spec.ports {
+          for _, each := range service.spec.ports {
             if isdigit(tostring(each.targetPort)) {
               podPorts[toint(each.port)] = toint(each.targetPort)
               udp[toint(each.port)] = udp[toint(each.port)] or each.protocol == "UDP"
             }
           }
-          if not podPorts {
-            return ServiceSettings{}
-          }
-          return ServiceSettings{ServiceName(gateway, position), tostring(existing.spec.loadBalancerIP), podPorts, udp}
+          return Ports{podPorts, udp}
         }
 
-        var ServiceObject = func(gateway resources.gateways.T, service ServiceSettings) any {
-          settings := extraContext.gateway.service
-          spec := merge(settings.spec, map[string]any{"ports": servicePorts(service)})
+        var hasSelector = func(gateway resources.gateways.T) bool {
+          isBesidePods := gateway.metadata.namespace == extraContext.controllerNamespace
+          return isBesidePods and len(keys(extraContext.gateway.service.podSelector)) > 0
+        }
+
+        // Returns nil if neither the listeners nor the existing Service have a port.
+        var ServiceObject = func(gateway resources.gateways.T, service GatewayService, listening Ports) any {
+          ports := servicePorts(listening)
+          selector := extraContext.gateway.service.podSelector
+          // Without listeners the Service gets no endpoints, because another Gateway may take its pod ports.
+          if not ports {
+            ports = servicePorts(existingPorts(service.Existing))
+            selector = merge(selector, map[string]any{"haproxy-haptic.org/no-listeners": "true"})
+          }
+          if not ports {
+            return nil
+          }
+          settings := SettingsOfService(gateway, service.Existing)
+          spec := merge(settings.Spec, map[string]any{"ports": ports})
           if service.Address != "" {
             spec["loadBalancerIP"] = service.Address
           }
-          // Older CRD versions lack this field.
-          infrastructure := dig(gateway, "spec", "infrastructure")
-          meta := metadata(gateway, service.Name, propagated(infrastructure.labels))
-          if annotations := merge(propagated(infrastructure.annotations), settings.annotations); annotations {
-            meta["annotations"] = annotations
+          meta := metadata(gateway, service.Name, settings.Labels)
+          annotations := merge(settings.Annotations, meta["annotations"])
+          if hasSelector(gateway) {
+            spec["selector"] = selector
+            // If a rollback removed the selector, Kubernetes would leave its endpoints behind and never update them.
+            annotations["haproxy-haptic.org/retained-field"] = "spec.selector"
           }
+          meta["annotations"] = annotations
           return map[string]any{"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec}
         }
 
-        var EndpointSlices = func(gateway resources.gateways.T, service ServiceSettings) []any {
+        // True once Kubernetes lists the pods for the selector. The slices of an earlier release must be adopted
+        // first, or they would never be deleted.
+        var hasSelectedEndpoints = func(gateway resources.gateways.T, service GatewayService) bool {
+          if not hasSelector(gateway) or not service.Existing.spec.selector {
+            return false
+          }
+          const release = "haproxy-haptic.org/managed-by"
+          isSelected := false
+          for _, slice := range resources.endpointSlices.Fetch(gateway.metadata.namespace, service.Name) {
+            labels := slice.metadata.labels
+            if labels["endpointslice.kubernetes.io/managed-by"] == "endpointslice-controller.k8s.io" {
+              isSelected = isSelected or len(toSlice(slice.endpoints)) > 0
+            } else if labels[release] and labels[release] != service.Existing.metadata.labels[release] {
+              return false
+            }
+          }
+          return isSelected
+        }
+
+        var EndpointSlices = func(gateway resources.gateways.T, service GatewayService, listening Ports) []any {
+          if not listening.PodPorts or hasSelectedEndpoints(gateway, service) {
+            return nil
+          }
           ports := []any{}
-          for each in servicePorts(service) {
+          for each in servicePorts(listening) {
             ports = append(ports, map[string]any{"name": each.name, "protocol": each.protocol, "port": each.targetPort})
           }
           byType := PodEndpoints()
@@ -171,7 +240,7 @@ templateSnippets:
     incremental: {source: gateways, consumes: [gateway-parents]}
     template: |
       {%- import "util-gateway" for ObjectKey -%}
-      {%- import "util-gateway-ports" for ServiceName -%}
+      {%- import "util-gateway-service-names" for GatewayService, GatewayServices -%}
       {%- import "util-gateway-services" -%}
       {%%-
         parents, ours := shared.Select("gateway-parents", "gateways", ObjectKey(item))
@@ -191,23 +260,19 @@ templateSnippets:
             }
           }
         }
-        for position, address := range RequestedAddresses(item) {
-          service := ServiceSettings{ServiceName(item, position), address, podPorts, udp}
-          if not podPorts {
-            service = ExistingService(item, position)
-          } else if parents[0].gateway.rejected {
-            existing := ExistingService(item, position)
-            service = ServiceSettings{existing.Name, existing.Address, podPorts, udp}
-          }
-          if service.Name == "" {
-            continue
-          }
-          show "---\n", toJSON(ServiceObject(item, service)), "\n"
-          // Without listeners the Service gets no endpoints, because another Gateway may take its pod ports.
-          if podPorts {
-            for _, slice := range EndpointSlices(item, service) {
-              show "---\n", toJSON(slice), "\n"
+        for _, service := range GatewayServices(item) {
+          // An invalid Gateway gets no new Service and no new address.
+          if not podPorts or parents[0].gateway.rejected {
+            if not service.Existing {
+              continue
             }
+            service = GatewayService{service.Name, tostring(service.Existing.spec.loadBalancerIP), service.Existing}
+          }
+          if object := ServiceObject(item, service, Ports{podPorts, udp}); object {
+            show "---\n", toJSON(object), "\n"
+          }
+          for _, slice := range EndpointSlices(item, service, Ports{podPorts, udp}) {
+            show "---\n", toJSON(slice), "\n"
           }
         }
       -%%}

@@ -72,19 +72,18 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-gateway-pods" for PodEndpoints -%}
-      {%- import "util-gateway-ports" for GatewayService, ServiceName -%}
-      {%- import "util-gateway-services" for RequestedAddresses -%}
+      {%- import "util-gateway-ports" for FirstService, MaxAddresses -%}
+      {%- import "util-gateway-service-names" for GatewayService, GatewayServices -%}
+      {%- import "util-gateway-service-settings" for SettingsOfService -%}
       {%- import "util-names" for IsIP -%}
       {%%
-        const maxAddresses = 16
-
-        var assigned = func(gateway resources.gateways.T, position int) []any {
+        var assigned = func(service any) []any {
           values := []any{}
           if not extraContext.gateway.service.enabled {
             for _, endpoints := range PodEndpoints() {
               values = append(values, map(endpoints, endpoint => endpoint.addresses[0])...)
             }
-          } else if service := GatewayService(gateway, position); service.spec["type"] == "LoadBalancer" {
+          } else if service.spec["type"] == "LoadBalancer" {
             for _, each := range service.status.loadBalancer.ingress {
               values = append(values, each.ip, each.hostname)
             }
@@ -94,24 +93,24 @@ templateSnippets:
           return values | reject(value => not value)
         }
 
-        var unassigned = func(gateway resources.gateways.T, position int) any {
+        var unassigned = func(service GatewayService) any {
           message := "Waiting for the Gateway's Service to get an address"
-          if extraContext.gateway.service.enabled and not GatewayService(gateway, position) {
-            message = "The Service " + ServiceName(gateway, position) + " does not exist yet. See the Gateway's Events."
+          if extraContext.gateway.service.enabled and not service.Existing {
+            message = "The Service " + service.Name + " does not exist yet. See the Gateway's Events."
           }
           return Problem("AddressNotAssigned", message)
         }
 
         // Returns status.addresses, and a problem if a requested address is missing.
-        var Addresses = func(gateway resources.gateways.T) ([]any, any) {
+        var Addresses = func(services []GatewayService) ([]any, any) {
           values := []any{}
           var problem any
-          for position, requested := range RequestedAddresses(gateway) {
-            available := assigned(gateway, position)
+          for _, service := range services {
+            requested, available := service.Address, assigned(service.Existing)
             if requested == "" and available {
               values = append(values, available...)
             } else if requested == "" {
-              problem = fallback(problem, unassigned(gateway, position))
+              problem = fallback(problem, unassigned(service))
             } else if available contains requested {
               values = append(values, requested)
             } else {
@@ -123,17 +122,31 @@ templateSnippets:
           for _, value := range unique(values) {
             addresses = append(addresses, map[string]any{"type": types[IsIP(value)], "value": value})
           }
-          return addresses[:min(len(addresses), maxAddresses)], problem
+          return addresses[:min(len(addresses), MaxAddresses)], problem
+        }
+
+        // A problem if a Service lacks configured settings because they would replace its load balancer.
+        var OutdatedService = func(gateway resources.gateways.T, services []GatewayService) any {
+          for _, service := range services {
+            kept := SettingsOfService(gateway, service.Existing).Kept
+            if kept and extraContext.gateway.service.enabled {
+              message := sprintf(
+                "The Service %s keeps its load balancer, which may be more public than configured. It differs in %s. " +
+                "Delete the Service to get a new load balancer and address.", service.Name, join(kept, ", "))
+              return Problem("RecreationRequired", message)
+            }
+          }
+          return nil
         }
 
         // A Gateway that has lost its class keeps its Service, so it keeps reporting that Service's addresses.
         var PatchStatusWithoutClass = func(gateway resources.gateways.T) {
           class := tostring(gateway.spec.gatewayClassName)
-          if resources.gatewayClasses.GetSingle(class) or not GatewayService(gateway, 0) {
+          if resources.gatewayClasses.GetSingle(class) or not FirstService(gateway) {
             return
           }
           message := "The GatewayClass " + class + " does not exist. Create it, or change spec.gatewayClassName."
-          addresses, _ := Addresses(gateway)
+          addresses, _ := Addresses(GatewayServices(gateway))
           conditions := []any{
             condition("Accepted", "Unknown", "Pending", message, gateway.metadata.generation, ""),
             condition("Programmed", "False", "Pending", message, gateway.metadata.generation, ""),
@@ -145,10 +158,11 @@ templateSnippets:
 
   status-patches-510-gateways:
     requires: [gatewayClasses, gateways, referenceGrants]
-    incremental: {source: gateways, consumes: [gateway-parents, routes], effects: [statusPatch]}
+    incremental: {source: gateways, consumes: [gateway-parents, routes], effects: [statusPatch, recordEvent]}
     template: |
       {%- import "util-gateway" -%}
-      {%- import "util-gateway-addresses" for Addresses, PatchStatusWithoutClass -%}
+      {%- import "util-gateway-addresses" for Addresses, OutdatedService, PatchStatusWithoutClass -%}
+      {%- import "util-gateway-service-names" for GatewayServices -%}
       {%- import "util-gateway-status" -%}
       {%%-
         parents, ours := shared.Select("gateway-parents", "gateways", ObjectKey(item))
@@ -162,7 +176,8 @@ templateSnippets:
         if attachedSets == 0 {
           rejected = fallback(rejected, ListenersProblem(own))
         }
-        addresses, unusable := Addresses(item)
+        services := GatewayServices(item)
+        addresses, unusable := Addresses(services)
         if rejected {
           unusable = Problem("Invalid", rejected.message)
         }
@@ -185,6 +200,10 @@ templateSnippets:
           message := "Clients without a valid certificate are accepted"
           warning := TrueCondition(item, "InsecureFrontendValidationMode", "ConfigurationChanged", message)
           conditions = append(conditions, warning)
+        }
+        if outdated := OutdatedService(item, services); outdated {
+          conditions = append(conditions, Condition(item, "haproxy-haptic.org/ServiceUpToDate", outdated))
+          recordEvent(item, outdated.reason, outdated.message)
         }
         status := map[string]any{"addresses": addresses, "conditions": conditions}
         // The field exists only in CRD versions that have ListenerSets.

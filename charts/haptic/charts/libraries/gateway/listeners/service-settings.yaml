@@ -1,0 +1,121 @@
+# A Gateway's Service takes its settings from gateway.service.inherited, then from the Gateway's spec.infrastructure,
+# then from gateway.service. An inherited setting never replaces an existing load balancer.
+templateSnippets:
+  util-gateway-service-settings:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%%
+        // Lists the replacing settings that a Service was given, so that they are kept when they leave the values.
+        const recordKey = "haproxy-haptic.org/load-balancer-settings"
+
+        // Kept names the settings that have the existing Service's value instead of the configured one.
+        type ServiceSettings struct {
+          Labels, Annotations, Spec map[string]any
+          Kept []string
+        }
+
+        var pick = func(entries any, isWanted func(string) bool) map[string]any {
+          picked := map[string]any{}
+          for key, value := range entries {
+            if not isNil(value) and isWanted(key) {
+              picked[key] = value
+            }
+          }
+          return picked
+        }
+
+        // HAPTIC's own keys control how an object is applied, so a Gateway cannot set them.
+        var propagated = func(entries any) map[string]any {
+          return pick(entries, key => not hasPrefix(key, "haproxy-haptic.org/"))
+        }
+
+        // Also returns the annotations that are not inherited.
+        var configured = func(gateway resources.gateways.T) (ServiceSettings, map[string]any) {
+          settings := extraContext.gateway.service
+          var inherited any
+          if settings.inherit {
+            inherited = settings.inherited
+          }
+          // Older CRD versions lack this field.
+          infrastructure := dig(gateway, "spec", "infrastructure")
+          own := merge(propagated(infrastructure.annotations), settings.annotations)
+          annotations := merge(inherited.annotations, own)
+          spec := merge(map[string]any{"type": "LoadBalancer"}, inherited.spec)
+          // Clouds prefer these two to the older annotations, which would lift a Gateway's own restriction.
+          const aws = "service.beta.kubernetes.io/aws-load-balancer-"
+          if own[aws + "internal"] and annotations[aws + "scheme"] == "internet-facing" {
+            annotations[aws + "scheme"] = own[aws + "scheme"]
+          }
+          if own["service.beta.kubernetes.io/load-balancer-source-ranges"] {
+            spec["loadBalancerSourceRanges"] = nil
+          }
+          labels := merge(inherited.labels, propagated(infrastructure.labels))
+          return ServiceSettings{labels, annotations, merge(spec, settings.spec), nil}, own
+        }
+
+        // The API server rejects these fields in a Service of another type.
+        var fitsType = func(field string, spec map[string]any) bool {
+          if regex_search(field, "^(loadBalancer(Class|SourceRanges)|allocateLoadBalancerNodePorts)$") {
+            return spec["type"] == "LoadBalancer"
+          }
+          return field != "externalTrafficPolicy" or spec["type"] != "ClusterIP" or not isNil(spec["externalIPs"])
+        }
+
+        // `existing` is the Service in the cluster, or nil.
+        var SettingsOfService = func(gateway resources.gateways.T, existing any) ServiceSettings {
+          wanted, own := configured(gateway)
+          annotations, spec, explicit := wanted.Annotations, wanted.Spec, extraContext.gateway.service.spec
+          kept, record := []string{}, []string{}
+          recorded := split(tostring(existing.metadata.annotations[recordKey]), ",")
+          isBalancer := existing.spec["type"] == "LoadBalancer"
+          hasBalancer := isBalancer and fallback(explicit["type"], "LoadBalancer") == "LoadBalancer"
+          keep := func(settings map[string]any, current any, key string) {
+            if toJSON(settings[key]) != toJSON(current[key]) {
+              settings[key] = current[key]
+              kept = append(kept, key)
+            }
+          }
+
+          if hasBalancer {
+            keep(spec, existing.spec, "type")
+            if spec["loadBalancerClass"] or recorded contains "loadBalancerClass" {
+              keep(spec, existing.spec, "loadBalancerClass")
+            }
+          }
+          if spec["loadBalancerClass"] {
+            record = append(record, "loadBalancerClass")
+          }
+          // The first IP family is immutable, and the two fields must agree.
+          families, policy := toSlice(spec["ipFamilies"]), spec["ipFamilyPolicy"]
+          current := toSlice(existing.spec.ipFamilies)
+          changesFamily := families and current and families[0] != current[0]
+          changesPolicy := hasBalancer and policy and policy != existing.spec.ipFamilyPolicy
+          if changesFamily or changesPolicy and not explicit["ipFamilyPolicy"] {
+            keep(spec, existing.spec, "ipFamilies")
+            keep(spec, existing.spec, "ipFamilyPolicy")
+          }
+          for _, key := range toStringSlice(unique(append(keys(annotations), recorded...))) {
+            isReplacing := regex_search(key, extraContext.gateway.service.replacingAnnotations)
+            if not isReplacing or key == "loadBalancerClass" or not isNil(own[key]) {
+              continue
+            }
+            // An annotation that someone removed from the Service is restored.
+            isRemoved := recorded contains key and isNil(existing.metadata.annotations[key])
+            if hasBalancer and not isRemoved {
+              keep(annotations, existing.metadata.annotations, key)
+            }
+            if not isNil(annotations[key]) {
+              record = append(record, key)
+            }
+          }
+
+          if record {
+            annotations[recordKey] = join(sort_strings(record), ",")
+          }
+          if kept {
+            annotations["haproxy-haptic.org/update-only"] = "true"
+          }
+          fitting := pick(spec, field => fitsType(field, spec))
+          return ServiceSettings{wanted.Labels, pick(annotations, key => true), fitting, kept}
+        }
+      %%}
