@@ -5,6 +5,7 @@
 # enabled    whether it is on by default
 # requires   earlier libraries that it turns on
 # rbac       permissions beyond reading the resources it watches
+# clusterScoped  the resources in rbac that a Role cannot grant
 libraries:
   - name: base
     valuesKey: base
@@ -29,6 +30,7 @@ libraries:
     valuesKey: gateway
     enabled: true
     requires: [kubernetes-backends, ssl]
+    clusterScoped: [gatewayclasses]
     rbac:
       - apiGroups: [gateway.networking.k8s.io]
         resources:
