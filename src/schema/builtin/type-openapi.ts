@@ -11,6 +11,9 @@ const SCALARS: Readonly<Partial<Record<ScalarType, Fields>>> = {
   quantity: { oneOf: [{ type: "string" }, { type: "number" }] },
 };
 
+/** Fields that Go always serializes, but that the API declares optional. */
+const MARKED_OPTIONAL = new Set(["EndpointSlice.ports"]);
+
 /** A field without `omitempty` is required, except for structs, times and IntOrString, which Go cannot omit anyway. */
 function isRequired({ presence, type }: FieldNode): boolean {
   if (presence !== "always" || type.kind === "struct") return false;
@@ -18,7 +21,7 @@ function isRequired({ presence, type }: FieldNode): boolean {
 }
 
 /** A struct's name in the OpenAPI document. `kubectl explain` shows its last part as the type. */
-const referenceOf = (node: StructNode): string => `io.k8s.api.${node.name.replace(/^\w+\./, "")}`;
+const referenceOf = (node: StructNode): string => `io.k8s.api.${node.name}`;
 
 /** Converts a type to a schema. A struct becomes a `$ref`, and is added to `named`. */
 function schemaOf(node: TypeNode, named: Map<string, StructNode>): Fields {
@@ -42,7 +45,7 @@ function structSchema(node: StructNode, named: Map<string, StructNode>, head: Fi
   const required: string[] = [];
   for (const [name, field] of node.fields) {
     properties[name] = schemaOf(field.type, named);
-    if (isRequired(field)) required.push(name);
+    if (isRequired(field) && !MARKED_OPTIONAL.has(`${node.name}.${name}`)) required.push(name);
   }
   return { type: "object", ...(required.length > 0 && { required }), properties };
 }
