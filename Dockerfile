@@ -15,7 +15,7 @@ COPY package.json package-lock.json .npmrc ./
 RUN --mount=type=cache,target=/var/cache/npm npm ci --ignore-scripts --no-progress --cache /var/cache/npm
 
 FROM packages AS build
-COPY tools/bundle.ts tools/bundle-playground.ts tools/
+COPY tools/bundle.ts tools/bundle-playground.ts tools/precompile.ts tools/
 COPY bin/haptic.mjs bin/node-flags.mjs bin/entrypoint.sh bin/
 COPY machines machines
 COPY src src

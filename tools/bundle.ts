@@ -6,6 +6,8 @@ import { execFileSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { build, type Plugin } from "esbuild";
+import { compilerVersion, unitFileName } from "../src/templating/index.ts";
+import { precompile } from "./precompile.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const dist = join(root, "dist");
@@ -46,6 +48,7 @@ const result = await build({
   sourcesContent: false,
   legalComments: "linked",
   metafile: true,
+  define: { BUNDLED_COMPILER_VERSION: JSON.stringify(compilerVersion()) },
   // RxJS offers Node only its CommonJS build, from which unused operators cannot be removed.
   alias: { rxjs: join(root, "node_modules/rxjs/dist/esm/index.js") },
   plugins: [requireBuiltins],
@@ -75,6 +78,8 @@ for (const name of readdirSync(diagrams).filter((one) => one.endsWith(".svg")))
 execFileSync(process.execPath, [join(root, "tools/bundle-playground.ts"), join(dist, "playground")], {
   stdio: "inherit",
 });
+
+await precompile(join(dist, unitFileName()));
 
 const outputs = Object.entries(result.metafile.outputs).filter(([name]) => name.endsWith(".mjs"));
 const bytes = outputs.reduce((sum, [, output]) => sum + output.bytes, 0);

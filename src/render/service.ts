@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { settingsMapName } from "../plan/index.ts";
-import { createEngine, createEngineInSlices, Profile, Provenance } from "../templating/index.ts";
+import { createEngine, createEngineInSlices, openCompileCache, Profile, Provenance } from "../templating/index.ts";
 import { attribute, findWriters, uniqueKeys } from "./attribution.ts";
 import { buildProgram, type Program } from "./compile/program.ts";
 import { type CompileOptions, withoutProcessors } from "./compile/spec.ts";
@@ -58,19 +58,23 @@ const PROFILE_MS = 60_000;
 
 /** Compiles a configuration without yielding to the event loop. */
 export function createRenderService(options: RenderServiceOptions): CreatedRenderService {
+  const cache = options.cache ?? openCompileCache();
   const steps = buildProgram(options);
   let step = steps.next();
-  while (step.done !== true) step = steps.next(createEngine(step.value));
+  while (step.done !== true) step = steps.next(createEngine({ ...step.value, cache }));
+  cache.save();
   return exposeProgram(step.value, options);
 }
 
-/** Compiles a configuration in time slices: 10,000 lines take about 100 ms. */
+/** Compiles a configuration in time slices. */
 export async function compileProgram(options: RenderServiceOptions): Promise<CreatedRenderService> {
   const slices = new Slices(sliceOptions(options), new AbortController().signal);
   const turns = { due: slices.due, pause: () => slices.turn() };
+  const cache = options.cache ?? openCompileCache();
   const steps = buildProgram(options);
   let step = steps.next();
-  while (step.done !== true) step = steps.next(await createEngineInSlices(step.value, turns));
+  while (step.done !== true) step = steps.next(await createEngineInSlices({ ...step.value, cache }, turns));
+  cache.save();
   return exposeProgram(step.value, options);
 }
 

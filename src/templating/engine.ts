@@ -2,8 +2,10 @@
 import { TemplateError } from "../common/errors.ts";
 import { Declarations, type GlobalDeclaration } from "./check/declarations.ts";
 import type { ObjectType } from "./check/types.ts";
-import type { CompileCache } from "./compile-cache.ts";
+import type { CompileCache } from "./cache/compile-cache.ts";
 import { Compiler } from "./compiler.ts";
+import { finish } from "./check/unit.ts";
+import type { Linker } from "./linker.ts";
 import { natives } from "./functions/registry.ts";
 import { FailFault, LimitFault, TemplateFault } from "./runtime/faults.ts";
 import { Interruption, Runtime, type UnitSource } from "./runtime/runtime.ts";
@@ -46,89 +48,60 @@ export interface EngineOptions {
   readonly provenance?: boolean;
   /** Collects the names of the templates that run. */
   readonly coverage?: Set<string> | undefined;
-  /** Makes compiling the same set again after an edit faster. Not used with `coverage`. */
+  /** Supplies units that were compiled before, and receives the new ones. */
   readonly cache?: CompileCache | undefined;
 }
 
 /** Checks and compiles the templates. Template errors are returned in `problems`, never thrown. */
 export function createEngine(options: EngineOptions): CompiledSet {
   const compiler = compilerOf(options);
-  for (const _ of compiler.compileAll());
-  return engineOf(compiler, options);
+  return new Engine(compiler, finish(compiler.compileAll()), options);
 }
 
-/**
- * Like `createEngine`, but awaits `pause` whenever `due` reports that the time slice is over. Compiling 10,000 lines
- * takes about 100 ms, which would otherwise block the event loop.
- */
+/** Like `createEngine`, but awaits `pause` whenever `due` reports that the time slice is over. */
 export async function createEngineInSlices(
   options: EngineOptions,
   slices: { readonly due: () => boolean; readonly pause: () => Promise<void> },
 ): Promise<CompiledSet> {
   const compiler = compilerOf(options);
-  for (const _ of compiler.compileAll()) if (slices.due()) await slices.pause();
-  for (const _ of compiler.loadAll()) if (slices.due()) await slices.pause();
-  return engineOf(compiler, options);
+  const steps = compiler.compileAll();
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) if (slices.due()) await slices.pause();
+  if (compiler.problems.length === 0) for (const _ of step.value.loadAll()) if (slices.due()) await slices.pause();
+  return new Engine(compiler, step.value, options);
 }
 
 function compilerOf(options: EngineOptions): Compiler {
   const declarations = new Declarations(options.hostTypes, options.globals, options.resources);
-  const cache = options.coverage === undefined ? options.cache : undefined;
-  return new Compiler({
-    ...options,
-    declarations,
-    ...(cache && { reuse: { previous: cache.get(signatureOf(options)) } }),
-  });
-}
-
-/** Everything that each compiled template may depend on, besides the templates that it reads. */
-function signatureOf({ sources, entries, incremental, globals, hostTypes, provenance }: EngineOptions): string {
-  return JSON.stringify([
-    sources.map(({ name }) => [name, incremental(name)]),
-    entries,
-    globals,
-    hostTypes,
-    provenance,
-  ]);
-}
-
-function engineOf(compiler: Compiler, options: EngineOptions): CompiledSet {
-  if (options.coverage === undefined && compiler.problems.length === 0)
-    options.cache?.set(signatureOf(options), compiler.compilation);
-  const kinds = new Map<string, EntryKind>(options.entries.map((entry) => [entry.template, entry.kind]));
-  return new Engine(compiler, kinds);
+  return new Compiler({ ...options, declarations });
 }
 
 class Engine implements CompiledSet {
-  readonly #compiler: Compiler;
+  readonly problems: readonly TemplateProblem[];
+  readonly warnings: readonly TemplateProblem[];
+  readonly #linker: Linker;
   readonly #kinds: ReadonlyMap<string, EntryKind>;
   readonly #units: UnitSource;
 
-  constructor(compiler: Compiler, kinds: ReadonlyMap<string, EntryKind>) {
-    this.#compiler = compiler;
-    this.#kinds = kinds;
+  constructor({ problems, warnings }: Compiler, linker: Linker, { entries, coverage }: EngineOptions) {
+    this.problems = problems;
+    this.warnings = [...warnings.values()];
+    this.#linker = linker;
+    this.#kinds = new Map(entries.map(({ template, kind }) => [template, kind]));
     this.#units = {
-      unit: (name) => compiler.unit(name),
-      named: (path, directory, kind, glob) => compiler.named(path, directory, kind, glob),
-      coverage: compiler.coverage,
+      unit: (name) => linker.unit(name),
+      named: (path, directory, kind, glob) => linker.named(path, directory, kind, glob),
+      coverage,
       native: (name) => natives.value(name),
     };
   }
 
-  get problems(): readonly TemplateProblem[] {
-    return this.#compiler.problems;
-  }
-
-  get warnings(): readonly TemplateProblem[] {
-    return [...this.#compiler.warnings.values()];
-  }
-
   get pieces(): readonly SourceLocation[] {
-    return this.#compiler.pieces;
+    return this.#linker.pieces;
   }
 
   emitted(): readonly { readonly key: string; readonly text: string }[] {
-    return this.#compiler.maps.map(({ key, text }) => ({ key, text }));
+    return this.#linker.emitted();
   }
 
   #key(template: string): string {
@@ -138,7 +111,7 @@ class Engine implements CompiledSet {
   }
 
   mounts(template: string): readonly string[] {
-    return [...this.#compiler.mounts(this.#key(template))];
+    return [...this.#linker.mounts(this.#key(template))];
   }
 
   #runnableKey(template: string): string {
@@ -177,17 +150,12 @@ class Engine implements CompiledSet {
   #explain(error: unknown, key: string): unknown {
     if (error instanceof TemplateError) return error;
     const raised = error as Error;
-    const locations: SourceLocation[] = [];
-    for (const [, number, line, column] of String(raised?.stack).matchAll(/haptic-unit-(\d+):(\d+):(\d+)/g)) {
-      const location = this.#location(Number(number), Number(line), Number(column));
-      if (location !== undefined) locations.push(location);
-    }
     const known = error instanceof TemplateFault || error instanceof LimitFault;
     // A stack overflow or an oversized string. Compare by name, because errors from the VM context fail `instanceof`.
     const tooDeep = raised?.name === "RangeError";
     if (!known && !tooDeep) return error;
     const name = key.slice(key.indexOf(":") + 1);
-    const [location, ...callers] = locations;
+    const [location, ...callers] = this.#linker.locate(String(raised.stack));
     const message = tooDeep
       ? raised.message.includes("string length")
         ? "the template produces too much text"
@@ -203,22 +171,6 @@ class Engine implements CompiledSet {
       chain(location, callers),
     );
     return new TemplateError(limit ? "HAPTIC_E_TEMPLATE_LIMIT" : "HAPTIC_E_TEMPLATE_RUN", problem, error);
-  }
-
-  #location(number: number, line: number, column: number): SourceLocation | undefined {
-    const map = this.#compiler.maps[number];
-    if (map === undefined) return undefined;
-    let start = 0;
-    for (let i = 1; i < line; i++) start = map.text.indexOf("\n", start) + 1;
-    const offset = start + column - 1;
-    let low = 0;
-    let high = map.offsets.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (map.offsets[middle]! <= offset) low = middle + 1;
-      else high = middle;
-    }
-    return map.locations[low - 1];
   }
 }
 

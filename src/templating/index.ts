@@ -12,7 +12,9 @@
  * report template mistakes with `TemplateFault`; a run throws `TemplateError`.
  */
 export { createEngine, createEngineInSlices, type EngineOptions } from "./engine.ts";
-export { CompileCache } from "./compile-cache.ts";
+export { CompileCache } from "./cache/compile-cache.ts";
+export { compilerVersion, openCompileCache, unitFileName } from "./cache/locations.ts";
+export { UnitFile } from "./cache/unit-file.ts";
 export { isWatchdogTimeout, watched } from "./runtime/watchdog.ts";
 export { runSync } from "./driver.ts";
 export { callFunction, hostObject, HostObject, type HostMethod } from "./runtime/host.ts";

@@ -21,7 +21,7 @@ import {
   type RenderProgram,
   traceOrigins,
 } from "../../render/index.ts";
-import { CompileCache, type LineOrigin } from "../../templating/index.ts";
+import { type LineOrigin, openCompileCache } from "../../templating/index.ts";
 import { listTests, runSuite, type TestResult } from "../../validation/index.ts";
 import { diffText } from "../diff/report.ts";
 import { compile } from "../input/compile.ts";
@@ -106,8 +106,7 @@ export class Evaluator {
   readonly #version: string;
   readonly #spawner = createSpawner();
   readonly #checker: Checker | undefined;
-  /** Compile caches, keyed by the watched resources and their schemas. */
-  readonly #caches = new LRUCache<string, CompileCache>({ max: 4 });
+  readonly #cache = openCompileCache({ readOnly: true });
   readonly #baselines = new LRUCache<string, { readonly plan: RenderPlan | undefined }>({ max: 4 });
   #lastLoaded: Loaded | undefined;
 
@@ -173,11 +172,7 @@ export class Evaluator {
   async #render(files: readonly SourceFile[], signal: AbortSignal): Promise<Rendering> {
     const loaded = this.#load(files);
     const { stores, notes, warnings } = loadStores(loaded);
-    const definitions = loaded.resources.filter(({ object }) => object.kind === "CustomResourceDefinition");
-    const schemaKey = keyOf([loaded.spec.watchedResources, definitions.map(({ object }) => object)]);
-    const cache = this.#caches.get(schemaKey) ?? new CompileCache();
-    this.#caches.set(schemaKey, cache);
-    const program = await compile(loaded, { cache });
+    const program = await compile(loaded, { cache: this.#cache });
     const snapshot = stores.snapshot();
     const allNotes = [...notes];
     const context: RenderContext = {

@@ -73,7 +73,6 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
     globals: GLOBALS,
     resources: visibleTypes,
     coverage: options.coverage,
-    cache: options.cache,
     provenance: options.provenance === true,
   });
 

@@ -75,6 +75,7 @@ export interface CompileOptions {
   readonly schemas?: Schemas | undefined;
   /** Marks all output with the template line that wrote it. Such output explains a render and must not be deployed. */
   readonly provenance?: boolean;
+  /** Keeps syntax trees and units in memory between compilations. By default, only the cache files are used. */
   readonly cache?: CompileCache | undefined;
   /** Finds the user's value of a setting, by its dotted path below `extraContext`. */
   readonly locateSetting?: ((path: string) => SettingOrigin | undefined) | undefined;

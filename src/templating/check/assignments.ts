@@ -330,7 +330,7 @@ export abstract class Assignments extends Calls {
         if (left.name === "_") return [this.settled(value, at).code, ";\n"];
         const symbol = this.scope.lookup(left.name);
         if (symbol === undefined) {
-          if (this.host.declarations.globals[this.kind].has(left.name) || this.host.natives.has(left.name))
+          if (this.host.lookup.global(left.name) !== undefined || this.host.natives.has(left.name))
             this.fail(left.at, `cannot assign to ${left.name}`, "declare a variable with var");
           return this.undefinedName(left.name, left.at);
         }

@@ -52,9 +52,9 @@ export abstract class Calls extends NativeCalls {
       if (symbol === undefined) {
         const builtin = this.builtin(fn.name, x, wanted);
         if (builtin !== undefined) return builtin;
-        const global = this.host.declarations.globals[this.kind].get(fn.name);
+        const global = this.host.lookup.global(fn.name);
         if (global?.kind === "func") {
-          if (wanted === 0 && this.host.declarations.pure.has(fn.name)) this.notUsed(fn.name, x.at);
+          if (wanted === 0 && this.host.lookup.ask("pure", fn.name)) this.notUsed(fn.name, x.at);
           const args = this.args(fn.name, global, x, true);
           return this.hostCall(global, this.global(fn.name), args, x, wanted);
         }
@@ -111,8 +111,7 @@ export abstract class Calls extends NativeCalls {
     x: Call,
     wanted: number,
   ): Value {
-    const host = this.host.declarations.hostTypes.get(hostName)!;
-    const method = host.methods.get(fn.name);
+    const method = this.host.lookup.ask("method", hostName, fn.name);
     if (method === undefined) this.unknownMember(hostName, fn.name, fn.at);
     const { type } = method;
     const name = `${hostName}.${fn.name}`;

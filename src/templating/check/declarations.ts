@@ -96,9 +96,4 @@ export class Declarations {
     if (type === undefined) return ANY;
     return nested === "T" ? type : type.nested(nested);
   };
-
-  /** Whether this is the type of a host's object, such as `resources`, that cannot be printed or stored in an `any`. */
-  readonly isBound = (type: Type): boolean => type.kind === "host" && this.hostTypes.get(type.name)?.value !== true;
-
-  readonly isHostType = (name: string): boolean => this.hostTypes.has(name);
 }

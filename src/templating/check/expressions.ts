@@ -180,8 +180,8 @@ export abstract class Expressions extends Composites {
     if (name === "iota" && this.iota !== undefined)
       return this.constantValue(BigInt(this.iota), { kind: "untyped", name: "int" });
     if (name === "nil") return { code: "null", type: { kind: "untyped", name: "nil" } };
-    const type = this.host.declarations.globals[this.kind].get(name);
-    if (type === undefined && !this.host.natives.has(name) && this.host.declarations.resources.has(name))
+    const type = this.host.lookup.global(name);
+    if (type === undefined && !this.host.natives.has(name) && this.host.lookup.ask("watched", name))
       return this.call(listOf(name, at), 1);
     // A host function cannot be used as a value, because its arguments are checked only at compile time.
     if (type?.kind === "func") this.fail(at, `${name} must be called`, `write ${name}(…), or a lambda that calls it`);
@@ -272,15 +272,14 @@ export abstract class Expressions extends Composites {
       return this.member(object, x.name, type.element, x.at, isString(type.key));
     if (type.kind === "any") return this.member(object, x.name, ANY, x.at, true);
     if (type.kind === "host") {
-      const host = this.host.declarations.hostTypes.get(type.name)!;
-      const member = host.members.get(x.name);
+      const member = this.host.lookup.ask("member", type.name, x.name);
       if (member !== undefined)
         return {
           code: [this.site(x.at), "$.member(", object.code, `, ${literal(type.name)}, ${literal(x.name)})`],
           type: member,
           ...(object.path === undefined ? {} : { path: `${object.path}.${x.name}` }),
         };
-      if (host.methods.has(x.name))
+      if (this.host.lookup.ask("method", type.name, x.name) !== undefined)
         this.fail(x.at, `method ${typeName(type)}.${x.name} must be called`, `write .${x.name}(…)`);
       this.unknownMember(type.name, x.name, x.at);
     }
@@ -288,7 +287,7 @@ export abstract class Expressions extends Composites {
   }
 
   protected unknownMember(typeName_: string, name: string, at: number): never {
-    const host = this.host.declarations.hostTypes.get(typeName_)!;
+    const host = this.host.lookup.unrecorded.declarations.hostTypes.get(typeName_)!;
     const near = nearestName(name, [...host.members.keys(), ...host.methods.keys()]);
     this.fail(
       at,
@@ -299,7 +298,7 @@ export abstract class Expressions extends Composites {
 
   /** Emits a read of a resource field, by its JSON name or Go-style name. An absent field yields the zero value. */
   private objectField(object: Value, type: ObjectType, name: string, at: number): Value {
-    const field = type.field(name);
+    const field = this.host.lookup.field(type, name);
     if (field !== undefined) {
       // Objects may not match their schema, so the field's type is checked at run time.
       const { code } = this.member(object, field.json, ANY, at, true);
@@ -327,10 +326,10 @@ export abstract class Expressions extends Composites {
 
   /** Emits `object[name]` for an indexable host object such as `resources`. An unknown member yields nil. */
   protected hostEntry({ code, type }: Value, x: Expression & { kind: "index" }): Value | undefined {
-    const host = type.kind === "host" ? this.host.declarations.hostTypes.get(type.name) : undefined;
+    const host = type.kind === "host" ? this.host.lookup.ask("hostType", type.name) : undefined;
     if (host?.element === undefined) return undefined;
     const key = this.convert(this.expression(x.index), STRING, x.at, "map index");
-    const known = x.index.kind === "string" ? host.members.get(x.index.text) : undefined;
+    const known = x.index.kind === "string" ? this.host.lookup.ask("member", typeName(type), x.index.text) : undefined;
     return {
       code: [this.site(x.at), "$.member(", code, `, ${literal(typeName(type))}, `, key, ")"],
       type: known ?? host.element,

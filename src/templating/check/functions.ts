@@ -126,9 +126,9 @@ export abstract class Functions extends Branches {
         this.recordOrigins,
         () => (info.node.leaf ? LEAF_END : `$.depth--;\n${LEAF_END}`),
       ];
-      const { declarations, natives } = this.host;
+      const { lookup, natives } = this.host;
       const native = (name: string): boolean =>
-        this.scope.lookup(name) === undefined && !declarations.globals[this.kind].has(name) && natives.has(name);
+        this.scope.lookup(name) === undefined && lookup.global(name) === undefined && natives.has(name);
       if (this.host.piece === undefined && !this.host.coverage) info.inline = parseInlineMacro(n, this.source, native);
     } finally {
       [this.frame, this.jumps, this.inlineEnd, this.scope] = outer;

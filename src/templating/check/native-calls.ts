@@ -57,7 +57,7 @@ export abstract class NativeCalls extends Arguments {
     let at: Type = type;
     let optional = false;
     for (const key of keys) {
-      const field: ObjectField | undefined = at.kind === "object" ? at.field(key) : undefined;
+      const field: ObjectField | undefined = at.kind === "object" ? this.host.lookup.field(at, key) : undefined;
       const name = field?.json ?? key;
       code = plainKey(name) ? [code, `?.[${literal(name)}]`] : ["R_dug($, ", code, `, ${literal(name)})`];
       optional = field?.optional ?? false;

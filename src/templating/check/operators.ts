@@ -74,7 +74,7 @@ export abstract class Operators extends UnitContext {
    */
   protected listed(value: Value, at: number): Value {
     if (value.type.kind !== "host") return value;
-    const type = this.host.declarations.hostTypes.get(value.type.name)?.methods.get("List")?.type.results[0];
+    const type = this.host.lookup.ask("method", value.type.name, "List")?.type.results[0];
     if (type === undefined) return value;
     return { code: [this.site(at), "$.method(", value.code, `, ${literal(value.type.name)}, "List", [])`], type };
   }
@@ -91,7 +91,7 @@ export abstract class Operators extends UnitContext {
     if (type.kind === "void") this.fail(at, "expression has no value");
     if (to.kind === "any" && (type.kind === "slice" || type.kind === "map"))
       return ["(", value.code, ` ?? $.typedNil(${literal(typeKey(type))}))`];
-    if (to.kind === "any" && type.kind === "host" && !this.host.declarations.isBound(type)) return value.code;
+    if (to.kind === "any" && type.kind === "host" && !this.host.lookup.isBound(type)) return value.code;
     if (isDuration(to) && isNumber(type)) return ["$.duration(", this.convert(value, INT, at, what), ")"];
     if (to.kind === "pointer" && nullable !== undefined && assignable(type, to.element) === "yes")
       return ["(($r = ", nullable, ") === null ? null : $.cell($r))"];

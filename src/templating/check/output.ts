@@ -88,7 +88,7 @@ export abstract class Output extends Assignments {
       type.kind === "slice" ||
       type.kind === "map" ||
       type.kind === "func" ||
-      this.host.declarations.isBound(type) ||
+      this.host.lookup.isBound(type) ||
       type.kind === "array" ||
       type.kind === "struct" ||
       type.kind === "object" ||
@@ -127,7 +127,7 @@ export abstract class Output extends Assignments {
   }
 
   private showSnippet(name: string, x: RenderExpression): Code {
-    if (this.host.isIncremental(name)) {
+    if (this.host.lookup.ask("incremental", name)) {
       this.rejectMountInComponent(x);
       this.mounts.add(name);
       const { kind } = this.frame;
@@ -143,9 +143,9 @@ export abstract class Output extends Assignments {
 
   /** Compiles an `inherit_context` snippet in the caller's scope. Names that it declares stay local to it. */
   protected *inline(name: string, x: RenderExpression): Steps<Code> {
-    const source = this.host.source(name)!;
+    const source = this.host.lookup.source(name)!;
     if (this.inlining.includes(name)) this.fail(x.pathAt, `render cycle: ${[...this.inlining, name].join(" → ")}`);
-    if (this.host.isIncremental(name))
+    if (this.host.lookup.ask("incremental", name))
       this.fail(x.pathAt, `incremental snippet ${JSON.stringify(name)} cannot inherit a context`);
     const outer = [this.source, this.from, this.inlineEnd, this.jumps, this.enterScope()] as const;
     const from = this.location(x.at);

@@ -1,6 +1,5 @@
 /** Checks `render`, `render_glob` and `default` when they are used as expressions. */
 import { literal, site, type Code } from "../emit/code.ts";
-import { globMatches } from "../runtime/glob.ts";
 import { nearestName } from "../../common/spelling.ts";
 import { findPrintedText } from "../syntax/printed-text.ts";
 import type { Expression, RenderExpression } from "../syntax/tree.ts";
@@ -41,7 +40,7 @@ export abstract class Rendering extends Expressions {
     const declared =
       local !== undefined ||
       (name.name === "iota" && this.iota !== undefined) ||
-      this.host.declarations.globals[this.kind].has(name.name) ||
+      this.host.lookup.global(name.name) !== undefined ||
       this.host.natives.has(name.name);
     return declared ? this.expression(left) : this.expression(x.otherwise);
   }
@@ -53,7 +52,7 @@ export abstract class Rendering extends Expressions {
   protected warnOfDiscardedText(x: RenderExpression): void {
     if (!x.glob || x.path === undefined) return;
     for (const name of this.rendered(x, x.path)!) {
-      const source = this.host.source(name)!;
+      const source = this.host.lookup.source(name)!;
       const offset = findPrintedText(finish(this.host.tree(source)), source.text);
       if (offset !== undefined)
         this.host.warn(
@@ -81,9 +80,9 @@ export abstract class Rendering extends Expressions {
   }
 
   /** The names of the snippets that a render refers to, in order. Undefined if a path without a glob does not exist. */
-  protected rendered(x: RenderExpression, path: string): string[] | undefined {
+  protected rendered(x: RenderExpression, path: string): readonly string[] | undefined {
     if (x.glob) {
-      const names = globMatches(path, this.host.snippetNames());
+      const names = this.host.lookup.ask("glob", path);
       if (names === undefined) this.fail(x.pathAt, `syntax error in pattern ${JSON.stringify(path)}`);
       return names;
     }
@@ -97,14 +96,14 @@ export abstract class Rendering extends Expressions {
 
   /** Resolves a path to a template name. Without a leading `/`, the current template's directory is tried first. */
   protected resolvePath(path: string): string | undefined {
-    if (path.startsWith("/")) return this.host.source(path.slice(1)) === undefined ? undefined : path.slice(1);
+    if (path.startsWith("/")) return this.host.lookup.source(path.slice(1)) === undefined ? undefined : path.slice(1);
     const { directory } = this;
-    if (directory !== "" && this.host.source(directory + path) !== undefined) return directory + path;
-    return this.host.source(path) === undefined ? undefined : path;
+    if (directory !== "" && this.host.lookup.source(directory + path) !== undefined) return directory + path;
+    return this.host.lookup.source(path) === undefined ? undefined : path;
   }
 
   protected missingTemplate(word: string, path: string, at: number): never {
-    const near = nearestName(path, this.host.snippetNames());
+    const near = nearestName(path, this.host.lookup.unrecorded.snippets);
     this.fail(
       at,
       `${word} path ${JSON.stringify(path)} does not exist`,
@@ -115,7 +114,8 @@ export abstract class Rendering extends Expressions {
   /** Emits the arguments of the runtime helpers that render a snippet whose name is computed at run time. */
   protected named(x: RenderExpression, path: Value): Code {
     for (const key of this.host.requireAny(this.location(x.at))) this.includes.add(key);
-    if (this.kind === "root") for (const name of this.host.incrementalNames()) this.mounts.add(name);
+    const { snippets, incremental } = this.host.lookup.unrecorded;
+    if (this.kind === "root") for (const name of snippets.filter(incremental)) this.mounts.add(name);
     return [path.code, `, ${literal(this.directory)}, ${literal(this.kind)}, ${x.glob}`];
   }
 
@@ -150,7 +150,7 @@ export abstract class Rendering extends Expressions {
     const names = this.rendered(x, path) ?? this.missingTemplate("render", path, x.pathAt);
     return names.map((name): Code => {
       if (this.inheritsContext(name, x)) return this.inlineText(name, x);
-      if (this.host.isIncremental(name)) {
+      if (this.host.lookup.ask("incremental", name)) {
         this.rejectMountInComponent(x);
         this.mounts.add(name);
         return [this.site(x.at), `$.incremental(${literal(name)})`];
@@ -168,7 +168,7 @@ export abstract class Rendering extends Expressions {
   protected renderedThrough(x: RenderExpression, path: string, call: (output: Code) => Code): Code {
     const parts = this.renderedParts(x);
     const calls = this.rendered(x, path)!.map((name, index): Code => {
-      const source = this.host.source(name)!;
+      const source = this.host.lookup.source(name)!;
       const offset = findPrintedText(finish(this.host.tree(source)), source.text) ?? 0;
       return [" + ", site({ source, offset, from: this.location(x.at) }), call(parts[index]!)];
     });
@@ -180,7 +180,7 @@ export abstract class Rendering extends Expressions {
    * it runs separately, once per watched object.
    */
   protected inheritsContext(name: string, x: RenderExpression): boolean {
-    return x.inheritContext && !(this.kind === "root" && this.host.isIncremental(name));
+    return x.inheritContext && !(this.kind === "root" && this.host.lookup.ask("incremental", name));
   }
 
   protected rejectMountInComponent(x: RenderExpression): void {

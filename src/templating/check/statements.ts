@@ -366,7 +366,7 @@ export class Statements extends Functions {
     this.inherited = all;
     this.scope = new Scope(given);
     this.from = this.location(n.at);
-    this.source = this.host.source(name)!;
+    this.source = this.host.lookup.source(name)!;
     yield* this.file(yield* this.host.tree(this.source), code);
   }
 

@@ -42,6 +42,8 @@ export interface ObjectType {
   readonly kind: "object";
   /** The name in templates: `resources.gateways.T`, `resources.gateways.SpecListeners`. */
   readonly name: string;
+  /** The resource's alias, followed by the JSON names of the fields that lead to this type. */
+  readonly path: readonly string[];
   /** Set for a whole resource. Type assertions compare it with the object. */
   readonly resource: { readonly apiVersion: string; readonly kind: string } | undefined;
   /** The schema allows fields that it does not list. */

@@ -11,8 +11,7 @@ import { type SourceLocation } from "../syntax/problems.ts";
 import type { TemplateSource } from "../types.ts";
 import type { Expression, Statement } from "../syntax/tree.ts";
 import type { TemplateFunction } from "../functions/define.ts";
-import type { Declarations } from "./declarations.ts";
-
+import type { Lookup } from "./lookup.ts";
 import { Scope, type Symbol_ } from "./scope.ts";
 import { resolveType, typeName, type FunctionType, type Type } from "./types.ts";
 import type { TypeNode } from "../syntax/tree.ts";
@@ -22,14 +21,9 @@ export type Kind = "root" | "component";
 
 /** The compiler's services for checking one unit. */
 export interface UnitHost {
-  readonly declarations: Declarations;
+  readonly lookup: Lookup;
   readonly natives: ReadonlyMap<string, { readonly fn: TemplateFunction; readonly type: FunctionType }>;
-  source(name: string): TemplateSource | undefined;
   tree(source: TemplateSource): Steps<readonly Statement[]>;
-  /** The names that render_glob can match, in byte order. */
-  snippetNames(): readonly string[];
-  isIncremental(name: string): boolean;
-  incrementalNames(): readonly string[];
   /** Schedules the snippet for compilation as its own unit and returns its key. */
   requireUnit(name: string, from: SourceLocation): string;
   /**
@@ -45,10 +39,10 @@ export interface UnitHost {
   report(location: SourceLocation, message: string, hint?: string): void;
   warn(location: SourceLocation, message: string, hint: string): void;
   /**
-   * Registers the location of a piece of output and returns its index. Set only when output is traced to template
-   * lines.
+   * Registers the location of a piece of output and returns the code for its index. Set only when output is traced to
+   * template lines.
    */
-  readonly piece?: (location: SourceLocation) => number;
+  readonly piece?: (location: SourceLocation) => string;
   readonly coverage: boolean;
 }
 
@@ -204,10 +198,11 @@ export abstract class UnitContext {
 
   protected undefinedName(name: string, at: number): never {
     if (name === WILDCARD) this.fail(at, "[*] is allowed only in a range expression", "use flat_map() elsewhere");
+    const { declarations } = this.host.lookup.unrecorded;
     const known = new Set<string>([
       ...this.scope.all(),
-      ...this.host.declarations.globals[this.kind].keys(),
-      ...this.host.declarations.resources.keys(),
+      ...declarations.globals[this.kind].keys(),
+      ...declarations.resources.keys(),
       ...this.host.natives.keys(),
       "len",
       "append",
@@ -216,7 +211,7 @@ export abstract class UnitContext {
     let hint: string | undefined;
     const near = nearestName(name, known);
     if (near !== undefined) hint = `did you mean "${near}"?`;
-    else if (this.host.declarations.globals[other].has(name)) {
+    else if (declarations.globals[other].has(name)) {
       hint =
         this.kind === "component"
           ? `${name} is not available in an incremental snippet`
@@ -241,9 +236,9 @@ export abstract class UnitContext {
 
   protected type(node: TypeNode): Type {
     return resolveType(node, {
-      host: this.host.declarations.isHostType,
+      host: (name) => this.host.lookup.ask("hostType", name) !== undefined,
       declared: (name) => this.declaredType(name),
-      resource: this.host.declarations.resource,
+      resource: (alias, nested) => this.host.lookup.ask("resource", alias, nested),
       unknown: (name, at) => this.host.report(this.location(at), `undefined: ${name}`, "this is not a type"),
       invalidKey: (key, at) =>
         this.host.report(

@@ -131,7 +131,8 @@ function suspends(code: Code): boolean {
 /** Emitted JavaScript with its source map, sorted by offset. Code without a location is attributed to its caller. */
 export interface Printed {
   readonly text: string;
-  readonly directText: string;
+  /** The offset and the text of each place where the direct variant differs, in turn. */
+  readonly patches: readonly (number | string)[];
   readonly offsets: readonly number[];
   readonly locations: readonly (SourceLocation | undefined)[];
 }
@@ -140,7 +141,7 @@ export function* print(code: Code): Generator<void, Printed, void> {
   const offsets: number[] = [];
   const locations: (SourceLocation | undefined)[] = [];
   const parts: string[] = [];
-  const directParts: string[] = [];
+  const patches: (number | string)[] = [];
   let length = 0;
   let turns = 0;
   const open: Code[] = [code];
@@ -148,7 +149,6 @@ export function* print(code: Code): Generator<void, Printed, void> {
     if (++turns % STEP === 0) yield;
     if (typeof piece === "string") {
       parts.push(piece);
-      directParts.push(piece);
       length += piece.length;
     } else if (typeof piece === "function") open.push(piece());
     else if (Array.isArray(piece)) {
@@ -161,12 +161,12 @@ export function* print(code: Code): Generator<void, Printed, void> {
         locations.push(node.location);
       } else if (node.node === "variants") {
         parts.push(node.resumable);
-        directParts.push(node.direct);
+        patches.push(length, node.direct);
         length += node.resumable.length;
       } else open.push(written(node));
     }
   }
-  return { text: parts.join(""), directText: directParts.join(""), offsets, locations };
+  return { text: parts.join(""), patches, offsets, locations };
 }
 
 /** Pads both texts to one length, so that the variants share a source map. */

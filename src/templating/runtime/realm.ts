@@ -83,17 +83,17 @@ function bareRealm(): Realm {
   return { context, tools };
 }
 
+/** Runs a unit's JavaScript, with the template functions as `F` and the number of its first piece of output as `$P`. */
+export type UnitFactory = (natives: unknown, firstPiece: number) => unknown;
+
 /**
- * Compiles a template's emitted JavaScript in the VM context. In it, `F` holds the template functions and `R_*` are the
- * helpers of `TOOLS`. This is the only function that turns templates into executable code.
+ * Compiles a template's emitted JavaScript in the VM context. In it, `R_*` are the helpers of `TOOLS`. This is the only
+ * function that turns templates into executable code.
  */
-export function compileInRealm(text: string, natives: unknown, filename: string): unknown {
+export function compileInRealm(text: string, filename: string): UnitFactory {
   shared ??= bareRealm();
   const { tools, context } = shared;
   const names = Object.keys(tools).map((name) => `R_${name}`);
-  const unit = vm.compileFunction(text, ["F", ...names], { filename, parsingContext: context }) as (
-    natives: unknown,
-    ...tools: unknown[]
-  ) => unknown;
-  return unit(natives, ...Object.values(tools));
+  const unit = vm.compileFunction(text, ["F", "$P", ...names], { filename, parsingContext: context });
+  return (natives, firstPiece) => unit(natives, firstPiece, ...Object.values(tools)) as unknown;
 }

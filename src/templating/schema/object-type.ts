@@ -83,20 +83,20 @@ const METADATA: Schema = {
 class SchemaObject implements ObjectType {
   readonly kind = "object";
   readonly name: string;
+  readonly path: readonly string[];
   readonly resource: ObjectType["resource"];
   readonly open: boolean;
   readonly #schema: Schema;
   readonly #resolve: Resolve;
-  readonly #prefix: string;
   readonly #fields = new Map<string, ObjectField>();
   readonly #jsonNames = new Map<string, string>();
 
-  /** `prefix` starts the names of nested types: `resources.gateways.`, `resources.gateways.Spec`. */
-  constructor(name: string, prefix: string, schema: Schema, resolve: Resolve, resource: ObjectType["resource"]) {
-    this.name = name;
+  constructor(path: readonly string[], schema: Schema, resolve: Resolve, resource: ObjectType["resource"]) {
+    const [alias, ...fields] = path;
+    this.name = `resources.${alias}.${fields.length === 0 ? "T" : fields.map(goName).join("")}`;
+    this.path = path;
     this.resource = resource;
     this.open = schema["x-kubernetes-preserve-unknown-fields"] === true || allowsOthers(schema);
-    this.#prefix = prefix;
     this.#schema = schema;
     this.#resolve = resolve;
     // A JSON name wins over the Go-style name of another field.
@@ -115,7 +115,7 @@ class SchemaObject implements ObjectType {
       // them.
       const embedded = this.resource?.kind === "" && (json === "apiVersion" || json === "kind");
       const optional = !embedded && !(this.#schema.required ?? []).includes(json);
-      field = { json, type: typeOf(this.#property(json), this.#prefix + goName(json), this.#resolve), optional };
+      field = { json, type: typeOf(this.#property(json), [...this.path, json], this.#resolve), optional };
       this.#fields.set(json, field);
     }
     return field;
@@ -163,8 +163,8 @@ function resolved(schema: Schema, resolve: Resolve): Schema {
   return {};
 }
 
-/** Converts a schema to a template type. `name` becomes the name of an object type. */
-function typeOf(given: Schema, name: string, resolve: Resolve): Type {
+/** Converts the schema of the field at `path` to a template type. */
+function typeOf(given: Schema, path: readonly string[], resolve: Resolve): Type {
   const schema = resolved(given, resolve);
   if (schema["x-kubernetes-int-or-string"] === true) return ANY;
   switch (schema.type) {
@@ -179,17 +179,17 @@ function typeOf(given: Schema, name: string, resolve: Resolve): Type {
     case "boolean":
       return BOOL;
     case "array":
-      return schema.items === undefined ? ANY_SLICE : { kind: "slice", element: typeOf(schema.items, name, resolve) };
+      return schema.items === undefined ? ANY_SLICE : { kind: "slice", element: typeOf(schema.items, path, resolve) };
     case "object":
     case undefined: {
       const embedded = schema["x-kubernetes-embedded-resource"] === true;
       if (schema.properties !== undefined || embedded) {
         const resource = embedded ? { apiVersion: "", kind: "" } : undefined;
-        return new SchemaObject(name, name, schema, resolve, resource);
+        return new SchemaObject(path, schema, resolve, resource);
       }
       if (schema.type === undefined || schema["x-kubernetes-preserve-unknown-fields"] === true) return ANY;
       const { additionalProperties } = schema;
-      const element = typeof additionalProperties === "object" ? typeOf(additionalProperties, name, resolve) : ANY;
+      const element = typeof additionalProperties === "object" ? typeOf(additionalProperties, path, resolve) : ANY;
       return { kind: "map", key: STRING, element };
     }
     default:
@@ -207,5 +207,5 @@ export function resourceType(
 ): ObjectType | undefined {
   const whole = resolved(schema, resolve);
   if (whole.properties === undefined) return undefined;
-  return new SchemaObject(`resources.${alias}.T`, `resources.${alias}.`, whole, resolve, { apiVersion, kind });
+  return new SchemaObject([alias], whole, resolve, { apiVersion, kind });
 }

@@ -6,9 +6,8 @@ import { lexTemplate } from "./lexer.ts";
 import type { Expression, RenderExpression, Statement } from "./tree.ts";
 
 export interface ParsedTemplates {
-  /** The syntax trees of the templates that could be lexed, by name. */
+  /** Syntax trees by template name. */
   readonly trees: ReadonlyMap<string, readonly Statement[]>;
-  readonly text: (name: string) => string;
   readonly resolve: (render: RenderExpression) => readonly string[];
   readonly isIncremental: (name: string) => boolean;
 }
@@ -17,7 +16,8 @@ export interface ParsedTemplates {
 const MAX_DEPTH = 200;
 const LEADING_NEWLINE = /^[ \t\r]*\n/;
 
-function losesNewline(source: string): boolean {
+/** Whether whitespace control removes the newline after the leading tag. The template must have no lexical error. */
+export function losesNewline(source: string): boolean {
   if (!/^\{(?:%%?|#)-/.test(source)) return false;
   const [tag, text, next] = lexTemplate(source);
   if (tag === undefined || tag.kind === "text" || tag.trimRight || text?.kind !== "text") return false;
@@ -89,16 +89,12 @@ class LineFlow {
   }
 }
 
+/** Lists the snippets that may start in the middle of a line. */
 export function* findJoinedLines(templates: ParsedTemplates): Generator<void, string[], void> {
   const flow = new LineFlow(templates);
   for (const tree of templates.trees.values()) {
     flow.block(tree, false);
     yield;
   }
-  const names: string[] = [];
-  for (const name of flow.continuing) {
-    if (templates.trees.has(name) && losesNewline(templates.text(name))) names.push(name);
-    yield;
-  }
-  return names;
+  return [...flow.continuing];
 }

@@ -14,7 +14,7 @@ import { capabilitiesOf } from "../../../src/haproxy/index.ts";
 import { joinBlocks } from "../../../src/plan/index.ts";
 import { createRenderService, type RenderResult, type RenderService } from "../../../src/render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore } from "../../../src/stores/index.ts";
-import { CompileCache } from "../../../src/templating/index.ts";
+import { openCompileCache } from "../../../src/templating/index.ts";
 import { mockHttp } from "../../../src/validation/http-mocks.ts";
 import type { HaproxyVersion } from "../../support/parts.ts";
 
@@ -50,8 +50,8 @@ export interface Rendered {
 }
 
 const { schemas } = loadOfflineApi({});
-/** Compiling the libraries takes a second, and most files set them up several times. The key stands for the schemas. */
-const caches = new Map<string, CompileCache>();
+/** Most files set the libraries up several times. */
+const cache = openCompileCache();
 
 const pluralOf = (kind: string) => `${kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
 
@@ -98,14 +98,12 @@ export class Libraries {
       this.#stores.attach(watch.alias, store);
       this.#watches.push({ resource: watch.target.resource, labelSelector: watch.labelSelector, store });
     }
-    const schemaKey = JSON.stringify([typed, assembled.spec.watchedResources]);
-    if (!caches.has(schemaKey)) caches.set(schemaKey, new CompileCache());
     const { service, problems } = createRenderService({
       spec: assembled.spec,
       sources: toTemplateSources(assembled, bundled.libraries),
       wallClock,
       schemas: typed ? schemas : undefined,
-      cache: caches.get(schemaKey),
+      cache,
       dataplane: dataplaneOf(assembled.spec),
     });
     if (problems.length > 0) throw new Error(problems.map(({ text }) => text).join("\n"));

@@ -182,7 +182,7 @@ test("no attack reaches a global, a prototype or the host", () => {
 
 test("templates cannot reach V8's gc function even if it is exposed", () => {
   const code = `import { compileInRealm } from "./src/templating/runtime/realm.ts";
-    process.stdout.write(compileInRealm("try { gc = 1 } catch {} return typeof gc + NaN + Infinity + undefined", {}, "probe"));`;
+    process.stdout.write(compileInRealm("try { gc = 1 } catch {} return typeof gc + NaN + Infinity + undefined", "probe")({}, 0));`;
   const { stdout, stderr } = spawnSync(process.execPath, ["--expose-gc", "--input-type=module", "--eval", code], {
     cwd: resolve(import.meta.dirname, "../../.."),
     encoding: "utf8",
@@ -207,7 +207,7 @@ test("even raw JavaScript in the realm finds no globals and cannot make code", (
     "require",
     "gc",
   ]) {
-    assert.is(compileInRealm(`return typeof ${name}`, {}, "probe"), "undefined", name);
+    assert.is(compileInRealm(`return typeof ${name}`, "probe")({}, 0), "undefined", name);
   }
   for (const code of [
     '(function () {}).constructor("return 1")()',
@@ -216,17 +216,17 @@ test("even raw JavaScript in the realm finds no globals and cannot make code", (
     '[].map.constructor("return 1")',
   ]) {
     assert.throws(
-      () => compileInRealm(`return ${code}`, {}, "probe"),
+      () => compileInRealm(`return ${code}`, "probe")({}, 0),
       (error: Error) => error.name === "EvalError",
     );
   }
-  assert.throws(() => compileInRealm('"use strict"; Array = 1', {}, "probe"));
+  assert.throws(() => compileInRealm('"use strict"; Array = 1', "probe")({}, 0));
   assert.throws(
-    () => compileInRealm('"use strict"; [].constructor.prototype.map = 1', {}, "probe"),
+    () => compileInRealm('"use strict"; [].constructor.prototype.map = 1', "probe")({}, 0),
     (error: Error) => error.name === "TypeError",
   );
   assert.throws(
-    () => compileInRealm('"use strict"; ({}).constructor.prototype.x = 1', {}, "probe"),
+    () => compileInRealm('"use strict"; ({}).constructor.prototype.x = 1', "probe")({}, 0),
     (error: Error) => error.name === "TypeError",
   );
 });

@@ -1,7 +1,10 @@
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { CompileCache, createEngine } from "../../../src/templating/index.ts";
+import { CompileCache, createEngine, openCompileCache, readSchemas } from "../../../src/templating/index.ts";
 import { run } from "./engine.ts";
 
 /** The versions of each template. Some break the templates that use them, fail at run time or create a cycle. */
@@ -23,18 +26,38 @@ const VERSIONS = {
     '{% import "base" %}{% var F = func(n int) int { return n / (Base - 1) } %}{% macro M %}{{ render "part-b" }}{% end %}',
     "{% var F = func(n string) string { return n } %}",
   ],
-  base: ["{% const Base = 10 %}", "\n{% var Base = 1 %}"],
+  base: [
+    "{% const Base = 10 %}",
+    "\n{% var Base = 1 %}",
+    "{% var thing resources.things.T %}{% var Base = len(tostring(thing.Size)) %}",
+  ],
+  "part-c": [
+    undefined,
+    "{%- x := 1 %}\nc",
+    '{{ render "part-d" default "none" }}',
+    "{% var t resources.things.T %}{{ t.Size }}",
+  ],
+  "part-d": [undefined, "d"],
+  /** Not templates: the properties of the schema of `things`, and the name of the incremental snippet. */
+  schema: [{ size: { type: "string" } }, { size: { type: "integer" } }, { colour: { type: "string" } }],
+  incremental: [undefined, "part-b"],
 };
 
-function compile(texts, cache) {
-  return createEngine({
-    sources: Object.entries(texts).map(([name, text]) => ({ name, text })),
+function compile({ schema, incremental, ...texts }, cache, provenance = false) {
+  const kind = { "x-kubernetes-group-version-kind": { version: "v1", kind: "Thing" } };
+  const things = readSchemas([{ ...kind, properties: schema, required: ["size"] }]).resource("v1", "things", "things");
+  const set = createEngine({
+    sources: Object.entries(texts).flatMap(([name, text]) => (text === undefined ? [] : { name, text })),
+    resources: new Map([["things", things]]),
+    provenance,
     entries: [{ template: "main", kind: "root" }],
-    incremental: () => false,
+    incremental: (name) => name === incremental,
     globals: { root: {}, component: {} },
     hostTypes: {},
     cache,
   });
+  cache?.save();
+  return set;
 }
 
 function outcome(set) {
@@ -51,32 +74,65 @@ function outcome(set) {
 
 const first = Object.fromEntries(Object.entries(VERSIONS).map(([name, [text]]) => [name, text]));
 
-test("after any edits, a cached compilation behaves like a fresh one", () => {
-  const edit = fc.constantFrom(
-    ...Object.entries(VERSIONS).flatMap(([name, texts]) => texts.map((text) => ({ [name]: text }))),
-  );
-  fc.assert(
-    fc.property(fc.array(edit, { maxLength: 8 }), (edits) => {
-      const cache = new CompileCache();
-      const texts = { ...first };
-      for (const change of [{}, ...edits]) {
-        Object.assign(texts, change);
-        assert.equal(outcome(compile(texts, cache)), outcome(compile(texts)));
-      }
-    }),
-  );
+const base = mkdtempSync(join(tmpdir(), "haptic-units-"));
+const folder = join(base, "haptic-templates");
+test.after(() => rmSync(base, { recursive: true }));
+test.before.each(() => rmSync(folder, { recursive: true, force: true }));
+
+const code = (set) => set.emitted().toSorted((a, b) => (a.key < b.key ? -1 : 1));
+const pieces = (set) => set.pieces.map(({ source, offset }) => `${source.name}:${offset}`).sort();
+
+for (const place of ["memory", "a file"])
+  test(`after any edits, units from ${place} behave like freshly compiled ones`, () => {
+    const edit = fc.constantFrom(
+      ...Object.entries(VERSIONS).flatMap(([name, texts]) => texts.map((text) => ({ [name]: text }))),
+    );
+    fc.assert(
+      fc.property(fc.array(edit, { maxLength: 8, size: "max" }), fc.boolean(), (edits, provenance) => {
+        const memory = new CompileCache();
+        const texts = { ...first };
+        for (const change of [{}, ...edits]) {
+          Object.assign(texts, change);
+          const cached = compile(texts, place === "memory" ? memory : openCompileCache({ base }), provenance);
+          const fresh = compile(texts, undefined, provenance);
+          if (!provenance) assert.equal(outcome(cached), outcome(fresh));
+          if (fresh.problems.length === 0) assert.equal([code(cached), pieces(cached)], [code(fresh), pieces(fresh)]);
+        }
+      }),
+      { numRuns: 60 },
+    );
+  });
+
+/** How many units a new process compiles. */
+function misses(texts) {
+  const cache = openCompileCache({ base });
+  assert.equal(outcome(compile(texts, cache)), outcome(compile(texts)));
+  return cache.misses;
+}
+
+test("a second process compiles only the units whose text, snippet names or used fields changed", () => {
+  const texts = { ...first, "part-c": VERSIONS["part-c"][3] };
+  assert.is(misses(texts), 6);
+  assert.is(misses(texts), 0);
+  assert.is(misses({ ...texts, unused: "x" }), 0);
+  assert.is(misses({ ...texts, schema: { ...texts.schema, colour: { type: "string" } } }), 0);
+  assert.is(misses({ ...texts, schema: VERSIONS.schema[1] }), 1);
+  assert.is(misses({ ...texts, "part-b": "b" }), 1);
+  assert.is(misses({ ...texts, "part-e": "e" }), 2);
 });
 
-test("an edit compiles only the units that it affects", () => {
-  const cache = new CompileCache();
-  const before = compile(first, cache).emitted().length;
-  const added = compile({ ...first, "part-b": "b" }, cache)
-    .emitted()
-    .slice(before);
-  assert.equal(
-    added.map(({ key }) => key).filter((key) => key !== "root:main"),
-    ["root:part-b"],
-  );
+test("a truncated cache file loses only its last unit", () => {
+  misses(first);
+  const file = join(folder, readdirSync(folder)[0]);
+  writeFileSync(file, readFileSync(file).subarray(0, -40));
+  assert.ok(misses(first) > 0);
+  assert.is(misses(first), 0);
+});
+
+test("a cache folder that others can write to is not read", () => {
+  const all = misses(first);
+  chmodSync(folder, 0o777);
+  assert.is(misses(first), all);
 });
 
 test.run();

@@ -1,0 +1,70 @@
+/** Compiles the bundled libraries for the cache that ships in the package and the image. */
+import { loadOfflineApi, type SchemaSources } from "../src/cli/input/schemas.ts";
+import { packagePath } from "../src/common/package-path.ts";
+import {
+  assembleAndCheck,
+  type HAProxyTemplateLibrary,
+  resolveConfig,
+  toTemplateSources,
+  withBundledLibraries,
+} from "../src/config/index.ts";
+import { compileConfiguration } from "../src/render/index.ts";
+import { CompileCache, UnitFile } from "../src/templating/index.ts";
+
+/** Other sets of libraries compile the units that differ at their first start. */
+const LIBRARY_SETS = [[], ["nginx-ingress"]];
+const GATEWAY_GROUP = "gateway.networking.k8s.io";
+
+const string = { type: "string" };
+const object = (properties: object = {}, required: readonly string[] = []): object => ({
+  type: "object",
+  properties,
+  required,
+});
+
+/**
+ * The fields of the Gateway API whose types the libraries use. A unit fits every schema that agrees on the fields that
+ * it reads. test/cluster/controller/precompiled.test.ts compares these with the official CRDs.
+ */
+const GATEWAY_SPECS: Readonly<Record<string, object>> = {
+  GatewayClass: object({ parametersRef: object({ kind: string }, ["kind"]) }),
+  Gateway: object(
+    { gatewayClassName: string, addresses: { type: "array", items: object() }, infrastructure: object() },
+    ["gatewayClassName"],
+  ),
+  ListenerSet: object(),
+  HTTPRoute: object(),
+  GRPCRoute: object(),
+  TLSRoute: object(),
+  TCPRoute: object(),
+  ReferenceGrant: object(),
+  BackendTLSPolicy: object(),
+};
+
+const gatewaySchemas = Object.entries(GATEWAY_SPECS).map(([kind, spec]) => ({
+  ...object({ spec }, ["spec"]),
+  "x-kubernetes-group-version-kind": { group: GATEWAY_GROUP, version: "v1", kind },
+}));
+
+/** A cluster with the Gateway API, a cluster without it, and a command without a cluster. */
+const schemaDirs = [packagePath("crds")];
+const SCHEMA_SETS: readonly SchemaSources[] = [{ schemaDirs, clusterSchemas: gatewaySchemas }, { schemaDirs }, {}];
+
+export async function precompile(path: string): Promise<void> {
+  const cache = new CompileCache([], new UnitFile(path));
+  for (const names of LIBRARY_SETS) {
+    const { config, libraries } = withBundledLibraries(names);
+    const checked = assembleAndCheck(
+      config,
+      libraries.map((library) => library.object as HAProxyTemplateLibrary),
+    );
+    if (!("assembled" in checked)) throw new Error(checked.message);
+    for (const sources of SCHEMA_SETS) {
+      const api = loadOfflineApi(sources);
+      const { assembled } = resolveConfig(checked.assembled, api.catalog(checked.assembled.spec));
+      const templates = { ...assembled, sources: toTemplateSources(assembled), schemas: api.schemas };
+      const { problems } = await compileConfiguration(templates, { cache });
+      if (problems.length > 0) throw new Error(problems.map(({ text }) => text).join("\n"));
+    }
+  }
+}
