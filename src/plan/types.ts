@@ -117,6 +117,8 @@ export interface MapFields {
   readonly files: readonly FieldPattern[];
   /** The fields of a value that protect its route. If absent, everything but the backends does. */
   readonly guards?: readonly FieldPattern[];
+  /** HAProxy reads the keys and values as plain strings, so it cannot reject an entry. */
+  readonly plain?: true;
 }
 
 export interface PlanMap {

@@ -23,11 +23,15 @@ export type CheckFiles = (
 /** The size of the cache of validated certificates. It exceeds the agent's limit on the number of files. */
 const MAX_CERTIFICATES = 40_000;
 
+const PASSED: CheckVerdict = { passed: true, message: "", tookMs: 0 };
+
 const configurationOf = (plan: RenderPlan): string => plan.origins?.configuration.id ?? "";
 
 export class ChangeChecker {
   readonly #pause: () => Promise<void>;
   readonly #verdicts = new LRUCache<string, CheckVerdict>({ max: 256 });
+  /** The essences of the reductions that have passed. */
+  readonly #essences = new LRUCache<string, true>({ max: 1024 });
   readonly #certificates = new LRUCache<string, true>({ maxSize: MAX_CERTIFICATES, sizeCalculation: () => 1 });
   /** The newest valid plan of the active configuration and of the one being tested. */
   readonly #valid = new LRUCache<string, RenderPlan>({ max: 2 });
@@ -55,7 +59,7 @@ export class ChangeChecker {
   async check(plan: RenderPlan, run: CheckFiles, signal: AbortSignal): Promise<CheckVerdict> {
     await this.#confirmRejection(run, signal);
     const baseline = this.#isReliable ? this.baselineOf(plan) : undefined;
-    if (baseline?.id === plan.id) return { passed: true, message: "", tookMs: 0 };
+    if (baseline?.id === plan.id) return PASSED;
     const verdict = await this.checkDifference(plan, { baseline }, run, signal);
     if (verdict.passed) this.#valid.set(configurationOf(plan), plan);
     return verdict;
@@ -75,10 +79,14 @@ export class ChangeChecker {
     const reduction = await reducePlan(plan, comparison, { hasPassed, pause: this.#pause });
     const checkAll = (): Promise<CheckVerdict> => this.#run([...plan.files.values()], run, signal, plan.id);
     if (reduction === undefined) return checkAll();
+    const essence = reduction.essence();
+    if (this.#essences.get(essence) === true) return PASSED;
     let verdict = await this.#run(reduction.compactFiles(), run, signal);
     if (!verdict.passed && reduction.namesOmitted(verdict.unmasked?.() ?? verdict.message)) return checkAll();
     if (!verdict.passed) verdict = await this.#run(reduction.paddedFiles(), run, signal);
-    if (verdict.passed) for (const digest of reduction.certificates) this.#certificates.set(digest, true);
+    if (!verdict.passed) return verdict;
+    this.#essences.set(essence, true);
+    for (const digest of reduction.certificates) this.#certificates.set(digest, true);
     return verdict;
   }
 

@@ -3,13 +3,14 @@
  * shared sections such as `global` and the frontends, plus the backends, named `defaults` sections, map entries and
  * certificates that the difference touches. See docs/adr/0024-check-changes-on-a-reduced-configuration.md.
  */
-import { baseName, fileDigest, treeDifferences } from "../../plan/index.ts";
+import { baseName, fileDigest, sha256, treeDifferences } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import { needsCertificate, selectCertificates, tlsSettings } from "./crt-lists.ts";
 import { compact, type Excerpt, newEntries, padded, type Piece } from "./excerpt.ts";
 import { fastStart } from "./fast-start.ts";
 import { FileIndex, isCompanion, isNameable } from "./file-index.ts";
 import { omitKnownHashes } from "./passwords.ts";
+import { findPlainBackends } from "./plain-backends.ts";
 import { indexSections, linesOf, referencesOf, type Section, sectionsNotIn, type Span } from "./sections.ts";
 import { selectSections } from "./select-sections.ts";
 import { countLines, wordsOf, wordsOfBlock } from "./words.ts";
@@ -33,11 +34,19 @@ interface Reduction {
   compactFiles(): PlanFile[];
   /** Padded with empty lines, so that HAProxy's alerts name the lines of the real files. */
   paddedFiles(): PlanFile[];
+  /**
+   * A digest of what HAProxy has to judge in these files. It leaves out the entries of plain maps, and the names and
+   * addresses of plain backends, so changes that differ only in those get the same verdict.
+   */
+  essence(): string;
   /** Digests of the crt-list entries that these files validate. */
   readonly certificates: readonly string[];
   /** Whether an alert names something that was left out, in which case the reduction may have caused the alert. */
   namesOmitted(message: string): boolean;
 }
+
+/** One printable line that is far shorter than HAProxy's buffer. */
+const PLAIN_ENTRY = /^[\t\x20-\x7e]{1,4096}\n$/;
 
 /** Undefined when the whole plan has to be checked. */
 export async function reducePlan(
@@ -73,7 +82,8 @@ export async function reducePlan(
   for (const word of wordsInFiles(index.named(words))) words.add(word);
   const newlyNamed = new Set([...wordsOfNewLines(added, [...removed, ...sections]), ...wordsInFiles(changed)]);
   const [sharedBefore, sharedAfter] = [sharedSections(before), sharedSections(after)];
-  const excerpts: Excerpt[] = [{ file: config, pieces: toPieces(after, sections, omitKnownHashes(sharedBefore)) }];
+  const textOf = omitKnownHashes(sharedBefore);
+  const excerpts: Excerpt[] = [{ file: config, pieces: toPieces(after, sections, textOf) }];
   const certificates: string[] = [];
   for (const file of index.others) {
     const previous = baseline.files.get(file.path);
@@ -102,6 +112,17 @@ export async function reducePlan(
   ];
   return {
     certificates,
+    essence() {
+      const plain = findPlainBackends(sections, (names) => wordsInFiles(index.named(names)));
+      const pieces = toPieces(after, sections, (section) => plain.get(section) ?? textOf(section));
+      const judged = excerpts.slice(1).map(({ file, pieces: entries }) => {
+        const isPlain = plan.maps.get(file.path)?.fields?.plain === true;
+        return compact({ file, pieces: isPlain ? entries.filter(({ text }) => !PLAIN_ENTRY.test(text)) : entries }, "");
+      });
+      const texts = pieces.map(({ text }) => text).filter((text, i, all) => !isRepeatedShape(text, all[i - 1]));
+      const others = withExcerpts(judged).filter(({ path }) => path !== config.path);
+      return sha256(JSON.stringify([texts, others.map(({ path, digest }) => [path, digest])]));
+    },
     compactFiles: () =>
       withExcerpts(excerpts.map((each) => compact(each, each.file === config ? fastStart(sharedAfter) : ""))),
     paddedFiles: () => withExcerpts(excerpts.map(padded)),
@@ -113,6 +134,10 @@ export async function reducePlan(
     },
   };
 }
+
+/** Unlike a section's text, a plain backend's shape has no newline. */
+const isRepeatedShape = (text: string, previous: string | undefined): boolean =>
+  text === previous && !text.includes("\n");
 
 const baseNames = (files: readonly PlanFile[]): Set<string> => new Set(files.map(({ path }) => baseName(path)));
 

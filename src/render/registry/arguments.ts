@@ -109,7 +109,7 @@ export function profileRecord(value: unknown): ProfileRecord {
   return { mode, body, settings, ...texts(record, ["balance", "hashType", "defaultServer", "backend"], "a profile") };
 }
 
-const MAP_FIELD_KEYS = new Set(["backends", "keys", "files", "guards"]);
+const MAP_FIELD_KEYS = new Set(["backends", "keys", "files", "guards", "plain"]);
 
 export function mapFields(value: unknown, path: string): MapFields {
   const where = `the fields of ${path}`;
@@ -118,7 +118,10 @@ export function mapFields(value: unknown, path: string): MapFields {
   const patterns = (key: string): FieldPattern[] =>
     list(record[key], `${where}: ${key}`).map((item) => fieldPattern(item, `${where}: ${key}`));
   const hasGuards = record["guards"] !== undefined && record["guards"] !== null;
+  const plain = record["plain"] ?? false;
+  if (typeof plain !== "boolean") throw new TemplateFault(`${where}: plain must be true or false`);
   return {
+    ...(plain && { plain }),
     backends: patterns("backends"),
     keys: patterns("keys"),
     files: patterns("files"),

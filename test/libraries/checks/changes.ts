@@ -130,6 +130,9 @@ export function randomChange(random: () => number, backends: readonly string[]):
     () => ({ put: app(name, { "config-backend": pick(backendLines) }) }),
     () => ({ put: { ...app(name), spec: { ...app(name).spec, ingressClassName: "other" } } }),
     () => ({ put: typed(name, pick(["10.0.0.0/8", "192.0.2.1", "not-an-address", "unclosed("])) }),
+    () => ({ put: app(name, {}, undefined, `${few}.${other}.test`) }),
+    () => ({ put: app(name, {}, undefined, `${few}.${name}.test`) }),
+    () => ({ put: handWritten(name, pick([...VALID_SERVERS, ...INVALID_SERVERS, `guid be:${backend}`])) }),
     () => ({ remove: pick([app(name), app(name), service(name), tlsSecret(name)]) }),
     () => ({ put: passwords("users", whole(random, 4)) }),
     () => ({ put: pick([service(name), endpoints(name, whole(random, 4))]) }),
@@ -160,7 +163,41 @@ export function typed(name: string, key: string) {
   return { ...object, metadata: { ...object.metadata, labels: { key } } };
 }
 
+export const VALID_SERVERS = [
+  "server a 10.0.0.1:80",
+  "server b 10.0.0.2:65535 weight 256",
+  "server a [2001:db8::1]:80",
+  "guid one\nserver a 10.0.0.1:80\nserver b 10.0.0.1:80 guid two",
+];
+export const INVALID_SERVERS = [
+  "server a 10.0.0.1:65536",
+  "server a 10.0.0.1:80 weight 257",
+  "server a 10.0.0.1:80 nonsense",
+  "server a 10.0.0.1:80\nserver a 10.0.0.2:80",
+  "server a/b 10.0.0.1:80",
+  "guid one\nserver a 10.0.0.1:80 guid one",
+  "guid be:default_app0_80\nserver a 10.0.0.1:80",
+  `guid ${"g".repeat(128)}\nserver a 10.0.0.1:80`,
+];
+
+/** Makes `SNIPPETS` declare a backend with these lines, as a template author might. */
+export function handWritten(name: string, lines: string) {
+  const object = app(name);
+  return { ...object, metadata: { ...object.metadata, annotations: { lines } } };
+}
+
 export const SNIPPETS = {
+  "backends-900-hand-written": `{%%
+    for _, each := range resources.ingresses.List() {
+      if lines := each | dig_string("", "metadata", "annotations", "lines"); lines != "" {
+        name := "own-" + tostring(each.metadata.name)
+        profile, _ := planRegistry.Profile(map[string]any{"mode": "http"})
+        text := "backend " + name + " from " + profile + "\\n" + lines + "\\n"
+        token, _ := planRegistry.Backend(map[string]any{"name": name, "profile": profile}, text)
+        show token + "\\n"
+      }
+    }
+  %%}`,
   "features-900-typed-map": `{%%
     lines := "# typed\\n"
     for _, each := range resources.ingresses.List() {

@@ -12,17 +12,20 @@ import { joinBlocks } from "../../../src/plan/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { generator } from "../../support/random.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";
-import { withGatewayClass } from "../gateway/objects.ts";
+import { gateway, listener, route, rule, withGatewayClass } from "../gateway/objects.ts";
 import { service } from "../harness/index.ts";
 import {
   app,
   endpoints,
+  handWritten,
   initialObjects,
+  INVALID_SERVERS,
   passwords,
   randomChange,
   SNIPPETS,
   tlsSecret,
   typed,
+  VALID_SERVERS,
   weakAuthority,
 } from "./changes.ts";
 
@@ -80,7 +83,7 @@ test(`the reduced and the full check agree on ${CHANGES} changes, alerts include
   const seed = testSeed(1);
   const random = generator(seed);
   const world = await setUp(initialObjects());
-  const counts = { valid: 0, invalid: 0, reduced: 0 };
+  const counts = { valid: 0, invalid: 0, reduced: 0, skipped: 0 };
   for (let valid = world.plan; counts.valid + counts.invalid < CHANGES;) {
     const backends = [...valid.backends.entries()].map(([name]) => name);
     const changes = Array.from({ length: random() < 0.8 ? 1 : 3 }, () => randomChange(random, backends));
@@ -97,12 +100,14 @@ test(`the reduced and the full check agree on ${CHANGES} changes, alerts include
       );
       counts[passed ? "valid" : "invalid"] += 1;
       if (world.runs.every((files) => files.length < plan.files.size)) counts.reduced += 1;
+      if (world.runs.length === 0) counts.skipped += 1;
     }
     if (passed) valid = plan;
     else for (const change of undo) world.apply(change);
   }
   if (isFullTier) console.log(counts);
   assert.ok(Math.min(counts.valid, counts.invalid) > CHANGES / 8, JSON.stringify(counts));
+  assert.ok(counts.skipped > CHANGES / 40, JSON.stringify(counts));
   assert.ok(counts.reduced > CHANGES * 0.8, JSON.stringify(counts));
 });
 
@@ -116,6 +121,34 @@ test("HAProxy reads as much for a new TLS Ingress among 300 as among 30", async 
     sizes.push(world.runs[0].reduce((sum, { size }) => sum + size, 0));
   }
   assert.is(sizes[1], sizes[0]);
+});
+
+test("only the first plain Ingress or HTTPRoute starts HAProxy", async () => {
+  const world = await setUp([
+    ...apps(4),
+    gateway("edge", [listener("http", "HTTP", 80)]),
+    route("r", [rule("/", "app0")]),
+  ]);
+  const runs = async (name, object) => {
+    assert.ok((await world.check(service(name), endpoints(name, 2), object)).passed);
+    return world.runs.length;
+  };
+  assert.equal([await runs("a", app("a")), await runs("b", app("b")), await runs("c", app("c"))], [1, 0, 0]);
+  await runs("d", route("d", [rule("/d", "d")]));
+  assert.is(await runs("e", route("e", [rule("/e", "e")])), 0);
+  assert.is(await runs("f", typed("f", "undeclared")), 1);
+  assert.is(await runs("g", app("g", { "load-balance": "source" })), 1);
+});
+
+test("a backend that only looks plain gets HAProxy's verdict", async () => {
+  const world = await setUp(apps(4));
+  const verdicts = [];
+  for (const lines of [...VALID_SERVERS, ...INVALID_SERVERS]) {
+    const { passed } = await world.check(handWritten("app1", lines));
+    assert.is(passed, (await whole.check(world.plan.files.values(), signal)).accepted, lines);
+    verdicts.push(passed);
+  }
+  assert.equal(verdicts.filter(Boolean).length, VALID_SERVERS.length);
 });
 
 test("the first use of a feature, which changes shared sections, loads no other route's backend or certificate", async () => {

@@ -20,7 +20,7 @@ templateSnippets:
     template: |
       {%%
         planRegistry.MapFields("ssl-passthrough.map", map[string]any{"backends": []string{`(.+)`}})
-        planRegistry.MapFields("hsts.map", map[string]any{})
+        planRegistry.MapFields("hsts.map", map[string]any{"plain": true})
       %%}
 
   # Registers the crt-list and returns the bind options that load it.

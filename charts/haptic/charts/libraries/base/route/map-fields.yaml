@@ -34,7 +34,7 @@ templateSnippets:
           }
           revocationList := []string{steps, `(?:^|!)client_certificate,\w+-([^,!]+)`}
           backends = append(backends, otherBackends...)
-          return map[string]any{"backends": backends, "guards": guards, "files": []any{revocationList}}
+          return map[string]any{"backends": backends, "guards": guards, "files": []any{revocationList}, "plain": true}
         }
       %%}
 
@@ -43,15 +43,17 @@ templateSnippets:
       {%- import "util-route-fields" for RouteFields -%}
       {%%
         fields := RouteFields()
-        for name in []string{"path-exact", "path-regex", "path-prefix", "path-prefix-exact", "candidate-entries"} {
+        for name in []string{"path-exact", "path-prefix", "path-prefix-exact", "candidate-entries"} {
           planRegistry.MapFields(name + ".map", fields)
         }
+        planRegistry.MapFields("path-regex.map", merge(fields, map[string]any{"plain": false}))
         for name in []string{"host", "error-pages", "candidate-lists", "address-lists", "annotation-credentials"} {
-          planRegistry.MapFields(name + ".map", map[string]any{})
+          planRegistry.MapFields(name + ".map", map[string]any{"plain": true})
         }
         // A chunk of stored steps may start within a step, so each of its fields can be a backend.
         planRegistry.MapFields("annotation-data.map", map[string]any{
           "backends": []string{`,([^,!]+)`},
           "keys": []string{`^namespace/(.+)`},
+          "plain": true,
         })
       %%}
