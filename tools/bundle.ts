@@ -68,9 +68,10 @@ for (const name of Object.keys(result.metafile.outputs).filter((one) => one.ends
 }
 
 // Copy the controller's debug web page unbundled, with the state machine diagrams that it highlights.
-const page = join(root, "src/observe/live/page");
-for (const name of readdirSync(page).filter((one) => /\.(html|css|js)$/.test(one)))
-  cpSync(join(page, name), join(dist, "live", name));
+cpSync(join(root, "src/observe/live/page"), join(dist, "live"), {
+  recursive: true,
+  filter: (path) => !path.endsWith("tsconfig.json"),
+});
 const diagrams = join(root, "machines/diagrams");
 for (const name of readdirSync(diagrams).filter((one) => one.endsWith(".svg")))
   cpSync(join(diagrams, name), join(dist, "live", "charts", name));

@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { edges } from "../../src/observe/live/page/map-data.js";
+import { edges } from "../../src/observe/live/page/statecharts/map-data.js";
 import { messageOf } from "../../src/observe/index.ts";
 import type { RenderTrace } from "../../src/observe/index.ts";
 import { startWorld } from "./world.ts";

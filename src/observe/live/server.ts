@@ -65,7 +65,7 @@ export class LiveServer {
       return;
     }
     if (path === "/live/stream") return this.#stream(request, response);
-    const [, name, extension] = /^\/live\/((?:charts\/)?[A-Za-z][A-Za-z-]*)\.(css|js|svg)$/.exec(path) ?? [];
+    const [, name, extension] = /^\/live\/((?:[a-z]+\/)?[A-Za-z][A-Za-z-]*)\.(css|js|svg)$/.exec(path) ?? [];
     const view = VIEWS[path];
     const text = view === undefined ? this.#file(name, extension) : this.#file(view, "html");
     if (text === undefined) {

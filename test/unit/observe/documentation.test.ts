@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { AdmissionMetrics } from "../../../src/admission/index.ts";
-import { edges, nodes } from "../../../src/observe/live/page/map-data.js";
+import { edges, nodes } from "../../../src/observe/live/page/statecharts/map-data.js";
 import { AgentMetrics } from "../../../src/agent/telemetry/metrics.ts";
 import { ControllerMetrics } from "../../../src/observe/index.ts";
 import { loadMachines } from "../../../tools/machines/load.ts";

@@ -1,8 +1,8 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { RenderTraces } from "../../../../src/observe/index.ts";
-import { cause } from "../../../../src/observe/live/page/traces.js";
-import { describeStates } from "../../../../src/observe/live/page/state-labels.js";
+import { cause } from "../../../../src/observe/live/page/statecharts/traces.js";
+import { describeStates } from "../../../../src/observe/live/page/statecharts/state-labels.js";
 
 function causeOf(...changes) {
   const traces = new RenderTraces({ now: () => 0, wallClock: () => 0 });

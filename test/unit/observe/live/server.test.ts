@@ -106,7 +106,7 @@ test(
     const html = await page.text();
     for (const outside of html.matchAll(/(?:src|href)="([^"]+)"/g))
       assert.not.match(outside[1] ?? "", /^(https?:)?\/\//);
-    for (const part of ["main.js", "page.css", "map-data.js", "charts/coordinator.svg"]) {
+    for (const part of ["statecharts/main.js", "page.css", "statecharts/map-data.js", "charts/coordinator.svg"]) {
       const answer = await fetch(`${url}/live/${part}`);
       assert.is(answer.status, 200, part);
       assert.not.match(await answer.text(), /https?:\/\/(?!www\.w3\.org\/)/, `${part} names nothing outside`);

@@ -1,5 +1,5 @@
 /** Draws the map of the controller's components, and highlights the edges along which events travel. */
-import { flash, leaves, makeSvg } from "./dom.js";
+import { flash, leaves, makeSvg } from "../dom.js";
 import { edges, nodes } from "./map-data.js";
 import { describeStates } from "./state-labels.js";
 

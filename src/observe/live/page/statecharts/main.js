@@ -3,11 +3,11 @@
  * bus events, actor states, render traces and panel data.
  */
 import { Charts } from "./charts.js";
-import { byId, clock, make } from "./dom.js";
+import { byId, clock, make } from "../dom.js";
 import { cause, row, stateLabel } from "./traces.js";
 import { ComponentMap } from "./map.js";
 import { showMessages, showPanels } from "./panels.js";
-import { toggleTheme } from "./theme.js";
+import { toggleTheme } from "../theme.js";
 
 /**
  * @typedef {{ number: number, at: number, type: string, source: string, id: string, fields: Record<string, unknown> }} BusEvent

@@ -1,5 +1,5 @@
 /** The form that shows how HAProxy would handle a request for a URL. */
-import { byId, make } from "./dom.js";
+import { byId, make } from "../dom.js";
 import { call, messageOf } from "./route-api.js";
 import { chip, endpoints, warningLine } from "./route-rows.js";
 

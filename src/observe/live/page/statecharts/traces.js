@@ -1,5 +1,5 @@
 /** Draws the trace of one render as a row: its triggers, a bar of its phases and each pod's result. */
-import { make, ms, short } from "./dom.js";
+import { make, ms, short } from "../dom.js";
 import { modeLabel } from "./state-labels.js";
 
 /**

@@ -1,9 +1,9 @@
 /** The Routes view. The server searches and pages, and is polled only while the view is visible. */
-import { byId, short } from "./dom.js";
+import { byId, short } from "../dom.js";
 import { explain } from "./explain-box.js";
 import { call, messageOf } from "./route-api.js";
 import { routeRows } from "./route-rows.js";
-import { toggleTheme } from "./theme.js";
+import { toggleTheme } from "../theme.js";
 
 /**
  * @typedef {{ plan: string, state: string, isCustom: boolean, total: number, problems: number, matches: number,

@@ -1,5 +1,5 @@
 /** A route as table rows. */
-import { make } from "./dom.js";
+import { make } from "../dom.js";
 
 /**
  * @typedef {{ name: string, ready: number, total: number }} Backend

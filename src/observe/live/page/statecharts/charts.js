@@ -1,5 +1,5 @@
 /** Lists the controller's running actors, and shows their statechart diagrams with the active states highlighted. */
-import { flash, leaves, make } from "./dom.js";
+import { flash, leaves, make } from "../dom.js";
 
 /** @typedef {import("./map.js").Actor} Actor */
 

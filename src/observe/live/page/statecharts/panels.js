@@ -1,7 +1,7 @@
 /**
  * Draws the panels that show current state: leadership, validation, unresolved problems, pods and watched resources.
  */
-import { byId, flash, make, ms, short } from "./dom.js";
+import { byId, flash, make, ms, short } from "../dom.js";
 import { modeLabel } from "./state-labels.js";
 
 /**
