@@ -43,6 +43,26 @@ async function replaceLine(old, text) {
   await page.keyboard.insertText(text);
 }
 
+test("the output opens at the example's own line, in color, and a button leads to its other lines", async () => {
+  const own = page.locator("#viewer .cm-activeLine.own-line", { hasText: "X-Region eu-west" });
+  await own.waitFor();
+  const [line, viewer] = [await own.boundingBox(), await page.locator("#viewer").boundingBox()];
+  assert.ok(line.y > viewer.y && line.y < viewer.y + viewer.height, "the line is in view");
+  const colorOf = (locator) => locator.evaluate((node) => getComputedStyle(node).color);
+  assert.is.not(await colorOf(own.getByText("http-response", { exact: true })), await colorOf(own));
+
+  const activeLine = () => page.locator("#viewer .cm-activeLineGutter").innerText();
+  const first = Number(await activeLine());
+  await page.getByRole("button", { name: "Your lines" }).click();
+  await own.waitFor();
+  assert.ok(Number(await activeLine()) > first);
+
+  const light = await colorOf(own);
+  await page.click("#theme");
+  assert.is.not(await colorOf(own), light);
+  await page.click("#theme");
+});
+
 test("an edit shows its output and its reload, and a mistake is marked until it is fixed", async () => {
   await badge("tests", "1 test passed");
   await badge("reload", "No change");

@@ -7,6 +7,7 @@ import {
   Decoration,
   EditorView,
   highlightActiveLine,
+  highlightActiveLineGutter,
   keymap,
   lineNumbers,
   MatchDecorator,
@@ -18,15 +19,32 @@ import { tags } from "@lezer/highlight";
 const theme = EditorView.theme({
   "&": { height: "100%" },
   "&.cm-focused": { outline: "none" },
-  ".cm-scroller": { font: "var(--mono)" },
+  ".cm-scroller": { font: "var(--code)" },
   ".cm-content": { caretColor: "var(--text)" },
-  ".cm-gutters": { color: "var(--muted)", background: "var(--background)", border: "none" },
+  ".cm-gutters": { color: "var(--muted)", background: "var(--panel)", border: "none" },
   ".cm-activeLine": { background: "var(--highlight)" },
-  ".cm-tooltip, .cm-panels": { color: "var(--text)", background: "var(--surface)", borderColor: "var(--border)" },
+  ".cm-activeLineGutter": { color: "var(--text)", background: "none" },
+  ".cm-tooltip, .cm-panels": { color: "var(--text)", background: "var(--soft)", borderColor: "var(--line)" },
   ".cm-tooltip-lint": { maxWidth: "40em" },
 });
 
-export const common: Extension = [theme, lineNumbers(), highlightActiveLine(), keymap.of(searchKeymap)];
+const colors = HighlightStyle.define([
+  { tag: tags.propertyName, color: "var(--accent)" },
+  { tag: [tags.comment, tags.meta], color: "var(--muted)" },
+  { tag: tags.heading, color: "var(--violet)", fontWeight: "bold" },
+  { tag: tags.controlKeyword, color: "var(--violet)" },
+  { tag: tags.string, color: "var(--good)" },
+  { tag: [tags.number, tags.macroName], color: "var(--busy)" },
+]);
+
+export const common: Extension = [
+  theme,
+  syntaxHighlighting(colors),
+  lineNumbers(),
+  highlightActiveLine(),
+  highlightActiveLineGutter(),
+  keymap.of(searchKeymap),
+];
 
 const templateTags = new MatchDecorator({
   regexp: /\{\{.*?\}\}|\{%.*?(?:%\}|$)|-?%?%\}|\{#.*?#\}/g,
@@ -35,12 +53,6 @@ const templateTags = new MatchDecorator({
 
 export const yamlWithTemplates: Extension = [
   yaml(),
-  syntaxHighlighting(
-    HighlightStyle.define([
-      { tag: tags.propertyName, color: "var(--accent)" },
-      { tag: [tags.comment, tags.meta], color: "var(--muted)" },
-    ]),
-  ),
   ViewPlugin.define(
     (view) => ({
       decorations: templateTags.createDeco(view),

@@ -1,4 +1,5 @@
 /** Connects the editor, the output viewer and the results to the server. */
+import { toggleTheme } from "../../../observe/live/page/theme.js";
 import type { Position, SourceFile, Update, Workspace } from "../protocol.ts";
 import { evaluate, fetchWorkspaces } from "./client.ts";
 import { element } from "./dom.ts";
@@ -35,7 +36,7 @@ const draftKey = (): string => `${location.pathname} ${currentWorkspace().title}
 function show(update: Update): void {
   results.show(update);
   if (update.type === "rendered") viewer.update(update.outputs);
-  if (update.type === "traced") viewer.setSources(update.sources);
+  if (update.type === "traced") viewer.setSources(update.sources, new Set(editor.files.map(({ name }) => name)));
   if ("problems" in update) editor.markProblems(results.problems);
 }
 
@@ -96,6 +97,7 @@ picker.replaceChildren(...workspaces.map(({ title }) => new Option(title)));
 picker.selectedIndex = Number(sessionStorage.getItem(location.pathname));
 picker.addEventListener("change", openWorkspace);
 bundledTests.addEventListener("change", scheduleEvaluation);
+element("theme").addEventListener("click", toggleTheme);
 element("download").addEventListener("click", downloadFile);
 element("deploy").addEventListener("click", () => {
   baseline = editor.files;

@@ -1,12 +1,17 @@
-/** Shows one rendered file. A click or Enter on a line opens the template line that wrote it. */
+/**
+ * Shows one rendered file, and marks the lines that the user's own files wrote. A click or Enter on a line opens the
+ * template line that wrote it.
+ */
 import { defaultKeymap } from "@codemirror/commands";
-import { EditorState } from "@codemirror/state";
-import { EditorView, keymap } from "@codemirror/view";
+import { Compartment, EditorState } from "@codemirror/state";
+import { Decoration, EditorView, keymap } from "@codemirror/view";
 import type { LineSource, Position, SourceFile } from "../protocol.ts";
 import { common } from "./appearance.ts";
 import { element, shortName } from "./dom.ts";
+import { languageOf } from "./languages.ts";
 
 const HINT = "Click a line to open its template";
+const OWN_LINE = Decoration.line({ class: "own-line" });
 
 export class Viewer {
   readonly #view: EditorView;
@@ -17,6 +22,11 @@ export class Viewer {
   /** A line that was clicked before the server reported which template wrote each line. */
   #wanted: number | undefined;
   #shown = "";
+  readonly #language = new Compartment();
+  readonly #marks = new Compartment();
+  #ownFiles: ReadonlySet<string> = new Set();
+  /** True until the viewer has moved to the user's first line, or the user has moved it. */
+  #isOpening = true;
 
   constructor(reveal: (position: Position) => void) {
     this.#reveal = reveal;
@@ -29,13 +39,25 @@ export class Viewer {
       parent: element("viewer"),
       extensions: [
         common,
+        this.#language.of([]),
+        this.#marks.of([]),
         EditorState.readOnly.of(true),
         EditorView.contentAttributes.of({ "aria-label": "Output. Press Enter to open the template of a line." }),
         keymap.of([{ key: "Enter", run: follow }, ...defaultKeymap]),
         EditorView.domEventHandlers({ click: (_, view) => follow(view) }),
       ],
     });
-    this.#select.addEventListener("change", () => this.#show());
+    this.#select.addEventListener("change", () => {
+      this.#show();
+      this.#markOwnLines();
+      this.#goToOwnLine(0);
+    });
+    for (const type of ["pointerdown", "wheel", "keydown"])
+      element("output").addEventListener(type, () => (this.#isOpening = false), { passive: true });
+    element("own").addEventListener("click", () => {
+      const { doc, selection } = this.#view.state;
+      this.#goToOwnLine(doc.lineAt(selection.main.head).number);
+    });
   }
 
   /** Without outputs, the previous ones stay, dimmed. */
@@ -52,13 +74,51 @@ export class Viewer {
     this.#show();
   }
 
-  setSources(sources: Readonly<Record<string, readonly (LineSource | null)[]>>): void {
+  setSources(sources: Readonly<Record<string, readonly (LineSource | null)[]>>, ownFiles: ReadonlySet<string>): void {
     this.#sources = sources;
+    this.#ownFiles = ownFiles;
+    const first = this.#isOpening ? this.#outputs.find(({ name }) => this.#ownLines(name).length > 0) : undefined;
+    this.#isOpening = false;
+    if (first !== undefined) {
+      this.#select.value = first.name;
+      this.#show();
+      this.#goToOwnLine(0);
+    }
+    this.#markOwnLines();
     if (this.#wanted !== undefined) this.#follow(this.#wanted);
   }
 
   clear(): void {
     this.update([]);
+    this.#markOwnLines();
+    this.#isOpening = true;
+  }
+
+  /** The numbers of the lines that the user's files wrote, blank ones aside. */
+  #ownLines(output: string): number[] {
+    const lines = this.#outputs.find(({ name }) => name === output)?.text.split("\n") ?? [];
+    return (this.#sources?.[output] ?? []).flatMap((source, index) =>
+      source !== null && this.#ownFiles.has(source.file) && lines[index]?.trim() ? [index + 1] : [],
+    );
+  }
+
+  /** Marks nothing in a file that no library contributes to. */
+  #markOwnLines(): void {
+    const { value } = this.#select;
+    const hasLibraryLines = this.#sources?.[value]?.some((source) => source && !this.#ownFiles.has(source.file));
+    const lines = hasLibraryLines === true ? this.#ownLines(value) : [];
+    const marks = Decoration.set(lines.map((line) => OWN_LINE.range(this.#view.state.doc.line(line).from)));
+    this.#view.dispatch({ effects: this.#marks.reconfigure(EditorView.decorations.of(marks)) });
+    Object.assign(element("own"), { hidden: lines.length === 0, textContent: `Your lines (${lines.length})` });
+  }
+
+  /** Moves to the user's next line below line `after`, or else to the first. */
+  #goToOwnLine(after: number): void {
+    const lines = this.#ownLines(this.#select.value);
+    const line = lines.find((number) => number > after) ?? lines[0];
+    if (line === undefined) return;
+    const { from } = this.#view.state.doc.line(line);
+    this.#view.dispatch({ selection: { anchor: from }, effects: EditorView.scrollIntoView(from, { y: "center" }) });
   }
 
   #follow(line: number): void {
@@ -86,9 +146,11 @@ export class Viewer {
     this.#view.dispatch({
       changes: { from, to: before.length, insert: after.slice(from) },
       selection: { anchor: from },
-      effects: EditorView.scrollIntoView(after.lastIndexOf("\n", from - 1) + 1, {
-        y: isSameFile ? "center" : "nearest",
-      }),
+      effects: [
+        this.#marks.reconfigure([]),
+        this.#language.reconfigure(languageOf(name, after)),
+        EditorView.scrollIntoView(after.lastIndexOf("\n", from - 1) + 1, { y: isSameFile ? "center" : "nearest" }),
+      ],
     });
   }
 }
