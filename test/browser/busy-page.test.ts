@@ -62,7 +62,7 @@ test("at 1,000 events a second the live page keeps drawing and counting, and doe
   const page = await browser.newPage();
   const complaints = watchPage(page, origin);
   try {
-    await page.goto(`${origin}/live/`);
+    await page.goto(`${origin}/live/statecharts`);
     await page.waitForSelector('body[data-connection="live"]');
     await page.evaluate("window.drawn = 0; (function count() { window.drawn++; requestAnimationFrame(count); })()");
     let number = 0;

@@ -90,6 +90,7 @@ async function open(
   const opened = await browser.newPage({ viewport: { width, height }, colorScheme });
   complaints = watchPage(opened, of.debugUrl);
   await opened.goto(of.livePage);
+  await opened.getByRole("link", { name: "Statecharts" }).click();
   await opened.waitForSelector('body[data-connection="live"]');
   return opened;
 }
@@ -263,7 +264,7 @@ test("components and edges light up as events pass, including states that are le
   assert.equal(complaints, []);
   await page.keyboard.press("Escape");
   await page.evaluate("document.activeElement.blur()");
-  await picture("live-laptop", page);
+  await picture("live-statecharts", page);
   await page.locator("#actors button", { hasText: "coordinator" }).click();
   await page.locator("#chartsTitle").scrollIntoViewIfNeeded();
   await page.evaluate('document.getElementById("chartsTitle").scrollIntoView()');
@@ -328,6 +329,16 @@ test("a faulty object is named, and its message is shown only on request", async
   assert.is(await fault.locator("pre").count(), 0);
   await page.locator("#messages").click();
   await fault.locator("pre").waitFor();
+  const health = await browser.newPage();
+  await health.goto(leader.livePage);
+  const finding = health.locator("#findings li", { hasText: "default/broken" }).first();
+  assert.match(await finding.innerText(), /nosuch.*Fix /s);
+  await health.getByRole("link", { name: "HAProxy pods: 2 healthy" }).click();
+  await health.locator("#table tbody", { hasText: /haproxy-2.*3\.4/s }).waitFor();
+  // A link to a section of the statecharts from before they had a view of their own.
+  await health.goto(`${leader.livePage}#renders`);
+  await health.locator("#traces li").first().waitFor();
+  await health.close();
   objects.delete(ingress);
   await page.locator("#held .fine").waitFor({ timeout: 10_000 });
   assert.equal(complaints, []);
@@ -339,15 +350,15 @@ test("the Routes view lists the routes of custom templates on both replicas, and
     [leader, "deployed"],
   ] as const) {
     const other = await open(1440, 1000, "light", controller);
-    await other.getByRole("link", { name: "Routes" }).click();
-    await other.locator("#plan", { hasText: state }).waitFor();
-    assert.ok(await other.locator("#custom").isVisible());
-    const row = other.locator("#routes tbody", { hasText: "default_web_" }).first();
+    await other.getByRole("link", { name: "Routes", exact: true }).click();
+    await other.locator("#who", { hasText: state }).waitFor();
+    assert.ok(await other.locator("#note").isVisible());
+    const row = other.locator("#table tbody", { hasText: "default_web_" }).first();
     assert.match(await row.innerText(), /localhost.*Ingress default\/.*\d of \d ready/s);
     if (controller === leader) {
-      await row.locator("button").click();
+      await row.getByRole("button", { name: "Explain" }).click();
       await other.waitForSelector('#answer:not([data-state="running"])');
-      assert.match(await other.locator("#answer").innerText(), /reaches a pod.*default_web_/s);
+      assert.match(await other.locator("#answer").innerText(), /Forwarded to a pod.*default_web_/s);
     }
     assert.equal(complaints, []);
     await other.close();
@@ -403,20 +414,19 @@ test("the page of a killed controller reconnects after its restart, as a standby
 
 test("no content overflows on a laptop or phone in either theme, and the keyboard reaches everything", async () => {
   for (const [width, height, scheme, name] of [
-    [1280, 800, "dark", "live-dark"],
-    [390, 844, "light", "live-phone"],
+    [1280, 800, "dark", "laptop"],
+    [390, 844, "light", "phone"],
   ] as const) {
     const other = await open(width, height, scheme);
     await other.locator("#traces li").first().waitFor();
     const wider = await other.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth");
     assert.is(wider, 0, `${name} does not scroll sideways`);
-    await picture(name, other);
     assert.equal(complaints, []);
     await other.close();
   }
   const fresh = await open(1440, 1000, "light");
   const reached = new Set<string>();
-  for (let press = 0; press < 40; press += 1) {
+  for (let press = 0; press < 50; press += 1) {
     await fresh.keyboard.press("Tab");
     reached.add(String(await fresh.evaluate("document.activeElement.id || document.activeElement.dataset.component")));
   }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { startDevCluster } from "../../src/devcluster/cluster.ts";
-import { ingress } from "../libraries/harness/index.ts";
+import { ingress, issue, secret } from "../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../support/parts.ts";
 import { pods } from "../support/routes-server.ts";
 import { needing } from "../support/skip.ts";
@@ -19,21 +19,25 @@ const test = needing(
 );
 const [HOSTS, PATHS] = [Number(process.env["HAPTIC_HOSTS"] ?? 1_000), 10];
 
-function writeSite(folder: string): void {
+/** One Service in 20 has no pods, and the last host has an expired certificate. */
+async function writeSite(folder: string): Promise<void> {
+  const last = `site-${HOSTS - 1}.test`;
+  const expired = secret("expired", await issue([last], new Date(Date.now() - 40 * 86_400_000)));
   const sites = Array.from({ length: HOSTS }, (_, i) => {
     const paths = Array.from({ length: PATHS }, (_path, j) => [`site-${i}.test/p${j}`, `web-${i % 20}`]);
-    return ingress(`site-${i}`, Object.fromEntries(paths));
+    const spec = i === HOSTS - 1 ? { tls: [{ hosts: [last], secretName: "expired" }] } : {};
+    return ingress(`site-${i}`, Object.fromEntries(paths), spec);
   });
-  const objects = [...Array.from({ length: 20 }, (_, i) => pods(`web-${i}`, 1)).flat(), ...sites];
+  const objects = [...Array.from({ length: 20 }, (_, i) => pods(`web-${i}`, Math.min(i, 1))).flat(), expired, ...sites];
   const documents = objects.map(({ metadata: { uid: _uid, creationTimestamp: _time, ...metadata }, ...object }) =>
     JSON.stringify({ ...object, metadata }),
   );
   writeFileSync(join(folder, "site.yaml"), documents.join("\n---\n"));
 }
 
-test("leader and standby page, search and explain 10,000 routes of the bundled libraries", async () => {
+test("leader and standby count, sort, page, search and explain 10,000 routes of the bundled libraries", async () => {
   const manifests = mkdtempSync(join(tmpdir(), "routes-scale-"));
-  writeSite(manifests);
+  await writeSite(manifests);
   const lines: string[] = [];
   const cluster = startDevCluster(
     {
@@ -54,24 +58,43 @@ test("leader and standby page, search and explain 10,000 routes of the bundled l
   try {
     await cluster.live.catch((error) => assert.unreachable(`${error}\n${lines.join("\n")}`));
     const total = (HOSTS * PATHS).toLocaleString("en");
+    const failing = ((HOSTS / 20 + 1) * PATHS).toLocaleString("en");
     const states: string[] = [];
     for (const { livePage, debugUrl } of cluster.session.controllers) {
       const page = await browser.newPage();
       page.setDefaultTimeout(120_000);
-      await page.goto(livePage);
-      await page.getByRole("link", { name: "Routes" }).click();
-      await page.locator("#range", { hasText: `1–50 of ${total}` }).waitFor();
       const complaints = watchPage(page, debugUrl);
+      const shows = (selector: string, hasText: string | RegExp) =>
+        page.locator(selector, { hasText }).first().waitFor();
+      await page.goto(livePage);
+      await shows("#verdict", `${failing} of ${total} routes are failing`);
+      await shows("#findings li:first-child", /Service default\/web-0.*more routes.*no ready endpoint/s);
+      await page.locator("#routesCard a.failing").click();
+      await shows("#range", `1–50 of ${failing}`);
+      assert.is(await page.locator("#table .finding").count(), 1, "the rows share one finding");
+
+      await page.locator("#filter-all").click();
+      await shows("#range", `1–50 of ${total}`);
+      await page.locator("#sort-expiry").click();
+      await shows("#table tbody:nth-of-type(1)", /expired/);
       await page.locator("#next").click();
-      await page.locator("#range", { hasText: "51–100" }).waitFor();
-      assert.is(await page.locator("#routes tbody").count(), 50);
-      await page.locator("#search").fill(`site-${HOSTS - 1}.test/p7`);
-      await page.locator("#count", { hasText: `1 of ${total}` }).waitFor();
-      await page.locator("#routes button").click();
+      await shows("#range", "51–100");
+      await page.reload();
+      await shows("#range", "51–100");
+      assert.is(await page.locator("#table tbody").count(), 50);
+
+      await page.locator("#search").fill(`site-${HOSTS - 2}.test/p7`);
+      await shows("#count", /^1 match$/);
+      await page.locator("#table td.host a").click();
+      await shows("#servers", "1 of 1 ready");
+      await page.locator("#ask").click();
       await page.waitForSelector('#answer:not([data-state="running"])');
       const answer = await page.locator("#answer").innerText();
-      assert.match(answer, new RegExp(`reaches a pod.*Ingress default/site-${HOSTS - 1},.*1 of 1 ready`, "s"));
-      states.push(/· (deployed|as rendered)/.exec(await page.locator("#plan").innerText())![1]);
+      assert.match(answer, new RegExp(`Forwarded to a pod.*Ingress default/site-${HOSTS - 2},.*1 of 1 ready`, "s"));
+
+      await page.getByRole("link", { name: "Certificates" }).click();
+      await shows("#table tbody", /Failing.*default\/expired.*10 routes/s);
+      states.push(/· (deployed|as rendered)/.exec(await page.locator("#who").innerText())![1]);
       assert.equal(complaints, []);
       await page.close();
     }

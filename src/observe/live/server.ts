@@ -6,11 +6,10 @@ import { existsSync, readFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { dirname, join } from "node:path";
 import type { LiveFeed } from "./feed.ts";
+import { composeView } from "./views.ts";
 
 /** Maximum number of connected pages. */
 const MAX_PAGES = 16;
-
-const VIEWS: Readonly<Record<string, string>> = { "/live/": "index", "/live/routes": "routes" };
 
 const TYPES: Readonly<Record<string, string>> = {
   html: "text/html; charset=utf-8",
@@ -66,8 +65,10 @@ export class LiveServer {
     }
     if (path === "/live/stream") return this.#stream(request, response);
     const [, name, extension] = /^\/live\/((?:[a-z]+\/)?[A-Za-z][A-Za-z-]*)\.(css|js|svg)$/.exec(path) ?? [];
-    const view = VIEWS[path];
-    const text = view === undefined ? this.#file(name, extension) : this.#file(view, "html");
+    const text =
+      name === undefined
+        ? composeView(path.slice("/live/".length), (part) => this.#file(part, "html") ?? "")
+        : this.#file(name, extension!);
     if (text === undefined) {
       response.writeHead(404, { "content-type": "text/plain", ...HEADERS }).end("not found\n");
       return;
@@ -92,8 +93,8 @@ export class LiveServer {
     response.on("close", detach);
   }
 
-  #file(name: string | undefined, extension: string | undefined): string | undefined {
-    if (name === undefined || extension === undefined || this.#folders === undefined) return undefined;
+  #file(name: string, extension: string): string | undefined {
+    if (this.#folders === undefined) return undefined;
     const isChart = name.startsWith("charts/");
     if (isChart !== (extension === "svg")) return undefined;
     const key = `${name}.${extension}`;

@@ -10,7 +10,7 @@ export function byId(id) {
 /**
  * @template {keyof HTMLElementTagNameMap} K
  * @param {K} tag
- * @param {{ class?: string, text?: string, title?: string, data?: Record<string, string> }} [options]
+ * @param {{ class?: string, text?: string, title?: string, id?: string, data?: Record<string, string> }} [options]
  * @param {...(Node | string)} children
  * @returns {HTMLElementTagNameMap[K]}
  */
@@ -18,11 +18,61 @@ export function make(tag, options = {}, ...children) {
   const element = document.createElement(tag);
   if (options.class !== undefined) element.className = options.class;
   if (options.text !== undefined) element.textContent = options.text;
+  if (options.id !== undefined) element.id = options.id;
   if (options.title !== undefined) element.title = options.title;
   for (const [key, value] of Object.entries(options.data ?? {})) element.dataset[key] = value;
   element.append(...children);
   return element;
 }
+
+/** A link to a view of this page.
+ * @param {string} view @param {Record<string, string>} query @param {...(Node | string)} children */
+export function link(view, query, ...children) {
+  const element = make("a", {}, ...children);
+  element.href = Object.keys(query).length === 0 ? view : `${view}?${new URLSearchParams(query)}`;
+  return element;
+}
+
+/** @param {Parameters<typeof make>[1]} options @param {() => void} onClick @param {...(Node | string)} children */
+export function button(options, onClick, ...children) {
+  const element = make("button", options, ...children);
+  element.type = "button";
+  element.addEventListener("click", onClick);
+  return element;
+}
+
+/** @param {string} id @param {string} text Unchanged text is left alone, so that screen readers do not repeat it. */
+export function setText(id, text) {
+  if (byId(id).textContent !== text) byId(id).textContent = text;
+}
+
+/** @type {WeakMap<Element, string>} */
+const drawn = new WeakMap();
+
+/**
+ * Replaces an element's content if its data has changed, and gives the focus back to the same link or button.
+ * @param {Element} container @param {unknown} data @param {() => (Node | string)[]} draw
+ */
+export function redraw(container, data, draw) {
+  const key = JSON.stringify(data);
+  if (drawn.get(container) === key) return;
+  drawn.set(container, key);
+  /** @param {Element} control */
+  const nameOf = (control) => control.id || (control.getAttribute("href") ?? control.textContent);
+  const controls = (/** @type {string | null} */ name) =>
+    [...container.querySelectorAll(":is(a, button)")].filter((control) => nameOf(control) === name);
+  const focused = container.contains(document.activeElement) ? document.activeElement : null;
+  const position = focused === null ? -1 : controls(nameOf(focused)).indexOf(focused);
+  container.replaceChildren(...draw());
+  const successor = focused === null ? undefined : controls(nameOf(focused))[position];
+  if (successor instanceof HTMLElement) successor.focus({ preventScroll: true });
+}
+
+/** @param {number} count */
+export const number = (count) => count.toLocaleString("en");
+
+/** @param {number} count @param {string} noun */
+export const counted = (count, noun) => `${number(count)} ${noun}${count === 1 ? "" : "s"}`;
 
 /** @param {string} tag @param {Record<string, string | number>} attributes @param {...(Node | string)} children */
 export function makeSvg(tag, attributes = {}, ...children) {

@@ -1,15 +1,18 @@
 /** The form that shows how HAProxy would handle a request for a URL. */
 import { byId, make } from "../dom.js";
-import { call, messageOf } from "./route-api.js";
-import { chip, endpoints, warningLine } from "./route-rows.js";
+import { call, messageOf } from "./api.js";
+import { chip, endpoints, factList } from "./cells.js";
+import { findingLine } from "./findings.js";
 
 /**
  * @typedef {{ object: string, match?: string, reason?: string }} Rule
+ * @typedef {{ object?: string, reason: string, message: string, severity?: "error" | "warning", fix?: string }} Warning
  * @typedef {{ outcome: string, status?: number, cause?: { message: string, fix: string }, conditions: string[],
+ *   basis?: { description: string }, notChecked?: string[],
  *   listener: { frontend: string, podPort: number, owner?: string }, alsoServedBy: string[],
  *   certificate?: { names: string[], notAfter: string }, rule?: Rule, otherRules: Rule[], moreRules: number,
- *   steps: { name: string, answered?: number }[], backend?: import("./route-rows.js").Backend,
- *   warnings: import("./route-rows.js").Warning[] }} Answer
+ *   steps: { name: string, answered?: number }[], backend?: import("./cells.js").Backend,
+ *   warnings: Warning[] }} Answer
  */
 
 const input = /** @type {HTMLInputElement} */ (byId("url"));
@@ -21,8 +24,8 @@ const join = (...parts) => parts.filter(Boolean).join(", ");
 
 /** @param {Answer} response */
 function result({ outcome, status = 0 }) {
-  if (outcome === "forwarded") return chip("The request reaches a pod", "good");
-  if (outcome === "passthrough") return chip("The connection is passed to a pod", "good");
+  if (outcome === "forwarded") return chip("Forwarded to a pod, which was not contacted", "good");
+  if (outcome === "passthrough") return chip("Passed through to a pod, which was not contacted", "good");
   if (outcome === "closed") return chip("No response", "bad");
   return chip(`HAProxy answers ${status}`, status < 400 ? "" : status < 500 ? "busy" : "bad");
 }
@@ -34,8 +37,7 @@ function describe(response, hadQuery) {
     answered === undefined ? chip(name) : chip(`${name}: answers ${answered}`, "busy"),
     " ",
   ]);
-  /** @type {Record<string, (Node | string | undefined)[]>} */
-  const facts = {
+  return factList({
     Result: [result(response)],
     Cause: [cause?.message],
     "Next step": [cause?.fix],
@@ -50,13 +52,12 @@ function describe(response, hadQuery) {
     ],
     Policies: chain.length === 0 ? [] : [make("div", {}, ...chain)],
     Endpoints: [backend && endpoints(backend)],
-    Warnings: response.warnings.map(warningLine),
-  };
-  const items = Object.entries(facts).flatMap(([label, values]) => {
-    const lines = values.flatMap((value) => (value === undefined ? [] : [make("dd", {}, value)]));
-    return lines.length === 0 ? [] : [make("dt", { text: label }), ...lines];
+    "Based on": [response.basis?.description],
+    "Not checked": response.notChecked ?? [],
+    Findings: response.warnings.map(({ object = "", reason, message, severity = "warning", fix = "" }) =>
+      findingLine({ object, code: reason, severity, cause: message, fix }, rule?.object),
+    ),
   });
-  return make("dl", {}, ...items);
 }
 
 /** @param {"running" | "done" | "failed"} state @param {Node} content */
@@ -64,6 +65,11 @@ function show(state, content) {
   output.dataset["state"] = state;
   output.replaceChildren(content);
   byId("ask").setAttribute("aria-disabled", String(state === "running"));
+}
+
+/** Fills the box, unless the user has typed in it. @param {string} url */
+export function suggestUrl(url) {
+  input.defaultValue = url;
 }
 
 /** Explains the given URL, or else the one in the box. @param {string} [url] */

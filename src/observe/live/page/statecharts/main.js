@@ -1,5 +1,5 @@
 /**
- * The live page, a web view of the running controller. The server streams one full frame and then updates (ticks), with
+ * The live page's Statecharts view. The server streams one full frame and then updates (ticks), with
  * bus events, actor states, render traces and panel data.
  */
 import { Charts } from "./charts.js";
@@ -7,7 +7,7 @@ import { byId, clock, make } from "../dom.js";
 import { cause, row, stateLabel } from "./traces.js";
 import { ComponentMap } from "./map.js";
 import { showMessages, showPanels } from "./panels.js";
-import { toggleTheme } from "../theme.js";
+import { bindKeys } from "../frame.js";
 
 /**
  * @typedef {{ number: number, at: number, type: string, source: string, id: string, fields: Record<string, unknown> }} BusEvent
@@ -232,29 +232,22 @@ function toggleFit() {
 }
 
 byId("pause").addEventListener("click", togglePause);
-byId("theme").addEventListener("click", toggleTheme);
 byId("all").addEventListener("click", toggleAll);
 byId("fit").addEventListener("click", toggleFit);
 byId("unfollow").addEventListener("click", () => follow(followed));
 byId("messages").addEventListener("click", () => void showMessages());
 byId("filter").addEventListener("input", drawEvents);
 byId("actors").addEventListener("click", syncButtons);
-document.addEventListener("keydown", (event) => {
-  if (event.ctrlKey || event.metaKey || event.altKey) return;
-  const typing = event.target instanceof HTMLInputElement;
-  if (event.key === "Escape") {
-    map.select("");
-    if (typing) /** @type {HTMLElement} */ (event.target).blur();
-    else if (followed !== "") follow(followed);
-    return;
-  }
-  if (typing) return;
-  const action = { "/": () => byId("filter").focus(), a: toggleAll, f: toggleFit, p: togglePause, t: toggleTheme }[
-    event.key
-  ];
-  if (action === undefined) return;
-  event.preventDefault();
-  action();
+document.addEventListener("keydown", ({ key, target }) => {
+  if (key !== "Escape") return;
+  map.select("");
+  if (!(target instanceof HTMLInputElement) && followed !== "") follow(followed);
+});
+bindKeys({
+  "/": ["filter", () => byId("filter").focus()],
+  a: ["all statecharts", toggleAll],
+  f: ["fit", toggleFit],
+  p: ["pause", togglePause],
 });
 setInterval(() => {
   const now = performance.now();

@@ -1,7 +1,7 @@
 /**
  * Draws the panels that show current state: leadership, validation, unresolved problems, pods and watched resources.
  */
-import { byId, flash, make, ms, short } from "../dom.js";
+import { byId, counted, flash, make, ms, short } from "../dom.js";
 import { modeLabel } from "./state-labels.js";
 
 /**
@@ -36,8 +36,8 @@ export function showPanels(panels) {
     term.leading ? ["leading", "good"] : [term.leader === "" ? "no leader" : `following ${term.leader}`, "quiet"],
     [`epoch ${term.epoch}`, ""],
     serving === null ? ["no active configuration", "bad"] : [`generation ${serving.generation}`, ""],
-    [counted(counters["renders"], "render"), ""],
-    [counted(counters["reloads"], "reload"), ""],
+    [counted(counters["renders"] ?? 0, "render"), ""],
+    [counted(counters["reloads"] ?? 0, "reload"), ""],
     ...(term.leading ? [PUBLISHED[published] ?? [`not published: ${published}`, "bad"]] : []),
   ]);
   const container = byId("gate");
@@ -47,9 +47,6 @@ export function showPanels(panels) {
   showPods(pods);
   showStores(stores);
 }
-
-/** @param {number | undefined} count @param {string} noun */
-const counted = (count = 0, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 /** @param {[text: string, tone: string][]} texts */
 function chips(texts) {

@@ -1,0 +1,40 @@
+/** Draws findings: an object, a cause and a fix. */
+import { button, make } from "../dom.js";
+import { objectName } from "./cells.js";
+
+/**
+ * @typedef {{ object: string, code: string, severity: "error" | "warning", cause: string, fix: string,
+ *   hasMessage?: boolean }} Finding
+ */
+
+/** A fault's message can quote templates and their output, so it loads only on request. @param {Finding} finding */
+function messageButton({ object, code }) {
+  const output = make("pre", { class: "message" });
+  const load = async () => {
+    /** @type {{ object: string, reason: string, message: string }[] | undefined} */
+    const faults = await fetch("../debug/vars/faults")
+      .then((response) => (response.ok ? response.json() : undefined))
+      .catch(() => undefined);
+    const own = faults?.filter((fault) => fault.object === object && fault.reason === code);
+    output.textContent =
+      own === undefined ? "The message cannot be loaded." : own.map(({ message }) => message).join("\n") || "Resolved.";
+  };
+  output.ariaLive = "polite";
+  return [button({ class: "quiet", text: "Show message" }, () => void load()), output];
+}
+
+/** @param {Finding} finding @param {(Node | string)[]} subject Stands before the cause. */
+export function causeAndFix(finding, subject = []) {
+  const { cause, fix, code, hasMessage } = finding;
+  return [
+    make("p", { class: "cause", title: code }, ...subject, cause),
+    ...(fix === "" ? [] : [make("p", { class: "fix" }, make("b", { text: "Fix " }), fix)]),
+    ...(hasMessage === true ? messageButton(finding) : []),
+  ];
+}
+
+/** @param {Finding} finding @param {string} [context] The object that the reader is looking at, which is not repeated. */
+export function findingLine(finding, context) {
+  const subject = [context, ""].includes(finding.object) ? [] : [objectName(finding.object), ": "];
+  return make("div", { class: `finding ${finding.severity}` }, ...causeAndFix(finding, subject));
+}

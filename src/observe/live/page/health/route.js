@@ -1,0 +1,113 @@
+/** The view of one route, in the order in which a request meets its parts. */
+import { byId, link, make, number, redraw } from "../dom.js";
+import { bindKeys } from "../frame.js";
+import { poll } from "./api.js";
+import {
+  address,
+  exampleUrl,
+  factList,
+  fixedAnswer,
+  MATCHES,
+  muted,
+  objectName,
+  readiness,
+  status,
+  validity,
+} from "./cells.js";
+import { suggestUrl } from "./explain-box.js";
+import { findingLine } from "./findings.js";
+
+/**
+ * @typedef {{ name: string, state: string, detail?: string }} Server
+ * @typedef {Omit<import("./cells.js").Route, "backends"> & { steps: { name: string, descriptions: string[] }[],
+ *   backends: (import("./cells.js").Backend & { servers: Server[] })[] }} Route
+ */
+
+/** Any other state is a failure. @type {Record<string, import("./cells.js").Health | undefined>} */
+const SERVER_HEALTH = { up: "healthy", draining: "warning", "not ready": "warning" };
+
+/** @param {Route} route */
+function certificateFacts({ certificate }) {
+  if (certificate === undefined) return [muted("None. HAProxy does not end TLS for this route.")];
+  const { secret, names = [], issuer, notAfter } = certificate;
+  return [
+    factList({
+      State: [validity(certificate)],
+      Secret: [secret && link("certificates", { object: `Secret ${secret}` }, secret)],
+      Names: names,
+      Issuer: [issuer],
+      Expires: [`${notAfter.slice(0, 16).replace("T", " ")} UTC`],
+    }),
+  ];
+}
+
+/** @param {Route} route */
+const ruleFacts = ({ host, path, match, port, conditions }) => [
+  factList({
+    Host: [host || (match === "none" || match === "backend" ? "" : "any")],
+    Port: [port?.toString()],
+    Path: [path && make("code", { text: path })],
+    Match: [MATCHES[match]],
+    "Only if": conditions,
+  }),
+];
+
+/** @param {Route} route */
+function stepList({ steps }) {
+  if (steps.length === 0) return [muted("None.")];
+  const items = steps.map(({ name, descriptions }) =>
+    make("li", {}, make("b", { text: name }), ...descriptions.map((text) => make("p", { class: "muted", text }))),
+  );
+  return [make("ol", { class: "steps" }, ...items)];
+}
+
+/** @param {Server} server */
+function serverLine({ name, state, detail }) {
+  const label = state === "unknown" ? muted("ready, state unknown") : status(SERVER_HEALTH[state] ?? "failing", state);
+  return make("li", {}, make("code", { text: name }), label, ...(detail ? [make("small", { text: detail })] : []));
+}
+
+/** @param {Route} route */
+function serverList({ answers, backends }) {
+  if (answers !== undefined)
+    return [fixedAnswer(answers), make("p", { class: "muted", text: "No pod gets the request." })];
+  if (backends.length === 0) return [muted("None are declared.")];
+  return backends.map((backend) => {
+    const { name, service = name, servers, total } = backend;
+    const more = total > servers.length ? [make("li", {}, muted(`and ${number(total - servers.length)} more`))] : [];
+    return make(
+      "div",
+      { class: "servers" },
+      make("h3", {}, service, " ", readiness(backend)),
+      make("ul", {}, ...servers.map(serverLine), ...more),
+    );
+  });
+}
+
+/** @param {string} title @param {(Node | string)[]} content */
+const stage = (title, content) => make("section", { id: title.toLowerCase() }, make("h2", { text: title }), ...content);
+
+/** @param {import("./api.js").Basis & { route: Route }} data */
+function show({ route }) {
+  const { object, health, findings } = route;
+  redraw(byId("address"), route.id, () => address(route));
+  document.title = `${byId("address").textContent} · HAPTIC`;
+  redraw(byId("owner"), object, () => (object ? [link("routes", { object }, objectName(object))] : []));
+  redraw(byId("routeHealth"), [health], () => (health ? [status(health)] : []));
+  byId("attention").hidden = findings.length === 0;
+  redraw(byId("findings"), findings, () => findings.map((finding) => findingLine(finding)));
+  redraw(byId("stages"), route, () =>
+    route.match === "none"
+      ? []
+      : [
+          stage("Certificate", certificateFacts(route)),
+          stage("Rule", ruleFacts(route)),
+          stage("Steps", stepList(route)),
+          stage("Servers", serverList(route)),
+        ],
+  );
+  suggestUrl(exampleUrl(route) ?? "");
+}
+
+bindKeys({ e: ["explain", () => byId("url").focus()] });
+poll("route", show);
