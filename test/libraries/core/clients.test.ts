@@ -9,6 +9,7 @@ const objects = [
   workload(await startBackend("secure", { tls: { cert: identity.certificate, key: identity.key } })),
   secret("default-certificate", await issue(["default"])),
   ingress("site", { "site.test/": "web" }),
+  ingress("redirecting", { "secure.test/": "web" }, {}, { "haproxy-haptic.org/https-redirect": "true" }),
 ];
 const snippets = {
   "ingress-options-900-passthrough": `{% import "util-publish" for MapEntry %}{% import "util-service-backend" for UseService %}
@@ -18,6 +19,8 @@ const extraContext = {
   trustedProxies: ["127.0.1.0/24", "10.0.0.0/8"],
   proxyProtocol: { enabled: true, sources: ["127.0.2.1"] },
   http3: { enabled: true },
+  ports: { offload: 8480 },
+  hsts: { enabled: true },
 };
 const forwarded = async (proxy, options) => {
   const { headers } = (await proxy.request({ host: "site.test", ...options })).echo;
@@ -57,6 +60,19 @@ trafficSuite(
       for (const tls of [false, true])
         assert.is((await forwarded(proxy, { from: "127.0.2.1", preamble, tls }))[0], "192.0.2.9");
       assert.is((await proxy.request({ host: "site.test", preamble }).catch(() => ({}))).echo, undefined);
+    });
+
+    test("a request on the offload port counts as HTTPS, whatever its headers say", async ({ proxy }) => {
+      assert.is((await proxy.request({ host: "secure.test" })).status, 308);
+      for (const options of [
+        {},
+        { from: "127.0.1.5", headers: { "x-forwarded-proto": "http", "x-forwarded-port": "443" } },
+        { from: "127.0.2.1", preamble: "PROXY TCP4 192.0.2.9 192.0.2.10 1234 443\r\n" },
+      ]) {
+        const { echo, headers: received } = await proxy.request({ host: "secure.test", port: 8480, ...options });
+        assert.equal([echo.headers["x-forwarded-proto"], echo.headers["x-forwarded-port"]], ["https", "443"]);
+        assert.ok(received["strict-transport-security"]);
+      }
     });
 
     test("passthrough and terminated hosts share the HTTPS port", async ({ proxy }) => {

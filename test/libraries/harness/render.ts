@@ -5,6 +5,7 @@ import {
   dataplaneOf,
   type HAProxyTemplateLibrary,
   assembleAndCheck,
+  PODS_ALIAS,
   resolveConfig,
   toTemplateSources,
   watchSpecs,
@@ -53,6 +54,17 @@ const { schemas } = loadOfflineApi({});
 /** Most files set the libraries up several times. */
 const cache = openCompileCache();
 
+const HAPROXY_PODS = {
+  watchedResources: {
+    [PODS_ALIAS]: {
+      apiVersion: "v1",
+      resources: "pods",
+      indexBy: ["metadata.namespace", "metadata.name"],
+      labelSelector: "app.kubernetes.io/instance=haptic",
+    },
+  },
+};
+
 const pluralOf = (kind: string) => `${kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
 
 export class Libraries {
@@ -93,7 +105,7 @@ export class Libraries {
     if (!("assembled" in checked)) throw new Error(checked.message);
     assertUsable(checked.problems);
     const { assembled } = resolveConfig(checked.assembled);
-    for (const watch of watchSpecs(assembled.spec)) {
+    for (const watch of [...watchSpecs(assembled.spec), ...watchSpecs(HAPROXY_PODS)]) {
       const store = new ObjectStore(watch, watch.target.apiVersion);
       this.#stores.attach(watch.alias, store);
       this.#watches.push({ resource: watch.target.resource, labelSelector: watch.labelSelector, store });
@@ -140,7 +152,7 @@ export class Libraries {
     const { result, problems, isolated } = await this.#service.render(
       {
         snapshot: this.#stores.snapshot(),
-        haproxyPods: undefined,
+        haproxyPods: this.#stores.snapshot().alias(PODS_ALIAS),
         external: this.#external,
         capabilities: capabilitiesOf(this.#version, this.#features),
         ...(subject ? { renderMode: "admission", subjects: [subject] } : { renderMode: "reconcile" }),

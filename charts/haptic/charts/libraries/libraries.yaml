@@ -84,6 +84,10 @@ libraries:
     valuesKey: zoneAwareRouting
     enabled: false
     requires: [kubernetes-backends]
+  - name: node-addresses
+    valuesKey: nodeAddresses
+    enabled: false
+    requires: [base]
   - name: governance
     valuesKey: governance
     enabled: false

@@ -79,7 +79,9 @@ templateSnippets:
         }
 
         addresses := toSlice(extraContext.statusAddresses)
-        if not addresses {
+        if not addresses and templateSnippets contains "routes-050-node-addresses" {
+          addresses = toSlice(sort_strings(shared.SelectValues("routes", "node-addresses")))
+        } else if not addresses {
           addresses = shared.SelectValues("route-inputs", "ingress-addresses")
         }
         if not addresses {

@@ -79,7 +79,10 @@ templateSnippets:
       {%%
         var assigned = func(service any) []any {
           values := []any{}
-          if not extraContext.gateway.service.enabled {
+          isOnNodes := not extraContext.gateway.service.enabled or service.spec["type"] == "NodePort"
+          if isOnNodes and templateSnippets contains "routes-050-node-addresses" {
+            values = toSlice(sort_strings(shared.SelectValues("routes", "node-addresses")))
+          } else if not extraContext.gateway.service.enabled {
             for _, endpoints := range PodEndpoints() {
               values = append(values, map(endpoints, endpoint => endpoint.addresses[0])...)
             }
