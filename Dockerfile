@@ -31,6 +31,15 @@ RUN npm run -s build \
  && chmod -R a+rX /image
 
 FROM ${HAPROXY_IMAGE}
+USER root
+# Copies that can bind ports below 1024 without root. The originals get no file capability, because a container that
+# drops it could not start them. The shell that starts HAProxy needs it too: without privilege escalation, a program
+# keeps a capability only if the one before it had it.
+RUN apt-get update -q && apt-get install -qy --no-install-recommends libcap2-bin && rm -rf /var/lib/apt/lists/* \
+ && for name in sh haproxy; do \
+      install -D "$(command -v $name)" /usr/local/libexec/net-bind/$name \
+      && setcap cap_net_bind_service=ep /usr/local/libexec/net-bind/$name || exit 1; \
+    done
 ARG VERSION=0.2.0
 ARG REVISION=unknown
 ARG CREATED=
@@ -40,7 +49,6 @@ LABEL org.opencontainers.image.title="haptic" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}" \
       org.opencontainers.image.created="${CREATED}"
-USER root
 COPY --from=build /image/ /usr/local/
 COPY LICENSE /usr/local/lib/haptic/
 RUN haproxy -v && HAPTIC_EXEC=1 haptic version

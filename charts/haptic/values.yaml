@@ -104,6 +104,16 @@ controller:
     allowPrivilegeEscalation: false
     readOnlyRootFilesystem: true
     capabilities: {drop: [ALL]}
+  # Timings of the startup probe, such as periodSeconds and failureThreshold. By default a controller has two minutes to start.
+  startupProbe: {}
+  # Timings of the liveness probe.
+  livenessProbe: {}
+  # Timings of the readiness probe.
+  readinessProbe: {}
+  # postStart and preStop hooks. preStop must be an exec hook, and runs before the chart's own.
+  lifecycle: {}
+  # Annotations of the Deployment.
+  annotations: {}
   # Pod annotations.
   podAnnotations: {}
   # Pod labels.
@@ -202,11 +212,13 @@ haproxy:
   tree:
     # Size of the in-memory volume with HAProxy's files. Its contents count against the agent's memory limit.
     sizeLimit: 256Mi
-  # Ports that HAProxy binds.
+  # Ports that HAProxy binds. `offload` adds one for plain HTTP that counts as HTTPS; it is 8480 if a Service targets it.
   ports: {http: 8080, https: 8443, status: 8404}
   # Node ports forwarded to the pod; 0 means none. The baseline and restricted Pod Security Standards forbid them.
   hostPorts: {http: 0, https: 0}
   service:
+    # Create the Service NAME.
+    enabled: true
     # LoadBalancer, NodePort or ClusterIP.
     type: LoadBalancer
     # Service annotations.
@@ -229,12 +241,31 @@ haproxy:
     ipFamilyPolicy: ""
     # IP families, the primary one first.
     ipFamilies: []
-    # The HTTP port. With nodePort 0 the cluster chooses one.
+    # The HTTP port. With nodePort 0 the cluster chooses one. It also takes targetPort and appProtocol.
     http: {enabled: true, port: 80, nodePort: 0}
-    # The HTTPS port. With HTTP/3 it is also opened for UDP.
+    # The HTTPS port. With HTTP/3 it is also opened for UDP. If the load balancer ends TLS, add `targetPort: offload`.
     https: {enabled: true, port: 443, nodePort: 0}
     # Service ports for your own frontends or sidecars.
     extraPorts: []
+    # Further fields of the Service's spec, such as clusterIP or sessionAffinity. They replace the values above.
+    spec: {}
+    internal:
+      # Create a second Service, NAME-internal, for the same pods and routes. It inherits nothing from the first.
+      enabled: false
+      # Its annotations. Set your cloud's annotation for an internal load balancer.
+      annotations: {}
+      # Its labels.
+      labels: {}
+      # LoadBalancer, NodePort or ClusterIP.
+      type: LoadBalancer
+      # Its HTTP port, as above.
+      http: {enabled: true, port: 80, nodePort: 0}
+      # Its HTTPS port, as above.
+      https: {enabled: true, port: 443, nodePort: 0}
+      # Its further ports.
+      extraPorts: []
+      # Further fields of its spec, such as loadBalancerSourceRanges.
+      spec: {}
   drain:
     # A terminating pod keeps accepting connections until none has arrived for this long.
     quietPeriod: 5s
@@ -248,6 +279,12 @@ haproxy:
   updateStrategy: {}
   # Gives an external load balancer time to discover a new pod.
   minReadySeconds: 0
+  # Timings of HAProxy's readiness probe, such as periodSeconds and failureThreshold.
+  readinessProbe: {}
+  # postStart and preStop hooks of the HAProxy container. preStop must be an exec hook, and runs before the pod drains.
+  lifecycle: {}
+  # Annotations of the Deployment or DaemonSet.
+  annotations: {}
   # Variables that haproxy.cfg can use. The configuration check gets them too.
   extraEnv: []
   # Volumes with files that haproxy.cfg reads, such as Lua scripts. The configuration check gets them too.
@@ -313,6 +350,12 @@ haproxy:
     resources:
       requests: {cpu: 50m, memory: 128Mi}
       limits: {memory: 512Mi}
+    # Timings of the agent's startup probe.
+    startupProbe: {}
+    # Timings of its liveness probe.
+    livenessProbe: {}
+    # Timings of its readiness probe.
+    readinessProbe: {}
     # Further flags of `haptic agent`.
     extraArgs: []
   telemetry:

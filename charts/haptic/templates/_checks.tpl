@@ -28,9 +28,6 @@
 {{- end -}}
 {{- $haproxy := .Values.haproxy -}}
 {{- $budget := $haproxy.podDisruptionBudget -}}
-{{- if not (or $haproxy.service.http.enabled $haproxy.service.https.enabled) -}}
-{{- fail "haproxy.service: http and https are both disabled, and a Service needs a port: enable one" -}}
-{{- end -}}
 {{- if and $budget.enabled (kindIs "invalid" $budget.minAvailable) (kindIs "invalid" $budget.maxUnavailable) -}}
 {{- fail "haproxy.podDisruptionBudget: minAvailable and maxUnavailable are both null: set one" -}}
 {{- end -}}
@@ -58,6 +55,7 @@
 {{- with .haptic.telemetry -}}
 {{- $_ := merge $ports (dict "haproxy.telemetry.port" .port "haproxy.telemetry.metricsPort" .metricsPort) -}}
 {{- end -}}
+{{- with $haproxy.ports.offload }}{{ $_ := set $ports "haproxy.ports.offload" . }}{{ end -}}
 {{- with .haptic.signIn }}{{ $_ := set $ports "signIn.metricsPort" .metricsPort }}{{ end -}}
 {{- include "haptic.checkPorts" $ports -}}
 {{- include "haptic.checkPorts" (dict "controller.healthPort" $controller.healthPort "controller.metricsPort" $controller.metricsPort "controller.webhook.port" (ternary $controller.webhook.port 0 $controller.webhook.enabled)) -}}

@@ -9,6 +9,7 @@ Every template starts with this. It computes .haptic once:
   webhook    webhook rules; empty if there is no webhook
   telemetry  the values of the telemetry sidecar; empty if it is off
   signIn     the same for the sign-in sidecar
+  services   the values of HAProxy's Services
 */}}
 {{- define "haptic.init" -}}
 {{- if not .haptic -}}
@@ -17,11 +18,13 @@ Every template starts with this. It computes .haptic once:
   {{- include "haptic.moveWebhookPort" . -}}
   {{- include "haptic.initTelemetry" . -}}
   {{- include "haptic.initSignIn" . -}}
+  {{- include "haptic.initServices" . -}}
   {{- include "haptic.checks" . -}}
   {{- $_ := set .haptic "controllerRevision" (include "haptic.controllerRevision" .) -}}
   {{- if .Values.config.create -}}
     {{- include "haptic.buildConfig" . -}}
     {{- include "haptic.checkSignIn" . -}}
+    {{- include "haptic.checkOffload" . -}}
     {{- include "haptic.checkSizes" . -}}
     {{- include "haptic.checkClasses" . -}}
   {{- end -}}
@@ -105,6 +108,10 @@ podSelector:
 controller:
   leaderElection: {leaseName: {{ include "haptic.fullname" . | quote }}}
 dataplane: {port: {{ int $haproxy.agent.port }}}
+{{- if has "node-addresses" .haptic.libraries }}
+watchedResources:
+  loadBalancerPods: {namespaces: [{{ quote .Release.Namespace }}]}
+{{- end }}
 {{- if include "haptic.hasManagedStore" . }}
 k8sResources:
   rate-limit-store: {{ include "haptic.valkeyResource" . }}
@@ -112,7 +119,7 @@ k8sResources:
 templatingSettings:
   extraContext:
     controllerNamespace: {{ quote .Release.Namespace }}
-    publishService: {{ include "haptic.fullname" . | quote }}
+    publishService: {{ (first .haptic.services).name | default (include "haptic.fullname" .) | quote }}
     defaultCertificate: {namespace: {{ quote .Release.Namespace }}, name: {{ include "haptic.defaultCertificate" . | quote }}}
     ingressController: {{ quote .Values.ingressClass.controller }}
     {{- if .haptic.libraries }}
@@ -136,8 +143,7 @@ templatingSettings:
     sharedCache: {{ merge (dict "enabled" true "service" .name "originPort" .varnish.loopbackPort) .haproxy | toJson }}
     {{- end }}
     publicPorts:
-      http: {{ $haproxy.hostPorts.http | default $haproxy.service.http.port }}
-      https: {{ $haproxy.hostPorts.https | default $haproxy.service.https.port }}
+      {{- include "haptic.publicPorts" . | indent 6 }}
     {{- if has "gateway" .haptic.libraries }}
     {{- $controller := .Values.ingressClass.controller }}
     {{- if eq $controller "haproxy-haptic.org/ingress" }}{{ $controller = "haproxy-haptic.org/controller" }}{{ end }}

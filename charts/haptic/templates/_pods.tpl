@@ -12,8 +12,26 @@
 {{- range $key, $value := pick $values "priorityClassName" "nodeSelector" "tolerations" "affinity" -}}
   {{- with $value }}{{ $_ := set $settings $key . }}{{ end -}}
 {{- end -}}
+{{- /* Kubernetes would give the pod the node's DNS, which does not know Services. */ -}}
+{{- if and $settings.hostNetwork (not $settings.dnsPolicy) }}{{ $_ := set $settings "dnsPolicy" "ClusterFirstWithHostNet" }}{{ end -}}
 {{- with $root.Values.imagePullSecrets }}{{ $_ := set $settings "imagePullSecrets" . }}{{ end -}}
 {{- toYaml $settings -}}
+{{- end -}}
+
+{{/* (list VALUES KEY YAML): a probe, with the timings that VALUES has for it. */}}
+{{- define "haptic.probe" -}}
+{{- $key := index . 1 -}}
+{{ $key }}: {{ mustMergeOverwrite (last . | fromYaml) (get (first .) $key | default dict) | toJson }}
+{{- end -}}
+
+{{/* (list HOOKS COMMAND): the user's hooks. A container has one preStop hook, so theirs runs before the chart's COMMAND. */}}
+{{- define "haptic.lifecycle" -}}
+{{- $hooks := deepCopy (first . | default dict) -}}
+{{- with $command := last . -}}
+  {{- with $hooks.preStop }}{{ $command = concat (list "/bin/sh" "-c" (print `"$@"; exec ` (join " " $command)) "preStop") .exec.command }}{{ end -}}
+  {{- $_ := set $hooks "preStop" (dict "exec" (dict "command" $command)) -}}
+{{- end -}}
+{{- with $hooks }}lifecycle: {{ toJson . }}{{ end -}}
 {{- end -}}
 
 {{/* (list . VALUES COMPONENT) */}}

@@ -44,6 +44,9 @@ spec:
       ports:
         - {port: {{ $haproxy.ports.http }}}
         - {port: {{ $haproxy.ports.https }}}
+        {{- with $haproxy.ports.offload }}
+        - {port: {{ . }}}
+        {{- end }}
         {{- if (.haptic.context.http3).enabled }}
         - {port: {{ $haproxy.ports.https }}, protocol: UDP}
         {{- end }}
@@ -57,8 +60,15 @@ spec:
         {{- range include "haptic.proxyPorts" . | fromYaml }}
         - {port: {{ . }}}
         {{- end }}
-        {{- range $haproxy.service.extraPorts }}
+        {{- range .haptic.services }}
+        {{- range list .http .https }}
+        {{- if and .enabled .targetPort (not (hasKey $haproxy.ports (toString .targetPort))) }}
+        - {port: {{ .targetPort }}}
+        {{- end }}
+        {{- end }}
+        {{- range .extraPorts }}
         - {port: {{ .targetPort | default .port }}, protocol: {{ .protocol | default "TCP" }}}
+        {{- end }}
         {{- end }}
     {{- with include "haptic.cacheValues" . | fromYaml }}
     - from: [{podSelector: {matchLabels: {{ include "haptic.selector" (list $ "cache") | fromYaml | toJson }}}}]

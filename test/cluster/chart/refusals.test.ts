@@ -32,6 +32,13 @@ const cases: readonly { readonly sets: readonly string[]; readonly says: readonl
     sets: ["haproxy.service.http.enabled=false", "haproxy.service.https.enabled=false"],
     says: ["haproxy.service", "both disabled"],
   },
+  { sets: ["haproxy.service.https.targetPort=http"], says: ["would loop", "`offload`", "trustedProxies"] },
+  { sets: ["haproxy.service.https.targetPort=offload", "haproxy.ports.http=8480"], says: ["haproxy.ports.offload"] },
+  { sets: ["haproxy.ports.offload=8480", "config.spec.dataplane.port=1"], says: ["needs the bundled library ssl"] },
+  { sets: ["haproxy.service.internal.enabled=true"], says: ["would get a public load balancer"] },
+  { sets: ["haproxy.service.spec.selector.a=b"], says: ["haproxy.service.spec.selector is set by the chart"] },
+  { sets: ["haproxy.podSpec.hostNetwork=true", "haproxy.hostPorts.http=80"], says: ["set haproxy.ports.http=80"] },
+  { sets: ["haproxy.lifecycle.preStop.sleep.seconds=5"], says: ["preStop", "exec"] },
   { sets: ["haproxy.agent.reloadInterval=1m500ms"], says: ["haproxy.agent.reloadInterval is 1m500ms", "60s"] },
   {
     sets: ["haproxy.drain.maxWait=2m1s"],

@@ -5,7 +5,7 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "haptic.metadata" (list . (printf "%s-controller" $full) "controller" (dict "annotations" (include "haptic.defaultCertificateAnnotations" . | fromYaml))) | nindent 2 }}
+  {{- include "haptic.metadata" (list . (printf "%s-controller" $full) "controller" (dict "annotations" (include "haptic.defaultCertificateAnnotations" . | fromYaml | merge (deepCopy ($values.annotations | default dict))))) | nindent 2 }}
 spec:
   replicas: {{ $values.replicas }}
   # A new follower is ready before an old replica stops, so one can always lead.
@@ -83,23 +83,12 @@ spec:
             - {name: metrics, containerPort: {{ $values.metricsPort }}}
             {{- if .haptic.webhook }}
             - {name: webhook, containerPort: {{ $values.webhook.port }}}
-          # The API server keeps sending admission requests until the endpoint is removed.
-          lifecycle:
-            preStop:
-              exec: {command: [sleep, "5"]}
             {{- end }}
-          startupProbe:
-            httpGet: {path: /livez, port: health}
-            periodSeconds: 1
-            failureThreshold: 120
-          livenessProbe:
-            httpGet: {path: /livez, port: health}
-            periodSeconds: 10
-            timeoutSeconds: 5
-          readinessProbe:
-            httpGet: {path: /readyz, port: health}
-            periodSeconds: 2
-            timeoutSeconds: 5
+          {{- /* The API server keeps sending admission requests until the endpoint is removed. */}}
+          {{- include "haptic.lifecycle" (list $values.lifecycle (empty .haptic.webhook | ternary list (list "sleep" "5"))) | nindent 10 }}
+          {{- include "haptic.probe" (list $values "startupProbe" `{httpGet: {path: /livez, port: health}, periodSeconds: 1, failureThreshold: 120}`) | nindent 10 }}
+          {{- include "haptic.probe" (list $values "livenessProbe" `{httpGet: {path: /livez, port: health}, periodSeconds: 10, timeoutSeconds: 5}`) | nindent 10 }}
+          {{- include "haptic.probe" (list $values "readinessProbe" `{httpGet: {path: /readyz, port: health}, periodSeconds: 2, timeoutSeconds: 5}`) | nindent 10 }}
           resources:
             {{- toYaml $values.resources | nindent 12 }}
           securityContext:

@@ -2,8 +2,14 @@
 {{- $full := include "haptic.fullname" . }}
 {{- $values := .Values.haproxy }}
 {{- $agent := $values.agent }}
+{{- /* The image has copies of both programs with the file capability. */}}
+{{- $netBind := include "haptic.bindsLowPorts" . | empty | ternary "" "/usr/local/libexec/net-bind/" }}
+{{- $security := deepCopy ($values.securityContext | default dict) }}
+{{- if $netBind }}
+{{- $_ := mustMergeOverwrite $security (dict "capabilities" (dict "add" (append (($security.capabilities).add | default list) "NET_BIND_SERVICE" | uniq))) }}
+{{- end }}
 {{- $replicas := include "haptic.replicas" (list . $values.kind (printf "%s-haproxy" $full) $values.replicas $values.autoscaling) }}
-{{- $annotations := include "haptic.replicasAnnotations" (list $replicas $values.autoscaling) | fromYaml }}
+{{- $annotations := include "haptic.replicasAnnotations" (list $replicas $values.autoscaling) | fromYaml | merge (deepCopy ($values.annotations | default dict)) }}
 apiVersion: apps/v1
 kind: {{ $values.kind }}
 metadata:
@@ -80,20 +86,9 @@ spec:
           ports:
             - {name: agent, containerPort: {{ $agent.port }}}
             - {name: agent-metrics, containerPort: {{ $agent.metricsPort }}}
-          startupProbe:
-            httpGet: {scheme: HTTPS, path: /healthz, port: agent}
-            periodSeconds: 1
-            timeoutSeconds: 10
-            failureThreshold: 60
-          livenessProbe:
-            httpGet: {scheme: HTTPS, path: /healthz, port: agent}
-            periodSeconds: 10
-            timeoutSeconds: 10
-          readinessProbe:
-            httpGet: {scheme: HTTPS, path: /readyz, port: agent}
-            periodSeconds: 5
-            timeoutSeconds: 5
-            failureThreshold: 2
+          {{- include "haptic.probe" (list $agent "startupProbe" `{httpGet: {scheme: HTTPS, path: /healthz, port: agent}, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 60}`) | nindent 10 }}
+          {{- include "haptic.probe" (list $agent "livenessProbe" `{httpGet: {scheme: HTTPS, path: /healthz, port: agent}, periodSeconds: 10, timeoutSeconds: 10}`) | nindent 10 }}
+          {{- include "haptic.probe" (list $agent "readinessProbe" `{httpGet: {scheme: HTTPS, path: /readyz, port: agent}, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 2}`) | nindent 10 }}
           resources:
             {{- toYaml $agent.resources | nindent 12 }}
           securityContext:
@@ -112,13 +107,13 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           # `prepare` validates the current files or restores the last good ones. SIGUSR1, the image's stop signal,
           # is a graceful stop. IPv6 is bound only if the pod has such an address: the kernel may lack it.
-          command: [/bin/sh, -c]
+          command: [{{ $netBind | default "/bin/" }}sh, -c]
           args:
             - >-
               trap 'exit 0' TERM USR1;
               case "$POD_IPS" in *:*) export HAPTIC_BIND_ADDRESS="${HAPTIC_BIND_ADDRESS:-[::]}";; esac;
               config=$(haptic agent prepare) &&
-              exec haproxy -C /etc/haproxy -W -db -S /etc/haproxy/haproxy-master.sock,level,admin -f "$config"
+              exec {{ $netBind }}haproxy -C /etc/haproxy -W -db -S /etc/haproxy/haproxy-master.sock,level,admin -f "$config"
           env:
             - name: POD_IPS
               valueFrom: {fieldRef: {fieldPath: status.podIPs}}
@@ -139,21 +134,17 @@ spec:
             {{- if (.haptic.context.http3).enabled }}
             - {name: http3, protocol: UDP, containerPort: {{ $values.ports.https }}{{ with $values.hostPorts.https }}, hostPort: {{ . }}{{ end }}}
             {{- end }}
+            {{- with $values.ports.offload }}
+            - {name: offload, containerPort: {{ . }}}
+            {{- end }}
             - {name: status, containerPort: {{ $values.ports.status }}}
-          lifecycle:
-            preStop:
-              exec:
-                command: [haptic, agent, drain]
+          {{- include "haptic.lifecycle" (list $values.lifecycle (list "haptic" "agent" "drain")) | nindent 10 }}
           # The bootstrap configuration does not bind this port.
-          readinessProbe:
-            httpGet: {path: /ready, port: status}
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 3
+          {{- include "haptic.probe" (list $values "readinessProbe" `{httpGet: {path: /ready, port: status}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3}`) | nindent 10 }}
           resources:
             {{- toYaml $values.resources | nindent 12 }}
           securityContext:
-            {{- toYaml $values.securityContext | nindent 12 }}
+            {{- toYaml $security | nindent 12 }}
           volumeMounts:
             - {name: tree, mountPath: /etc/haproxy}
             - {name: tmp, mountPath: /tmp}

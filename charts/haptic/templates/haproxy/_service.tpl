@@ -1,0 +1,88 @@
+{{/*
+Sets .haptic.services to the values of the enabled HAProxy Services, each with its `name` and `key`, and with `spec`
+holding all fields but the selector and the ports. The first one gives Ingresses their address.
+*/}}
+{{- define "haptic.initServices" -}}
+{{- $haproxy := .Values.haproxy -}}
+{{- $full := include "haptic.fullname" . -}}
+{{- /* `helm upgrade --reuse-values` lacks the defaults of newer keys. */ -}}
+{{- $defaults := (.Files.Get "files/defaults.yaml" | fromYaml).haproxy.service -}}
+{{- $main := omit $haproxy.service "internal" | deepCopy | mustMergeOverwrite (dict "enabled" true "name" $full "key" "haproxy.service") -}}
+{{- $internal := mustMergeOverwrite (dict "name" (print $full "-internal") "key" "haproxy.service.internal") $defaults.internal (deepCopy ($haproxy.service.internal | default dict)) -}}
+{{- $services := list -}}
+{{- range $service := list $main $internal -}}
+  {{- if .enabled -}}
+    {{- $spec := dict -}}
+    {{- range $key, $value := omit . "name" "key" "enabled" "annotations" "labels" "http" "https" "extraPorts" "spec" -}}
+      {{- with $value }}{{ $_ := set $spec $key . }}{{ end -}}
+    {{- end -}}
+    {{- range $key, $value := .spec -}}
+      {{- if has $key (list "ports" "selector") -}}
+        {{- fail (printf "%s.spec.%s is set by the chart. Remove it; the ports are in http, https and extraPorts." $service.key $key) -}}
+      {{- end -}}
+      {{- $_ := set $spec $key $value -}}
+    {{- end -}}
+    {{- $_ := set . "spec" $spec -}}
+    {{- if not (or .http.enabled .https.enabled) -}}
+      {{- fail (printf "%s: http and https are both disabled, and a Service needs a port. Enable one, or set %s.enabled=false." .key .key) -}}
+    {{- end -}}
+    {{- if and (eq (toString .https.targetPort) "offload") (not $haproxy.ports.offload) -}}
+      {{- $_ := set $haproxy.ports "offload" 8480 -}}
+    {{- end -}}
+    {{- $services = append $services . -}}
+  {{- end -}}
+{{- end -}}
+{{- $_ := set .haptic "services" $services -}}
+{{- with $internal -}}
+  {{- if and .enabled (eq .spec.type "LoadBalancer") (not (or .annotations .labels .spec.loadBalancerClass .spec.loadBalancerSourceRanges .spec.loadBalancerIP)) -}}
+    {{- fail "haproxy.service.internal would get a public load balancer. Add your cloud's annotation for an internal one to its annotations, or set its spec.loadBalancerClass." -}}
+  {{- end -}}
+{{- end -}}
+{{- if ($haproxy.podSpec).hostNetwork -}}
+  {{- range $name, $port := $haproxy.hostPorts -}}
+    {{- if and $port (ne (int $port) (int (get $haproxy.ports $name))) -}}
+      {{- fail (printf "With haproxy.podSpec.hostNetwork, HAProxy binds the node's ports itself. Remove haproxy.hostPorts.%s and set haproxy.ports.%s=%d." $name $name (int $port)) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Rejects a Service that sends decrypted HTTPS to a port where HAProxy would take it for HTTP. */}}
+{{- define "haptic.checkOffload" -}}
+{{- $ports := .Values.haproxy.ports -}}
+{{- if and $ports.offload (not (has "ssl" .haptic.libraries)) -}}
+  {{- fail "The port `offload` needs the bundled library ssl. Enable it, or use another targetPort and remove haproxy.ports.offload." -}}
+{{- end -}}
+{{- range .haptic.services -}}
+  {{- $isPlain := has (toString .https.targetPort) (list "http" (toString (int $ports.http))) -}}
+  {{- if and .https.enabled $isPlain $.haptic.libraries (not $.haptic.context.trustedProxies) -}}
+    {{- fail (printf "%s.https.targetPort is the HTTP port, so redirects to HTTPS would loop. Set it to `offload`. If the load balancer sends X-Forwarded-Proto, you can instead list it in extraContext.trustedProxies." .key) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The ports that clients connect to. */}}
+{{- define "haptic.publicPorts" -}}
+{{- $haproxy := .Values.haproxy -}}
+{{- $service := first .haptic.services -}}
+{{- range $name := list "http" "https" }}
+{{- $port := (get ($service | default $haproxy.service) $name).port }}
+{{- if and ($haproxy.podSpec).hostNetwork (not $service) }}{{ $port = get $haproxy.ports $name }}{{ end }}
+{{ $name }}: {{ get $haproxy.hostPorts $name | default $port }}
+{{- end -}}
+{{- end -}}
+
+{{/*
+Not empty if HAProxy needs NET_BIND_SERVICE: the user added it, or HAProxy may bind a port below 1024 of the node.
+Most runtimes let any user bind such ports in a pod's own network.
+*/}}
+{{- define "haptic.bindsLowPorts" -}}
+{{- $haproxy := .Values.haproxy -}}
+{{- $ports := concat (values $haproxy.ports) (include "haptic.proxyPorts" . | fromYaml | values) -}}
+{{- with (.haptic.context.gateway).podPorts }}{{ $ports = append $ports .first }}{{ end -}}
+{{- if has "NET_BIND_SERVICE" ((($haproxy.securityContext).capabilities).add | default list) -}}
+true
+{{- else if ($haproxy.podSpec).hostNetwork -}}
+  {{- range $ports }}{{ if lt (int .) 1024 }}true{{ end }}{{ end -}}
+{{- end -}}
+{{- end -}}

@@ -1,0 +1,110 @@
+/** The Services, ports, probes and hooks of the chart. test/e2e/install/documented-values.test.ts sends traffic. */
+// runner: tier ci
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { test as base } from "uvu";
+import { missingPrograms } from "../../parts/index.ts";
+import { needing } from "../../support/skip.ts";
+import { notesOf, renderChart } from "./render.ts";
+
+const test = needing(base, missingPrograms("helm"));
+const render = (values) => renderChart(values, "--no-hooks");
+const withContext = (extraContext) => ({ config: { templatingSettings: { extraContext } } });
+const contextOf = ({ get }) => get("HAProxyTemplateConfig").spec.templatingSettings.extraContext;
+const targets = ({ spec }) => spec.ports.map(({ port, targetPort }) => `${port}:${targetPort}`);
+
+test("each Service has its own fields and ports, and the network policy admits their targets", async () => {
+  const service = {
+    annotations: { first: "a" },
+    spec: { type: "NodePort", sessionAffinity: "ClientIP", allocateLoadBalancerNodePorts: false },
+    http: { targetPort: 9000, appProtocol: "kubernetes.io/h2c" },
+    https: { targetPort: "offload" },
+    internal: { enabled: true, annotations: { second: "b" }, http: { enabled: false } },
+  };
+  const chart = await render({
+    haproxy: { service },
+    controller: withContext({ http3: { enabled: true } }),
+    networkPolicy: { enabled: true },
+  });
+  const [first, second] = ["haptic", "haptic-internal"].map((name) => chart.get("Service", name));
+  assert.partialDeepStrictEqual(first.spec, { ...service.spec, ports: [{ appProtocol: "kubernetes.io/h2c" }] });
+  assert.deepEqual([first, second].map(targets), [
+    ["80:9000", "443:offload"],
+    ["443:https", "443:http3"],
+  ]);
+  assert.deepEqual([second.metadata.annotations, second.spec.type], [{ second: "b" }, "LoadBalancer"]);
+  assert.deepEqual(second.spec.selector, first.spec.selector);
+  assert.partialDeepStrictEqual(contextOf(chart), { publishService: "haptic", ports: { offload: 8480 } });
+  assert.partialDeepStrictEqual(chart.pod("haproxy").containers[0].ports, [{ name: "offload", containerPort: 8480 }]);
+  const { ingress } = chart.get("NetworkPolicy", "haptic-haproxy").spec;
+  assert.partialDeepStrictEqual(ingress[2].ports, [{ port: 8480 }, { port: 9000 }]);
+});
+
+test("without the first Service, Ingresses report the internal one", async () => {
+  const internal = { enabled: true, type: "ClusterIP", https: { port: 4443 } };
+  const chart = await render({ haproxy: { service: { enabled: false, internal } } });
+  assert.equal(chart.get("Service", "haptic"), undefined);
+  assert.partialDeepStrictEqual(contextOf(chart), { publishService: "haptic-internal", publicPorts: { https: 4443 } });
+});
+
+test("without a Service, the notes point to the pods", async () =>
+  assert.match(await notesOf({ haproxy: { service: { enabled: false } } }), /no Service.*\n.* get pods/));
+
+test("on the host's network, only HAProxy gets the capability, and only for a port below 1024", async () => {
+  const summarize = async (ports, controller = {}) => {
+    const haproxy = { podSpec: { hostNetwork: true }, ports, service: { enabled: false } };
+    const chart = await render({ haproxy, controller });
+    const { containers, initContainers, dnsPolicy } = chart.pod("haproxy");
+    assert.equal(dnsPolicy, "ClusterFirstWithHostNet");
+    assert.deepEqual(initContainers[0].securityContext.capabilities, { drop: ["ALL"] });
+    return [
+      containers[0].securityContext.capabilities.add,
+      containers[0].command[0],
+      contextOf(chart).publicPorts.https,
+    ];
+  };
+  const capable = [["NET_BIND_SERVICE"], "/usr/local/libexec/net-bind/sh"];
+  assert.deepEqual(await summarize({}), [undefined, "/bin/sh", 8443]);
+  assert.deepEqual(await summarize({ https: 443 }), [...capable, 443]);
+  assert.deepEqual(await summarize({}, withContext({ gateway: { podPorts: { first: 80 } } })), [...capable, 8443]);
+});
+
+test("node addresses need Nodes, and pods only in the release's namespace", async () => {
+  const { get } = await render({ controller: { templateLibraries: { nodeAddresses: { enabled: true } } } });
+  const watched = get("ClusterRole").rules.flatMap(({ resources }) => resources);
+  assert.deepEqual([watched.includes("nodes"), watched.includes("pods")], [true, false]);
+});
+
+test("probe timings, annotations and hooks reach only their workload", async () => {
+  const postStart = { exec: { command: ["true"] } };
+  const preStop = { exec: { command: ["sh", "-c", 'echo "$0"; exit 1', "a b; $HOME"] } };
+  const { get, pod } = await render({
+    controller: { startupProbe: { failureThreshold: 600 }, lifecycle: { postStart } },
+    haproxy: {
+      annotations: { only: "haproxy" },
+      readinessProbe: { periodSeconds: 7 },
+      agent: { livenessProbe: { timeoutSeconds: 30 } },
+      lifecycle: { preStop },
+    },
+  });
+  const [[controller], [haproxy]] = ["controller", "haproxy"].map((name) => pod(name).containers);
+  assert.partialDeepStrictEqual(controller, {
+    startupProbe: { httpGet: { path: "/livez" }, periodSeconds: 1, failureThreshold: 600 },
+    readinessProbe: { periodSeconds: 2 },
+    lifecycle: { postStart, preStop: { exec: { command: ["sleep", "5"] } } },
+  });
+  assert.equal(haproxy.readinessProbe.periodSeconds, 7);
+  assert.equal(pod("haproxy").initContainers[0].livenessProbe.timeoutSeconds, 30);
+  const annotationOf = (name) => get("Deployment", `haptic-${name}`).metadata.annotations?.only;
+  assert.deepEqual(["controller", "haproxy"].map(annotationOf), [undefined, "haproxy"]);
+  const [program, ...args] = haproxy.lifecycle.preStop.exec.command.map((word) => word.replace("haptic", "echo"));
+  assert.equal(spawnSync(program, args, { encoding: "utf8" }).stdout, "a b; $HOME\nagent drain\n");
+});
+
+test("the HTTP port may be the target of HTTPS behind a trusted proxy", async () => {
+  const controller = withContext({ trustedProxies: ["10.0.0.0/8"] });
+  const { get } = await render({ controller, haproxy: { service: { https: { targetPort: "http" } } } });
+  assert.deepEqual(targets(get("Service", "haptic")), ["80:http", "443:http"]);
+});
+
+test.run();
