@@ -12,7 +12,7 @@ import { missingPrograms } from "../../parts/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { isFullTier } from "../../support/tier.ts";
-import { combinations, examplesOf, rareCombinations, switched, switches } from "./documented-values.ts";
+import { combinations, examples, rareCombinations, switched, switches } from "./documented-values.ts";
 import { chart, helm } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm") ?? missingHaproxy("3.4"));
@@ -32,8 +32,6 @@ async function preflight(values) {
   assert.ok(result.passedTests > 0);
   passed.add(JSON.stringify(config));
 }
-
-const examples = examplesOf("docs/guides/install.md");
 
 test("the install guide's examples are found", () => {
   assert.ok(examples.some(({ values }) => values.controller?.templateLibraries?.gateway?.enabled === false));

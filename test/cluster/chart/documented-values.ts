@@ -1,4 +1,4 @@
-/** The Helm values that users copy: the examples of the install guide, and the library switches. */
+/** The Helm values that users copy: the examples of the guides on installing, and the library switches. */
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
 import { catalog, chart } from "./render.ts";
@@ -15,7 +15,7 @@ function assign(values, assignment) {
 }
 
 /** A page's YAML blocks of values, and its lines with assignments such as `tls.source=helm`. The image is left out. */
-export function examplesOf(page) {
+function examplesOf(page) {
   const text = readFileSync(`${chart}/../../${page}`, "utf8");
   const blocks = Array.from(text.matchAll(/^ *```yaml\n(.*?)^ *```$/gms), ({ index, 1: body }) => ({
     index,
@@ -37,6 +37,8 @@ export function examplesOf(page) {
     }))
     .filter(({ values }) => Object.keys(values).length > 0);
 }
+
+export const examples = ["docs/guides/install.md", "docs/guides/expose.md"].flatMap(examplesOf);
 
 const entryOf = (name) => catalog.find((entry) => entry.name === name);
 const requirementsOf = ({ requires = [] }) => requires.flatMap((name) => [name, ...requirementsOf(entryOf(name))]);

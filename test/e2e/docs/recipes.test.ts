@@ -11,7 +11,7 @@
 import { exec } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
@@ -23,11 +23,11 @@ import { missingPrograms, programPath } from "../../parts/index.ts";
 import { missingXdsProtos } from "../../parts/xds-protos.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { assertOutput, folder, INSTALLING_RECIPES, parsePage } from "./recipe-page.ts";
 import { signInAsAlice, startSidecar, withLocalIssuer } from "./recipe-sign-in.ts";
 import { createDependents, identityProvider, publicAuthority } from "./recipe-stand-ins.ts";
 
 const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("kubectl") ?? missingXdsProtos());
-const folder = resolve(import.meta.dirname, "../../../docs/recipes");
 const cwd = mkdtempSync(join(tmpdir(), "haptic-recipes-"));
 process.on("exit", () => rmSync(cwd, { recursive: true }));
 
@@ -37,26 +37,9 @@ const extraContextOf = ({ controller, signIn }) => ({
 });
 
 function readPage(name: string) {
-  const text = withLocalIssuer(readFileSync(join(folder, name), "utf8"));
-  const files = new Map<string, string>();
-  const setup: string[] = [];
-  const extraContext = {};
-  const checks: { command: string; expected: string[] }[] = [];
-  for (const [, language, body] of text.matchAll(/^```(\w*)\n(.*?)\n```$/gms)) {
-    if (language === "yaml" && /^# \S+-values\.yaml/.test(body))
-      Object.assign(extraContext, extraContextOf(parse(body)));
-    else if (language === "yaml") files.set(/^# (\S+)/.exec(body)![1], body);
-    else if (language === "sh") setup.push(...body.split(/(?<!\\)\n/));
-    else {
-      assert.is(language, "console", `${name} has a block that the test cannot run`);
-      for (const step of body.split(/^\$ /m).slice(1)) {
-        const [command, ...expected] = step.trim().split("\n");
-        if (command.startsWith("kubectl ") && expected.length === 0) setup.push(command);
-        else checks.push({ command, expected });
-      }
-    }
-  }
-  return { name, text, files, setup, checks, extraContext };
+  const page = parsePage(name, withLocalIssuer(readFileSync(join(folder, name), "utf8")));
+  const contexts = [...page.valuesFiles.values()].map((text) => extraContextOf(parse(text)));
+  return { ...page, extraContext: Object.assign({}, ...contexts) };
 }
 
 const variables = { ...identityProvider.tokens, COOKIES: "" };
@@ -98,7 +81,9 @@ function formatCurlConfig(objects, rendered, address: string): string {
   return ["cacert = public-ca.crt", ...rules.map((rule) => `connect-to = "${rule}"`), ""].join("\n");
 }
 
-const pages = readdirSync(folder, { recursive: true, encoding: "utf8" }).map(readPage);
+const pages = readdirSync(folder, { recursive: true, encoding: "utf8" })
+  .filter((name) => !INSTALLING_RECIPES.includes(name))
+  .map(readPage);
 const index = pages.find(({ name }) => name === "README.md")!;
 let proxy: Proxy | undefined;
 let sidecar;
@@ -143,13 +128,9 @@ for (const { name, files, checks } of pages.filter((page) => page !== index)) {
       checks.some(({ command }) => command.includes("curl ")),
       "it has no request",
     );
-    for (const { command, expected } of checks) {
-      assert.ok(expected.length > 0, `${command} shows no response`);
-      // curl reports an error when a WebSocket ends, so only the output counts.
-      const output = await run(command).catch(({ stdout, code }) => `${stdout}\n(exit status ${code})`);
-      const lines = expected.map((line) => `^ *${line.split("…").map(RegExp.escape).join(".*")} *$`);
-      assert.ok(new RegExp(lines.join("[^]*"), "m").test(output), `${command} printed:\n${output}`);
-    }
+    // curl reports an error when a WebSocket ends, so only the output counts.
+    for (const check of checks)
+      assertOutput(check, await run(check.command).catch(({ stdout, code }) => `${stdout}\n(exit status ${code})`));
   });
 }
 
