@@ -20,12 +20,12 @@ compress, so the size is estimated. test/cluster/chart/size.test.ts compares the
 */}}
 {{- define "haptic.releaseSize" -}}
 {{- /* The chart's templates, default values and schema, and the workloads of all features. */ -}}
-{{- $size := 85000 -}}
+{{- $size := 100000 -}}
 {{- range .Files }}{{ $size = addf $size (mulf (len .) 0.45) }}{{ end -}}
 {{- $copies := ternary 2 1 (not (empty (include "haptic.storesCopies" .))) -}}
 {{- range .haptic.objects -}}
   {{- if eq .kind "HAProxyTemplateLibrary" -}}
-    {{- $size = addf $size (mulf (len (toRawJson .)) 0.335 $copies) -}}
+    {{- $size = addf $size (mulf (len (toRawJson .)) 0.345 $copies) -}}
   {{- else -}}
     {{- $size = addf $size (mulf (include "haptic.storedSize" .) $copies) -}}
   {{- end -}}
