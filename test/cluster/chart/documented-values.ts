@@ -30,10 +30,10 @@ function examplesOf(page) {
       .reduce((values, match) => assign(values, match[1]), {}),
   }));
   return [...blocks, ...lines]
-    .map(({ index, isBlock, values: { image: _, ...values } }) => ({
+    .map(({ index, isBlock, values }) => ({
       name: `${page}:${text.slice(0, index).split("\n").length}`,
       isBlock,
-      values,
+      values: Object.fromEntries(Object.entries(values).filter(([key]) => key !== "image")),
     }))
     .filter(({ values }) => Object.keys(values).length > 0);
 }

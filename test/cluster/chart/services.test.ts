@@ -71,8 +71,8 @@ test("on the host's network, only HAProxy gets the capability, and only for a po
 
 test("node addresses need Nodes, and pods only in the release's namespace", async () => {
   const { get } = await render({ controller: { templateLibraries: { nodeAddresses: { enabled: true } } } });
-  const watched = get("ClusterRole").rules.flatMap(({ resources }) => resources);
-  assert.deepEqual([watched.includes("nodes"), watched.includes("pods")], [true, false]);
+  const watched = new Set(get("ClusterRole").rules.flatMap(({ resources }) => resources));
+  assert.deepEqual([watched.has("nodes"), watched.has("pods")], [true, false]);
 });
 
 test("probe timings, annotations and hooks reach only their workload", async () => {

@@ -12,12 +12,17 @@ import { provideNode } from "../../parts/real-node.ts";
 import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { assertOutput, folder, parsePage } from "../docs/recipe-page.ts";
-import { chart, HOST, NAMESPACE, Release, until } from "./release.ts";
+import { chart, HOST, Release, until } from "./release.ts";
 
 const test = needing(base, (await provideNode())?.reason);
 const release = new Release();
 /** Two releases and their surge pods must fit on a node with two cores. */
-const SMALL = "--set=controller.replicas=1,haproxy.replicas=1,haproxy.drain.quietPeriod=1s";
+const SMALL = [
+  "--set=controller.replicas=1,haproxy.replicas=1,haproxy.drain.quietPeriod=1s",
+  // On a busy machine, the probes must not restart a container.
+  "controller.startupProbe.failureThreshold=600,controller.livenessProbe.failureThreshold=30",
+  "haproxy.agent.startupProbe.failureThreshold=600",
+].join();
 let node;
 let revision = 0;
 
@@ -68,6 +73,34 @@ test.before(async () => {
   await node.kubectl("create", "ingress", "secure", "--class=haptic", ...redirecting);
 });
 test.after(() => release.stop());
+
+test("the recipe for bare metal works as written", () => follow("bare-metal.md"));
+
+test("on the host's network, a reloaded HAProxy has one capability and is not root", async () => {
+  const [pod] = await release.podsOf("loadbalancer");
+  // The recipe's Gateway needed a reload, so the newest process comes from the master's second exec.
+  const status = await release.kubectl(
+    "exec",
+    pod,
+    "-c",
+    "haproxy",
+    "--",
+    "sh",
+    "-c",
+    "cat /proc/$(pidof -s haproxy)/status",
+  );
+  for (const line of [/^Uid:\t65532\t65532/m, /^CapEff:\t0+400$/m, /^NoNewPrivs:\t1$/m]) assert.match(status, line);
+  assert.equal(await reportedAddress(), await nodeAddress());
+  assert.equal(await release.kubectl("get", "service/haptic", "--ignore-not-found"), "");
+});
+
+test("a DaemonSet with host ports and a ClusterIP Service reports the node, and answers there", async () => {
+  await node.kubectl("delete", "gateway/metal", "--ignore-not-found");
+  const haproxy = { kind: "DaemonSet", hostPorts: { http: 80, https: 443 }, service: { type: "ClusterIP" } };
+  await serve({ haproxy, controller: { templateLibraries: { nodeAddresses: { enabled: true } } } }, "--no-hooks");
+  await settled(async () => assert.equal(await reportedAddress(), await nodeAddress()));
+  assert.match(await curl(`http://${await nodeAddress()}/`), /hello/);
+});
 
 /** What an example promises beyond serving a request: a title, whether values are that example, and the check. */
 const promises = [
@@ -125,40 +158,11 @@ test("a failing preStop hook runs, and then the pod drains", async () => {
   await release.kubectl("exec", pod, "-c", "haproxy", "--", "test", "-e", "/tmp/hook-ran");
 });
 
-test("the recipe for bare metal works as written", () => follow("bare-metal.md"));
-
-test("on the host's network, a reloaded HAProxy has one capability and is not root", async () => {
-  const [pod] = await release.podsOf("loadbalancer");
-  // The recipe's Gateway needed a reload, so the newest process comes from the master's second exec.
-  const status = await release.kubectl(
-    "exec",
-    pod,
-    "-c",
-    "haproxy",
-    "--",
-    "sh",
-    "-c",
-    "cat /proc/$(pidof -s haproxy)/status",
-  );
-  for (const line of [/^Uid:\t65532\t65532/m, /^CapEff:\t0+400$/m, /^NoNewPrivs:\t1$/m]) assert.match(status, line);
-  assert.equal(await reportedAddress(), await nodeAddress());
-  assert.equal(await release.kubectl("get", "service/haptic", "--ignore-not-found"), "");
-});
-
-test("a DaemonSet with host ports and a ClusterIP Service reports the node, and answers there", async () => {
-  await node.kubectl("delete", "gateway/metal", "--ignore-not-found");
-  const haproxy = { kind: "DaemonSet", hostPorts: { http: 80, https: 443 }, service: { type: "ClusterIP" } };
-  await serve({ haproxy, controller: { templateLibraries: { nodeAddresses: { enabled: true } } } }, "--no-hooks");
-  await settled(async () => assert.equal(await reportedAddress(), await nodeAddress()));
-  assert.match(await curl(`http://${await nodeAddress()}/`), /hello/);
-});
-
 test("the recipe for an internal and an external release works as written", async () => {
   try {
     await follow("internal-and-external.md");
   } finally {
     await node.helm("uninstall", "haptic-internal", "--namespace=haptic-internal", "--ignore-not-found");
-    await node.kubectl("label", "namespace", NAMESPACE, "pod-security.kubernetes.io/enforce=restricted", "--overwrite");
   }
 });
 
