@@ -512,6 +512,8 @@ tls:
 rbac:
   # Create roles for what the configuration watches and the enabled libraries write.
   create: true
+  # Keep the permissions to delete the objects and the status of features that are off.
+  cleanup: true
   # Further ClusterRole rules, for your own k8sResources or with config.create=false.
   extraRules: []
 

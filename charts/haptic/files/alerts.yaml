@@ -4,8 +4,8 @@
   for: 2m
   labels: {severity: critical}
   annotations:
-    summary: No controller is the leader, so changes do not reach HAProxy.
-    description: Check the controller pods and their access to the Lease.
+    summary: No controller is the leader, so changes do not reach HAProxy, and the endpoints of Gateways in other namespaces are not updated.
+    description: Check the controller pods and their access to the Lease. Until a leader is back, do not restart HAProxy pods or drain their nodes.
 - alert: HAProxyControllerMultipleLeaders
   expr: count(max by (pod) (haptic_leader_election_is_leader{RELEASE}) == 1) > 1
   for: 5m

@@ -212,7 +212,9 @@ https-proxy: {{ $settings.httpsPort | default 8444 | int }}
 {{- $_ := mustMergeOverwrite .haptic.context (deepCopy $context) -}}
 {{- include "haptic.limitNamespaces" . -}}
 {{- include "haptic.addWatchRules" . -}}
+{{- include "haptic.addCleanupRules" . -}}
 {{- include "haptic.splitRules" . -}}
+{{- include "haptic.configureGatewayServices" . -}}
 {{- include "haptic.configureSpoa" . -}}
 {{- include "haptic.addObject" (list . "HAProxyTemplateConfig" (include "haptic.configName" .) $spec) -}}
 {{- end -}}

@@ -20,6 +20,8 @@
     {{- $_ := set $scopes $key (concat (default list (get $scopes $key)) (default (list "*") $watched.namespaces)) -}}
   {{- end -}}
 {{- end -}}
+{{- /* A resource that is only cleaned up has no watch. */ -}}
+{{- $scopes = merge $scopes .haptic.cleanupNamespaces -}}
 {{- $cluster := list -}}
 {{- $roles := dict -}}
 {{- range $rule := .haptic.rules -}}

@@ -41,6 +41,11 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [get, list, watch, create, patch, delete]
+  {{- else if and .Values.config.create (include "haptic.cleansUp" .) }}
+  # The store of shared rate limits is deleted after they are turned off.
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    verbs: [get, list, watch, delete]
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -81,6 +86,10 @@ rules:
   {{- with .haptic.rules }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
+  # Objects are adopted only from a configuration that no longer exists.
+  - apiGroups: [haproxy-haptic.org]
+    resources: [haproxytemplateconfigs]
+    verbs: [list]
   # Optional resources are watched as soon as their CRD appears.
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]

@@ -1,0 +1,37 @@
+{{/*
+Matches the annotations and labels that only one Service can have. All others are inherited, because each cloud has
+its own for an internal load balancer.
+*/}}
+{{- define "haptic.singleServiceKeys" -}}
+{{- $tools := `^(kubectl\.kubernetes\.io|(meta\.)?helm\.sh|app\.kubernetes\.io|argocd\.argoproj\.io|.*\.fluxcd\.io|external-dns\..*|prometheus\.io|haproxy-haptic\.org)/` -}}
+{{- $addresses := `(balancer-?|[/.])(ips?|ipv[46]|id)$|(name|addresses|ip-address|reserved-?ips?|floating-?ip|eip-allocations|eip-id|shared-ip|sharing-key|pip-prefix-id)$` -}}
+{{- $ports := `[-/_]ports?($|[-_])|/(neg|backend-config|app-protocols)$|health-?(check|probe)` -}}
+{{- $termination := `ssl|tls|cert|(backend-|balancer-|default-|/)protocol$|redirect-http` -}}
+(?i){{ join "|" (list $tools $addresses $ports $termination) }}
+{{- end -}}
+
+{{/* Gives the Services of Gateways the restrictions of haproxy.service, and the selector of the HAProxy pods. */}}
+{{- define "haptic.configureGatewayServices" -}}
+{{- if has "gateway" .haptic.libraries -}}
+  {{- $service := first .haptic.services | default .Values.haproxy.service -}}
+  {{- $inherited := dict "spec" dict -}}
+  {{- range $field := list "type" "loadBalancerClass" "loadBalancerSourceRanges" "externalTrafficPolicy" "internalTrafficPolicy" "ipFamilyPolicy" "ipFamilies" "allocateLoadBalancerNodePorts" -}}
+    {{- $value := dig $field (get $service $field) (default dict $service.spec) -}}
+    {{- if or $value (kindIs "bool" $value) }}{{ $_ := set $inherited.spec $field $value }}{{ end -}}
+  {{- end -}}
+  {{- $excluded := include "haptic.singleServiceKeys" . -}}
+  {{- /* Listeners expect a PROXY header only if all ports do. */ -}}
+  {{- if or (not (.haptic.context.proxyProtocol).enabled) (include "haptic.proxyPorts" .) -}}
+    {{- $excluded = print $excluded "|proxy-?protocol" -}}
+  {{- end -}}
+  {{- range $field := list "annotations" "labels" -}}
+    {{- $entries := dict -}}
+    {{- range $key, $value := get $service $field | default dict -}}
+      {{- if not (regexMatch $excluded $key) }}{{ $_ := set $entries $key (toString $value) }}{{ end -}}
+    {{- end -}}
+    {{- with $entries }}{{ $_ := set $inherited $field . }}{{ end -}}
+  {{- end -}}
+  {{- $settings := dict "inherited" $inherited "podSelector" (deepCopy .haptic.spec.podSelector.matchLabels) -}}
+  {{- $_ := mustMergeOverwrite .haptic.spec (dict "templatingSettings" (dict "extraContext" (dict "gateway" (dict "service" $settings)))) -}}
+{{- end -}}
+{{- end -}}
