@@ -106,6 +106,9 @@ export type EventRecorderEmitted =
   | { readonly type: "EVENTS.RECORDED"; readonly count: number }
   | { readonly type: "EVENTS.FAILED"; readonly message: string };
 
+/** The set of servers that HAProxy cannot use has changed. */
+export type ServerMonitorEmitted = { readonly type: "SERVERS.CHANGED" };
+
 export type RolloutMonitorEmitted = {
   readonly type: "ROLLOUT.CHANGED";
   /** The newest plan that every ready pod enforces. */
@@ -299,6 +302,7 @@ export type BusEvent =
   | EventRecorderEmitted
   | PublisherEmitted
   | RolloutMonitorEmitted
+  | ServerMonitorEmitted
   | PodProbed
   | RenderGateEmitted
   | PlanStoreEmitted

@@ -243,6 +243,15 @@ export interface AgentState {
   invariant_violation?: string;
 }
 
+/** A server that is meant to take traffic, but cannot. `GET /v1/servers` returns `{failing: FailingServer[]}`. */
+export interface FailingServer {
+  backend: string;
+  server: string;
+  address: string;
+  /** `down`: by a health check. `refusing` and `unreachable`: still in the rotation, but connections fail. */
+  state: "down" | "ejected" | "refusing" | "unreachable";
+}
+
 /** Body of a 409 response when the apply comes from a former leader or expects another state than the pod has. */
 export interface Conflict {
   reason: "prev_mismatch" | "stale_epoch" | "unknown_baseline" | "worker_ops_mismatch";

@@ -4,7 +4,7 @@
 import { randomBytes } from "node:crypto";
 import { Pool } from "undici";
 import { AgentClientError, messageOf } from "../common/errors.ts";
-import type { AgentState, ApplyResult, Conflict, Manifest, Missing } from "./api.ts";
+import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest, Missing } from "./api.ts";
 import { CredentialDirectory, type Credentials } from "./auth/cert-loader.ts";
 import type { BasicCredentials } from "./auth/basic-auth.ts";
 
@@ -67,6 +67,7 @@ export interface AgentClient {
    * files, or "" if unknown.
    */
   putPlan(planId: string, blob: Uint8Array, signal?: AbortSignal, proof?: string): Promise<PlanOutcome>;
+  failingServers(signal?: AbortSignal): Promise<readonly FailingServer[]>;
   close(): Promise<void>;
 }
 
@@ -186,6 +187,11 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
       if (reply.status === 409)
         return { kind: "moved", appliedPlanId: (reply.body as { applied_plan_id: string }).applied_plan_id };
       throw statusError("plan", reply);
+    },
+    async failingServers(signal) {
+      const reply = await call("GET", "/v1/servers", undefined, "", signal);
+      if (reply.status !== 200) throw statusError("servers", reply);
+      return (reply.body as { failing: FailingServer[] }).failing;
     },
     close: () => pool.close(),
   };

@@ -8,6 +8,8 @@ import { ApplyHandler, storePlan } from "./apply/handler.ts";
 import { serveDrain, type DrainOptions } from "./lifecycle/drain.ts";
 import { EjectionFile } from "./ejection/ejection-file.ts";
 import { Ejector } from "./ejection/ejector.ts";
+import { FailingServers } from "./ejection/failing-servers.ts";
+import { connectWorker } from "../haproxy/index.ts";
 import { startEjection } from "./ejection/wiring.ts";
 import { StateStore } from "./state/state-store.ts";
 import type { AgentIdentity } from "./auth/authenticate.ts";
@@ -98,6 +100,11 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       note: (note) => monitor.note(note),
       loadedMaps: () => store.inventory.maps,
       file: new EjectionFile(paths.workerSocket),
+    });
+    const failingServers = new FailingServers({
+      connect: () => connectWorker(paths),
+      monotonic,
+      watched: () => ejector.listWatched(),
     });
     const store = new StateStore({
       ...paths,
@@ -217,6 +224,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       handlers: {
         isReady: () => ready,
         state: readState,
+        failingServers: () => failingServers.list(),
         preview: (candidate) => {
           checkManifest(candidate, reserved);
           const rejection = handler.preview(candidate);

@@ -839,6 +839,10 @@ export interface HAProxyCfgStatus {
   readonly auxiliaryFiles?: AuxiliaryFiles;
   readonly metadata?: PublishedFigures;
   /**
+   * Backends with ready servers that HAProxy cannot use, unavailable ones first. Absent if there are none.
+   */
+  readonly failingBackends?: readonly FailingBackend[];
+  /**
    * Deployment status of each HAProxy pod.
    */
   readonly deployedToPods?: readonly DeployedToPod[];
@@ -916,6 +920,62 @@ export interface PublishedFigures {
    * When HAProxy accepted it.
    */
   readonly validatedAt?: string;
+}
+
+/**
+ * A backend with failing servers.
+ */
+export interface FailingBackend {
+  /**
+   * Name of the backend in haproxy.cfg.
+   */
+  readonly name: string;
+  /**
+   * The backend's Service, or the object that it was rendered for, as `Kind namespace/name`.
+   */
+  readonly object: string;
+  /**
+   * BackendUnavailable if an HAProxy pod can use none of the servers, otherwise ServersFailing.
+   */
+  readonly reason: "BackendUnavailable" | "ServersFailing";
+  /**
+   * How many servers fail, and how.
+   */
+  readonly message: string;
+  /**
+   * Number of ready servers for which no HAProxy pod reports a failure.
+   */
+  readonly usable: number;
+  /**
+   * Number of HAProxy pods that responded.
+   */
+  readonly reportingPods: number;
+  /**
+   * The first eight failing servers.
+   */
+  readonly servers: readonly FailingBackendServer[];
+}
+
+/**
+ * A failing server.
+ */
+export interface FailingBackendServer {
+  /**
+   * Name of the server in its backend.
+   */
+  readonly name: string;
+  /**
+   * Address and port of the server.
+   */
+  readonly address: string;
+  /**
+   * Down by a health check, ejected by the agent, refusing connections, or not answering them.
+   */
+  readonly state: "down" | "ejected" | "refusing" | "unreachable";
+  /**
+   * Number of HAProxy pods that report the failure.
+   */
+  readonly pods: number;
 }
 
 /**

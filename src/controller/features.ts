@@ -9,6 +9,7 @@ import { httpContentFeature } from "./http/feature.ts";
 import { isolatorFeature } from "./isolation/isolator.ts";
 import { quarantineWriterFeature } from "./isolation/quarantine-writer.ts";
 import type { Feature } from "./runtime/feature.ts";
+import { serverMonitorFeature } from "./servers/feature.ts";
 import type { ControllerServices } from "./services.ts";
 import { eventRecorderFeature } from "./status/event-recorder.ts";
 import { publisherFeature } from "./status/publisher.ts";
@@ -30,5 +31,6 @@ export const features: readonly ((services: ControllerServices) => Feature)[] = 
   eventRecorderFeature,
   publisherFeature,
   rolloutMonitorFeature,
+  serverMonitorFeature,
   writeBackFeature,
 ];

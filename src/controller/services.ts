@@ -26,6 +26,7 @@ import type { ControllerPorts, Log } from "./ports.ts";
 import { createPublisher } from "./status/publication.ts";
 import { FaultReporter } from "./status/fault-reporter.ts";
 import { RunningActors } from "./runtime/actor-registry.ts";
+import { ServerStates } from "./servers/server-states.ts";
 import { Term } from "./leader/term.ts";
 import { PlanChecker } from "./gate/plan-checker.ts";
 import { WatchPool } from "./config/watch-pool.ts";
@@ -52,6 +53,7 @@ export interface ControllerServices {
   readonly term: Term;
   readonly lease: LeaseLock;
   readonly sessions: PodSessions;
+  readonly serverStates: ServerStates;
   readonly publishing: Publisher;
   readonly observation: ControllerObserver;
   readonly listPods: () => void;
@@ -166,7 +168,8 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     },
     ports.agentPort,
   );
-  const publishing = createPublisher({ ports, source, iterations, sessions, plans, planState }, bus);
+  const serverStates = new ServerStates(ports.connect);
+  const publishing = createPublisher({ ports, source, iterations, sessions, serverStates, plans, planState }, bus);
   const listPods = (): void => {
     const candidates = iterations.candidates();
     if (candidates !== undefined) bus.publish({ type: "PODS.LISTED", candidates });
@@ -234,6 +237,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     term,
     lease,
     sessions,
+    serverStates,
     publishing,
     observation,
     listPods,

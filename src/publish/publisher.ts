@@ -41,6 +41,8 @@ export interface PublisherOptions {
   readonly validation: () => Validation;
   /** Returns the plan ids that the pod last reported. */
   readonly podPlans: (pod: string) => PodPlans;
+  /** Returns undefined while they are unknown. */
+  readonly failingBackends?: () => HAProxyCfgStatus["failingBackends"];
   /** Wall-clock milliseconds. */
   readonly wallClock: () => number;
   /** Monotonic milliseconds. */
@@ -266,6 +268,7 @@ export class Publisher {
         problem: this.#problem,
         planId: this.#published,
         pods: this.#entries(),
+        failingBackends: this.#deps.failingBackends?.(),
         set,
       },
       this.#now(),

@@ -23,6 +23,8 @@ export interface StatusParts {
   /** The plan that is published. */
   readonly planId: string;
   readonly pods: readonly DeployedToPod[];
+  /** If undefined, the published ones are kept. */
+  readonly failingBackends?: HAProxyCfgStatus["failingBackends"];
   /** The status fields of a newly written file set. If undefined, the published ones are kept. */
   readonly set: Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> | undefined;
 }
@@ -112,11 +114,13 @@ export function statusOf(
       ? yes("Published", "the published configuration is deployed")
       : no(problem.reason, problem.message);
   const { auxiliaryFiles, metadata } = set ?? before ?? {};
+  const failingBackends = parts.failingBackends ?? before?.failingBackends ?? [];
   return {
     observedGeneration: generation,
     ...(auxiliaryFiles !== undefined && { auxiliaryFiles }),
     ...(metadata !== undefined && { metadata }),
     deployedToPods: pods,
+    ...(failingBackends.length > 0 && { failingBackends }),
     conditions: [
       ...condition("ConfigValidated", validated(gate)),
       ...condition("ConfigPinned", pinned(gate)),
@@ -131,9 +135,9 @@ const OURS: ReadonlySet<string> = new Set(["ConfigValidated", "ConfigPinned", "S
 /** Whether the published status equals the wanted one, ignoring conditions that other controllers wrote. */
 export function sameStatus(published: HAProxyCfgStatus | undefined, wanted: HAProxyCfgStatus): boolean {
   const ours = (status: HAProxyCfgStatus): string => {
-    const { observedGeneration, auxiliaryFiles, metadata, deployedToPods = [], conditions = [] } = status;
+    const { observedGeneration, auxiliaryFiles, metadata, failingBackends, deployedToPods = [], conditions = [] } = status;
     const own = conditions.filter(({ type }) => OURS.has(type)).sort((a, b) => (a.type < b.type ? -1 : 1));
-    return canonicalJson({ observedGeneration, auxiliaryFiles, metadata, deployedToPods, conditions: own });
+    return canonicalJson({ observedGeneration, auxiliaryFiles, metadata, failingBackends, deployedToPods, conditions: own });
   };
   return published !== undefined && ours(published) === ours(wanted);
 }

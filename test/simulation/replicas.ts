@@ -235,6 +235,7 @@ export class Replica {
         const port = connect(address);
         return {
           state: (asked, signal) => gate.pass(() => port.state(asked, signal)),
+          failingServers: (signal) => gate.pass(() => port.failingServers(signal)),
           storePlan: (plan, blob, signal) => gate.pass(() => port.storePlan(plan, blob, signal)),
           apply: (manifest, parts, signal) =>
             gate.pass(async () => {

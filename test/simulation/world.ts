@@ -290,6 +290,7 @@ export class FakeAgent {
         }
         return answer;
       },
+      failingServers: async () => [],
       storePlan: async (planId, blob) => {
         this.#answer();
         if (planId !== this.applied) return false;

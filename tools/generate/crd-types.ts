@@ -55,6 +55,8 @@ const NAMES: Readonly<Record<string, string>> = {
   "auxiliaryFiles.sslCaFiles.*": "FileReference",
   metadata: "PublishedFigures",
   "deployedToPods.*": "DeployedToPod",
+  "failingBackends.*": "FailingBackend",
+  "failingBackends.*.servers.*": "FailingBackendServer",
 };
 
 /** Like `NAMES`, for names that apply to only one kind. */

@@ -256,6 +256,58 @@ spec:
                       description: When HAProxy accepted it.
                       type: string
                       format: date-time
+                failingBackends:
+                  description: Backends with ready servers that HAProxy cannot use, unavailable ones first. Absent if there are none.
+                  type: array
+                  maxItems: 100
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A backend with failing servers.
+                    type: object
+                    required: [name, object, reason, message, usable, reportingPods, servers]
+                    properties:
+                      name:
+                        description: Name of the backend in haproxy.cfg.
+                        type: string
+                      object:
+                        description: The backend's Service, or the object that it was rendered for, as `Kind namespace/name`.
+                        type: string
+                      reason:
+                        description: BackendUnavailable if an HAProxy pod can use none of the servers, otherwise ServersFailing.
+                        type: string
+                        enum: [BackendUnavailable, ServersFailing]
+                      message:
+                        description: How many servers fail, and how.
+                        type: string
+                      usable:
+                        description: Number of ready servers for which no HAProxy pod reports a failure.
+                        type: integer
+                      reportingPods:
+                        description: Number of HAProxy pods that responded.
+                        type: integer
+                      servers:
+                        description: The first eight failing servers.
+                        type: array
+                        maxItems: 8
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: A failing server.
+                          type: object
+                          required: [name, address, state, pods]
+                          properties:
+                            name:
+                              description: Name of the server in its backend.
+                              type: string
+                            address:
+                              description: Address and port of the server.
+                              type: string
+                            state:
+                              description: Down by a health check, ejected by the agent, refusing connections, or not answering them.
+                              type: string
+                              enum: [down, ejected, refusing, unreachable]
+                            pods:
+                              description: Number of HAProxy pods that report the failure.
+                              type: integer
                 deployedToPods:
                   description: Deployment status of each HAProxy pod.
                   type: array

@@ -35,6 +35,7 @@ export const publisherReads = [
   "POD.REVERTED",
   "PODS.CHANGED",
   "PODS.LISTED",
+  "SERVERS.CHANGED",
 ] as const;
 
 export interface PublisherInput {

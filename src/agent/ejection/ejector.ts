@@ -58,6 +58,11 @@ export class Ejector {
     return [...this.#watched.values()].reduce((sum, { health }) => sum + health.ejected.length, 0);
   }
 
+  /** The backends with a recent failure, each with the names of its ejected servers. */
+  listWatched(): Map<string, string[]> {
+    return new Map([...this.#watched].map(([backend, { health }]) => [backend, health.ejected.map(({ name }) => name)]));
+  }
+
   /** Reads the marked backends. Returns whether there are any. */
   async inspect(): Promise<boolean> {
     const session = this.#deps.session();

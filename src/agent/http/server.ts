@@ -5,7 +5,7 @@
 import { createServer } from "node:https";
 import type { IncomingMessage, RequestListener, Server, ServerOptions as HttpOptions, ServerResponse } from "node:http";
 import { AgentRequestError, HapticError, messageOf } from "../../common/errors.ts";
-import { LIMITS } from "../api.ts";
+import { type FailingServer, LIMITS } from "../api.ts";
 import { type BodyTimeout, type BodyTimeouts, BODY_TIMES, watchBody } from "./body-timeout.ts";
 import { trustForClientAuth } from "../auth/trust-anchors.ts";
 import { CredentialDirectory } from "../auth/cert-loader.ts";
@@ -16,6 +16,7 @@ import type { AgentResponse } from "../apply/context.ts";
 export interface ServerHandlers {
   readonly isReady: () => boolean;
   readonly state: (query: { readonly verify: boolean; readonly plan: boolean }) => Promise<AgentResponse>;
+  readonly failingServers: () => Promise<readonly FailingServer[]>;
   /** Checks the manifest before the other parts are read, and throws to reject the request. */
   readonly preview: BodyOptions["onManifest"];
   readonly stagingPath: () => string;
@@ -149,6 +150,8 @@ async function route(
         verify: url.searchParams.get("verify") === "1",
         plan: url.searchParams.get("plan") !== "0",
       });
+    case "GET /v1/servers":
+      return { status: 200, body: { failing: await handlers.failingServers() } };
     case "POST /v1/apply": {
       const { onData, over } = watch();
       const { preview: onManifest, stagingPath } = handlers;

@@ -12,6 +12,7 @@ export function connectAgents(transport: AgentTransport): AgentConnect {
       apply: (manifest, parts, signal, blob) =>
         client.apply(manifest, new Map(parts.map(({ path, bytes }) => [path, bytes])), blob, signal),
       storePlan: async (planId, blob, signal) => (await client.putPlan(planId, blob, signal)).kind === "stored",
+      failingServers: (signal) => client.failingServers(signal),
       close: () => client.close(),
     };
   };

@@ -2,7 +2,7 @@
  * The part of the agent's HTTP API that the controller uses. `connection.ts` implements it, and tests use fakes. An
  * apply is the request that updates a pod to a plan, which is the output of one render.
  */
-import type { AgentState, ApplyResult, Conflict, Manifest } from "../../agent/api.ts";
+import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest } from "../../agent/api.ts";
 
 export type ApplyAnswer =
   | { readonly kind: "result"; readonly result: ApplyResult }
@@ -22,6 +22,7 @@ export interface AgentPort {
   apply(manifest: Manifest, parts: readonly ApplyPart[], signal: AbortSignal, blob?: Uint8Array): Promise<ApplyAnswer>;
   /** Resolves to false if the pod has another plan by now. The caller reuses the blob's memory afterwards. */
   storePlan(planId: string, blob: Uint8Array, signal: AbortSignal): Promise<boolean>;
+  failingServers(signal: AbortSignal): Promise<readonly FailingServer[]>;
   close(): Promise<void>;
 }
 

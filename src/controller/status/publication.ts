@@ -9,12 +9,15 @@ import type { IterationManager } from "../config/iteration-manager.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
 import type { PodSessions } from "../deploy/pod-sessions.ts";
 import type { ControllerPorts } from "../ports.ts";
+import { limitForStatus } from "../servers/failing-backends.ts";
+import type { ServerStates } from "../servers/server-states.ts";
 
 export interface PublisherDeps {
   readonly ports: ControllerPorts;
   readonly source: ConfigSource;
   readonly iterations: IterationManager;
   readonly sessions: PodSessions;
+  readonly serverStates: ServerStates;
   readonly plans: PlanCache;
   readonly planState: () => PlanState;
 }
@@ -32,7 +35,7 @@ export function validationOf(state: PlanState): Validation {
 
 /** Observes the bus, so it is up to date before any state machine sees an event. */
 export function createPublisher(deps: PublisherDeps, bus: Bus): Publisher {
-  const { ports, source, iterations, sessions, plans, planState } = deps;
+  const { ports, source, iterations, sessions, serverStates, plans, planState } = deps;
   const publisher = new Publisher({
     kube: ports.kube,
     namespace: ports.namespace,
@@ -42,6 +45,7 @@ export function createPublisher(deps: PublisherDeps, bus: Bus): Publisher {
     plan: (planId) => plans.get(planId),
     validation: () => validationOf(planState()),
     podPlans: (pod) => sessions.plansOf(pod),
+    failingBackends: () => (serverStates.hasPolled ? limitForStatus(serverStates.failing ?? new Map()) : undefined),
     wallClock: ports.wallClock,
     now: () => ports.clock.now(),
     pause: ports.pause,

@@ -1,8 +1,10 @@
 /** Finds the plan (render output) that the live page's Routes view describes. It keeps only one plan id as state. */
 import { findRender } from "../../../machines/controller/plans/queries.ts";
+import type { FailingBackend } from "../../config/index.ts";
 import type { Fault } from "../../observe/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { RenderEffects } from "../../render/types.ts";
+import type { StoreSnapshot } from "../../stores/types.ts";
 import type { ControllerServices } from "../services.ts";
 
 export interface DeployedRender {
@@ -12,35 +14,39 @@ export interface DeployedRender {
   /** `extraContext` of the active configuration. */
   readonly settings: Readonly<Record<string, unknown>>;
   readonly faults: readonly Fault[];
+  /** The backends with failing servers, by name. Undefined if that is unknown, as on a standby. */
+  readonly failing?: ReadonlyMap<string, FailingBackend> | undefined;
   /**
    * A new object whenever the watched objects change, because their warnings can change while the rendered files do
    * not.
    */
   readonly inputs: object | undefined;
+  /** The watched objects that the plan was rendered from. */
+  readonly snapshot?: StoreSnapshot | undefined;
   /** Renders again on a copy of the render state, to get the Events and status patches. Undefined if that fails. */
   loadEffects(signal: AbortSignal): Promise<RenderEffects | undefined>;
 }
 
+/** The plan that most pods have. Only the leader knows it. */
+export function findDeployedPlan({ actors, sessions, plans }: ControllerServices): RenderPlan | undefined {
+  if (actors.state("coordinator") === undefined) return undefined;
+  return [...Map.groupBy(sessions.view(), ({ applied }) => applied)]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .values()
+    .map(([id]) => plans.get(id))
+    .find((plan) => plan !== undefined);
+}
+
 export function followDeployedRender(services: ControllerServices): () => DeployedRender | undefined {
-  const { bus, actors, faults, iterations, plans, planState, sessions } = services;
+  const { bus, faults, iterations, plans, planState, serverStates } = services;
   let renderedId = "";
   bus.subscribe("deployedRender", ["PLAN.RENDERED", "GRAPH.WARMED", "ITERATION.ACCEPTED"], (event) => {
     renderedId = event.planId || renderedId;
   });
 
-  /** The plan that most pods have. Only the leader knows it. */
-  const findDeployed = (): RenderPlan | undefined => {
-    if (actors.state("coordinator") === undefined) return undefined;
-    return [...Map.groupBy(sessions.view(), ({ applied }) => applied)]
-      .sort(([, a], [, b]) => b.length - a.length)
-      .values()
-      .map(([id]) => plans.get(id))
-      .find((plan) => plan !== undefined);
-  };
-
   return () => {
     const { serving } = iterations;
-    const deployed = findDeployed();
+    const deployed = findDeployedPlan(services);
     const plan = deployed ?? plans.get(renderedId);
     if (serving === undefined || plan === undefined) return undefined;
     const render = findRender(planState(), plan.id);
@@ -50,7 +56,9 @@ export function followDeployedRender(services: ControllerServices): () => Deploy
       state: deployed === undefined ? "rendered" : "deployed",
       settings: serving.config.assembled.spec.templatingSettings?.extraContext ?? {},
       faults: faults.list(),
+      failing: serverStates.failing,
       inputs: context,
+      snapshot: context?.snapshot,
       loadEffects: async (signal) => context && (await serving.service.begin(context, signal)).outcome.result?.effects,
     };
   };

@@ -1,8 +1,9 @@
-/** The counters of one backend's servers, from `show stat` (management guide §9.1). */
+/** The counters of servers, from `show stat` (management guide §9.1). */
 import { safeWord } from "./protocol.ts";
 import type { RuntimeSession } from "./runtime.ts";
 
 export interface ServerStats {
+  readonly backend: string;
   readonly name: string;
   /** `10.0.0.1:80` or `[::1]:80`. */
   readonly address: string;
@@ -20,13 +21,15 @@ export interface ServerStats {
   readonly errors: number;
   /** Attempts that were retried, and requests that the client gave up. */
   readonly abandoned: number;
+  /** Connection errors and retried attempts. */
+  readonly connectionFailures: number;
 }
 
 const RESPONSES = ["1xx", "2xx", "3xx", "4xx", "5xx", "other"].map((status) => `hrsp_${status}`);
 
-/** Empty if there is no such backend. */
-export async function readServerStats(session: RuntimeSession, backend: string): Promise<ServerStats[]> {
-  const { text } = await session.command(`show stat ${safeWord("backend", backend)} 4 -1`);
+/** Without a backend, reads all servers. Empty if there is no such backend. */
+export async function readServerStats(session: RuntimeSession, backend?: string): Promise<ServerStats[]> {
+  const { text } = await session.command(`show stat ${backend === undefined ? -1 : safeWord("backend", backend)} 4 -1`);
   const [head = "", ...lines] = text.split("\n");
   const columns = new Map(head.split(",").map((name, index) => [name, index]));
   return lines.map((line) => {
@@ -35,6 +38,7 @@ export async function readServerStats(session: RuntimeSession, backend: string):
     const field = (name: string): string => fields[columns.get(name) ?? -1] ?? "";
     const sum = (...names: string[]): number => names.reduce((total, name) => total + Number(field(name)), 0);
     return {
+      backend: field("pxname"),
       name: field("svname"),
       address: field("addr"),
       isHttp: field("mode") === "http",
@@ -46,6 +50,7 @@ export async function readServerStats(session: RuntimeSession, backend: string):
       responses: sum(...RESPONSES),
       errors: sum("econ", "eresp"),
       abandoned: sum("wretr", "wredis", "cli_abrt"),
+      connectionFailures: sum("econ", "wretr", "wredis"),
     };
   });
 }

@@ -1,0 +1,41 @@
+/**
+ * Asks the agents every few seconds which servers HAProxy cannot use: those that are down, ejected or do not accept
+ * connections. The result only informs operators, and never changes what is deployed.
+ *
+ * Runs during a leadership term.
+ * Reads: nothing. Emits: SERVERS.CHANGED.
+ */
+import { emit, fromPromise, setup } from "xstate";
+import type { ServerMonitorEmitted } from "../events.ts";
+
+export const serverMonitorMachine = setup({
+  types: { emitted: {} as ServerMonitorEmitted },
+  actors: {
+    /** Reads the failing servers of all pods. True if the result differs from the previous one. */
+    poll: fromPromise<boolean>(() => Promise.reject(new Error("the poll actor is provided by the wiring"))),
+  },
+  actions: { announceServersChanged: emit({ type: "SERVERS.CHANGED" }) },
+  guards: { haveFailingServersChanged: (_, params: { readonly value: boolean }) => params.value },
+  delays: { interval: 5_000 },
+}).createMachine({
+  id: "serverMonitor",
+  initial: "idle",
+  states: {
+    idle: { after: { interval: "polling" } },
+    polling: {
+      invoke: {
+        id: "poll",
+        src: "poll",
+        onDone: [
+          {
+            guard: { type: "haveFailingServersChanged", params: ({ event }) => ({ value: event.output }) },
+            target: "idle",
+            actions: "announceServersChanged",
+          },
+          { target: "idle" },
+        ],
+        onError: "idle",
+      },
+    },
+  },
+});

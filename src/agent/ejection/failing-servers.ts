@@ -1,0 +1,117 @@
+/**
+ * Lists the servers that HAProxy cannot use, when the controller asks. HAProxy keeps a server in the rotation while it
+ * refuses connections, and its counters do not say when they rose. So the agent connects to such a server itself.
+ */
+import { readServerStats, type RuntimeSession, type ServerStats } from "../../haproxy/index.ts";
+import type { FailingServer } from "../api.ts";
+import { probeConnection } from "./probe.ts";
+
+/** Reading all servers costs time in proportion to their number, so large configurations are read less often. */
+const SCAN_INTERVAL_MS_PER_SERVER = 5;
+/** The most backends to read between scans, and servers to probe, for one request. The others keep their state. */
+const MAX_BACKENDS = 100;
+const MAX_PROBES = 200;
+
+export interface FailingServersDeps {
+  /** Opens a connection of its own, so that a long reply delays no deployment. */
+  readonly connect: () => Promise<RuntimeSession>;
+  readonly monotonic: () => number;
+  /** The backends with a recent failure, each with the names of its ejected servers. */
+  readonly watched: () => ReadonlyMap<string, readonly string[]>;
+}
+
+interface Tracked {
+  readonly stats: ServerStats;
+  state: FailingServer["state"] | undefined;
+  needsProbe: boolean;
+  probedAt: number;
+}
+
+export class FailingServers {
+  readonly #deps: FailingServersDeps;
+  /** The servers of the backends that have had a problem, least recently read first. */
+  readonly #backends = new Map<string, Map<string, Tracked>>();
+  #scanAt = -Infinity;
+  #refreshing: Promise<void> | undefined;
+
+  constructor(deps: FailingServersDeps) {
+    this.#deps = deps;
+  }
+
+  /** Rejects while HAProxy does not respond. */
+  async list(): Promise<FailingServer[]> {
+    this.#refreshing ??= this.#read()
+      .then(() => this.#probe())
+      .finally(() => (this.#refreshing = undefined));
+    await this.#refreshing;
+    return this.#tracked.flatMap(({ stats: { backend, name, address }, state }) =>
+      state === undefined ? [] : { backend, server: name, address, state },
+    );
+  }
+
+  get #tracked(): Tracked[] {
+    return [...this.#backends.values().flatMap((servers) => servers.values())];
+  }
+
+  async #read(): Promise<void> {
+    const { connect, monotonic } = this.#deps;
+    const session = await connect();
+    try {
+      if (monotonic() >= this.#scanAt) return this.#scan(await readServerStats(session));
+      const watched = this.#deps.watched();
+      const due = [
+        ...watched.keys().filter((name) => !this.#backends.has(name)),
+        ...this.#backends
+          .entries()
+          .filter(([name, servers]) => watched.has(name) || servers.values().some(({ state }) => state !== undefined))
+          .map(([name]) => name),
+      ];
+      for (const name of due.slice(0, MAX_BACKENDS))
+        this.#update(name, await readServerStats(session, name), watched.get(name));
+    } finally {
+      session.close();
+    }
+  }
+
+  #scan(all: readonly ServerStats[]): void {
+    this.#scanAt = this.#deps.monotonic() + all.length * SCAN_INTERVAL_MS_PER_SERVER;
+    const watched = this.#deps.watched();
+    const byBackend = Map.groupBy(all, ({ backend }) => backend);
+    const names = new Set(this.#backends.keys());
+    for (const { backend, isDown, connectionFailures } of all) if (isDown || connectionFailures > 0) names.add(backend);
+    for (const name of names) this.#update(name, byBackend.get(name) ?? [], watched.get(name));
+  }
+
+  #update(backend: string, all: readonly ServerStats[], ejected: readonly string[] = []): void {
+    const before = this.#backends.get(backend);
+    const enabled = all.filter(({ isEnabled }) => isEnabled);
+    // A few requests try only some of the servers, so one new failure casts doubt on all of them.
+    const hasNewFailure = enabled.some(
+      ({ name, connectionFailures: count }) => count > 0 && count !== before?.get(name)?.stats.connectionFailures,
+    );
+    const track = (stats: ServerStats): Tracked => {
+      if (stats.isDown)
+        return { stats, state: ejected.includes(stats.name) ? "ejected" : "down", needsProbe: false, probedAt: 0 };
+      const known = before?.get(stats.name);
+      const { state, needsProbe = false, probedAt = 0 } = known?.stats.address === stats.address ? known : {};
+      return {
+        stats,
+        state: state === "refusing" || state === "unreachable" ? state : undefined,
+        needsProbe: hasNewFailure || needsProbe || state !== undefined,
+        probedAt,
+      };
+    };
+    this.#backends.delete(backend);
+    if (enabled.length > 0) this.#backends.set(backend, new Map(enabled.map((stats) => [stats.name, track(stats)])));
+  }
+
+  async #probe(): Promise<void> {
+    const due = this.#tracked.filter(({ needsProbe }) => needsProbe).sort((a, b) => a.probedAt - b.probedAt);
+    await Promise.all(
+      due.slice(0, MAX_PROBES).map(async (server) => {
+        const state = await probeConnection(server.stats.address);
+        Object.assign(server, { state, needsProbe: false, probedAt: this.#deps.monotonic() });
+      }),
+    );
+  }
+}

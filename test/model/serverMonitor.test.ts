@@ -1,0 +1,22 @@
+import { serverMonitorMachine } from "../../machines/controller/leader/serverMonitor.ts";
+import { done, exactlyWhen, failed, modelTests } from "./harness.ts";
+
+modelTests({
+  machine: serverMonitorMachine,
+  events: [
+    { type: "xstate.after.interval.serverMonitor.idle" },
+    done("poll", true),
+    done("poll", false),
+    failed("poll"),
+  ],
+  invariants: { "only a change is announced": exactlyWhen("emits SERVERS.CHANGED", "done poll value=true") },
+  scenarios: {
+    "a poll starts five seconds after the previous one has ended, also after an error": [
+      [4_999, "idle"],
+      [1, "polling", "starts poll"],
+      [failed("poll"), "idle"],
+      [5_000, "polling", "starts poll"],
+      [done("poll", true), "idle", "emits SERVERS.CHANGED"],
+    ],
+  },
+});
