@@ -1,5 +1,4 @@
 /** `haptic explain`: shows what HAProxy does with a request, and why. */
-import { checkStructure, objectName } from "../config/index.ts";
 import { UsageError } from "../common/errors.ts";
 import {
   explain,
@@ -11,20 +10,17 @@ import {
   startSandbox,
 } from "../diagnosis/explain/index.ts";
 import { locateHaproxy } from "../haproxy/index.ts";
-import { ClusterSides } from "./diff/cluster-sides.ts";
-import type { SideContent } from "./diff/rendering.ts";
 import { formatExplanation } from "./explain/report.ts";
-import { renderSubject } from "./explain/subject.ts";
-import { type Cluster, getConfig, listLibraries, mergeLibraries, withCluster } from "./input/cluster.ts";
+import { type Content, fromCluster, renderSubject } from "./explain/subject.ts";
+import { withCluster } from "./input/cluster.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
 import { load, type Loaded } from "./input/loading.ts";
 import { allWatches, loadStores } from "./input/resources.ts";
 import { printJson, say } from "./output/print.ts";
-import { assertValid } from "./output/problems.ts";
 import { defineCommand } from "./program/command.ts";
 import { clusterFlags, haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 
-function fromFiles(loaded: Loaded): SideContent {
+function fromFiles(loaded: Loaded): Content {
   const { stores, notes, warnings } = loadStores(loaded);
   return {
     loaded,
@@ -35,21 +31,10 @@ function fromFiles(loaded: Loaded): SideContent {
   };
 }
 
-async function fromCluster(cluster: Cluster, name: string | undefined): Promise<SideContent> {
-  const config = await getConfig(cluster, name);
-  const merged = mergeLibraries(config, await listLibraries(cluster));
-  assertValid(checkStructure(config, merged));
-  const isRejected = config.status?.validationStatus === "Invalid";
-  return {
-    ...(await new ClusterSides(cluster).read(merged)),
-    notes: isRejected ? [`${objectName(config)} was rejected: the cluster still serves the previous one`] : [],
-  };
-}
-
 export const command = defineCommand({
   description:
     "Show what HAProxy does with a request, and why. The request goes to a private HAProxy with stubbed backends. " +
-    "Without -f or --library, the configuration and the resources come from the cluster.",
+    "Without -f or --library, it explains what is deployed in the cluster.",
   args: [{ name: "<url>", help: "URL as a client would request it" }],
   flags: {
     request: { short: "X", value: "method", default: "GET", parse: parseMethod, help: "Request method" },
@@ -84,7 +69,7 @@ export const command = defineCommand({
     const notes = [...(content.notes ?? [])];
     const haproxy = await locateHaproxy({ wanted: flags.haproxy, environment: process.env, say, install: true });
     const external = httpSources(flags.fetch, (note) => notes.push(note));
-    const subject = await renderSubject(content, haproxy, external);
+    const subject = await renderSubject(content, haproxy, external, flags["run-lua"]);
     const result = subject.outcome.result!;
     const sandbox = await startSandbox(result.plan, haproxy.path, flags["run-lua"]);
     try {

@@ -9,4 +9,6 @@ export { diffOptionsOf, MAX_OPS, type PodState, podStateOf } from "./deploy/appl
 export { agentReload } from "./deploy/reload-reasons.ts";
 export { readResourceSchemas } from "./config/resource-schemas.ts";
 export type { AgentConnect, AgentPort, ApplyAnswer, ApplyPart } from "./agents/port.ts";
+export type { QuarantineRecord } from "./isolation/records.ts";
+export { type IsolatedRender, type QuarantinedObject, renderOnce } from "./isolation/render-once.ts";
 export { QuarantineStore } from "./isolation/quarantine-store.ts";

@@ -68,12 +68,12 @@ function verify({ path, checksum, bytes }: StoredFile, kind: FileKind, secret: b
  * reload flags are not published, so the plan has only files, and its id may differ from the published one. Rejects if
  * the set is incomplete or a checksum is wrong.
  */
-export async function readPublished(
+export async function readPublication(
   kube: KubeClient,
   namespace: string,
   configName: string,
   signal: AbortSignal,
-): Promise<RenderPlan | undefined> {
+): Promise<{ readonly cfg: HAProxyCfg; readonly plan: RenderPlan } | undefined> {
   const get = (kind: string, name: string): Promise<KubeObject> =>
     kube.get(
       { apiVersion: kind === "Secret" ? "v1" : API_VERSION, resource: `${kind.toLowerCase()}s`, namespace },
@@ -103,8 +103,11 @@ export async function readPublished(
   }
   config ??= verify(await readResource(cfg), "config", false);
   const entries = [config, ...files].map((file) => [file.path, file] as const);
-  return assemblePlan({ ...emptyTrees(), files: ChunkedTree.from(entries, fileDigest) });
+  return { cfg, plan: assemblePlan({ ...emptyTrees(), files: ChunkedTree.from(entries, fileDigest) }) };
 }
+
+export const readPublished = async (...source: Parameters<typeof readPublication>): Promise<RenderPlan | undefined> =>
+  (await readPublication(...source))?.plan;
 
 /** The published certificates with their keys. A Secret that a newer publication has removed is skipped. */
 export async function readPublishedCertificates(

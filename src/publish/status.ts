@@ -135,9 +135,23 @@ const OURS: ReadonlySet<string> = new Set(["ConfigValidated", "ConfigPinned", "S
 /** Whether the published status equals the wanted one, ignoring conditions that other controllers wrote. */
 export function sameStatus(published: HAProxyCfgStatus | undefined, wanted: HAProxyCfgStatus): boolean {
   const ours = (status: HAProxyCfgStatus): string => {
-    const { observedGeneration, auxiliaryFiles, metadata, failingBackends, deployedToPods = [], conditions = [] } = status;
+    const {
+      observedGeneration,
+      auxiliaryFiles,
+      metadata,
+      failingBackends,
+      deployedToPods = [],
+      conditions = [],
+    } = status;
     const own = conditions.filter(({ type }) => OURS.has(type)).sort((a, b) => (a.type < b.type ? -1 : 1));
-    return canonicalJson({ observedGeneration, auxiliaryFiles, metadata, failingBackends, deployedToPods, conditions: own });
+    return canonicalJson({
+      observedGeneration,
+      auxiliaryFiles,
+      metadata,
+      failingBackends,
+      deployedToPods,
+      conditions: own,
+    });
   };
   return published !== undefined && ours(published) === ours(wanted);
 }

@@ -60,7 +60,9 @@ export class Ejector {
 
   /** The backends with a recent failure, each with the names of its ejected servers. */
   listWatched(): Map<string, string[]> {
-    return new Map([...this.#watched].map(([backend, { health }]) => [backend, health.ejected.map(({ name }) => name)]));
+    return new Map(
+      [...this.#watched].map(([backend, { health }]) => [backend, health.ejected.map(({ name }) => name)]),
+    );
   }
 
   /** Reads the marked backends. Returns whether there are any. */

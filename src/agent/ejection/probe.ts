@@ -20,7 +20,9 @@ export function probeConnection(address: string): Promise<"refusing" | "unreacha
   return new Promise<"refusing" | "unreachable" | undefined>((resolve) => {
     socket.on("connect", () => resolve(undefined));
     socket.on("timeout", () => resolve("unreachable"));
-    socket.on("error", ({ code }: NodeJS.ErrnoException) => resolve(code === "ECONNREFUSED" ? "refusing" : "unreachable"));
+    socket.on("error", ({ code }: NodeJS.ErrnoException) =>
+      resolve(code === "ECONNREFUSED" ? "refusing" : "unreachable"),
+    );
   }).finally(() => socket.destroy());
 }
 

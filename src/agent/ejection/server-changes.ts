@@ -3,7 +3,16 @@ import { isIPv6 } from "node:net";
 import type { ServerStats } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
 
-const NO_TRAFFIC = { isDown: false, sessions: 0, queued: 0, maxconn: 0, responses: 0, errors: 0, abandoned: 0 };
+const NO_TRAFFIC = {
+  isDown: false,
+  sessions: 0,
+  queued: 0,
+  maxconn: 0,
+  responses: 0,
+  errors: 0,
+  abandoned: 0,
+  connectionFailures: 0,
+};
 
 const addressOf = ({ address = "", port }: Op): string => `${isIPv6(address) ? `[${address}]` : address}:${port}`;
 
@@ -17,7 +26,15 @@ export function statsAfter(all: readonly ServerStats[], ops: readonly Op[]): Ser
     const change = (fields: Partial<ServerStats>): unknown => known && servers.set(name, { ...known, ...fields });
     if (op.kind === "server_add") {
       const isHttp = all[0]?.isHttp ?? false;
-      servers.set(name, { ...NO_TRAFFIC, name, isHttp, isEnabled: false, ...known, address: addressOf(op) });
+      servers.set(name, {
+        ...NO_TRAFFIC,
+        backend: op.backend ?? "",
+        name,
+        isHttp,
+        isEnabled: false,
+        ...known,
+        address: addressOf(op),
+      });
     } else if (op.kind === "server_set_addr") change({ address: addressOf(op) });
     else if (op.kind === "server_enable") change({ isEnabled: !weightless.has(name) });
     else if (op.kind === "server_set_state") change({ isEnabled: op.state === "ready" && !weightless.has(name) });

@@ -8,10 +8,24 @@ function limit(lines: readonly string[]): readonly string[] {
   return [...lines.slice(0, MAX_ITEMS), `and ${lines.length - MAX_ITEMS} more; -o json lists all`];
 }
 
-function describeOutcome({ outcome, status, conditions }: Explanation): string {
+const FAILURES = {
+  down: "fails its health check",
+  ejected: "is ejected",
+  refusing: "refuses connections",
+  unreachable: "does not answer connection attempts",
+} as const;
+
+function describeTarget({ backend }: Explanation): string {
+  const [first, ...others] = backend?.endpoints.filter(({ state, failure }) => state === "ready" && !failure) ?? [];
+  const alternatives = others.length === 0 ? "" : ` or ${others.length} more`;
+  return `${first?.address ?? "a pod"}${alternatives}; the pod was not contacted`;
+}
+
+function describeOutcome(explanation: Explanation): string {
+  const { outcome, status, conditions } = explanation;
   const text = {
-    forwarded: "The request reaches a pod",
-    passthrough: "The connection is passed to a pod unchanged",
+    forwarded: `The request is forwarded to ${describeTarget(explanation)}`,
+    passthrough: `The connection is passed unchanged to ${describeTarget(explanation)}`,
     answered: `HAProxy answers ${status}`,
     closed: "No response",
   }[outcome];
@@ -28,9 +42,10 @@ function describeStep({ name, description, fields, answered, sources }: Explanat
 }
 
 function describeEndpoint(endpoint: NonNullable<Explanation["backend"]>["endpoints"][number]): string {
-  const { name, address, state, preferredIn, slowStart } = endpoint;
+  const { name, address, state, failure, preferredIn, slowStart } = endpoint;
   return [
     `${address} ${state} (${name})`,
+    ...(failure === undefined ? [] : [`but ${FAILURES[failure]}`]),
     ...(preferredIn === undefined ? [] : [`preferred in ${preferredIn.join(" and ").replaceAll(":", " ")}`]),
     ...(slowStart === undefined ? [] : [`slow start ${slowStart}`]),
   ].join(", ");
@@ -54,6 +69,8 @@ export function formatExplanation(explanation: Explanation): string {
     Backend: backend && join(backend.name, backend.source && `from ${backend.source}`),
     Endpoints: limit(backend?.endpoints.map(describeEndpoint) ?? []),
     Events: limit(explanation.events.map(({ object, reason, message }) => `${reason} ${object}: ${message}`)),
+    "Based on": explanation.basis?.description,
+    "Not checked": explanation.notChecked,
   };
   return (
     Object.entries(rows)

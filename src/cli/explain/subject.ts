@@ -1,54 +1,68 @@
-/** Renders the configuration that `haptic explain` examines. */
-import { MAIN_TEMPLATE, PODS_ALIAS } from "../../config/index.ts";
-import { capabilitiesOf, type LocatedHaproxy } from "../../haproxy/index.ts";
+/** Compiles and renders the configuration that `haptic explain` examines. */
+import { checkStructure, MAIN_TEMPLATE, objectName, PODS_ALIAS } from "../../config/index.ts";
+import { createSubject, type Deployment, readDeployment } from "../../diagnosis/deployment/index.ts";
+import type { Subject } from "../../diagnosis/explain/index.ts";
+import { capabilitiesOf, createChecker, createSpawner, type LocatedHaproxy } from "../../haproxy/index.ts";
+import type { RenderPlan } from "../../plan/index.ts";
 import { type ExternalSource, type RenderContext, traceOrigins } from "../../render/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore } from "../../stores/index.ts";
+import { ClusterSides } from "../diff/cluster-sides.ts";
 import type { SideContent } from "../diff/rendering.ts";
+import { type Cluster, getConfig, listLibraries, mergeLibraries } from "../input/cluster.ts";
 import { compile } from "../input/compile.ts";
 import { InputError } from "../output/errors.ts";
-import { ofTemplate } from "../output/problems.ts";
+import { assertValid, ofTemplate } from "../output/problems.ts";
 import { shortenPath } from "../render/explain-lines.ts";
-import type { Subject } from "../../diagnosis/explain/index.ts";
 
-/** Throws InputError if the configuration does not render. */
+export interface Content extends SideContent {
+  /** Undefined if the objects come from files. */
+  readonly deployment?: Deployment;
+}
+
+export async function fromCluster(cluster: Cluster, name: string | undefined): Promise<Content> {
+  const config = await getConfig(cluster, name);
+  const merged = mergeLibraries(config, await listLibraries(cluster));
+  assertValid(checkStructure(config, merged));
+  const isRejected = config.status?.validationStatus === "Invalid";
+  return {
+    ...(await new ClusterSides(cluster).read(merged)),
+    deployment: await readDeployment({ ...cluster, configName: config.metadata.name }, new AbortController().signal),
+    notes: isRejected ? [`${objectName(config)} was rejected: the cluster still serves the previous one`] : [],
+  };
+}
+
+/** Throws InputError if the configuration does not render, and no files are deployed. */
 export async function renderSubject(
-  { loaded, watches, stores: filled, schemas }: SideContent,
+  { loaded, stores, schemas, deployment }: Content,
   haproxy: LocatedHaproxy,
   external: Record<string, ExternalSource>,
+  runLua = false,
 ): Promise<Subject> {
   const program = await compile({ ...loaded, schemas });
-  const service = program.createService();
-  const stores = new Map(watches.map((watch) => [watch.alias, new ObjectStore(watch, watch.target.apiVersion)]));
-  const set = createStoreSet(stores);
-  const storeOf = new Map<KubeObject, ObjectStore>();
-  for (const [alias, store] of stores) {
-    for (const object of filled.snapshot().alias(alias)?.list() ?? []) {
-      store.upsert(object);
-      storeOf.set(object, store);
-    }
+  const snapshot = stores.snapshot();
+  const context: RenderContext = {
+    snapshot,
+    haproxyPods: snapshot.alias(PODS_ALIAS),
+    capabilities: capabilitiesOf(haproxy.version, haproxy.features),
+    renderMode: "reconcile",
+    external,
+  };
+  const locate = async (plan: RenderPlan, accepted: RenderContext, line: number): Promise<string | undefined> => {
+    const [config] = await traceOrigins([plan.files.get(MAIN_TEMPLATE)!], program, accepted);
+    const origin = config!.lines[line - 1]?.origin;
+    if (origin?.file === undefined) return origin && `line ${origin.line} of ${origin.template}`;
+    return `${shortenPath(origin.file)}:${origin.fileLine}`;
+  };
+  const spawner = createSpawner();
+  const checker = createChecker({ binary: haproxy.path, spawner, nice: 0 });
+  try {
+    const subject = await createSubject(
+      { spec: loaded.spec, service: program.createService(), context, checker, deployment, runLua, locate },
+      new AbortController().signal,
+    );
+    if (subject.outcome.result === undefined) throw new InputError(subject.outcome.problems.map(ofTemplate));
+    return subject;
+  } finally {
+    await checker.close();
+    await spawner.close();
   }
-  const capabilities = capabilitiesOf(haproxy.version, haproxy.features);
-  const context = (): RenderContext => {
-    const snapshot = set.snapshot();
-    return { snapshot, haproxyPods: snapshot.alias(PODS_ALIAS), capabilities, renderMode: "reconcile", external };
-  };
-  const { signal } = new AbortController();
-  const outcome = await service.render(context(), signal);
-  if (outcome.result === undefined) throw new InputError(outcome.problems.map(ofTemplate));
-  const config = outcome.result.plan.files.get(MAIN_TEMPLATE)!;
-  return {
-    outcome,
-    objects: [...storeOf.keys()],
-    async renderWith(original, replacement) {
-      storeOf.get(original)!.upsert(replacement);
-      const { result } = await service.render(context(), signal);
-      storeOf.get(original)!.upsert(original);
-      return result?.plan;
-    },
-    async locate(line) {
-      const origin = (await traceOrigins([config], program, context()))[0]!.lines[line - 1]?.origin;
-      if (origin?.file === undefined) return origin && `line ${origin.line} of ${origin.template}`;
-      return `${shortenPath(origin.file)}:${origin.fileLine}`;
-    },
-  };
 }

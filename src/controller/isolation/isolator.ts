@@ -22,8 +22,13 @@ const CONSEQUENCES = {
   nothing: "The object is ignored",
 } as const;
 
-const servingOf = (input: Input): keyof typeof CONSEQUENCES =>
+export type Serving = keyof typeof CONSEQUENCES;
+
+export const servingOf = (input: Input): Serving =>
   isRetained(input) ? "last accepted revision" : isClosed(input) ? "closed form" : "nothing";
+
+export const describeRejection = ({ input, message }: Rejection): string =>
+  `${CONSEQUENCES[servingOf(input)]}: ${message}`;
 
 function describe({ input, reason, message }: Rejection) {
   const { apiVersion, kind, metadata } = input.object;
@@ -40,11 +45,10 @@ function describe({ input, reason, message }: Rejection) {
 function report({ faults, faultReporter }: ControllerServices, quarantine: Quarantine): void {
   const warnings = quarantine
     .list()
-    .map(describe)
-    .map(({ object, reason, message, serving }) => ({
-      object,
-      reason,
-      message: `${CONSEQUENCES[serving]}: ${message}`,
+    .map((rejection) => ({
+      object: describe(rejection).object,
+      reason: rejection.reason,
+      message: describeRejection(rejection),
     }));
   faults.state(
     "quarantine",

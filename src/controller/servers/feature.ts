@@ -11,7 +11,9 @@ import { findDeployedPlan } from "../telemetry/deployed-render.ts";
 /** Finds a watched object by `Kind namespace/name`. */
 function findSubject(snapshot: StoreSnapshot, object: string): EventSubject | undefined {
   const [kind, id = ""] = object.split(" ");
-  const found = [...snapshot.aliases()].map((alias) => snapshot.alias(alias)?.get(id)).find((one) => one?.kind === kind);
+  const found = [...snapshot.aliases()]
+    .map((alias) => snapshot.alias(alias)?.get(id))
+    .find((one) => one?.kind === kind);
   if (found === undefined) return undefined;
   const { namespace = "", name, uid = "" } = found.metadata;
   return { apiVersion: found.apiVersion, kind: found.kind, namespace, name, uid };

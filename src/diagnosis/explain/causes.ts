@@ -148,9 +148,11 @@ const CONDITIONS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Lists the assumptions on which the result depends, such as a WAF that was not called. */
-export function listConditions({ steps, log }: Observation): string[] {
+export function listConditions({ steps, log, status }: Observation): string[] {
   const names = [...steps.keys()].map((text) => text.split(",")[0]!);
   const conditions = CONDITIONS.filter(([step]) => names.some((name) => step.test(name))).map(([, text]) => text);
+  if (log.reason === "sign_in" && status === 302)
+    conditions.push("The sign-in sidecar was not asked. The result holds if it can reach the identity provider.");
   if (log.explain_agent !== undefined)
     conditions.push(
       `The WAF or SPOP agent ${log.explain_agent} was not asked. The result holds if it allows the request.`,

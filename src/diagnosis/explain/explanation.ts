@@ -5,6 +5,7 @@
 import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderOutcome } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
+import { type Facts, type ServerFailure, withFacts } from "./basis.ts";
 import { type Cause, findCause, listConditions } from "./causes.ts";
 import type { Endpoint } from "./isolate.ts";
 import type { Certificate } from "./keys.ts";
@@ -20,6 +21,7 @@ import { findPolicies, findStepSources, type RenderWith } from "./step-sources.t
 export interface Subject {
   readonly outcome: RenderOutcome;
   readonly objects: readonly KubeObject[];
+  readonly facts?: Facts;
   readonly renderWith: RenderWith;
   /** The template position that wrote a line of haproxy.cfg. */
   readonly locate: (line: number) => Promise<string | undefined>;
@@ -39,9 +41,11 @@ interface ExplainedStep extends Omit<Step, "text"> {
 interface ExplainedEndpoint extends Endpoint {
   /** The zones and nodes whose HAProxy pods prefer this endpoint, as `zone:NAME` and `node:NAME`. */
   readonly preferredIn?: readonly string[];
+  /** Why the real HAProxy cannot use this ready endpoint. */
+  readonly failure?: ServerFailure;
 }
 
-export interface Explanation {
+export interface Explanation extends Partial<Pick<Facts, "basis" | "notChecked">> {
   /**
    * `forwarded`: a pod gets the request. `passthrough`: a pod gets the raw stream. `answered`, `closed`: HAProxy ends
    * it.
@@ -104,7 +108,7 @@ function outcomeOf({ forwarded, status }: Observation, cause: Cause | undefined)
 }
 
 export async function explain(
-  { outcome, objects, renderWith, locate }: Subject,
+  { outcome, objects, facts, renderWith, locate }: Subject,
   sandbox: Sandbox,
   listeners: readonly Listener[],
   probe: Probe,
@@ -149,12 +153,12 @@ export async function explain(
   );
   const steps = listSteps(data, observed);
   const policies = owner === undefined ? [] : findPolicies(objects, id!, owner, listenerOwner);
-  const sources = owner && (await findStepSources(data, { id: id!, owner, layers, policies }, renderWith));
+  const sources = owner && (await findStepSources({ id: id!, owner, layers, policies }, renderWith));
 
   const related = [rule?.object, ...policies.map(nameOf), origin, ...active, ...mentions.map(nameOf)].filter(
     (each) => each !== undefined,
   );
-  return {
+  const explanation: Explanation = {
     outcome: outcomeOf(observed, cause),
     status: observed.forwarded === undefined ? observed.status : undefined,
     cause,
@@ -177,4 +181,5 @@ export async function explain(
     backend: section && { name, source, endpoints: section.endpoints.map((each) => withHints(data, name, each)) },
     events: listWarnings(outcome, new Set(related)),
   };
+  return facts === undefined ? explanation : withFacts(explanation, facts);
 }

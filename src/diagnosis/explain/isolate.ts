@@ -62,8 +62,19 @@ const LOGGING = [
   `error-log-format "${CONNECTION} %(error)[fc_err_str]"`,
 ];
 
+/**
+ * The sign-in sidecar's stub redirects to a provider that it does not know, and cannot renew or start a session. The
+ * sandbox's worker socket is `worker`, so internal sockets are `worker.NAME`.
+ */
 const STUB = `
 defaults
+frontend haptic-explain-sign-in
+  mode http
+  timeout client 10s
+  bind unix@worker.sign-in
+  http-request return status 302 if { path /start }
+  http-request return status 401 if { path /refresh }
+  http-request return status 503 hdr x-haptic-reason sign_in_unavailable
 frontend haptic-explain-stub
   mode http
   timeout client 10s

@@ -6,7 +6,7 @@
 import type { RenderPlan } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { nameOf } from "./objects.ts";
-import { RouteData } from "../route-maps/route-data.ts";
+import { RouteData, type Step } from "../route-maps/route-data.ts";
 
 /** Renders with one object replaced. */
 export type RenderWith = (original: KubeObject, replacement: KubeObject) => Promise<RenderPlan | undefined>;
@@ -59,11 +59,14 @@ export function findPolicies(
   });
 }
 
+function withoutAnnotations(object: KubeObject, names: readonly string[]): KubeObject {
+  const kept = Object.entries(object.metadata.annotations ?? {}).filter(([name]) => !names.includes(name));
+  return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } };
+}
+
 function annotationsOf(object: KubeObject): Setting[] {
-  return Object.keys(object.metadata.annotations ?? {}).map((name) => {
-    const { [name]: _, ...annotations } = object.metadata.annotations!;
-    return { name, object, without: { ...object, metadata: { ...object.metadata, annotations } } };
-  });
+  const names = Object.keys(object.metadata.annotations ?? {});
+  return names.map((name) => ({ name, object, without: withoutAnnotations(object, [name]) }));
 }
 
 function ruleFieldsOf(object: KubeObject, position: number): Setting[] {
@@ -97,41 +100,83 @@ function sectionsOf(policy: KubeObject): Setting[] {
     });
 }
 
-/**
- * Returns the settings behind each encoded step. Removing a required setting can disable the route and change every
- * step, so a step is attributed to the settings whose removal changes the fewest.
- */
+type Steps = ReadonlyMap<string, readonly Step[]>;
+
+/** Two settings can add identical steps, so this compares how often each step occurs. */
+const listMissing = (steps: Steps, others: Steps = steps): string[] =>
+  [...steps].flatMap(([text, { length }]) => ((others.get(text)?.length ?? 0) < length ? [text] : []));
+
+/** A setting, and the steps that change without it. */
+interface Trial {
+  readonly setting: Setting;
+  readonly changed: readonly string[];
+  /** The only steps that the setting can be the source of. */
+  readonly among?: readonly string[];
+}
+
+/** Removing a required setting can close the route and change every step, so the fewest changes decide. */
+function findClosest(trials: readonly Trial[], step: string): Setting[] {
+  const relevant = trials.filter(({ changed, among = changed }) => changed.includes(step) && among.includes(step));
+  const fewest = Math.min(...relevant.map(({ changed }) => changed.length));
+  return relevant.filter(({ changed }) => changed.length === fewest).map(({ setting }) => setting);
+}
+
+/** Returns the settings behind each encoded step. */
 export async function findStepSources(
-  data: RouteData,
   { id, owner, layers, policies }: RouteObjects,
   renderWith: RenderWith,
 ): Promise<Map<string, string[]>> {
-  // Two settings can add identical steps, so compare how often each step occurs.
-  const group = (each: RouteData) => Map.groupBy(each.stepsOfRoute(id), ({ text }) => text);
-  const steps = group(data);
-  if (steps.size === 0) return new Map();
-  const findChanged = async (object: KubeObject, replacement: KubeObject): Promise<string[]> => {
+  const stepsWith = async (object: KubeObject, replacement: KubeObject): Promise<Steps | undefined> => {
     const plan = await renderWith(object, replacement);
-    const remaining = plan === undefined ? steps : group(new RouteData(plan));
-    return [...steps].flatMap(([text, { length }]) => ((remaining.get(text)?.length ?? 0) < length ? [text] : []));
+    return plan && Map.groupBy(new RouteData(plan).stepsOfRoute(id), ({ text }) => text);
   };
+  const tryEach = async (settings: readonly Setting[], base: Steps): Promise<Trial[]> => {
+    const trials: Trial[] = [];
+    for (const setting of settings)
+      trials.push({ setting, changed: listMissing(base, await stepsWith(setting.object, setting.without)) });
+    return trials;
+  };
+  const steps = await stepsWith(owner, owner);
+  if (steps === undefined || steps.size === 0) return new Map();
 
-  const best = new Map<string, { changed: number; sources: string[] }>();
-  async function attribute(settings: readonly Setting[], among?: readonly string[]): Promise<void> {
-    for (const { name, object, without } of settings) {
-      const changed = await findChanged(object, without);
-      for (const step of changed.filter((each) => among?.includes(each) ?? true)) {
-        if (changed.length < (best.get(step)?.changed ?? Infinity))
-          best.set(step, { changed: changed.length, sources: [] });
-        if (changed.length === best.get(step)!.changed) best.get(step)!.sources.push(`${name} of ${nameOf(object)}`);
-      }
-    }
-  }
-  await attribute([...layers.flatMap(annotationsOf), ...ruleFieldsOf(owner, positionOf(id))]);
+  const trials = await tryEach([...layers.flatMap(annotationsOf), ...ruleFieldsOf(owner, positionOf(id))], steps);
   for (const policy of policies) {
     const { targetRefs } = specOf(policy);
     const emptied = { ...policy, spec: { ...NEUTRAL_POLICY, ...(targetRefs && { targetRefs }) } };
-    await attribute(sectionsOf(policy), await findChanged(policy, emptied));
+    const own = listMissing(steps, await stepsWith(policy, emptied));
+    for (const { setting, changed } of await tryEach(sectionsOf(policy), steps))
+      trials.push({ setting, changed, among: own });
   }
-  return new Map([...best].map(([step, { sources }]) => [step, sources]));
+
+  /**
+   * An annotation that only adjusts a step hides the one that adds it, because the route closes if it is left alone.
+   * So this removes the adjusting annotations first, and then looks for the source of the plain step.
+   */
+  async function findHidden(step: string, closest: readonly Setting[]): Promise<Setting[]> {
+    const { object } = closest[0] ?? {};
+    const isCandidate = ({ setting, changed }: Trial, name: string): boolean =>
+      setting.object === object && setting.name === name && changed.includes(step);
+    if (object === undefined) return [];
+    const plain = withoutAnnotations(
+      object,
+      closest.map(({ name }) => name),
+    );
+    const candidates = annotationsOf(plain).filter(({ name }) => trials.some((trial) => isCandidate(trial, name)));
+    const base = candidates.length === 0 ? undefined : await stepsWith(object, plain);
+    const [replacement] = base === undefined ? [] : listMissing(base, steps);
+    if (replacement === undefined) return [];
+    const settings = candidates.map(({ name, without }) => ({ name, object, without }));
+    return findClosest(await tryEach(settings, base!), replacement);
+  }
+
+  const sources = new Map<string, string[]>();
+  for (const step of steps.keys()) {
+    const closest = findClosest(trials, step);
+    const settings = [...(await findHidden(step, closest)), ...closest];
+    sources.set(
+      step,
+      settings.map(({ name, object }) => `${name} of ${nameOf(object)}`),
+    );
+  }
+  return sources;
 }

@@ -1,8 +1,10 @@
 /** Gives each row of the route table its id, health and findings. */
 import { hash } from "node:crypto";
+import type { DeployedRender } from "../../controller/index.ts";
 import type { Health, SortColumn } from "../../observe/index.ts";
 import { bySeverity, error, type Finding, fromWarning, warning } from "../findings/index.ts";
 import { forEachSliced } from "../routes/plan-text.ts";
+import { assessServers, type ServerHealth } from "../routes/servers.ts";
 import type { BackendHealth, RouteTable, Row } from "../routes/table.ts";
 import { type Assessed, type Entry, healthOfFindings, Listing, toEntry } from "./listing.ts";
 
@@ -22,8 +24,8 @@ const ROUTE_KIND = /^(Ingress|\w*Route) /;
 const objectOf = ({ name, service }: BackendHealth): string =>
   service === undefined ? `Backend ${name}` : `Service ${service.replace(/:\d+$/, "")}`;
 
-function checkBackend(backend: BackendHealth): Finding | undefined {
-  if (backend.ready > 0) return undefined;
+function checkBackend(backend: BackendHealth & ServerHealth): Finding | undefined {
+  if (backend.ready > 0) return backend.finding;
   const cause = `${backend.service ?? backend.name} has no ready endpoint, so its requests fail.`;
   return error("NoEndpoints", objectOf(backend), cause, "Check that its pods are ready, and that it selects them.");
 }
@@ -78,7 +80,7 @@ const SORT_KEYS = {
   endpoints: ({ backends }) => (backends.length === 0 ? undefined : Math.min(...backends.map(({ ready }) => ready))),
 } satisfies Record<SortColumn<"routes">, (row: RouteRow) => unknown>;
 
-export async function assessRoutes({ rows }: RouteTable): Promise<Routes> {
+export async function assessRoutes({ rows }: RouteTable, render: DeployedRender): Promise<Routes> {
   const byId = new Map<string, RouteRow>();
   const entries: Entry<RouteRow>[] = [];
   /** Two rules can look the same, because the values in their conditions are masked. */
@@ -88,7 +90,11 @@ export async function assessRoutes({ rows }: RouteTable): Promise<Routes> {
     const key = JSON.stringify([object, host, path, match, port, conditions, match === "backend" && backends[0]?.name]);
     repeats.set(key, (repeats.get(key) ?? 0) + 1);
     const id = hash("sha256", `${key}${repeats.get(key)}`).slice(0, 16);
-    const route = { ...row, id, ...assess(row) };
+    const live = {
+      ...row,
+      backends: backends.map((each) => ({ ...each, ...assessServers(render, each.name, each.ready) })),
+    };
+    const route = { ...live, id, ...assess(live) };
     byId.set(id, route);
     entries.push(describe(route));
   });

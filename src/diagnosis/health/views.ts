@@ -2,6 +2,7 @@
 import type { ControllerStatus, DeployedRender } from "../../controller/index.ts";
 import { failure, type RouteReply, type ViewQuery } from "../../observe/index.ts";
 import { stepDescription, stepLabel } from "../route-maps/step-descriptions.ts";
+import { listServers } from "../routes/servers.ts";
 import type { RouteTable } from "../routes/table.ts";
 import { type CertificateRow, listCertificates } from "./certificates.ts";
 import type { Listing } from "./listing.ts";
@@ -31,8 +32,8 @@ export const NO_PLAN = failure(
 );
 const NO_ROUTE = failure(404, "This route no longer exists.", "Its host, path or object may have changed.");
 
-export async function assessTable(table: RouteTable): Promise<Assessment> {
-  const routes = await assessRoutes(table);
+export async function assessTable(table: RouteTable, render: DeployedRender): Promise<Assessment> {
+  const routes = await assessRoutes(table, render);
   const certificates = await listCertificates(routes.byId.values());
   return { routes, certificates, ranking: await rankFindings(routes.byId.values()) };
 }
@@ -50,19 +51,16 @@ function summarize(status: ControllerStatus, current: AssessedRender | undefined
   };
 }
 
-function describeRoute(route: RouteRow, { plan }: DeployedRender): object {
+function describeRoute(route: RouteRow, render: DeployedRender): object {
   const stepsByLabel = Map.groupBy(route.steps, stepLabel);
   const steps = route.policies.map((name) => ({
     name,
     descriptions: (stepsByLabel.get(name) ?? []).flatMap((step) => stepDescription(step) ?? []),
   }));
-  const backends = route.backends.map((backend) => {
-    const servers = (plan.backends.get(backend.name)?.record.servers ?? []).map(({ name, disabled, weight }) => ({
-      name,
-      state: disabled === true ? "not ready" : weight === 0 ? "draining" : "unknown",
-    }));
-    return { ...backend, servers: servers.slice(0, MAX_SERVERS) };
-  });
+  const backends = route.backends.map((backend) => ({
+    ...backend,
+    servers: listServers(render, backend.name).slice(0, MAX_SERVERS),
+  }));
   return { ...route, steps, backends };
 }
 

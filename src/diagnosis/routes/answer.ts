@@ -2,10 +2,11 @@
  * Reduces the result of `haptic explain` to the fields that the controller's debug port may show: the status, and facts
  * that its table of routes also shows.
  */
-import type { RenderPlan } from "../../plan/index.ts";
+import type { DeployedRender } from "../../controller/index.ts";
 import type { Cause } from "../explain/causes.ts";
 import type { Explanation } from "../explain/explanation.ts";
 import { stepLabel } from "../route-maps/step-descriptions.ts";
+import { assessServers } from "./servers.ts";
 import { healthOf, ownerOf } from "./table.ts";
 import type { ObjectWarnings } from "./warnings.ts";
 
@@ -30,7 +31,8 @@ function describeCause({ reason, message, fix, location }: Cause): Cause {
   return { reason, message, fix: PAGE_FIXES[reason] ?? fix.replace("Events", "warnings") };
 }
 
-export function publicAnswer(explanation: Explanation, plan: RenderPlan, warnings: ObjectWarnings): object {
+export function publicAnswer(explanation: Explanation, render: DeployedRender, warnings: ObjectWarnings): object {
+  const { plan } = render;
   const { outcome, status, cause, conditions, listener, alsoServedBy, certificate, backend } = explanation;
   const describeRule = ({ id = "", match, reason }: Explanation["lostRules"][number]) => ({
     object: ownerOf(id, warnings) ?? id,
@@ -42,11 +44,15 @@ export function publicAnswer(explanation: Explanation, plan: RenderPlan, warning
   const steps = explanation.steps
     .map(({ name, answered }) => ({ name: stepLabel(name), answered }))
     .filter(({ name }) => name !== "");
+  const health =
+    backend && (healthOf(plan, backend.name) ?? (backend.endpoints.length > 0 ? countEndpoints(backend) : undefined));
   return {
     outcome,
     status,
     cause: cause && describeCause(cause),
     conditions,
+    basis: explanation.basis,
+    notChecked: explanation.notChecked,
     listener,
     alsoServedBy: alsoServedBy.slice(0, MAX_OTHER_RULES),
     certificate: certificate && { names: certificate.names, notAfter: certificate.notAfter },
@@ -54,8 +60,7 @@ export function publicAnswer(explanation: Explanation, plan: RenderPlan, warning
     otherRules: explanation.lostRules.slice(0, MAX_OTHER_RULES).map(describeRule),
     moreRules: Math.max(0, explanation.lostRules.length - MAX_OTHER_RULES),
     steps,
-    backend:
-      backend && (healthOf(plan, backend.name) ?? (backend.endpoints.length > 0 ? countEndpoints(backend) : undefined)),
+    backend: health && { ...health, ...assessServers(render, health.name, health.ready) },
     warnings: warnings.byObject.get(rule?.object ?? origin ?? "") ?? [],
   };
 }

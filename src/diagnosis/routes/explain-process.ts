@@ -12,7 +12,7 @@ import { partialOutcome } from "./partial-result.ts";
 
 const parts: FilePart[] = [];
 
-async function run({ probe, haproxy, settings, resources }: Job): Promise<JobResult> {
+async function run({ probe, haproxy, settings, resources, facts }: Job): Promise<JobResult> {
   const files = [...Map.groupBy(parts, ({ path }) => path)].map(([path, own]) => {
     const blocks = own.map(({ bytes }) => blockOf(bytes));
     return [path, planFile(path, own[0]!.kind, blocks)] as const;
@@ -22,7 +22,7 @@ async function run({ probe, haproxy, settings, resources }: Job): Promise<JobRes
   const sandbox = await startSandbox(plan, haproxy, false);
   try {
     const listeners = findListeners(outcome.result!, sandbox.config.binds, settings, probe);
-    const subject = { outcome, objects: [], renderWith: async () => undefined, locate: async () => undefined };
+    const subject = { outcome, objects: [], facts, renderWith: async () => undefined, locate: async () => undefined };
     return { explanation: await explain(subject, sandbox, listeners, probe) };
   } finally {
     await sandbox.close();

@@ -67,6 +67,18 @@ function listPortOwners(effects: RenderEffects | undefined): Job["resources"] {
   });
 }
 
+function listFacts({ state, failing }: DeployedRender): Job["facts"] {
+  return {
+    basis:
+      state === "deployed"
+        ? { source: "deployed", description: "the deployed files" }
+        : { source: "cluster", description: "this controller's render, which may not be deployed" },
+    notChecked: failing === undefined ? ["Whether the pods accept connections. The leader's page shows that."] : [],
+    quarantined: [],
+    failing: [...(failing?.values() ?? [])],
+  };
+}
+
 export class LiveRoutes implements RouteSource {
   readonly #options: Required<LiveRoutesOptions>;
   readonly #closed = new AbortController();
@@ -124,7 +136,13 @@ export class LiveRoutes implements RouteSource {
     if (snapshot === undefined) return NO_PLAN;
     const { render, effects, table } = snapshot;
     const { ports, publicPorts } = render.settings as PortSettings;
-    const job = { probe, haproxy, settings: { ports, publicPorts }, resources: listPortOwners(effects) };
+    const job = {
+      probe,
+      haproxy,
+      facts: listFacts(render),
+      settings: { ports, publicPorts },
+      resources: listPortOwners(effects),
+    };
     const files = await listPublicFiles(render.plan, probe.hostname);
     const result = await runJob(files, job, AbortSignal.any([left, timeout, this.#closed.signal]));
     if (result === undefined)
@@ -132,7 +150,7 @@ export class LiveRoutes implements RouteSource {
         ? failure(504, `The explanation took more than ${timeLimitMs / 1_000} s.`, "Use haptic explain.")
         : failure(500, "The process for the explanation ended early.", "Check the controller's memory limit.");
     if ("error" in result) return failure(422, result.error, result.hint);
-    return { status: 200, body: publicAnswer(result.explanation, render.plan, table.warnings) };
+    return { status: 200, body: publicAnswer(result.explanation, render, table.warnings) };
   }
 
   async #load(): Promise<Snapshot | undefined> {
@@ -143,7 +161,8 @@ export class LiveRoutes implements RouteSource {
     // The key includes the hour, so that the certificates' remaining days are refreshed.
     const key = [render.plan.id, render.state, render.faults.length, Math.floor(now() / HOUR_MS)].join();
     const known = this.#snapshot;
-    const isCurrent = known?.key === key && known.render.inputs === render.inputs;
+    const isCurrent =
+      known?.key === key && known.render.inputs === render.inputs && known.render.failing === render.failing;
     if (known !== undefined && (isCurrent || now() < known.keptUntil)) return known;
     this.#building ??= this.#build(render, key).finally(() => (this.#building = undefined));
     return this.#building;
@@ -157,7 +176,7 @@ export class LiveRoutes implements RouteSource {
       .loadEffects(AbortSignal.any([this.#closed.signal, AbortSignal.timeout(timeLimitMs)]))
       .catch(() => undefined);
     const table = await buildTable(render, effects, startedAt);
-    const assessment = await assessTable(table);
+    const assessment = await assessTable(table, render);
     const keptUntil = startedAt + Math.min(MAX_STALE_MS, (now() - startedAt) / TABLE_SHARE);
     this.#snapshot = { render, effects, table, assessment, key, keptUntil };
     return this.#snapshot;

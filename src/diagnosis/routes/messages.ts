@@ -1,6 +1,7 @@
 /** The IPC messages between the controller and the process that explains one request. */
 import type { FileKind } from "../../plan/index.ts";
 import type { RenderedResource } from "../../render/types.ts";
+import type { Facts } from "../explain/basis.ts";
 import type { Explanation } from "../explain/explanation.ts";
 import type { PortSettings } from "../explain/listeners.ts";
 import type { Probe } from "../explain/sandbox.ts";
@@ -16,6 +17,7 @@ export interface FilePart {
 export interface Job {
   readonly probe: Probe & { readonly port: number };
   readonly haproxy: string;
+  readonly facts: Facts;
   readonly settings: PortSettings;
   readonly resources: readonly RenderedResource[];
 }

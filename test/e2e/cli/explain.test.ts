@@ -82,6 +82,15 @@ folder.write({
     ),
     annotated("office", { [`${NGINX}whitelist-source-range`]: "10.0.0.0/8,2001:db8::/32" }),
     annotated("sso", { [`${NGINX}auth-url`]: "http://web.default.svc.cluster.local/check?token=hunter2" }),
+    annotated("grpc", {
+      "haproxy-haptic.org/auth-url": "grpc://web.default.svc:80",
+      "haproxy-haptic.org/auth-forward-body": "8k",
+      "haproxy-haptic.org/rate-limit-rps": "100",
+    }),
+    annotated("body", {
+      "haproxy-haptic.org/auth-url": "http://web.default.svc/check",
+      "haproxy-haptic.org/auth-forward-body": "8k",
+    }),
     annotated("basic", { [`${NGINX}auth-type`]: "basic", [`${NGINX}auth-secret`]: "users" }),
     annotated("snippet", {
       [`${NGINX}configuration-snippet`]: `if ($arg_old) { return 410 hunter2; } more_clear_headers "X-*";`,
@@ -168,7 +177,7 @@ let close = async () => {};
 test("the bundled libraries start in isolation", async () => {
   const loaded = load([join(folder.path, "objects.json")], { bundled: ["nginx-ingress", "spoa-hub"] });
   const content = { loaded, watches: allWatches(loaded.spec), ...loadStores(loaded), schemas: loaded.schemas };
-  const subject = await renderSubject(content, { version: "3.4" }, {});
+  const subject = await renderSubject(content, { version: "3.4", path: testHaproxy("3.4") }, {});
   const { result } = subject.outcome;
   const sandbox = await startSandbox(result.plan, testHaproxy("3.4"), false);
   close = () => sandbox.close();
@@ -185,7 +194,7 @@ test("the bundled libraries start in isolation", async () => {
 test("a URL is traced to its certificate, rule, steps, path, backend and endpoints", async () => {
   const text = formatExplanation(await ask("https://shop.test/app/v1/x?q=1"));
   for (const line of [
-    /^Result: +The request reaches a pod \(conditional\)/m,
+    /^Result: +The request is forwarded to 127.0.0.1:\d+; the pod was not contacted \(conditional\)/m,
     /^Listener: +frontend https/m,
     /^Also on: +Gateway default\/edge/m,
     /^Certificate: .*shop\.test, valid until/m,
@@ -263,6 +272,14 @@ test("a step names the policy or filter behind it, and a broken policy is among 
   const broken = await ask("https://shop.test/broken");
   assert.is(broken.status, 503);
   assert.match(formatExplanation(broken), /InvalidRoutePolicy HAProxyRoutePolicy default\/broken: .*"absent"/);
+});
+
+test("a step names the annotation that adds it, and those that adjust it", async () => {
+  for (const [name, step] of Object.entries({ grpc: "grpc_auth", body: "body_auth" }))
+    assert.is(
+      sourcesOf(await ask(`https://shop.test/${name}`))[step],
+      ["auth-url", "auth-forward-body"].map((key) => `haproxy-haptic.org/${key} of Ingress default/${name}`).join(),
+    );
 });
 
 test("a shared limit that fails closed is a condition, and needs neither limiter nor store", async () => {
@@ -421,7 +438,8 @@ test("without files, the configuration and the objects come from the cluster", a
     }
     const { code, out, err } = await haptic("http://web.test/", "--kubeconfig", "kubeconfig", "-n", "default");
     assert.is(code, 0, err);
-    assert.match(out, new RegExp(`reaches a pod[^]*Endpoints: +127.0.0.1:${web.port} ready`));
+    assert.match(out, new RegExp(`forwarded to 127.0.0.1:${web.port}; the pod was not contacted`));
+    assert.match(out, /Based on: +a render of the cluster.*\nNot checked: The deployed files: .* published none/);
   } finally {
     await kube.close();
     await api.close();

@@ -317,10 +317,9 @@ function define(test) {
     };
     try {
       const [script, page, user] = [await ask({}), await ask({ headers: PAGE }), await ask(signedIn("twin"))];
-      assert.equal(
-        [script.cause.reason, page.cause.reason, user.outcome],
-        ["sign_in", "sign_in_unavailable", "forwarded"],
-      );
+      assert.equal([script.cause.reason, page.cause.reason, user.outcome], ["sign_in", "sign_in", "forwarded"]);
+      assert.equal([script.status, page.status], [401, 302]);
+      assert.match(page.conditions.join(), "sidecar was not asked");
       assert.ok(user.steps.some(({ name }) => name === "sign_in"));
     } finally {
       await sandbox.close();

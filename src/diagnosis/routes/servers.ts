@@ -1,0 +1,39 @@
+/** The states of a backend's servers for the Routes view. It has no addresses. */
+import type { FailingBackend } from "../../config/index.ts";
+import type { DeployedRender } from "../../controller/index.ts";
+import type { ServerFailure } from "../explain/basis.ts";
+import { type Finding, fromWarning } from "../findings/index.ts";
+
+export interface ServerHealth {
+  /** How many of the ready servers have no reported failure. Absent if that is unknown, as on a standby. */
+  readonly up?: number;
+  readonly finding?: Finding;
+}
+
+export interface ServerRow {
+  readonly name: string;
+  readonly state: ServerFailure | "up" | "draining" | "not ready" | "unknown";
+  readonly detail?: string;
+}
+
+type Render = Pick<DeployedRender, "plan" | "failing">;
+
+export function assessServers({ failing }: Render, backend: string, ready: number): ServerHealth {
+  if (failing === undefined) return {};
+  const report = failing.get(backend);
+  return report === undefined ? { up: ready } : { up: Math.min(ready, report.usable), finding: fromWarning(report) };
+}
+
+const describe = ({ pods }: FailingBackend["servers"][number], { reportingPods }: FailingBackend): string =>
+  `reported by ${pods} of ${reportingPods} HAProxy pods`;
+
+export function listServers({ plan, failing }: Render, backend: string): ServerRow[] {
+  const report = failing?.get(backend);
+  const failures = new Map(report?.servers.map((server) => [server.name, server]));
+  return (plan.backends.get(backend)?.record.servers ?? []).map(({ name, disabled, weight }): ServerRow => {
+    if (disabled === true || weight === 0) return { name, state: disabled === true ? "not ready" : "draining" };
+    const failure = failures.get(name);
+    if (failure !== undefined) return { name, state: failure.state, detail: describe(failure, report!) };
+    return { name, state: failing === undefined ? "unknown" : "up" };
+  });
+}
