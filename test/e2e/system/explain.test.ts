@@ -15,11 +15,14 @@ import { send, startBackend } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { Folder } from "../cli/harness.ts";
-import { BAD_CIPHERS, backends, clusterObjects, endpoints, ingress, workload } from "./objects.ts";
+import { backends, clusterObjects, endpoints, ingress, workload } from "./objects.ts";
 import { eventually, System } from "./system.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
-const system = new System({ size: 1 });
+let routes: LiveRoutes;
+const createRoutes = (current, status) => (routes = new LiveRoutes({ current, status, haproxy: haproxy.path }));
+const extraContext = { annotations: { allowSnippets: true } };
+const system = new System({ size: 1, extraContext, controller: { routes: createRoutes } });
 const folder = new Folder();
 const haproxy = { version: "3.4", path: testHaproxy("3.4") };
 test.after(() => system.close().then(() => folder.remove()));
@@ -33,6 +36,7 @@ const snippets = {
 };
 const broken = (object) => ({ ...object, metadata: { ...object.metadata, labels: { broken: "yes" } } });
 const site = (namespace: string, settings = {}) => ingress(namespace, "site", ["/"], settings);
+const TYPO = { "config-backend": "http-request set-heder A b" };
 const admin = ingress("added", "admin", ["/admin"]);
 
 /** Nothing listens on this port of 127.0.0.2, and on 127.0.0.1 only the blue backend does. */
@@ -50,7 +54,7 @@ const HEALTHY = [
   site("checked", { check: "true" }),
 ];
 const INCIDENTS = [
-  site("typo", BAD_CIPHERS),
+  site("typo", TYPO),
   broken(admin),
   broken(ingress("edited", "site", ["/new"])),
   { ...endpoints("port", "blue"), ports: [{ name: "http", port: closed.port }] },
@@ -132,7 +136,7 @@ test("a healthy URL is forwarded on the basis of the deployed files", () => {
 });
 
 test("a closed route names its quarantined object and the cause", () => {
-  assert.match(formatExplanation(explained["typo.test/"]), /Cause: +Ingress typo\/site is quarantined[^]*cipher/);
+  assert.match(formatExplanation(explained["typo.test/"]), /Cause: +Ingress typo\/site is quarantined[^]*set-heder/);
   assert.match(formatExplanation(explained["added.test/admin"]), /Ingress added\/admin is quarantined[^]*hook says no/);
 });
 
@@ -166,8 +170,6 @@ test("servers that are ejected or down are marked", () => {
 });
 
 test("the Routes view counts failing servers as problems, and its box agrees", async () => {
-  const { handle } = await system.leader();
-  const routes = new LiveRoutes({ current: handle.deployedRender, status: handle.status, haproxy: haproxy.path });
   const read = async (view: string, query = {}) =>
     (await routes.read(parseViewQuery(view, new URLSearchParams(query)))).body;
   try {
@@ -201,14 +203,14 @@ test("the command explains a healthy URL while another Ingress is quarantined", 
 });
 
 test("from files, bad objects are isolated as in the cluster", async () => {
-  const spec = { templateSnippets: snippets };
+  const spec = { templateSnippets: snippets, templatingSettings: { extraContext } };
   const config = {
     apiVersion: "haproxy-haptic.org/v1alpha1",
     kind: "HAProxyTemplateConfig",
     metadata: { name: "own" },
     spec,
   };
-  const items = [config, ...(await clusterObjects()), ...HEALTHY, site("typo", BAD_CIPHERS), broken(admin)];
+  const items = [config, ...(await clusterObjects()), ...HEALTHY, site("typo", TYPO), broken(admin)];
   folder.write({ "objects.json": JSON.stringify({ apiVersion: "v1", kind: "List", items }) });
   const loaded = load([`${folder.path}/objects.json`], { bundled: ["default"] });
   const urls = URLS.slice(0, 4);

@@ -42,6 +42,9 @@ export interface SystemOptions {
   readonly reloadIntervalMs?: number;
   /** How long `withChecksHeld` blocks one check at most. */
   readonly holdSeconds?: number;
+  readonly extraContext?: object;
+  /** Further options of every controller. */
+  readonly controller?: object;
   /** The API server's clock. */
   readonly now?: () => number;
 }
@@ -89,7 +92,7 @@ export class System {
   configure(snippets: object): void {
     const spec = {
       templateSnippets: { "routes-910-poison": POISON_SNIPPET, ...snippets },
-      templatingSettings: { extraContext: { jwt: JWT_SETTINGS, ...signInContext } },
+      templatingSettings: { extraContext: { jwt: JWT_SETTINGS, ...signInContext, ...this.#options.extraContext } },
     };
     const own = { ...EMPTY_CONFIG, metadata: { name: CONFIG.name, namespace: "default" }, spec };
     const { config, libraries } = withBundledLibraries([], own);
@@ -144,6 +147,7 @@ export class System {
       leaseTimes: LEASE_TIMES,
       webhook: { certDir: this.#cluster.webhookCertDir, host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
       httpAllowList: new AllowList(`${provider.address}:${provider.port}`),
+      ...this.#options.controller,
       ...options,
     });
     this.replicas.set(name, { name, handle, kube: handle.kube });

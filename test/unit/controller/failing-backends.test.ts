@@ -1,0 +1,64 @@
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { findFailingBackends, limitForStatus } from "../../../src/controller/servers/failing-backends.ts";
+import { ServerStates } from "../../../src/controller/servers/server-states.ts";
+import { withFacts } from "../../../src/diagnosis/explain/basis.ts";
+
+const names = (count: number) => Array.from({ length: count }, (_, index) => `pod-${index}`);
+const planOf = (count: number, port = 80) => {
+  const servers = [...names(count).map((name) => ({ name, port })), { name: "old", port, weight: 0 }];
+  return { backends: new Map([["web", { record: { name: "web", upstream: "shop/web:80", servers } }]]) };
+};
+const report = (server: string, state = "refusing") => ({ backend: "web", server, address: "10.0.0.1:80", state });
+const judge = (plan, ...reports) => findFailingBackends(plan, reports).get("web");
+
+function explainWith(plan, ...reports) {
+  const endpoints = plan.backends
+    .get("web")
+    .record.servers.map(({ name, port, weight }) => ({
+      name,
+      address: `10.0.0.1:${port}`,
+      state: weight === 0 ? "draining" : "ready",
+    }));
+  const failing = limitForStatus(findFailingBackends(planOf(endpoints.length - 1), reports));
+  const forwarded = { outcome: "forwarded", conditions: [], backend: { name: "web", endpoints } };
+  return withFacts(forwarded, { failing, quarantined: [] });
+}
+
+test("a backend is unavailable only if one HAProxy pod can use none of its ready servers", () => {
+  assert.is(judge(planOf(2), [report("pod-0")], [report("pod-1")]).reason, "ServersFailing");
+  const { reason, object, message } = judge(planOf(2), [report("pod-0"), report("pod-1", "down")], []);
+  assert.equal([reason, object], ["BackendUnavailable", "Service shop/web"]);
+  assert.match(message, "1 of 2 ready pods refuses connections, and 1 of 2 ready pods fails its health check");
+});
+
+test("reports about servers that are draining, gone or on another port are dropped", () => {
+  assert.is(judge(planOf(1), [report("old"), report("gone"), { ...report("pod-0"), backend: "sidecar" }]), undefined);
+  assert.is(judge(planOf(1, 8080), [report("pod-0")]), undefined);
+});
+
+test("explain reports a large backend as unavailable, although the status lists only some servers", () => {
+  const { status, conditions } = explainWith(
+    planOf(20),
+    names(20).map((name) => report(name)),
+    [],
+  );
+  assert.is(status, 503);
+  assert.match(conditions.join(), "1 of 2 HAProxy pods report this");
+});
+
+test("explain ignores a report from before the port was corrected", () => {
+  assert.is(explainWith(planOf(1, 8080), [report("pod-0")]).outcome, "forwarded");
+});
+
+test("an agent's report outlasts two missed polls, and then the states are unknown", async () => {
+  let isUp = true;
+  const failingServers = async () => (isUp ? [report("pod-0")] : Promise.reject(new Error("404")));
+  const states = new ServerStates(() => ({ failingServers, close: async () => {} }));
+  const changes = [];
+  for (let round = 0; round < 4; round++, isUp = false)
+    changes.push(await states.poll(["a"], () => planOf(1), new AbortController().signal));
+  assert.equal([changes, states.failing], [[true, false, false, true], undefined]);
+});
+
+test.run();
