@@ -26,6 +26,10 @@ const ROUTES = {
   ServiceNotFound: fails(CREATE_SERVICE),
   BackendNotFound: fails(CREATE_SERVICE),
   ServicePortNotFound: fails("Use a TCP port of the Service, by its name or number."),
+  BackendUnavailable: fails(
+    "Check that the pods listen on the Service's targetPort and pass the health check, and that no NetworkPolicy blocks HAProxy.",
+  ),
+  ServersFailing: warns("Read the logs of the failing pods, or delete them."),
   InvalidBackend: fails("Use a Service as the backend."),
   UnsupportedService: fails("Use a Service with endpoints, or an ExternalName that the settings allow."),
   InvalidTimeout: warns("Use a duration such as 500ms, 30s or 5m."),
