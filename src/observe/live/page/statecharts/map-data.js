@@ -40,6 +40,7 @@ export const nodes = [
   { id: "publisher", label: "publisher", wide: [7, 3], tall: [1, 8] },
   { id: "writeBack", label: "writeBack", wide: [6, 0], tall: [0, 10] },
   { id: "rolloutMonitor", label: "rolloutMonitor", wide: [5, 2], tall: [1, 13] },
+  { id: "serverMonitor", label: "serverMonitor", wide: [6, 2], tall: [0, 15] },
   { id: "podApply", label: "podApply", wide: [6, 1], tall: [0, 7] },
   { id: "pods", label: "HAProxy pods", wide: [7, 1], tall: [0, 8], outside: "agents and HAProxy" },
 ];
@@ -146,6 +147,7 @@ export const edges = [
   { from: "planStore", to: "publisher", types: ["PLAN.PASSED", "PLAN.REJECTED", "GATE.PINNED"] },
   { from: "renderGate", to: "publisher", types: ["CHECK.ERRORED"] },
   { from: "deployer", to: "publisher", types: ["POD.APPLIED", "POD.FAILED", "POD.REVERTED"] },
+  { from: "serverMonitor", to: "publisher", types: ["SERVERS.CHANGED"] },
   { from: "discovery", to: "publisher", types: ["PODS.CHANGED"] },
   { from: "watcher", to: "publisher", types: ["PODS.LISTED"], source: "" },
 ];
