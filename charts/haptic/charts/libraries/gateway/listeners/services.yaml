@@ -63,7 +63,7 @@ templateSnippets:
         // One Service for each entry of spec.addresses, and at least one.
         var GatewayServices = func(gateway resources.gateways.T) []GatewayService {
           services := []GatewayService{}
-          for _, address := range gateway.spec.addresses {
+          for _, address := range toSlice(gateway.spec.addresses) {
             services = append(services, GatewayService{Address: tostring(address.value)})
           }
           if not services {
