@@ -61,14 +61,18 @@ async function follow(name) {
   for (const check of checks) await settled(async () => assertOutput(check, await run(check.command)));
 }
 
-test.before(async () => {
+// uvu hides errors that hooks throw, so the start is a test.
+test("the node starts, with a Gateway and a redirecting Ingress", async () => {
   await release.start();
   ({ node } = release);
   await node.kubectl("create", ...crdFiles().map((file) => `--filename=${file}`));
   const items = [gateway("edge", [listener("http", "HTTP", 80)]), route("web", [rule("/", "web")])].map(
     ({ metadata: { name }, ...object }) => ({ ...object, metadata: { name } }),
   );
-  await node.exec(["kubectl", "create", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+  // The new kinds are not served at once.
+  await settled(() =>
+    node.exec(["kubectl", "apply", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items })),
+  );
   const redirecting = ["--rule=secure.example.com/*=web:80", "--annotation=haproxy-haptic.org/https-redirect=true"];
   await node.kubectl("create", "ingress", "secure", "--class=haptic", ...redirecting);
 });
