@@ -32,6 +32,8 @@ export const command = defineCommand({
     "otlp-endpoint": { value: "url", parse: tracesUrl, help: "OTLP/HTTP collector that receives spans" },
     "service-name": { value: "name", default: "haptic", help: "The spans' service.name" },
     "cluster-name": { value: "name", help: "The spans' k8s.cluster.name" },
+    "pod-name": { value: "name", env: "HAPTIC_POD_NAME", help: "The spans' k8s.pod.name" },
+    "pod-namespace": { value: "name", env: "HAPTIC_POD_NAMESPACE", help: "The spans' k8s.namespace.name" },
   },
   async run(flags) {
     const { "metrics-host": host, "otlp-endpoint": url } = flags;
@@ -41,7 +43,13 @@ export const command = defineCommand({
       mapsDir: flags["maps-dir"],
       maxRoutes: flags["max-routes"],
       ...(url !== undefined && {
-        otlp: { url, serviceName: flags["service-name"], clusterName: flags["cluster-name"] },
+        otlp: {
+          url,
+          serviceName: flags["service-name"],
+          clusterName: flags["cluster-name"],
+          podName: flags["pod-name"],
+          podNamespace: flags["pod-namespace"],
+        },
       }),
       log: pino(),
     });

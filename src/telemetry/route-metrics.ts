@@ -3,6 +3,7 @@
  * it formats a whole scrape. The UDP socket that receives HAProxy's request records would overflow meanwhile.
  */
 import type { RequestRecord } from "./record.ts";
+import { type Scraper, Scrapers } from "./scrapers.ts";
 
 const CODES = ["other", "1xx", "2xx", "3xx", "4xx", "5xx"] as const;
 const SIZES = [1e3, 1e4, 1e5, 1e6, 1e7];
@@ -56,28 +57,35 @@ class Histogram {
 }
 
 class RouteSeries {
+  /** Its position in the order of creation. */
+  readonly serial: number;
   readonly route: string;
   readonly labels: string;
   readonly requests = CODES.map(() => 0);
-  readonly rejections = new Map<string, number>();
+  readonly rejections = new Map<string, { readonly serial: number; count: number }>();
   readonly duration = new Histogram(DURATIONS_MS);
   readonly requestSize = new Histogram(SIZES);
   readonly responseSize = new Histogram(SIZES);
   idleSweeps = 0;
 
   /** parseRecord admits no character that a label would have to escape. */
-  constructor(route: string, service: string) {
+  constructor(route: string, service: string, serial: number) {
+    this.serial = serial;
     const [kind, namespace = "", name = ""] = route.split("/");
     this.route = route;
     this.labels = `route_kind="${kind}",route_namespace="${namespace}",route_name="${name}",backend_service="${service}"`;
   }
 }
 
+const ZEROS = new RouteSeries("", "", 0);
+
 const header = (name: string, type: string, help: string): string => `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`;
 
 export class RouteMetrics {
   readonly #series = new Map<string, RouteSeries>();
+  readonly #scrapers = new Scrapers();
   readonly #maxRoutes: number;
+  #newestSerial = 0;
 
   constructor(maxRoutes: number) {
     this.#maxRoutes = maxRoutes;
@@ -95,7 +103,8 @@ export class RouteMetrics {
     if (reason === "" || status < 400) return;
     const { rejections } = series;
     const key = rejections.has(reason) || rejections.size < MAX_REASONS ? reason : "other";
-    rejections.set(key, (rejections.get(key) ?? 0) + 1);
+    if (!rejections.has(key)) rejections.set(key, { serial: ++this.#newestSerial, count: 0 });
+    rejections.get(key)!.count++;
   }
 
   #findSeries(route: string, service: string): RouteSeries {
@@ -103,32 +112,38 @@ export class RouteMetrics {
     let series = this.#series.get(key);
     if (series !== undefined) return series;
     if (this.#series.size >= this.#maxRoutes && route !== OVERFLOW) return this.#findSeries(OVERFLOW, "");
-    series = new RouteSeries(route, service);
+    series = new RouteSeries(route, service, ++this.#newestSerial);
     this.#series.set(key, series);
     return series;
   }
 
   /** Removes the series of deleted routes, and those that have long been idle, such as of a route's former Service. */
   sweep(routes: ReadonlySet<string>): void {
+    this.#scrapers.sweep(this.#newestSerial);
     for (const [key, series] of this.#series) {
       const exists = series.route === "" || series.route === OVERFLOW || routes.has(series.route);
       if (series.idleSweeps++ >= (exists ? IDLE_SWEEPS : DELETED_ROUTE_SWEEPS)) this.#series.delete(key);
     }
   }
 
-  /** Prometheus's text format, in small pieces. */
-  *format(): Generator<string> {
-    const all = [...this.#series.values()];
+  /** Prometheus's text format, in small pieces. Series that are new to `scraper` have the value 0. */
+  *format(scraper?: Scraper): Generator<string> {
+    const [all, newest] = [[...this.#series.values()], this.#newestSerial];
+    const countedUpTo = scraper === undefined ? Infinity : this.#scrapers.countedUpTo(scraper);
+    const valuesOf = (series: RouteSeries): RouteSeries => (series.serial <= countedUpTo ? series : ZEROS);
     yield header("haptic_route_requests_total", "counter", "Requests by status class");
-    for (const { labels, requests } of all)
+    for (const series of all) {
+      const [{ labels }, { requests }] = [series, valuesOf(series)];
       yield CODES.map((code, i) => `haptic_route_requests_total{${labels},code="${code}"} ${requests[i]}\n`).join("");
+    }
     yield header("haptic_route_rejections_total", "counter", "Requests that HAProxy rejected, by reason");
     for (const { labels, rejections } of all)
-      for (const [reason, count] of rejections)
-        yield `haptic_route_rejections_total{${labels},reason="${reason}"} ${count}\n`;
+      for (const [reason, { serial, count }] of rejections)
+        yield `haptic_route_rejections_total{${labels},reason="${reason}"} ${serial <= countedUpTo ? count : 0}\n`;
     for (const { key, name, help, divisor } of HISTOGRAMS) {
       yield header(name, "histogram", help);
-      for (const series of all) yield series[key].format(name, series.labels, divisor);
+      for (const series of all) yield valuesOf(series)[key].format(name, series.labels, divisor);
     }
+    if (scraper !== undefined) this.#scrapers.record(scraper, newest);
   }
 }

@@ -1,14 +1,21 @@
 /** Serves `/metrics` in chunks, and lets the event loop receive HAProxy's request records between them. */
+import type { IncomingMessage } from "node:http";
 import { pipeline } from "node:stream/promises";
 import type { Registry } from "prom-client";
 import { listenPlain, type PlainServer } from "../common/plain-server.ts";
 import type { RouteMetrics } from "./route-metrics.ts";
+import type { Scraper } from "./scrapers.ts";
 
 const CHUNK_LENGTH = 16_384;
 
-async function* formatScrape(registry: Registry, routes: RouteMetrics): AsyncGenerator<string> {
+const identify = ({ socket, headers }: IncomingMessage): Scraper => ({
+  id: `${socket.remoteAddress} ${headers["user-agent"]}`,
+  isPrometheus: "x-prometheus-scrape-timeout-seconds" in headers,
+});
+
+async function* formatScrape(registry: Registry, routes: RouteMetrics, scraper: Scraper): AsyncGenerator<string> {
   let chunk = await registry.metrics();
-  for (const piece of routes.format()) {
+  for (const piece of routes.format(scraper)) {
     chunk += piece;
     if (chunk.length < CHUNK_LENGTH) continue;
     yield chunk;
@@ -40,7 +47,7 @@ export async function startScrapeServer(
       scrapes++;
       response.once("close", () => scrapes--);
       // A failure closes the connection, which fails the scrape.
-      pipeline(formatScrape(registry, routes), response).catch(() => undefined);
+      pipeline(formatScrape(registry, routes, identify(request)), response).catch(() => undefined);
     },
     { idleMs: 60_000 },
   );

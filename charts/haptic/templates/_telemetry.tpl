@@ -34,6 +34,10 @@
   env:
     # Node allocates 64 KiB for each datagram. Below this threshold, that needs no system call.
     - {name: MALLOC_MMAP_THRESHOLD_, value: "262144"}
+    {{- if and $tracing.enabled ($tracing.otlp).endpoint }}
+    - {name: HAPTIC_POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+    - {name: HAPTIC_POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+    {{- end }}
     {{- with $values.extraEnv }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

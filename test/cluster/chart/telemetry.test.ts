@@ -36,7 +36,9 @@ test("one value adds the sidecar, its records, the scrape target and the panels"
 test("the sidecar gets the tracing settings", async () => {
   const tracing = { enabled: true, otlp: { endpoint: "http://collector:4318", clusterName: "eu: 1" } };
   const controller = { config: { templatingSettings: { extraContext: { tracing } } } };
-  assert.deepEqual(sidecarOf(await renderChart({ haproxy: { telemetry: on }, controller })).args.slice(4), [
+  const { args, env } = sidecarOf(await renderChart({ haproxy: { telemetry: on }, controller }));
+  assert.partialDeepStrictEqual(env, [{ name: "HAPTIC_POD_NAME" }, { name: "HAPTIC_POD_NAMESPACE" }]);
+  assert.deepEqual(args.slice(4), [
     "--cluster-name=eu: 1",
     "--otlp-endpoint=http://collector:4318",
     "--service-name=haptic",

@@ -23,12 +23,13 @@ const root = join(import.meta.dirname, "../../..");
 const program = await providePrometheus();
 const handle = ({ url }, response) => void (response.statusCode = url === "/fail" ? 500 : 200);
 const [stable, canary] = [await startBackend("shop"), await startBackend("shop-canary", { handle })];
+const closed = native({ "allowlist-source-range": "10.0.0.0/8" });
 const objects = [
   workload(stable),
   workload(canary),
   ingress("shop", { "shop.test/": "shop" }),
   ingress("trial", { "trial.test/": "shop-canary" }),
-  ingress("closed", { "closed.test/": "shop" }, {}, native({ "allowlist-source-range": "10.0.0.0/8" })),
+  ingress("closed", { "closed.test/": "shop" }, {}, closed),
   httpRoute("split", "shop", { backendRefs: [backendRef("shop"), backendRef("shop-canary")] }),
 ];
 /** Ten requests: five to the stable Service, four to the canary, of which one fails, and one rejected. */
@@ -116,6 +117,22 @@ if (program === undefined) {
         let toCanary = 0;
         for (let i = 0; i < 40; i++) toCanary += Number((await pod.outcome("split.gateway.test")) === "shop-canary");
         await reaches('sum(haptic_route_requests_total{route_name="split", backend_service="shop-canary"})', toCanary);
+
+        // Both bursts are the first counts of their series.
+        await pod.deploy(
+          ingress("late", { "late.test/": "missing" }),
+          ingress("shop", { "shop.test/": "shop" }, {}, closed),
+        );
+        await Promise.all([...Array(17).fill("late/"), ...Array(30).fill("shop/")].map(send));
+        for (const [series, count] of [
+          ['haptic_route_requests_total{route_name="late", code="5xx"}', 17],
+          ['haptic_route_request_duration_seconds_count{route_name="late"}', 17],
+          ['haptic_route_rejections_total{route_name="shop"}', 30],
+        ]) {
+          await reaches(series, count);
+          assert.equal(await query(`min_over_time(${series}[10m])`), [0]);
+          assert.ok((await query(`increase(${series}[10m])`))[0] >= count, series);
+        }
       } finally {
         await pool.close();
         for (const child of children) child.kill();

@@ -3,11 +3,15 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
+import { connect } from "node:net";
 import { findPython, providePython } from "../../parts/python.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
+import { cacheSuite, web as origin, hooks } from "../cache/fleet.ts";
 import { native } from "../annotations/fixtures.ts";
+import { rule } from "../gateway/objects.ts";
 import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
-import { withEdge } from "../routes/site.ts";
+import { httpRoute, site, withEdge } from "../routes/site.ts";
 import { startCollector } from "./collector.ts";
 import { connectMetrics, spawnSidecar } from "./sidecar.ts";
 
@@ -19,6 +23,9 @@ import sys
 from google.protobuf.json_format import MessageToJson
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 print(MessageToJson(ExportTraceServiceRequest.FromString(sys.stdin.buffer.read())))`;
+
+process.env.OTEL_RESOURCE_ATTRIBUTES = "team=a%20b";
+process.env.HAPTIC_POD_NAME = "edge-1";
 
 const PORT = 15_563;
 const [TRACE, PARENT] = ["ab".repeat(16), "cd".repeat(8)];
@@ -41,7 +48,12 @@ const valuesOf = ({ attributes }) =>
 function decode({ url, type, body }) {
   assert.deepEqual([url, type], ["/v1/traces", "application/x-protobuf"]);
   const [{ resource, scopeSpans }] = JSON.parse(execFileSync(python, ["-c", DECODE], { input: body })).resourceSpans;
-  assert.deepEqual(valuesOf(resource), { "service.name": "haptic", "k8s.cluster.name": "eu" });
+  assert.deepEqual(valuesOf(resource), {
+    "service.name": "haptic",
+    "k8s.cluster.name": "eu",
+    "k8s.pod.name": "edge-1",
+    team: "a b",
+  });
   return scopeSpans[0].spans.map((span) => ({
     ...span,
     trace: hex(span.traceId),
@@ -103,3 +115,86 @@ trafficSuite(
     });
   },
 );
+
+const paged = { "custom-errors": "403,500,504", "default-backend": "pages", "timeout-server": "500ms" };
+const cache = { "cache-enable": "true", "cache-ttl": "600" };
+const relayed = { retry: { attempts: 1 }, timeouts: { request: "500ms" } };
+const hops = [
+  workload(await startBackend("pages")),
+  site("plain", { "timeout-server": "500ms" }),
+  site("paged", paged),
+  site("denied", { ...paged, "allowlist-source-range": "10.0.0.0/8" }),
+  site("cached", cache),
+  site("both", { ...paged, ...cache }),
+  ingress("limited", { "limited.test/": "web" }, {}, { "nginx.ingress.kubernetes.io/proxy-body-size": "1m" }),
+  httpRoute("relayed", "relayed.test", [rule("/", "web", relayed)]),
+];
+hooks.set("/hang", () => new Promise(() => {}));
+
+cacheSuite("span outcomes", hops, { shards: 1, extraContext }, (base) => {
+  const test = needing(base, python ? undefined : "needs opentelemetry-proto from PyPI");
+  test("a client span has the pod's address and status, also behind internal hops", async ({ get, proxies }) => {
+    const pod = `${origin.address}:${origin.port}`;
+    const chunked = { method: "POST", body: "b", headers: { "transfer-encoding": "chunked" } };
+    // The server span's status and error, then the client span's address, status and error.
+    const cases = [
+      ["plain/", `200 -, ${pod} 200 -`],
+      ["plain/?status=404", `404 -, ${pod} 404 404`],
+      ["plain/?x-haptic-pod=10.9.9.9|1|500|--", `200 -, ${pod} 200 -`],
+      ["plain/hang", `504 504, ${pod} - timeout`],
+      ["paged/", `200 -, ${pod} 200 -`],
+      ["paged/?status=500", `500 500, ${pod} 500 500`],
+      ["paged/hang", `504 504, ${pod} - timeout`],
+      ["denied/", "403 -"],
+      ["cached/", `200 -, ${pod} 200 -`],
+      ["cached/", "200 -"],
+      ["cached/?cache-control=private", `200 -, ${pod} 200 -`],
+      ["cached/?cache-control=private", `200 -, ${pod} 200 -`],
+      ["both/", `200 -, ${pod} 200 -`],
+      ["both/", "200 -"],
+      ["limited/", `200 -, ${pod} 200 -`, chunked],
+      ["relayed/", `200 -, ${pod} 200 -`, { api: "HTTPRoute" }],
+      ["plain/", `200 - PROPFIND, ${pod} 200 - PROPFIND`, { method: "PROPFIND" }],
+    ];
+    const child = spawnSidecar(PORT, `--otlp-endpoint=${collector.endpoint}`, "--cluster-name=eu");
+    const metrics = await connectMetrics(PORT);
+    const traceOf = (index) => String(index + 1).padStart(32, "0");
+    for (const [index, [target, , options]] of cases.entries()) {
+      const headers = { ...options?.headers, traceparent: `00-${traceOf(index)}-${PARENT}-ff` };
+      const response = await get(target, { ...options, headers });
+      assert.doesNotMatch(Object.keys(response.headers).join(), /x-haptic/, target);
+    }
+    assert.match(origin.requests.at(-1).headers.traceparent, /-03$/);
+
+    const socket = connect(8080, proxies[0].address);
+    socket.write(
+      `GET /hang HTTP/1.1\r\nhost: plain.test\r\ntraceparent: 00-${traceOf(cases.length)}-${PARENT}-01\r\n\r\n`,
+    );
+    await until("the pod has the request", () => origin.requests.at(-1).url === "/hang");
+    socket.resetAndDestroy();
+    cases.push(["a client that gives up", `- client_closed, ${pod} - client_closed`]);
+    await metrics.reaches(cases.length, "haptic_route_requests_total");
+    child.kill();
+    await once(child, "exit");
+
+    const spans = collector.requests.splice(0).flatMap(decode);
+    const summarize = ({ kind, attributes: values }) =>
+      [
+        kind === "SPAN_KIND_CLIENT" && `${values["server.address"]}:${values["server.port"]}`,
+        values["http.response.status_code"] ?? "-",
+        values["error.type"] ?? "-",
+        values["http.request.method_original"],
+      ]
+        .filter(Boolean)
+        .join(" ");
+    const outcomeOf = (index) =>
+      spans
+        .filter(({ trace }) => trace === traceOf(index))
+        .map(summarize)
+        .join(", ");
+    assert.deepEqual(
+      cases.map(([target], index) => [target, outcomeOf(index)]),
+      cases.map(([target, expected]) => [target, expected]),
+    );
+  });
+});

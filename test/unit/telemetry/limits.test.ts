@@ -33,6 +33,28 @@ test("reasons are bounded, redirects are no rejections, and WebSockets have no d
   assert.match(lines(metrics, /.*duration_seconds_count.*/g)[0], / 41$/);
 });
 
+test("each scraper gets 0 for a new series first, and never a lower value afterwards", () => {
+  const metrics = new RouteMetrics(2);
+  const scrape = (id, isPrometheus = true) =>
+    [...metrics.format({ id, isPrometheus })]
+      .join("")
+      .match(/(?<=("4xx"|"denied"|seconds_count.*)\} )\d+/g)
+      .join(" ");
+  const observe = (reason) => metrics.observe(parseRecord(datagram("a", { reason, status: 403 })));
+  observe("-");
+  assert.equal([scrape("curl", false), scrape("a"), scrape("b"), scrape("a")], ["1 1", "0 0", "0 0", "1 1"]);
+  assert.is(scrape("restarted a"), "1 1");
+  observe("denied");
+  assert.equal([scrape("a"), scrape("a"), scrape("b"), scrape("b")], ["2 0 2", "2 1 2", "2 0 2", "2 1 2"]);
+});
+
+test("a Prometheus that starts late does not see old counts as an increase", () => {
+  const metrics = new RouteMetrics(2);
+  metrics.observe(parseRecord(datagram("a")));
+  for (let sweep = 0; sweep < 2; sweep++) metrics.sweep(new Set(["ingress/ns/a"]));
+  assert.match([...metrics.format({ id: "late", isPrometheus: true })].join(""), 'code="2xx"} 1');
+});
+
 test("every record is counted, as a request or as dropped", async () => {
   const sidecar = await startSidecar(PORT);
   // The sidecar cannot read while this process waits. 20 MB exceed its buffer.

@@ -15,8 +15,8 @@ const recordWith = (flags) => ({
   rest: `${flags} ${"a".repeat(32)} - ${"b".repeat(16)} ${"c".repeat(16)} 1700000000000 0 10.0.0.1 80 http GET shop.test {}`,
 });
 
-async function countSpans(status, records) {
-  const [registry, collector] = [new Registry(), await startCollector(status)];
+async function countSpans(status, records, reply) {
+  const [registry, collector] = [new Registry(), await startCollector(status, reply)];
   const writer = createSpanWriter(
     { url: collector.endpoint, serviceName: "edge" },
     registry,
@@ -30,6 +30,12 @@ async function countSpans(status, records) {
 
 test("only sampled requests have spans, and a rejected batch counts as failed", async () => {
   assert.equal(await countSpans(400, ["00", "01", "02", "03"].map(recordWith)), { exported: 0, failed: 4, dropped: 0 });
+});
+
+test("spans that a collector rejects in a partial success count as failed", async () => {
+  const rejectsThree = Buffer.from([0x0a, 2, 0x08, 3]);
+  const counts = await countSpans(200, ["01", "01"].map(recordWith), rejectsThree);
+  assert.equal(counts, { exported: 1, failed: 3, dropped: 0 });
 });
 
 test("the queue is bounded", async () => {

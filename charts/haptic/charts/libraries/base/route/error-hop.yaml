@@ -4,6 +4,7 @@
 templateSnippets:
   util-hop:
     template: |
+      {%- import "util-tracing" for ReportPod -%}
       {%%
         // The variables that backends read. A hop-variables-* snippet prints further names, without "txn.".
         var HopVariables = func() []string {
@@ -37,6 +38,7 @@ templateSnippets:
             "acl sets_connection req.fhdr(x-haptic-connection) -m found",
             "http-request set-header connection %[req.fhdr(x-haptic-connection)] if sets_connection",
             "http-request del-header x-haptic-connection",
+            ReportPod("x-haptic-pod"),
           }
           for name in HopVariables() {
             restore := sprintf("http-request set-var(txn.%s,ifnotempty) req.fhdr(x-haptic-%s),b64dec", name, name)
@@ -61,6 +63,7 @@ templateSnippets:
     template: |
       {% import "util-hop" for HopBackendLines, HopFrontendLines %}
       {% import "util-internal-socket" for InternalSocket %}
+      {% import "util-tracing" for ReportPod %}
       {% outcome := "res.fhdr(x-haptic-outcome)" %}
       {% placeholder := "status 500 content-type text/html string - hdr www-authenticate %[var(txn.challenge)]" %}
       {% upstream := "%b/%s %si:%sp %[txn.sess_term_state]" %}
@@ -75,6 +78,7 @@ templateSnippets:
       frontend error-page-reply from haptic-base
           bind {{ InternalSocket("reply") }}
           maxconn {{ extraContext.maxconn }}
+          {{ ReportPod("x-haptic-pod") }}
           http-request return status 500 content-type text/html string -
 
       backend error_pages from haptic-base

@@ -23,6 +23,7 @@ templateSnippets:
     template: |
       {% import "util-backend" for Backend, Profile %}
       {% import "util-internal-socket" for InternalSocket %}
+      {% import "util-tracing" for ReportPod %}
       {%%
         // A relay's name ends with that of the next backend.
         profile := []string{
@@ -45,6 +46,7 @@ templateSnippets:
           http-request del-header x-haptic-connection
           http-request del-header x-haptic-next
           http-request del-header x-haptic-hash-key
+          {{ ReportPod("x-haptic-pod") }}
           use_backend %[var(txn.next)]
 
       {%%

@@ -66,6 +66,7 @@ templateSnippets:
     template: |
       {% import "util-hop" for HopVariables %}
       {% import "util-internal-socket" for InternalSocket %}
+      {% import "util-tracing" for ExportsSpans, ReportPod %}
       {%%
         addresses := []string{"src", "src_port", "dst", "dst_port"}
         variables := HopVariables() | reject(name => hasPrefix(name, "cache_"))
@@ -83,6 +84,7 @@ templateSnippets:
       {% end %}
           http-request del-header x-haptic-cache -m beg
           http-after-response del-header x-haptic-cache -m beg
+          {{ ReportPod("x-haptic-cache-pod") }}
           use_backend %[var(txn.backend_name)]
       {%- end %}
 
@@ -104,6 +106,10 @@ templateSnippets:
           http-request set-header x-haptic-cache-route {{ join(fields, "|") }}
           http-response set-var(txn.cache,ifnotempty) res.fhdr(x-haptic-cache-result)
           http-response set-var(txn.cache_degraded) int(1) if { res.fhdr(x-haptic-cache-degraded) -m found }
+      {% if ExportsSpans() %}
+          http-response set-var(txn.pod_report) res.fhdr(x-haptic-cache-pod)
+          http-response set-var(txn.pod_report) str(-|) if { var(txn.cache) -m str HIT STALE }
+      {% end %}
           http-response set-status 425 if { res.fhdr(x-haptic-cache-too-early) -m found }
           http-response del-header x-haptic-cache -m beg
           # Idle connections delay a pod's drain.
