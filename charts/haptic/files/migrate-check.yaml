@@ -24,7 +24,8 @@ events:
   blocked: 'return 503\.$'
   optIn: 'extraContext\.(annotations\.allow\w+|externalName\.enabled)'
   # These say nothing about the migration.
-  ignoredReasons: [IngressClassNotFound, CertificateExpiring, CertificateExpired, AnnotationUnused]
+  ignoredReasons:
+    [IngressClassNotFound, CertificateExpiring, CertificateExpired, CertificateHostMismatch, AnnotationUnused]
   # The old controller skips the same value.
   sharedReasons: [AnnotationValueSkipped]
   # Requests go to another route, which may lack this one's access rules.

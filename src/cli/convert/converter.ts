@@ -33,7 +33,7 @@ export interface Output {
 }
 
 /** Events that say nothing about the conversion. */
-export const IRRELEVANT = /^Certificate(Expiring|Expired)$/;
+export const IRRELEVANT = /^Certificate(Expiring|Expired|HostMismatch)$/;
 /** Annotations that record how an object was applied. */
 const BOOKKEEPING = /^(kubectl\.kubernetes\.io|meta\.helm\.sh|argocd\.argoproj\.io)\/|^kubernetes\.io\/ingress\.class$/;
 

@@ -43,12 +43,21 @@ const CERTIFICATES = {
   CertificateNotFound: fails(CREATE_TLS_SECRET),
   InvalidCertificate: fails("Put a PEM certificate and its key into the Secret's tls.crt and tls.key."),
   CertificateExpired: fails(RENEW),
+  CertificateNotYetValid: fails(
+    "Put a certificate that is already valid into the Secret, and check the issuer's clock.",
+  ),
+  CertificateHostMismatch: fails(
+    "Reissue the Secret's certificate with the host as a DNS name, or use another Secret.",
+  ),
+  CertificateSelfSigned: warns("Put a certificate from a CA that the clients trust into the Secret."),
   CertificateExpiring: warns(RENEW),
   CertificateConflict: warns("List one certificate for each host and key algorithm."),
   OCSPNotStapled: warns("Allow the certificate's OCSP responder, and include its issuer in the chain."),
 };
 
 const GATEWAY_API = {
+  ParentNotFound: fails("Correct the name and namespace in spec.parentRefs, or create the Gateway."),
+  GatewayClassNotFound: fails("Correct the Gateway's spec.gatewayClassName, or create the class."),
   NoMatchingParent: fails("Correct the sectionName and port in parentRefs."),
   NoMatchingListenerHostname: fails("Use a hostname that a listener of the Gateway covers."),
   NotAllowedByListeners: fails("Allow the route's namespace and kind in the listener's allowedRoutes."),

@@ -40,9 +40,10 @@ test("standing warnings add no work to a new TLS Ingress", async () => {
       changed: effects.events.changesSince(before).length,
     });
   }
+  // Each TLS Ingress also has a certificate for another host.
   assert.equal(costs, [
-    { standing: 0, executed: costs[0].executed, changed: 0 },
     { standing: 20, executed: costs[0].executed, changed: 1 },
+    { standing: 40, executed: costs[0].executed, changed: 2 },
   ]);
 });
 

@@ -99,9 +99,10 @@ explainedSuite(
 
     test("the oldest Ingress decides a host's certificate", async ({ proxy, rendered }) => {
       assert.equal(await served(proxy, "shared"), ["own"]);
+      const mismatch = "CertificateHostMismatch";
       assert.equal(
         ["older", "newer", "same"].map((name) => reasons(rendered, `Ingress default/${name}`)),
-        [[], ["CertificateConflict"], []],
+        [[mismatch], ["CertificateConflict", mismatch], [mismatch]],
       );
     });
 

@@ -63,6 +63,20 @@ templateSnippets:
           return all, byHost
         }
 
+        // A wildcard in spec.tls is checked only for the hosts of the rules that it stands for.
+        var warnOfOtherHost = func(ingress resources.ingresses.T, listed string, served Certificate, byHost any) {
+          hosts := []string{listed}
+          if hasPrefix(listed, "*") {
+            isBelow := func(host string) bool { return NamesCover([]string{listed}, host) }
+            hosts = ruleHosts(ingress) | filter(host => isBelow(host) and (host == listed or not byHost[host]))
+          }
+          for _, host := range hosts | reject(host => Covers(served, host)) {
+            const format = "The certificate in Secret %q is not valid for %q, so clients reject it."
+            message := sprintf(format, served.Secret.metadata.name, host)
+            recordEvent(ingress, "CertificateHostMismatch", message + " Reissue it with this DNS name.")
+          }
+        }
+
         // Publishes the certificates of spec.tls, and returns their claims.
         var PublishCertificates = func(ingress resources.ingresses.T, options map[string]any, rank string) []any {
           // All lines of a host are one value, so that no other Ingress can add a certificate to it.
@@ -88,6 +102,7 @@ templateSnippets:
             if lines == "" {
               continue
             }
+            warnOfOtherHost(ingress, host, selected[0], byHost)
             claims = append(claims, map[string]any{"cell": "certificates.list", "key": host, "line": lines})
             if len(selected) < len(unique(listed | map(each => each.PEM))) {
               problem := "spec.tls has certificates for " + toJSON(host) + " that are not served."

@@ -71,10 +71,13 @@ templateSnippets:
           return toStringSlice(certificate.Info.dnsNames) | map(name => toLower(name))
         }
 
-        // Whether clients accept the certificate for a host, or for all hosts of a wildcard.
-        var Covers = func(certificate Certificate, host string) bool {
-          names := CertificateNames(certificate)
+        // Whether clients accept a certificate with these names for a host, or for all hosts of a wildcard.
+        var NamesCover = func(names []string, host string) bool {
           return names contains host or names contains regexp(`^[^.]+`).ReplaceAll(host, "*")
+        }
+
+        var Covers = func(certificate Certificate, host string) bool {
+          return NamesCover(CertificateNames(certificate), host)
         }
 
         // The certificates to offer for a host: the first one of each key algorithm, so that HAProxy can choose one
@@ -108,6 +111,7 @@ templateSnippets:
           }
           meta := certificate.Secret.metadata
           // Kubernetes names contain neither "_" nor "..", so these names cannot collide.
+          // src/diagnosis/certificates/secrets.ts reads them.
           name := tostring(meta.namespace) + "_" + replace(meta.name, ".", "_")
           WarnOfExpiry(certificate)
           if variant != "" {

@@ -3,6 +3,7 @@ templateSnippets:
   util-gateway-listeners:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-certificates" for CertificateNames -%}
       {%- import "util-gateway" -%}
       {%- import "util-gateway-certificates" for RegisterCAs, ResolveCertificate -%}
       {%- import "util-gateway-ports" for ClaimPodPort -%}
@@ -34,16 +35,17 @@ templateSnippets:
 
         // One valid certificate is enough to serve the listener.
         var readCertificates = func(listener map[string]any, owner any, spec any) {
-          certificates := []any{}
+          certificates, names := []any{}, []string{}
           for _, ref := range spec.tls.certificateRefs {
             if certificate, problem := ResolveCertificate(owner, ref, "InvalidCertificateRef"); problem {
               listener["unresolved"] = problem
             } else {
               namespace := certificate.Secret.metadata.namespace
               certificates = append(certificates, map[string]any{"namespace": namespace, "name": ref.name})
+              names = append(names, CertificateNames(certificate)...)
             }
           }
-          listener["certificates"] = certificates
+          listener["certificates"], listener["certificateNames"] = certificates, names
           if not certificates {
             listener["unusable"] = Problem("Invalid", "tls.certificateRefs names no valid certificate")
           }

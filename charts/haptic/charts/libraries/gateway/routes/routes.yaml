@@ -12,6 +12,7 @@ templateSnippets:
       {%- import "util-gateway-hostnames" for HostEntry -%}
       {%- import "util-gateway-matches" for Match, PublishMatch, ReadMatches -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
+      {%- import "util-gateway-unserved" for WarnOfListener, WarnOfMissingParents -%}
       {%- import "util-gateway-validate" -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
@@ -142,6 +143,7 @@ templateSnippets:
         }
 
         var PublishRoute = func(route any) {
+          WarnOfMissingParents(route)
           parents := Parents(route)
           if not parents {
             return
@@ -153,6 +155,9 @@ templateSnippets:
               problem := "Not attached to " + parent.Ref.kind + " " + parent.Ref.name + ". "
               recordEvent(route, parent.Rejected.reason, problem + parent.Rejected.message)
             }
+          }
+          for _, attachment := range attachments {
+            WarnOfListener(attachment)
           }
           served := attachments | filter(each => IsValid(each.Listener)) | map(each => WithoutReservedHosts(each))
 
