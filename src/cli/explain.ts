@@ -1,15 +1,9 @@
 /** `haptic explain`: shows what HAProxy does with a request, and why. */
 import { UsageError } from "../common/errors.ts";
-import {
-  explain,
-  findListeners,
-  parseClient,
-  parseHeader,
-  parseMethod,
-  parseRequest,
-  startSandbox,
-} from "../diagnosis/explain/index.ts";
+import { explainForClient } from "../diagnosis/client/index.ts";
+import { parseClient, parseHeader, parseMethod, parseRequest, startSandbox } from "../diagnosis/explain/index.ts";
 import { locateHaproxy } from "../haproxy/index.ts";
+import { withAssumedClasses } from "./explain/assumed-classes.ts";
 import { formatExplanation } from "./explain/report.ts";
 import { type Content, fromCluster, renderSubject } from "./explain/subject.ts";
 import { withCluster } from "./input/cluster.ts";
@@ -20,14 +14,15 @@ import { printJson, say } from "./output/print.ts";
 import { defineCommand } from "./program/command.ts";
 import { clusterFlags, haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 
-function fromFiles(loaded: Loaded): Content {
+function fromFiles(given: Loaded): Content {
+  const { loaded, notes: assumptions } = withAssumedClasses(given);
   const { stores, notes, warnings } = loadStores(loaded);
   return {
     loaded,
     watches: allWatches(loaded.spec),
     stores,
     schemas: loaded.schemas,
-    notes: [...warnings.map(({ text }) => text), ...notes.map((note) => `left out: ${note}`)],
+    notes: [...assumptions, ...warnings.map(({ text }) => text), ...notes.map((note) => `left out: ${note}`)],
   };
 }
 
@@ -74,8 +69,7 @@ export const command = defineCommand({
     const sandbox = await startSandbox(result.plan, haproxy.path, flags["run-lua"]);
     try {
       const settings = content.loaded.spec.templatingSettings?.extraContext ?? {};
-      const listeners = findListeners(result, sandbox.config.binds, settings, { ...probe, gateway: flags.gateway });
-      const explanation = await explain(subject, sandbox, listeners, probe);
+      const explanation = await explainForClient(subject, sandbox, settings, { ...probe, gateway: flags.gateway });
       if (usesFiles && explanation.cause?.reason === "no_endpoints")
         notes.push("endpoints come only from the EndpointSlices in the files, so a cluster may forward this request");
       if (flags.output === "json") printJson({ ...explanation, notes });

@@ -107,9 +107,14 @@ export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}
       current = result && {
         plan: result.plan,
         state: "deployed",
-        settings: { ports: { http: 8080, https: 8443 }, publicPorts: { http: 80, https: 443 } },
+        settings: {
+          ports: { http: 8080, https: 8443 },
+          publicPorts: { http: 80, https: 443 },
+          defaultCertificate: { namespace: "default", name: "default-certificate" },
+        },
         faults,
         inputs: result,
+        snapshot: libraries.snapshot(),
         loadEffects: async () => (counts.builds++, result.effects),
       };
       return result;

@@ -1,4 +1,5 @@
 /** The text form of an explanation. */
+import type { ClientView } from "../../diagnosis/client/index.ts";
 import type { Explanation } from "../../diagnosis/explain/index.ts";
 
 const MAX_ITEMS = 10;
@@ -51,17 +52,42 @@ function describeEndpoint(endpoint: NonNullable<Explanation["backend"]>["endpoin
   ].join(", ");
 }
 
-export function formatExplanation(explanation: Explanation): string {
+function describeRedirects({ redirects = [], destination }: Partial<ClientView>): readonly string[] {
+  const lines = redirects.map(({ status, location, object, sources }) => {
+    const source = sources.join(" and ") || object;
+    return `${status} to ${location}${source === undefined ? "" : `, from ${source}`}`;
+  });
+  if (destination === undefined) return limit(lines);
+  const failure = destination.findings.find(({ severity }) => severity === "error");
+  return [...limit(lines), failure === undefined ? "then to a pod" : `then ${failure.object}: ${failure.cause}`];
+}
+
+export function formatExplanation(explanation: Explanation & Partial<ClientView>): string {
   const { cause, listener, certificate, rule, forwarded, backend } = explanation;
   const join = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(", ");
+  const { client, findings = [] } = explanation;
+  const result = describeOutcome(explanation);
+  const others = findings.filter((finding) => cause?.message.endsWith(finding.cause) !== true);
   const rows: Record<string, string | readonly string[] | undefined> = {
-    Result: describeOutcome(explanation),
+    Result:
+      certificate?.finding?.severity === "error"
+        ? ["Clients reject the certificate", `Without verification: ${result}`]
+        : result,
     Cause: cause?.message,
     Fix: cause?.fix,
+    Findings: others.flatMap(({ object, cause: text, fix }) => [`${object}: ${text}`, `  Fix: ${fix}`]),
+    Redirects: describeRedirects(explanation),
     Conditions: explanation.conditions,
+    Client: join(client.address, client.scheme, client.isProxyTrusted ? "through a trusted proxy" : undefined),
     Listener: join(listener.owner, `frontend ${listener.frontend}`, `pod port ${listener.podPort}`),
     "Also on": limit(explanation.alsoServedBy.map((owner) => `${owner}; select a Gateway with --gateway`)),
-    Certificate: certificate && join(certificate.file, ...certificate.names, `valid until ${certificate.notAfter}`),
+    Certificate:
+      certificate &&
+      join(
+        certificate.secret === undefined ? certificate.file : `Secret ${certificate.secret}`,
+        ...certificate.names,
+        `valid from ${certificate.notBefore} until ${certificate.notAfter}`,
+      ),
     Rule: rule && join(rule.object, rule.match),
     "Other rules": limit(explanation.lostRules.map(({ object, match, reason }) => `${join(object, match)}: ${reason}`)),
     Steps: explanation.steps.flatMap(describeStep),

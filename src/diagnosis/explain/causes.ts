@@ -9,6 +9,8 @@ export interface Cause {
   readonly reason: string;
   readonly message: string;
   readonly fix: string;
+  /** `Kind namespace/name` of the object to change, if that is not the rule's. */
+  readonly object?: string;
   /** The target of a redirect. `message` contains it too. */
   readonly location?: string;
 }

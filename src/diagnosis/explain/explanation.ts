@@ -11,7 +11,7 @@ import type { Endpoint } from "./isolate.ts";
 import type { Certificate } from "./keys.ts";
 import type { Listener } from "./listeners.ts";
 import { findMentions, findOwner, listWarnings, nameOf, type Warning } from "./objects.ts";
-import { decodeRoute, RouteData, type Step } from "../route-maps/route-data.ts";
+import { decodeRoute, RouteData, type Step, stepsOfFlags } from "../route-maps/route-data.ts";
 import { listRules, type Rule } from "./rules.ts";
 import type { Observation, Probe, Sandbox } from "./sandbox.ts";
 import { stepDescription } from "../route-maps/step-descriptions.ts";
@@ -58,6 +58,15 @@ export interface Explanation extends Partial<Pick<Facts, "basis" | "notChecked">
   readonly listener: { readonly frontend: string; readonly podPort: number; readonly owner: string | undefined };
   /** The owners of other listeners that have a route for the request. */
   readonly alsoServedBy: readonly string[];
+  /** The client as HAProxy sees it, after the forwarding headers of trusted proxies. */
+  readonly client: {
+    readonly address: string;
+    /** The header that the route takes the address from, in place of the connection. */
+    readonly header: string | undefined;
+    /** Undefined with custom templates, and without an HTTP request. */
+    readonly scheme: string | undefined;
+    readonly isProxyTrusted: boolean;
+  };
   readonly certificate: Certificate | undefined;
   readonly rule: (Rule & { readonly object: string }) | undefined;
   readonly lostRules: readonly (Partial<Rule> & { readonly object: string })[];
@@ -151,7 +160,9 @@ export async function explain(
       nameOf(each) === listenerOwner ||
       (mentions.includes(each) && each.metadata.annotations?.["haproxy-haptic.org/host-defaults"] === "true"),
   );
-  const steps = listSteps(data, observed);
+  const isRedirected = observed.location !== undefined && log.scheme === "http" && log.reason === undefined;
+  const ofFlags = isRedirected && observed.forwarded === undefined ? stepsOfFlags(log.route_flags ?? "") : [];
+  const steps = [...ofFlags, ...listSteps(data, observed)];
   const policies = owner === undefined ? [] : findPolicies(objects, id!, owner, listenerOwner);
   const sources = owner && (await findStepSources({ id: id!, owner, layers, policies }, renderWith));
 
@@ -168,13 +179,19 @@ export async function explain(
       .slice(1)
       .filter((trial) => relevance(trial.observed) >= 3)
       .map((trial) => trial.owner ?? `frontend ${trial.bind.frontend}`),
+    client: {
+      address: log.policy_client ?? log.client ?? probe.client,
+      header: log.policy_client && steps.find(({ name: step }) => step === "client_header")?.fields["name"],
+      scheme: log.scheme,
+      isProxyTrusted: log.proxy_address !== undefined,
+    },
     certificate: observed.certificate,
     rule,
     lostRules: [...rules.filter(({ reason }) => reason !== undefined), ...(isCustom ? [] : inactive)],
     steps: steps.map(({ text, ...step }) => ({
       ...step,
       description: stepDescription(step.name),
-      answered: observed.steps.get(text) || undefined,
+      answered: ofFlags[0]?.text === text ? observed.status : observed.steps.get(text) || undefined,
       sources: sources?.get(text) ?? [],
     })),
     forwarded: observed.forwarded,

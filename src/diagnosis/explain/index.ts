@@ -1,7 +1,9 @@
 /** Sends a request to a private HAProxy and explains the result. */
+export type { Cause } from "./causes.ts";
+export { declaredHosts, declaredPorts, inheritsHosts, namesHost } from "./declared.ts";
 export { explain, type Explanation, type Subject } from "./explanation.ts";
 export type { Bind } from "./isolate.ts";
-export { findListeners } from "./listeners.ts";
+export { findListeners, type Listener, type PortSettings } from "./listeners.ts";
 export { listWarnings, nameOf } from "./objects.ts";
 export { parseClient, parseHeader, parseMethod, parseRequest } from "./request.ts";
-export { BACKEND_HEADER, type Sandbox, startSandbox } from "./sandbox.ts";
+export { BACKEND_HEADER, type Probe, type Sandbox, startSandbox } from "./sandbox.ts";

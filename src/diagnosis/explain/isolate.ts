@@ -52,13 +52,17 @@ export const VARIABLES = [
   "gateway_listener_id",
   "gateway_scope",
   "explain_agent",
+  "route_flags",
+  "scheme",
+  "proxy_address",
+  "policy_client",
 ] as const;
 
 const FIELDS = VARIABLES.map((name) => `%(${name})[var(txn.${name})]`).join(" ");
 const CONNECTION = "%{+json}o %(port)cp %(frontend)f";
 const LOGGING = [
   "log stdout len 65535 format raw local0",
-  `log-format "${CONNECTION} %(backend)b %(server)s %(termination)ts ${FIELDS}"`,
+  `log-format "${CONNECTION} %(client)ci %(backend)b %(server)s %(termination)ts ${FIELDS}"`,
   `error-log-format "${CONNECTION} %(error)[fc_err_str]"`,
 ];
 

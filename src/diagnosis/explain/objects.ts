@@ -1,6 +1,7 @@
 /** Finds the Kubernetes object that a route comes from, and the warnings about such objects. */
 import type { RenderOutcome } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
+import { namesHost } from "./declared.ts";
 
 export interface Warning {
   readonly object: string;
@@ -24,9 +25,9 @@ export function findOwner(objects: readonly KubeObject[], routeId: string): Kube
 /** The objects whose spec names the host or its wildcard. */
 export function findMentions(objects: readonly KubeObject[], host: string): KubeObject[] {
   const names = [host, host.replace(/^[^.]+/, "*")].map((name) => JSON.stringify(name));
-  return objects.filter(({ spec }) => {
-    const text = JSON.stringify(spec ?? null);
-    return names.some((name) => text.includes(name));
+  return objects.filter((object) => {
+    const text = JSON.stringify(object.spec ?? null);
+    return namesHost(object, host) || names.some((name) => text.includes(name));
   });
 }
 

@@ -30,7 +30,7 @@ export interface Probe {
   readonly client: string;
 }
 
-type LogField = (typeof VARIABLES)[number] | "frontend" | "backend" | "server" | "termination" | "error";
+type LogField = (typeof VARIABLES)[number] | "frontend" | "client" | "backend" | "server" | "termination" | "error";
 
 export interface Observation {
   /** Undefined if the connection ended without a response. */

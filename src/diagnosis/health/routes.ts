@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import type { DeployedRender } from "../../controller/index.ts";
 import type { Health, SortColumn } from "../../observe/index.ts";
-import { bySeverity, error, type Finding, fromWarning, warning } from "../findings/index.ts";
+import { bySeverity, error, type Finding, fromWarning } from "../findings/index.ts";
 import { forEachSliced } from "../routes/plan-text.ts";
 import { assessServers, type ServerHealth } from "../routes/servers.ts";
 import type { BackendHealth, RouteTable, Row } from "../routes/table.ts";
@@ -30,16 +30,6 @@ function checkBackend(backend: BackendHealth & ServerHealth): Finding | undefine
   return error("NoEndpoints", objectOf(backend), cause, "Check that its pods are ready, and that it selects them.");
 }
 
-function checkCertificate({ certificate, object, host }: Row): Finding | undefined {
-  if (certificate?.isFallback !== false || certificate.daysLeft >= 14) return undefined;
-  return (certificate.daysLeft < 0 ? error : warning)(
-    "CertificateExpiring",
-    object,
-    `The certificate of ${host} expires.`,
-    "Renew it.",
-  );
-}
-
 /** For a route that fails without a known cause. It may be meant to, or a standby lacks the leader's faults. */
 function describeFixedError({ object, answers }: Row): Finding {
   const fix = "If this is not intended, read the object's Events, or open the leader's page.";
@@ -57,7 +47,7 @@ function assess(row: Row): Assessed {
     const isRoute = ROUTE_KIND.test(object);
     return { health: isRoute ? "failing" : undefined, findings: ofObject.sort(bySeverity) };
   }
-  const own = [...backends.map(checkBackend), checkCertificate(row)].filter((finding) => finding !== undefined);
+  const own = [...backends.map(checkBackend), row.certificate?.finding].filter((finding) => finding !== undefined);
   if (answers >= 500 && ofObject.length === 0) own.push(describeFixedError(row));
   const isReported = ({ code }: Finding): boolean => own.some((finding) => finding.code === code);
   const findings = [...own, ...ofObject.filter((finding) => !isReported(finding))].sort(bySeverity);
@@ -67,10 +57,10 @@ function assess(row: Row): Assessed {
 }
 
 function describe(row: RouteRow): Entry<RouteRow> {
-  const { host, path, conditions, object, policies, backends, findings } = row;
+  const { host, hosts = [], path, conditions, object, policies, backends, findings } = row;
   const names = backends.flatMap(({ name, service = "" }) => [name, service]);
   const objects = [object, ...backends.map(objectOf), ...findings.map((finding) => finding.object)];
-  return toEntry(row, [host + path, ...conditions, object, ...policies, ...names], objects);
+  return toEntry(row, [host + path, ...hosts, ...conditions, object, ...policies, ...names], objects);
 }
 
 const SORT_KEYS = {

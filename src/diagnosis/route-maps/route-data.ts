@@ -17,6 +17,7 @@ export interface Step {
 export interface RouteValue {
   readonly backend: string;
   readonly id: string;
+  readonly flags: string;
   readonly chain: string;
 }
 
@@ -33,12 +34,18 @@ export const patternOf = ({ fields }: Step): string | undefined =>
   fields["pattern"]?.replace(/^\(\?:(.*)\\E\)\\z$/, "$1");
 
 export function decodeRoute(value: string): RouteValue {
-  const [, backend = "", id = "", , chain = ""] = value.split(":");
-  return { backend, id, chain };
+  const [, backend = "", id = "", flags = "", chain = ""] = value.split(":");
+  return { backend, id, flags, chain };
 }
 
 /** Whether a library added the encoded route for the paths that no rule has, as ingress-nginx does. */
 export const isImplicitRoute = (value: string): boolean => value.split(":", 4)[3]?.includes(",implicit,") === true;
+
+/** HAProxy rules run this step for a route's flag. Its text is no valid step, so it equals none in a chain. */
+const HTTPS_REDIRECT: Step = { text: ",https-redirect,", name: "https_redirect", fields: {} };
+
+/** The steps that the flags of a route stand for. */
+export const stepsOfFlags = (flags: string): Step[] => (flags.includes(HTTPS_REDIRECT.text) ? [HTTPS_REDIRECT] : []);
 
 /**
  * The name prefix of a relay: a backend that forwards to another through an internal frontend. A deadline's relay
@@ -114,6 +121,7 @@ export class RouteData {
   stepsOfRoute(id: string): Step[] {
     return ["path-exact", "path-prefix", "gateway-paths", "candidate-entries"]
       .flatMap((name) => [...this.readMap(name).values()].filter((value) => value.includes(`:${id}:`)))
-      .flatMap((value) => this.steps(decodeRoute(value.slice(value.indexOf("BACKEND:"))).chain));
+      .map((value) => decodeRoute(value.slice(value.indexOf("BACKEND:"))))
+      .flatMap(({ flags, chain }) => [...stepsOfFlags(flags), ...this.steps(chain)]);
   }
 }

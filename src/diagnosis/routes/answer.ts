@@ -3,14 +3,15 @@
  * that its table of routes also shows.
  */
 import type { DeployedRender } from "../../controller/index.ts";
+import type { ClientExplanation as Explanation } from "../client/index.ts";
 import type { Cause } from "../explain/causes.ts";
-import type { Explanation } from "../explain/explanation.ts";
 import { stepLabel } from "../route-maps/step-descriptions.ts";
 import { assessServers } from "./servers.ts";
 import { healthOf, ownerOf } from "./table.ts";
 import type { ObjectWarnings } from "./warnings.ts";
 
 const MAX_OTHER_RULES = 10;
+const MAX_WARNINGS = 20;
 
 const NO_CREDENTIALS = "This page never checks credentials. Send them with haptic explain -H.";
 
@@ -24,11 +25,12 @@ const PAGE_FIXES: Readonly<Record<string, string>> = {
   sign_in_unavailable: NO_CREDENTIALS,
 };
 
-function describeCause({ reason, message, fix, location }: Cause): Cause {
+function describeCause({ location, ...cause }: Cause): Cause {
+  const { reason, fix } = cause;
   // Hide the redirect location. It can contain a token that the route's access control keeps from clients.
-  if (location !== undefined)
+  if (location !== undefined && reason !== "redirect_loop")
     return { reason, message: "HAProxy redirects the client.", fix: "haptic explain shows the location." };
-  return { reason, message, fix: PAGE_FIXES[reason] ?? fix.replace("Events", "warnings") };
+  return { ...cause, fix: PAGE_FIXES[reason] ?? fix.replace("Events", "warnings") };
 }
 
 export function publicAnswer(explanation: Explanation, render: DeployedRender, warnings: ObjectWarnings): object {
@@ -46,6 +48,9 @@ export function publicAnswer(explanation: Explanation, render: DeployedRender, w
     .filter(({ name }) => name !== "");
   const health =
     backend && (healthOf(plan, backend.name) ?? (backend.endpoints.length > 0 ? countEndpoints(backend) : undefined));
+  // Without a rule, any object that names the host may be the one that was meant.
+  const others = rule === undefined ? explanation.events.map(({ object }) => object) : [];
+  const related = [rule?.object ?? origin, cause?.object, ...others].filter((object) => object !== undefined);
   return {
     outcome,
     status,
@@ -55,13 +60,20 @@ export function publicAnswer(explanation: Explanation, render: DeployedRender, w
     notChecked: explanation.notChecked,
     listener,
     alsoServedBy: alsoServedBy.slice(0, MAX_OTHER_RULES),
-    certificate: certificate && { names: certificate.names, notAfter: certificate.notAfter },
+    certificate: certificate && {
+      names: certificate.names,
+      notAfter: certificate.notAfter,
+      secret: certificate.secret,
+      finding: certificate.finding,
+    },
     rule: rule ?? (origin === undefined ? undefined : { object: origin }),
     otherRules: explanation.lostRules.slice(0, MAX_OTHER_RULES).map(describeRule),
     moreRules: Math.max(0, explanation.lostRules.length - MAX_OTHER_RULES),
     steps,
     backend: health && { ...health, ...assessServers(render, health.name, health.ready) },
-    warnings: warnings.byObject.get(rule?.object ?? origin ?? "") ?? [],
+    warnings: [...new Set(related)]
+      .flatMap((object) => (warnings.byObject.get(object) ?? []).map((each) => ({ object, ...each })))
+      .slice(0, MAX_WARNINGS),
   };
 }
 

@@ -1,42 +1,47 @@
 /** Finds the certificate that the rendered crt-lists offer for a host. */
-import { X509Certificate } from "node:crypto";
 import { baseName, joinBlocks, type PlanFile, type RenderPlan } from "../../plan/index.ts";
+import {
+  type CertificateDetails,
+  type CertificateSettings,
+  checkCertificate,
+  isValidForHost,
+  readCertificate,
+  secretOfCertificateFile,
+} from "../certificates/index.ts";
+import type { Finding } from "../findings/index.ts";
 import { crtListLines, filtersFor, forEachSliced } from "./plan-text.ts";
 
-export interface HostCertificate {
-  readonly notAfter: string;
+export interface HostCertificate extends Pick<CertificateDetails, "names" | "notBefore" | "notAfter" | "issuer"> {
   /** The host has no certificate of its own, and the default one does not name it. */
   readonly isFallback: boolean;
+  /** `namespace/name`. Unknown with custom templates. */
+  readonly secret: string | undefined;
+  /** `Secret namespace/name`, or else `File path`. */
+  readonly object: string;
+  /** An `error` if clients reject the certificate for this host. */
+  readonly finding: Finding | undefined;
 }
 
-interface Details {
-  readonly names: readonly string[];
-  readonly notAfter: string;
-}
+/** Every row repeats the names of its certificate. */
+const MAX_NAMES = 20;
 
 /** Caches parsed certificates. An unchanged file is the same object in the next render, so it stays cached. */
-const parsed = new WeakMap<PlanFile, Details | undefined>();
+const parsed = new WeakMap<PlanFile, CertificateDetails | undefined>();
 
-function parse(file: PlanFile): Details | undefined {
-  try {
-    const { subjectAltName = "", validToDate } = new X509Certificate(joinBlocks(file.blocks));
-    const names = Array.from(subjectAltName.matchAll(/DNS:([^\s,]+)/g), ([, name]) => name!.toLowerCase());
-    return { names, notAfter: validToDate.toISOString() };
-  } catch {
-    return undefined;
-  }
-}
-
-function detailsOf(file: PlanFile | undefined): Details | undefined {
+function detailsOf(file: PlanFile | undefined): CertificateDetails | undefined {
   if (file === undefined) return undefined;
-  if (!parsed.has(file)) parsed.set(file, parse(file));
+  if (!parsed.has(file)) parsed.set(file, readCertificate(joinBlocks(file.blocks)));
   return parsed.get(file);
 }
 
 /** `podPort` selects the crt-list of a port that has its own; without it, the shared ones are used. */
 export type FindCertificate = (host: string, podPort: number | undefined) => HostCertificate | undefined;
 
-export async function indexCertificates(plan: RenderPlan): Promise<FindCertificate> {
+export async function indexCertificates(
+  plan: RenderPlan,
+  settings: CertificateSettings,
+  now: number,
+): Promise<FindCertificate> {
   const files = new Map<string, PlanFile>();
   const lists: PlanFile[] = [];
   await forEachSliced(plan.files.values(), (file) => {
@@ -57,9 +62,17 @@ export async function indexCertificates(plan: RenderPlan): Promise<FindCertifica
     const find = (filter: string): PlanFile | undefined => offered.get(`${podPort ?? ""}|${filter}`);
     const filters = filtersFor(host);
     const own = filters.map(find).find((file) => file !== undefined);
-    const details = detailsOf(own ?? find("*"));
-    if (details === undefined) return undefined;
-    const isFallback = own === undefined && !filters.some((name) => details.names.includes(name));
-    return { notAfter: details.notAfter, isFallback };
+    const file = own ?? find("*");
+    const details = detailsOf(file);
+    if (file === undefined || details === undefined) return undefined;
+    // Only a Gateway's listener tells that a host without a certificate of its own is meant for TLS.
+    const isFallback = podPort === undefined && own === undefined && !isValidForHost(details, host);
+    const secret = secretOfCertificateFile(file.path, settings);
+    const object = secret === undefined ? `File ${file.path}` : `Secret ${secret}`;
+    // A Gateway has a certificate for each of several names below a wildcard.
+    const checkedHost = podPort !== undefined && (host === "" || host.startsWith("*")) ? undefined : host;
+    const finding = isFallback ? undefined : checkCertificate(details, { object, host: checkedHost, now });
+    const { names, notBefore, notAfter, issuer } = details;
+    return { names: names.slice(0, MAX_NAMES), notBefore, notAfter, issuer, isFallback, secret, object, finding };
   };
 }

@@ -4,26 +4,24 @@
  */
 import { ConfigError, UsageError } from "../../common/errors.ts";
 import { assemblePlan, blockOf, ChunkedTree, emptyTrees, fileDigest, planFile } from "../../plan/index.ts";
-import { explain } from "../explain/explanation.ts";
-import { findListeners } from "../explain/listeners.ts";
+import { explainForClient } from "../client/index.ts";
 import { startSandbox } from "../explain/sandbox.ts";
 import type { FilePart, Job, JobResult } from "./messages.ts";
 import { partialOutcome } from "./partial-result.ts";
 
 const parts: FilePart[] = [];
 
-async function run({ probe, haproxy, settings, resources, facts }: Job): Promise<JobResult> {
+async function run({ probe, haproxy, settings, objects, events, resources, facts }: Job): Promise<JobResult> {
   const files = [...Map.groupBy(parts, ({ path }) => path)].map(([path, own]) => {
     const blocks = own.map(({ bytes }) => blockOf(bytes));
     return [path, planFile(path, own[0]!.kind, blocks)] as const;
   });
   const plan = assemblePlan({ ...emptyTrees(), files: ChunkedTree.from(files, fileDigest) });
-  const outcome = partialOutcome(plan, { resources });
+  const outcome = partialOutcome(plan, { events, resources });
   const sandbox = await startSandbox(plan, haproxy, false);
   try {
-    const listeners = findListeners(outcome.result!, sandbox.config.binds, settings, probe);
-    const subject = { outcome, objects: [], facts, renderWith: async () => undefined, locate: async () => undefined };
-    return { explanation: await explain(subject, sandbox, listeners, probe) };
+    const subject = { outcome, objects, facts, renderWith: async () => undefined, locate: async () => undefined };
+    return { explanation: await explainForClient(subject, sandbox, settings, probe) };
   } finally {
     await sandbox.close();
   }

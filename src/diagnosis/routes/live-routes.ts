@@ -7,7 +7,7 @@ import type { ControllerStatus, DeployedRender } from "../../controller/index.ts
 import { UsageError } from "../../common/errors.ts";
 import { type ExplainQuery, failure, type RouteReply, type RouteSource, type ViewQuery } from "../../observe/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
-import type { PortSettings } from "../explain/listeners.ts";
+import { pickClientSettings } from "../client/index.ts";
 import { parseRequest } from "../explain/request.ts";
 import { type AssessedRender, assessTable, NO_PLAN, readView } from "../health/views.ts";
 import { publicAnswer } from "./answer.ts";
@@ -15,6 +15,7 @@ import type { Job } from "./messages.ts";
 import { listPublicFiles } from "./public-files.ts";
 import { runJob } from "./run-job.ts";
 import { buildTable } from "./table.ts";
+import { listSuspects } from "./unserved.ts";
 
 export interface LiveRoutesOptions {
   readonly current: () => DeployedRender | undefined;
@@ -135,12 +136,12 @@ export class LiveRoutes implements RouteSource {
     const snapshot = await this.#load();
     if (snapshot === undefined) return NO_PLAN;
     const { render, effects, table } = snapshot;
-    const { ports, publicPorts } = render.settings as PortSettings;
     const job = {
       probe,
       haproxy,
       facts: listFacts(render),
-      settings: { ports, publicPorts },
+      settings: pickClientSettings(render.settings),
+      ...listSuspects(table.warnings, probe),
       resources: listPortOwners(effects),
     };
     const files = await listPublicFiles(render.plan, probe.hostname);

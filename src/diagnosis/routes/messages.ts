@@ -1,9 +1,9 @@
 /** The IPC messages between the controller and the process that explains one request. */
 import type { FileKind } from "../../plan/index.ts";
-import type { RenderedResource } from "../../render/types.ts";
+import type { RenderedResource, TemplateEvent } from "../../render/types.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import type { ClientExplanation, ClientSettings } from "../client/index.ts";
 import type { Facts } from "../explain/basis.ts";
-import type { Explanation } from "../explain/explanation.ts";
-import type { PortSettings } from "../explain/listeners.ts";
 import type { Probe } from "../explain/sandbox.ts";
 
 /** The next part of a file. */
@@ -18,8 +18,13 @@ export interface Job {
   readonly probe: Probe & { readonly port: number };
   readonly haproxy: string;
   readonly facts: Facts;
-  readonly settings: PortSettings;
+  readonly settings: ClientSettings;
+  /** Objects that may have no route for the request, reduced to their hosts and ports. */
+  readonly objects: readonly KubeObject[];
+  readonly events: readonly TemplateEvent[];
   readonly resources: readonly RenderedResource[];
 }
 
-export type JobResult = { readonly explanation: Explanation } | { readonly error: string; readonly hint?: string };
+export type JobResult =
+  | { readonly explanation: ClientExplanation }
+  | { readonly error: string; readonly hint?: string };

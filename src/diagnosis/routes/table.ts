@@ -2,6 +2,7 @@
 import type { DeployedRender } from "../../controller/index.ts";
 import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
+import { declaredHosts } from "../explain/declared.ts";
 import { decodeRoute, isImplicitRoute, RouteData, type Step } from "../route-maps/route-data.ts";
 import { type HostCertificate, indexCertificates } from "./certificates.ts";
 import { listEntries, type RouteEntry } from "./entries.ts";
@@ -20,6 +21,8 @@ export interface BackendHealth {
 export interface Row extends Pick<RouteEntry, "host" | "path"> {
   /** `backend`: a backend of custom templates that no map leads to. `none`: an object with warnings and no route. */
   readonly match: RouteEntry["match"] | "default" | "backend" | "none";
+  /** For `none`: the hosts that the object names. */
+  readonly hosts?: readonly string[];
   readonly conditions: readonly string[];
   readonly port?: number | undefined;
   readonly object: string;
@@ -83,7 +86,11 @@ export async function buildTable(
   const { plan } = render;
   const data = new RouteData(plan);
   const warnings = await collectWarnings(render, effects);
-  const findCertificate = await indexCertificates(plan);
+  const findCertificate = await indexCertificates(plan, render.settings, now);
+  const hostsOf = (object: string): string[] => {
+    const declaration = warnings.declarations.get(object);
+    return declaration === undefined ? [] : declaredHosts(declaration);
+  };
   const warningsOf = (object: string): Row["warnings"] => warnings.byObject.get(object) ?? [];
   const rows: { row: Row; order: string }[] = [];
   const [objects, backends] = [new Set<string>(), new Set<string>()];
@@ -130,7 +137,7 @@ export async function buildTable(
       });
   });
   await forEachSliced(warnings.byObject, ([object, own]) => {
-    if (!objects.has(object)) add({ ...NO_ROUTE, match: "none", object, warnings: own });
+    if (!objects.has(object)) add({ ...NO_ROUTE, match: "none", hosts: hostsOf(object), object, warnings: own });
   });
   rows.sort((a, b) => (a.order < b.order ? -1 : Number(a.order > b.order)));
   return { rows: rows.map(({ row }) => row), isCustom: !data.hasRouteModel, warnings };

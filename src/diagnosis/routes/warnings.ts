@@ -4,7 +4,10 @@
  */
 import type { DeployedRender } from "../../controller/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import { toDeclaration } from "../explain/declared.ts";
 import { listWarnings, type Warning } from "../explain/objects.ts";
+import { formatObject } from "../findings/index.ts";
 import { partialOutcome } from "./partial-result.ts";
 import { forEachSliced } from "./plan-text.ts";
 
@@ -13,13 +16,15 @@ export interface ObjectWarnings {
   readonly byObject: ReadonlyMap<string, readonly Omit<Warning, "object">[]>;
   /** Maps the lowercase kinds in route IDs back to their proper spelling. */
   readonly kinds: ReadonlyMap<string, string>;
+  /** The hosts and ports that the objects with warnings ask for. */
+  readonly declarations: ReadonlyMap<string, KubeObject>;
 }
 
 const MAX_PER_OBJECT = 10;
 const MAX_MESSAGE_LENGTH = 1_000;
 
 export async function collectWarnings(
-  { plan, faults }: DeployedRender,
+  { plan, faults, snapshot }: DeployedRender,
   effects: RenderEffects | undefined,
 ): Promise<ObjectWarnings> {
   const byObject = new Map<string, Omit<Warning, "object">[]>();
@@ -46,5 +51,14 @@ export async function collectWarnings(
     const [kind = "", name] = fault.object.split(" ", 2);
     if (name !== undefined && kinds.has(kind.toLowerCase())) add(fault);
   });
-  return { byObject, kinds };
+  const declarations = new Map<string, KubeObject>();
+  const warnedKinds = new Set(byObject.keys().map((object) => object.split(" ", 1)[0]));
+  for (const alias of byObject.size === 0 ? [] : (snapshot?.aliases() ?? [])) {
+    const objects = snapshot?.alias(alias)?.list() ?? [];
+    await forEachSliced(warnedKinds.has(objects[0]?.kind) ? objects : [], (object) => {
+      const name = formatObject({ ...object.metadata, kind: object.kind });
+      if (byObject.has(name)) declarations.set(name, toDeclaration(object));
+    });
+  }
+  return { byObject, kinds, declarations };
 }

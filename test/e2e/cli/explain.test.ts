@@ -197,7 +197,7 @@ test("a URL is traced to its certificate, rule, steps, path, backend and endpoin
     /^Result: +The request is forwarded to 127.0.0.1:\d+; the pod was not contacted \(conditional\)/m,
     /^Listener: +frontend https/m,
     /^Also on: +Gateway default\/edge/m,
-    /^Certificate: .*shop\.test, valid until/m,
+    /^Certificate: .*shop\.test, valid from/m,
     /^Rule: +Ingress default\/v1/m,
     /Ingress default\/shop, shop.test, path prefix \/app: /,
     /request rate in each HAProxy pod\n +rate_limit .*\n +from \S+\/limit-rps of Ingress default\/v1\n/,

@@ -10,8 +10,8 @@ import { listPublicFiles } from "../../../src/diagnosis/routes/public-files.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { annotated, demoSite, pods, SECRET, startRoutesServer } from "../../support/routes-server.ts";
 import { needing } from "../../support/skip.ts";
-import { backendRef, gateway, listener, route, rule, withGatewayClass } from "../gateway/objects.ts";
-import { ingress, Libraries } from "../harness/index.ts";
+import { backendRef, certificates, gateway, listener, route, rule, withGatewayClass } from "../gateway/objects.ts";
+import { ingress, issue, Libraries, secret } from "../harness/index.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const site = await demoSite();
@@ -92,6 +92,64 @@ test("expressions, streams, default backends, closed routes and objects without 
         " none, HTTPRoute default/lost",
       ]);
       assert.is(rows.at(-1).warnings[0].reason, "NoMatchingParent");
+    },
+  ));
+
+test("a certificate that clients reject makes its row a problem, and the box names its Secret", async () => {
+  const withCertificate = async (name, host, days) => [
+    secret(name, await issue([host], new Date(Date.now() + days * 86_400_000))),
+    ingress(name, { [`${name}.test/`]: "web" }, { tls: [{ hosts: [`${name}.test`], secretName: name }] }),
+  ];
+  const libraries = new Libraries().put(
+    pods("web", 1),
+    await withCertificate("early", "early.test", 10),
+    await withCertificate("expired", "expired.test", -40),
+    await withCertificate("other", "else.test", 0),
+    await withCertificate("valid", "valid.test", 0),
+  );
+  await serving(libraries, async ({ list, explain }) => {
+    const rows = (await list("problems=true")).rows.filter(({ match }) => match !== "none");
+    assert.equal(
+      rows.map(({ certificate: { finding } }) => `${finding.severity} ${finding.code} ${finding.object}`).sort(),
+      [
+        "error CertificateExpired Secret default/expired",
+        "error CertificateHostMismatch Secret default/other",
+        "error CertificateNotYetValid Secret default/early",
+      ],
+    );
+    const { cause, certificate } = await explain("https://early.test/");
+    assert.equal([cause.reason, certificate.secret], ["certificate_rejected", "default/early"]);
+  });
+});
+
+test("the search and the box find an object without a route by its host", () =>
+  serving(
+    withGatewayClass().put(
+      pods("web", 1),
+      ingress("one", { "typo.test/": "web" }, { ingressClassName: "hatpic" }),
+      gateway("edge", [listener("http", "HTTP", 80, { hostname: "*.edge.test" })]),
+      gateway("bare", [listener("https", "HTTPS", 8444, { tls: certificates("missing") })]),
+      route("two", [rule("/", "web")], { hostnames: ["lost.test"] }),
+      route("three", [rule("/", "web")], { hostnames: ["bare.test"], parentRefs: [{ name: "bare" }] }),
+    ),
+    async ({ list, explain }) => {
+      for (const [url, row, object, reason] of [
+        ["http://typo.test/", "Ingress default/one", "Ingress default/one", "IngressClassNotFound"],
+        ["http://lost.test/", "HTTPRoute default/two", "HTTPRoute default/two", "NoMatchingListenerHostname"],
+        ["https://bare.test:8444/", "HTTPRoute default/three", "Gateway default/bare", "InvalidCertificateRef"],
+      ]) {
+        const { rows } = await list(`search=${new URL(url).hostname}`);
+        assert.equal(
+          rows.map((each) => each.object),
+          [row],
+        );
+        const { cause, warnings } = await explain(url);
+        assert.is(cause.object, object);
+        assert.ok(
+          warnings.some((each) => each.object === object && each.reason === reason),
+          url,
+        );
+      }
     },
   ));
 

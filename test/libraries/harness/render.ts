@@ -135,6 +135,10 @@ export class Libraries {
     return this;
   }
 
+  snapshot() {
+    return this.#stores.snapshot();
+  }
+
   #storesOf({ kind, metadata }: KubeObject): ObjectStore[] {
     const labels = new Set([
       "",

@@ -1,0 +1,179 @@
+/** Completes what HAProxy does with one request by what its client experiences. */
+import { UsageError } from "../../common/errors.ts";
+import { secretOfCertificateFile } from "../certificates/index.ts";
+import {
+  type Cause,
+  explain,
+  type Explanation,
+  findListeners,
+  type Listener,
+  nameOf,
+  type Sandbox,
+  type Subject,
+} from "../explain/index.ts";
+import { distinctFindings, error, type Finding } from "../findings/index.ts";
+import { findCertificateProblem } from "./certificate.ts";
+import { explainDenial, findIgnoredHeaders, listProxyConditions, TRUSTED_PROXIES } from "./forwarding.ts";
+import { followRedirects, type Hop, type Redirect, type Request } from "./redirects.ts";
+import type { ClientSettings } from "./settings.ts";
+import { findPortOwners, findUnserved } from "./unserved.ts";
+
+export interface ClientView {
+  readonly certificate:
+    | (NonNullable<Explanation["certificate"]> & {
+        readonly secret?: string | undefined;
+        readonly finding?: Finding | undefined;
+      })
+    | undefined;
+  /** Everything that is wrong with this request, including its `cause`, in the order in which a client meets it. */
+  readonly findings: readonly Finding[];
+  readonly redirects: readonly Redirect[];
+  /** Where the redirects end, if this HAProxy serves that URL. */
+  readonly destination?: Pick<Explanation, "outcome" | "status"> &
+    Pick<ClientView, "findings"> & { readonly url: string };
+}
+
+export type ClientExplanation = Omit<Explanation, "certificate"> & ClientView;
+
+interface Context {
+  readonly subject: Subject;
+  readonly sandbox: Sandbox;
+  readonly settings: ClientSettings;
+  readonly now: number;
+}
+
+/** The causes that an object without a route can be behind. */
+const NO_ROUTE = new Set(["no_host", "no_path", "tls_handshake", "connection_closed", "listener_unavailable"]);
+
+const BEHIND_BALANCER = "If a load balancer ends TLS, explain the request again with -H 'X-Forwarded-Proto: https'.";
+
+const toCause = (reason: string, { object, cause, fix }: Finding): Cause => ({
+  reason,
+  object,
+  message: cause.includes(object) ? cause : `${object}: ${cause}`,
+  fix,
+});
+
+function toFinding({ reason, object, message, fix }: Cause, { explanation, request }: Hop): Finding {
+  const code = reason.replaceAll(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase());
+  return error(
+    code,
+    object ?? explanation.rule?.object ?? explanation.listener.owner ?? `Host ${request.hostname}`,
+    message,
+    fix,
+  );
+}
+
+/** Explains a port that a Gateway declares, but HAProxy has not opened. */
+async function explainClosedPort({ subject, sandbox }: Context, owner: string, request: Request): Promise<Explanation> {
+  const refused = { status: undefined, location: undefined, forwarded: undefined, certificate: undefined, log: {} };
+  const closed: Sandbox = { ...sandbox, send: async () => ({ ...refused, steps: new Map(), candidates: new Map() }) };
+  const bind = { frontend: "", port: 0, tls: request.tls, socket: "" };
+  const cause = {
+    reason: "listener_unavailable",
+    object: owner,
+    message: `${owner} declares port ${request.port}, but HAProxy does not listen on it.`,
+    fix: "Check the Gateway's class and its status conditions.",
+  };
+  return { ...(await explain(subject, closed, [{ bind, owner }], request)), cause };
+}
+
+/** Throws UsageError if nothing declares the request's port. */
+async function send(context: Context, request: Request): Promise<Explanation> {
+  const { subject, sandbox, settings } = context;
+  let listeners: Listener[];
+  try {
+    listeners = findListeners(subject.outcome.result!, sandbox.config.binds, settings, request);
+  } catch (failure) {
+    const [owner] = findPortOwners(subject.objects, request);
+    if (owner === undefined) throw failure;
+    return explainClosedPort(context, nameOf(owner), request);
+  }
+  return explain(subject, sandbox, listeners, request);
+}
+
+/** Whether the address lists let the request pass, if it comes from `client`. */
+async function isAdmitted({ sandbox }: Context, { explanation, request }: Hop, client: string): Promise<boolean> {
+  const bind = sandbox.config.binds.find(({ port }) => port === explanation.listener.podPort)!;
+  const { "x-forwarded-for": _, ...headers } = request.headers;
+  return (await sandbox.send(bind, { ...request, headers, client })).log.reason !== "address_denied";
+}
+
+/** Replaces a general cause with the specific one. The first finding is the cause, if it has one. */
+async function findRootCause(context: Context, hop: Hop): Promise<{ cause: Cause | undefined; findings: Finding[] }> {
+  const { explanation, request } = hop;
+  let { cause } = explanation;
+  if (cause === undefined || (cause.location !== undefined && cause.reason !== "redirect_loop"))
+    return { cause, findings: [] };
+  if (cause.reason === "address_denied")
+    cause = await explainDenial(explanation, cause, request, (client) => isAdmitted(context, hop, client));
+  const [unserved] = NO_ROUTE.has(cause.reason)
+    ? findUnserved(context.subject, explanation, request, context.settings)
+    : [];
+  if (unserved === undefined) return { cause, findings: [toFinding(cause, hop)] };
+  // The object without a route may be meant for another path than the request's.
+  if (cause.reason === "no_path") return { cause, findings: [toFinding(cause, hop), unserved] };
+  return { cause: toCause(cause.reason, unserved), findings: [unserved] };
+}
+
+async function assess(context: Context, hop: Hop): Promise<Omit<ClientExplanation, "redirects">> {
+  const { settings, now } = context;
+  const { explanation, request } = hop;
+  const { certificate, listener } = explanation;
+  const secret = certificate && secretOfCertificateFile(certificate.file, settings);
+  const finding = findCertificateProblem(explanation, secret, request.hostname, now);
+  const { cause, findings } = await findRootCause(context, hop);
+  const ignored = cause?.message.includes(TRUSTED_PROXIES) ? undefined : findIgnoredHeaders(explanation, request);
+  return {
+    ...explanation,
+    cause: cause ?? (finding?.severity === "error" ? toCause("certificate_rejected", finding) : undefined),
+    conditions: [
+      ...explanation.conditions,
+      ...(listener.podPort === 0 ? [] : listProxyConditions(settings, listener.podPort)),
+    ],
+    certificate: certificate && { ...certificate, secret, finding },
+    findings: distinctFindings([finding, ...findings, ignored].filter((each) => each !== undefined)),
+  };
+}
+
+/** Undefined if no object asks for the host, which is then taken to be served elsewhere. */
+async function sendRedirected(context: Context, request: Request): Promise<Explanation | undefined> {
+  try {
+    const explanation = await send(context, request);
+    const isKnown = [explanation.rule, ...explanation.lostRules].some(
+      (rule) => rule !== undefined && !rule.id?.endsWith("/default"),
+    );
+    return isKnown || explanation.cause?.location !== undefined ? explanation : undefined;
+  } catch (failure) {
+    if (failure instanceof UsageError) return undefined;
+    throw failure;
+  }
+}
+
+/** Throws UsageError if nothing declares the request's port. */
+export async function explainForClient(
+  subject: Subject,
+  sandbox: Sandbox,
+  settings: ClientSettings,
+  request: Request,
+  now = Date.now(),
+): Promise<ClientExplanation> {
+  const context = { subject, sandbox, settings, now };
+  const first = await send(context, request);
+  const { redirects, destination, loop } = await followRedirects({ request, explanation: first }, (next) =>
+    sendRedirected(context, next),
+  );
+  const explanation = await assess(context, { request, explanation: { ...first, cause: loop ?? first.cause } });
+  if (destination === undefined) return { ...explanation, redirects };
+  const { outcome, status, findings } = await assess(context, destination);
+  const failure = findings.find(({ severity }) => severity === "error");
+  const mayLoop = first.steps.some(({ name }) => name === "https_redirect");
+  const advice = mayLoop ? `None is needed. ${BEHIND_BALANCER}` : "None is needed.";
+  const fix = failure === undefined ? advice : `The redirected request fails. ${failure.fix}`;
+  return {
+    ...explanation,
+    cause: { ...explanation.cause!, fix },
+    redirects,
+    destination: { url: destination.url, outcome, status, findings },
+  };
+}

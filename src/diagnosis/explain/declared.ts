@@ -1,0 +1,49 @@
+/** Reads the hosts and ports that an Ingress or a Gateway API object asks for, whether or not it got a route. */
+import type { KubeObject } from "../../stores/index.ts";
+
+interface Spec {
+  readonly rules?: readonly ({ readonly host?: unknown } | null)[];
+  readonly hostnames?: readonly unknown[];
+  readonly listeners?: readonly ({ readonly hostname?: unknown; readonly port?: unknown } | null)[];
+  readonly parentRefs?: unknown;
+}
+
+/** Objects of other kinds may have these fields with any type. */
+const listOf = <T>(value: readonly T[] | undefined): readonly T[] => (Array.isArray(value) ? value : []);
+const specOf = ({ spec }: KubeObject): Spec => spec ?? {};
+
+export function declaredHosts(object: KubeObject): string[] {
+  const { rules, hostnames, listeners } = specOf(object);
+  const all = [
+    ...listOf(rules).map((rule) => rule?.host),
+    ...listOf(hostnames),
+    ...listOf(listeners).map((listener) => listener?.hostname),
+  ];
+  return [...new Set(all.filter((host) => typeof host === "string"))];
+}
+
+/** A wildcard covers one label in an Ingress, and any number in Gateway API. */
+export function namesHost(object: KubeObject, host: string): boolean {
+  const covers = (name: string): boolean =>
+    object.kind === "Ingress" ? name === host.replace(/^[^.]+/, "*") : name[0] === "*" && host.endsWith(name.slice(1));
+  return declaredHosts(object).some((name) => name.toLowerCase() === host || covers(name));
+}
+
+/** Whether this is a Gateway API route without hostnames, which takes those of its listeners. */
+export const inheritsHosts = (object: KubeObject): boolean =>
+  specOf(object).parentRefs !== undefined && declaredHosts(object).length === 0;
+
+export const declaredPorts = (object: KubeObject): number[] =>
+  listOf(specOf(object).listeners).map((listener) => Number(listener?.port));
+
+/** A copy with only the name and what the functions above read, which holds no credential. */
+export function toDeclaration(object: KubeObject): KubeObject {
+  const { apiVersion, kind, metadata } = object;
+  const spec: Spec = {
+    hostnames: declaredHosts(object),
+    listeners: declaredPorts(object).map((port) => ({ port })),
+    ...(inheritsHosts(object) && { parentRefs: [] }),
+  };
+  const { name, namespace } = metadata;
+  return { apiVersion, kind, metadata: { name, ...(namespace !== undefined && { namespace }) }, spec };
+}
