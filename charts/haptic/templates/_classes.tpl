@@ -18,7 +18,7 @@ IngressClass {{ .metadata.name }} of release {{ $name }} has the controller {{ .
 {{- if and (has "gateway" .haptic.libraries) (.Capabilities.APIVersions.Has "gateway.networking.k8s.io/v1/GatewayClass") -}}
   {{- range $class := (lookup "gateway.networking.k8s.io/v1" "GatewayClass" "" "").items -}}
     {{- $owner := dig "metadata" "labels" "haproxy-haptic.org/managed-by" "" . -}}
-    {{- if and $owner (eq .spec.controllerName $context.gatewayClass.controllerName) -}}
+    {{- if and $owner ($.Capabilities.APIVersions.Has "haproxy-haptic.org/v1alpha1/HAProxyTemplateConfig") (eq .spec.controllerName $context.gatewayClass.controllerName) -}}
       {{- /* A GatewayClass outlives its release. */ -}}
       {{- range (lookup "haproxy-haptic.org/v1alpha1" "HAProxyTemplateConfig" "" "").items -}}
         {{- $isOurs := and (eq .metadata.namespace $.Release.Namespace) (or (eq .metadata.name (include "haptic.configName" $)) (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name)) -}}
