@@ -18,6 +18,8 @@ const OWNERSHIP = "haproxy-haptic.org/ownership";
 const UPDATE_ONLY = "haproxy-haptic.org/update-only";
 /** The dotted path of a field that stays when a later render, or an earlier release of HAPTIC, omits it. */
 const RETAINED_FIELD = "haproxy-haptic.org/retained-field";
+/** The dotted path of a string that the API server refuses to change. The object is recreated when it differs. */
+const IMMUTABLE_FIELD = "haproxy-haptic.org/immutable-field";
 const RETAINING_MANAGER = `${FIELD_MANAGER}-retained`;
 
 export interface ResourceApplierDeps {
@@ -76,6 +78,14 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
       `k8sResources.${template}: the object exists and is not managed by this configuration${detail}. ` +
         `Label it ${this.labelSelector} to hand it over, or render the annotation ${OWNERSHIP}: partial to share it.`,
     );
+  }
+
+  needsRecreation({ object }: RenderedResource, live: KubeObject): boolean {
+    const path = object.metadata.annotations?.[IMMUTABLE_FIELD]?.split(".");
+    if (path === undefined || isPartial(object)) return false;
+    // An omitted or structured field may get defaults, and would then differ after every recreation.
+    const wanted = getPath(object, ...path);
+    return typeof wanted === "string" && wanted !== getPath(live, ...path);
   }
 
   plan({ template, object, createOnlyFields }: RenderedResource, live: KubeObject | undefined): KubeObject | undefined {
@@ -169,7 +179,12 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
 /** Drops the annotations that only direct the write, and the server-set metadata that a copy of a watched object has. */
 function withoutUnappliedFields(object: KubeObject): KubeObject {
   const { name, namespace, labels, annotations, ownerReferences, finalizers } = object.metadata;
-  const { [OWNERSHIP]: _ownership, [UPDATE_ONLY]: _updateOnly, ...kept } = annotations ?? {};
+  const {
+    [OWNERSHIP]: _ownership,
+    [UPDATE_ONLY]: _updateOnly,
+    [IMMUTABLE_FIELD]: _immutable,
+    ...kept
+  } = annotations ?? {};
   const fields = Object.entries({ namespace, labels, annotations: kept, ownerReferences, finalizers });
   return {
     ...object,

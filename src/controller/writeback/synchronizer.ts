@@ -298,8 +298,14 @@ export class Synchronizer<Desired> {
     signal: AbortSignal,
   ): Promise<void> {
     const { strategy, now, onWrite } = this.#deps;
-    const live = await this.#read(entry, target, signal);
+    let live = await this.#read(entry, target, signal);
     if (live !== undefined) await strategy.checkManager?.(desired, live, signal);
+    if (live !== undefined && strategy.needsRecreation?.(desired, live) === true) {
+      entry.minVersion = Infinity;
+      await ignoreNotFound(strategy.remove(target, live, entry.address.scope, signal));
+      onWrite(key, "removed");
+      live = undefined;
+    }
     const body = strategy.plan(desired, live);
     if (body === undefined || (live !== undefined && fingerprint(body, live) === entry.lastWrite?.fingerprint)) return;
     entry.minVersion = Infinity;

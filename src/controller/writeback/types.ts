@@ -35,6 +35,8 @@ export interface WriteStrategy<Desired> {
   project(object: KubeObject): KubeObject;
   /** Rejects if the existing object is not this configuration's to write. */
   checkManager?(desired: Desired, live: KubeObject, signal: AbortSignal): Promise<void>;
+  /** Whether the existing object cannot be updated to the desired one, and must be deleted first. */
+  needsRecreation?(desired: Desired, live: KubeObject): boolean;
   /** The body to apply; undefined when the live object needs no change. */
   plan(desired: Desired, live: KubeObject | undefined): KubeObject | undefined;
   apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject>;

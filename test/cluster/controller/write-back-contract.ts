@@ -166,6 +166,24 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     );
   });
 
+  test("an object is recreated when its immutable field changes, unless someone else created it", async () => {
+    const annotations = { "haproxy-haptic.org/immutable-field": "data.owner" };
+    const frozen = (name, owner) =>
+      manifest("v1", "ConfigMap", { name, annotations }, { immutable: true, data: { owner } });
+    const ownerOf = async (name) => (await cluster.get("ConfigMap", name))?.data.owner;
+    await cluster.put("ConfigMap", "foreign", { data: { owner: "them" } });
+    for (const owner of ["a", "b"]) {
+      await configure({ frozen: frozen("frozen", owner), foreign: frozen("foreign", owner) });
+      await cluster.until(`the owner is ${owner}`, async () => (await ownerOf("frozen")) === owner);
+    }
+    await cluster.until("the other is reported", () =>
+      replica.faults().some(({ object }) => object === "ConfigMap default/foreign"),
+    );
+    assert.is(await ownerOf("foreign"), "them");
+    await configure();
+    await settled();
+  });
+
   test("scaling survives later applies with createOnlyFields", async () => {
     const spec = async () => (await cluster.get("Deployment", "cache"))?.spec;
     await configure({ cache: cache("v1") });

@@ -229,6 +229,7 @@ templateSnippets:
       kind: GatewayClass
       metadata:
         name: {{ toJSON(extraContext.gatewayClass.name) }}
+        annotations: {haproxy-haptic.org/immutable-field: spec.controllerName}
       spec:
         controllerName: {{ toJSON(extraContext.gatewayClass.controllerName) }}
       {% end %}
