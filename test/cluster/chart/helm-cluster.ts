@@ -7,6 +7,8 @@ import { chart } from "./render.ts";
 export const HELMS = Object.entries({ "Helm 3": "helm3", "Helm 4": "helm" });
 export const missingParts = missingPrograms("helm", "helm3", "kubectl", "kube-apiserver", "etcd");
 const WITHOUT_JOBS = { preRolloutValidation: { enabled: false }, crds: { upgradeJob: { enabled: false } } };
+/** Downloading the schemas would take most of each run. release.test.ts validates the objects. */
+const FLAGS = ["--create-namespace", "--values=-", "--disable-openapi-validation"];
 
 export class HelmCluster {
   plane;
@@ -35,7 +37,7 @@ export class HelmCluster {
       kubectl,
       get: (object) => JSON.parse(kubectl(`get ${object} -o json`)),
       upgrade: (values = {}, args = [], from = chart, [verb, flag] = ["upgrade", "--install"]) =>
-        helm(verb, [from, flag, "--create-namespace", "--values=-", ...args], { ...base, ...values }),
+        helm(verb, [from, flag, ...FLAGS, ...args], { ...base, ...values }),
       uninstall: () => helm("uninstall", ["--ignore-not-found"]),
     };
   }

@@ -255,6 +255,18 @@ fault(
 );
 
 fault(
+  "another release's IngressClass with the same controller name",
+  async () => {
+    const classes = target("networking.k8s.io/v1", "ingressclasses");
+    const { metadata, ...own } = await installed.client.get(classes, "haptic");
+    await installed.client.create(classes, { ...own, metadata: { name: "internal", labels: metadata.labels } });
+    return () => installed.client.delete(classes, "internal");
+  },
+  ["ClassOfAnotherRelease"],
+  /error IngressClass internal: Another release created it/,
+);
+
+fault(
   "a quarantined Ingress",
   () => addIngress("broken", {}, { break: "yes" }),
   ["ObjectQuarantined"],
