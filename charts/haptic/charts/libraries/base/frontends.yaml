@@ -76,9 +76,11 @@ templateSnippets:
           http-request set-var(txn.backend_name,ifnotset) var(txn.path_match),field(2,:)
           http-request set-var(txn.route_id,ifnotset) var(txn.path_match),field(3,:)
           http-request set-var(txn.route_flags,ifnotset) var(txn.path_match),field(4,:)
-          http-request set-var(txn.resource_key) var(txn.route_id),field(2,/,2)
-          http-request set-var(txn.resource_namespace) var(txn.route_id),field(2,/)
-          http-request set-var(txn.resource_name) var(txn.route_id),field(3,/)
+      {% for name, fields := range map[string]string{"key": "2,/,2", "namespace": "2,/", "name": "3,/"} %}
+          {% if extraContext.requestVariables["resource_" + name] %}
+          http-request set-var(txn.resource_{{ name }}) var(txn.route_id),field({{ fields }})
+          {% end %}
+      {% end %}
       {{- on_own_lines(render_glob "frontend-routing-owner-*") }}
       {{ render "frontend-forwarded-headers" }}
           # Filters

@@ -17,7 +17,6 @@ maps:
     template: |
       # regular expression over host key + path -> route; Ingress paths are in candidate-*.map instead
       {{ render_glob "map-path-regex-*" }}
-      {{ incremental_ranked_text_fragment("routes", "path-regex.map") }}
   # Keys and lookups end with a slash, so /foo matches /foo and /foo/bar but not /foobar. The longest key wins.
   path-prefix.map:
     ordered: false
@@ -80,7 +79,9 @@ templateSnippets:
           {% key := host + ",concat(,txn.path)" %}
           {% hasExpressions := "{ " + host + ",concat(~),map_str(" + MapPath("candidate-lists") + ") -m found }" %}
       {{ Match(key + ",map_str(" + MapPath("path-exact") + ")") }}
+          {% if HasSnippets("map-path-regex-*") %}
       {{ Match(key + ",map_reg(" + MapPath("path-regex") + ")") }}
+          {% end %}
           http-request set-var(txn.path_match) str({{ needsLua }}) if !routed {{ hasExpressions }}
           {% if HasSnippets("map-pfxexact-*") %}
       {{ Match(key + ",map_str(" + MapPath("path-prefix-exact") + ")") }}

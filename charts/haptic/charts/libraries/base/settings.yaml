@@ -33,6 +33,8 @@ templatingSettings:
       server: 60s
       tunnel: 1h
     accessLog: {enabled: true}
+    # The optional txn variables that name a route's object. No bundled rule reads them, and each costs every request.
+    requestVariables: {resource_key: true, resource_namespace: false, resource_name: false}
     # Added to responses that have no Server header; "" adds none.
     serverHeader: haptic
     # Addresses and CIDRs of proxies whose forwarding headers are kept.

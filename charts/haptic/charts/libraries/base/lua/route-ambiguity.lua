@@ -151,7 +151,6 @@ end
 local function enter(txn, path, id)
   R.set_var(txn, "txn.path", path)
   R.set_var(txn, "txn.route_id", id)
-  R.set_var(txn, "txn.resource_name", id:match("^[^/]*/[^/]*/([^/]*)") or "")
 end
 
 -- Runs a phase of the guards in txn.other_routes, each as part of its own route. They come before the request's own

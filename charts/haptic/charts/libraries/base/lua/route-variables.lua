@@ -21,7 +21,7 @@ function variables.request_method(txn) return txn.sf:method() end
 function variables.remote_addr(txn) return txn.sf:src() end
 function variables.proxy_add_x_forwarded_for(txn) return txn.sf:req_fhdr("x-forwarded-for") end
 function variables.consumer(txn) return txn:get_var("txn.consumer") end
-function variables.ingress_name(txn) return txn:get_var("txn.resource_name") end
+function variables.ingress_name(txn) return (txn:get_var("txn.route_id") or ""):match("^[^/]*/[^/]*/([^/]*)") end
 function variables.request_id(txn)
   if not txn:get_var("txn.request_id") then R.set_var(txn, "txn.request_id", (txn.sf:uuid(4):gsub("-", ""))) end
   return txn:get_var("txn.request_id")

@@ -49,7 +49,6 @@ templateSnippets:
           http-request set-var(txn.scheme) str(https) if has_steps
           http-request set-var(txn.listener_port) int({{ extraContext.publicPorts.https }}) if has_steps
           http-request set-var(txn.route_id) var(txn.path_match),field(3,:) if has_steps
-          http-request set-var(txn.resource_name) var(txn.route_id),field(3,/) if has_steps
           http-request set-var(txn.route_state) var(txn.path_match),concat(:paf),field(6,:) if has_steps
           http-request lua.route_prepare if { var(txn.route_state) -m beg p }
           http-request set-src var(txn.policy_client) if { var(txn.policy_client) -m found }

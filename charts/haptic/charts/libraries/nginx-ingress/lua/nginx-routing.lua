@@ -73,7 +73,6 @@ local function enter(context, state, value)
   local route = R.decode_route(value or "")
   state.value, state.route, context.chain = value, route, R.decode_chain(route.steps)
   context.txn:set_var("txn.route_id", route.id)
-  context.txn:set_var("txn.resource_name", route.id:match("^[^/]*/[^/]*/([^/]*)") or "")
 end
 
 -- Returns the request target for the pod. The client's text must not produce a ".." segment.
