@@ -6,8 +6,9 @@ import { type AcceptedContent, mentionsFetch } from "../http/accepted-content.ts
 import { restoreKeySets } from "../http/stored-key-sets.ts";
 import { type FirstRender, type FirstRenderOptions, renderFirst } from "../isolation/first-render.ts";
 import { Iteration } from "./iteration.ts";
-import type { IterationDeps } from "./iteration.ts";
+import type { CompiledConfig, IterationDeps } from "./iteration.ts";
 import type { LoadedConfig } from "./source.ts";
+import type { Acquired } from "./watch-pool.ts";
 import { buildWatchRequests, waitForSync } from "./watch-requests.ts";
 
 type History = Pick<FirstRenderOptions, "previous" | "wasRejected"> & { readonly http: AcceptedContent | undefined };
@@ -45,13 +46,24 @@ export async function validateConfig(
   // Stops whichever of the tests and the first render has become pointless.
   const rest = new AbortController();
   const stepSignal = AbortSignal.any([signal, rest.signal]);
-  const { service, problems, typings, tests } = await deps.compile(config.assembled, stepSignal, isStartup);
+  const acquire = (): readonly Acquired[] =>
+    deps.pool.acquire(buildWatchRequests(config.assembled.spec, deps.namespace));
+  // At startup, objects are listed while the templates compile. Later, an invalid edit must not cause a list.
+  const listing = isStartup ? acquire() : [];
+  let compiled: CompiledConfig;
+  let watches: readonly Acquired[];
+  try {
+    compiled = await deps.compile(config.assembled, stepSignal, isStartup);
+    watches = compiled.service === undefined ? [] : acquire();
+  } finally {
+    for (const { watch } of listing) watch.release();
+  }
+  const { service, problems, typings, tests } = compiled;
   if (typings !== undefined) deps.onTypings(typings);
   if (service === undefined) {
     rest.abort();
     return { reply: rejected("ConfigInvalid", describe(problems), false), iteration: undefined };
   }
-  const watches = deps.pool.acquire(buildWatchRequests(config.assembled.spec, deps.namespace));
   const iteration = new Iteration(config, service, watches, deps);
   const tryOnCluster = async (): Promise<TrialReply> => {
     await waitForSync(watches, object, stepSignal);
