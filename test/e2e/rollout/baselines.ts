@@ -32,14 +32,18 @@ export async function differentBaselines(stage: Stage): Promise<string[]> {
     );
   };
   /**
-   * Waits until the agent has no pending reload, and the controller has promoted its running plan to last known good.
+   * Waits until the agent has no pending reload, its running plan is the last known good one, and the controller has
+   * received that result and so has logged it.
    */
   const podSettled = (pod: number): Promise<unknown> =>
     eventually(`pod ${pod} has it all`, async () => {
       const socket = join(cluster.pods[pod]!.pod.baseDir, ".haptic/agent.sock");
       const state = (await requestAgent(socket, "GET", "/state")) as AgentState;
       const { applied_plan_id: applied, running_plan_id: running, lkg_plan_id: lastGood } = state;
-      return applied !== "" && applied === running && applied === lastGood && state.reload_pending_at === undefined;
+      const views = await cluster.variable<readonly { id: string; running: string }[]>("pods");
+      const isKnown = views.some((view) => view.id.startsWith(uids[pod]!) && view.running === applied);
+      const isLoaded = applied !== "" && applied === running && applied === lastGood;
+      return isLoaded && isKnown && state.reload_pending_at === undefined;
     });
   const mark = await stage.edit();
   await stage.loaded(mark);
