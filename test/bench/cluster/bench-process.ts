@@ -8,6 +8,8 @@ import { locateHaproxy } from "../../../src/haproxy/index.ts";
 import { crdFiles } from "../../conformance/cluster.ts";
 import { isMissing, programPath, providePrograms, realControlPlane } from "../../parts/index.ts";
 import { comparesWithTraefik, exitWith, isSelected, options } from "./options.ts";
+import { updateDocs } from "./docs.ts";
+import { provideVegeta } from "./vegeta.ts";
 import { printFigures, printTargets } from "./report.ts";
 
 try {
@@ -22,6 +24,7 @@ const missingHelm = await providePrograms(["helm"]);
 if (missingHelm) exitWith(`The benchmark ${missingHelm.reason}.`);
 const missingTraefik = comparesWithTraefik && (await providePrograms(["traefik"], { compile: false }));
 if (missingTraefik) exitWith(`The benchmark ${missingTraefik.reason}. --no-traefik runs without it.`);
+if (isSelected("data-plane")) provideVegeta();
 execFileSync(process.execPath, [join(import.meta.dirname, "../../../tools/bundle.ts")]);
 
 const interruption = new AbortController();
@@ -59,7 +62,7 @@ async function measureCluster(kind: string, size: number, rows: string[]) {
     await runInside(
       process.execPath,
       join(import.meta.dirname, "measure-process.ts"),
-      ...process.argv.slice(2),
+      ...process.argv.slice(2).filter((flag) => flag !== "--docs"),
       ...flags,
     );
     return { kind, size, ...JSON.parse(readFileSync(output, "utf8")) };
@@ -70,7 +73,12 @@ async function measureCluster(kind: string, size: number, rows: string[]) {
 }
 
 const rows = options.only.filter((row) => row !== "httproutes");
-const clusters = rows.length > 0 ? options.sizes.map((size) => [options.kind, size, rows]) : [];
+// With more routes, Traefik would spend all its time on the changes that run beside the load.
+const hasDataPlane = (size) => size === options.sizes[0] && options.tls && !options.gateway;
+const rowsOf = (size) => rows.filter((row) => row !== "data-plane" || hasDataPlane(size));
+const clusters = options.sizes
+  .map((size) => [options.kind, size, rowsOf(size)])
+  .filter(([, , each]) => each.length > 0);
 if (isSelected("httproutes"))
   for (const size of [Math.round(options.httproutes / 10), options.httproutes])
     clusters.push(["httproute", size, ["cold-start"]]);
@@ -90,3 +98,4 @@ try {
   if (options.json) writeFileSync(options.json, `${JSON.stringify({ options, results }, null, 2)}\n`);
 }
 if (results.some(({ failed }) => failed.length > 0)) process.exitCode = 1;
+else if (options.docs && results.length === clusters.length) updateDocs(results);

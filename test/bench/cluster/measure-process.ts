@@ -9,6 +9,7 @@ import { startStaticHaproxy, stopAll } from "./processes.ts";
 import { measureAdmission } from "./rows/admission.ts";
 import { measureChanges } from "./rows/changes.ts";
 import { measureColdStart } from "./rows/cold-start.ts";
+import { measureHapticDataPlane, measureHandWritten } from "./rows/data-plane.ts";
 import { measureEndpointBurst } from "./rows/endpoint-burst.ts";
 import { measureEndpoints, measureWriteToWatch } from "./rows/endpoints.ts";
 import { measureFailover } from "./rows/failover.ts";
@@ -26,6 +27,7 @@ const STEPS = [
   [isSelected("changes") ? "changes" : "admission", measureChanges],
   ["admission", measureAdmission],
   ["requests", measureRequests],
+  ["data-plane", measureHapticDataPlane],
   ["new-pod", measureNewPod],
   ["memory", measurePeakMemory],
   ["endpoint-burst", measureEndpointBurst],
@@ -43,7 +45,7 @@ async function step(name: string, run) {
   return result;
 }
 
-const results = { haptic: {}, traefik: {}, failed: [] };
+const results = { haptic: {}, traefik: {}, haproxy: {}, nginx: {}, failed: [] };
 
 /** A row that fails does not discard the figures of the others. */
 async function record(name: string, figures, measure): Promise<void> {
@@ -64,6 +66,9 @@ const haptic = new Installation(await step("helm install", installChart));
 await step("filling the cluster", fillCluster);
 if (isSelected("endpoints")) await record("write to watch", results.haptic, measureWriteToWatch);
 if (comparesWithTraefik) await record("Traefik", results.traefik, measureTraefik);
+if (isSelected("data-plane"))
+  for (const name of ["haproxy", "nginx"])
+    await record(`hand-written ${name}`, results[name], () => measureHandWritten(name));
 
 const coldStart = await step("starting HAPTIC", () => measureColdStart(haptic));
 if (isSelected("cold-start")) Object.assign(results.haptic, coldStart);

@@ -9,6 +9,7 @@ const ROWS = [
   "changes",
   "admission",
   "requests",
+  "data-plane",
   "new-pod",
   "ingress-burst",
   "endpoint-burst",
@@ -30,6 +31,7 @@ const FLAGS = {
   "sign-in": { type: "boolean", default: false },
   tls: { type: "boolean", default: true },
   traefik: { type: "boolean", default: true },
+  docs: { type: "boolean", default: false },
   json: { type: "string" },
   logs: { type: "string" },
   profile: { type: "boolean", default: false },
@@ -83,11 +85,16 @@ export const options = {
 
 export const isSelected = (...rows: string[]): boolean => rows.some((row) => options.only.includes(row));
 
-export const comparesWithTraefik = options.traefik && !options.gateway && isSelected("cold-start", "memory", "changes");
+export const comparesWithTraefik =
+  options.traefik && !options.gateway && isSelected("cold-start", "memory", "changes", "data-plane");
 
 for (const row of options.only) if (!ROWS.includes(row)) exitWith(`--only: "${row}" is not one of ${ROWS.join(", ")}`);
 if (!["ingress", "httproute"].includes(options.kind)) exitWith("--kind must be ingress or httproute");
 if (options.replicas < 2 && isSelected("failover", "failover-kill")) exitWith("A failover needs --replicas 2 or more");
+if (options.docs && (values.only !== undefined || !options.traefik || options.sizes.length !== 2))
+  exitWith("--docs needs all rows, Traefik and two sizes");
+if (isSelected("data-plane") && (options.gateway || !options.tls) && values.only !== undefined)
+  exitWith("The data-plane row needs Ingresses with TLS");
 if (options.profile && !options.logs) exitWith("--profile needs --logs DIR");
 const libraries = [...catalog.map(({ name }) => name), "all"];
 for (const name of options.library)

@@ -1,14 +1,14 @@
 /**
  * Hand-written proxies that do the work of a bundled route: a host lookup, five forwarded headers and a JSON log line. The guarded
- * host adds an allow list and a response header. Like the pod's HAProxy, they use all CPUs.
+ * host adds an allow list and a response header. With TLS, they have the first route's certificate. Like the pod's HAProxy, they use all CPUs.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findNginx, provideNginx } from "../../parts/nginx.ts";
-import { addressOf, PORTS } from "./objects.ts";
+import { guardRules, handWrittenHaproxy } from "../hand-written.ts";
+import { addressOf, certificateFor, PORTS } from "./objects.ts";
 import { folder, start, startStaticHaproxy } from "./processes.ts";
 
-export const ALLOWED = ["10.0.0.0/8", "127.0.0.0/8"];
 const ENDPOINT = `${addressOf(0)}:${PORTS.backend}`;
 const BACKEND = `backend app\n http-reuse safe\n server one ${ENDPOINT}`;
 
@@ -27,29 +27,38 @@ export function startMinimalHaproxy() {
   return { name, address, process };
 }
 
-export function startEquivalentHaproxy(plain: string, guarded: string) {
-  const [name, address] = ["hand-written", "10.123.2.2"];
-  const logFormat = [
-    "%{+json}o %(time)tr %(client_ip)ci %(method)HM %(host)[var(txn.host)] %(path)HPO %(protocol)HV %(status)ST",
-    "%(bytes)B %(frontend)f %(route)[var(txn.route)] %(backend)b %(server)s %(connect_ms)Tc %(response_ms)Tr",
-    "%(total_ms)Ta %(retries)rc %(termination)ts",
+function saveCertificate(): string {
+  const { certificate, key } = certificateFor(0);
+  return save("site.pem", `${certificate}${key}`);
+}
+
+/** Requires an RS256 token that has not expired, with the issuer and audience. */
+function tokenRules({ host, publicKey, issuer, audience }): string {
+  const claim = (name, type = "") => `var(txn.token),jwt_payload_query('$.${name}'${type})`;
+  const checks = [
+    `var(txn.token),jwt_header_query('$.alg') -m str RS256`,
+    `var(txn.token),jwt_verify(RS256,"${save("token.pem", publicKey)}") -m int 1`,
+    `${claim("iss")} -m str ${issuer}`,
+    `${claim("aud")} -m str ${audience}`,
+    `${claim("exp", ",'int'")},sub(txn.now) -m int gt 0`,
   ];
-  const sections = `frontend http
- bind ${address}:${PORTS.http}
- log stdout len 65535 format raw local0 info
- log-format "${logFormat.join(" ")}"
- http-request set-var(txn.host) req.fhdr(host),host_only
- http-request set-var(txn.route) base,map_beg(${save("routes.map", `${plain}/ app\n${guarded}/ app\n`)})
- acl guarded var(txn.host) -m str ${guarded}
- http-request deny if guarded !{ src ${ALLOWED.join(" ")} }
- http-response set-header X-Frame-Options DENY if guarded
- http-request set-header X-Forwarded-For %[src]
- http-request set-header X-Forwarded-Proto http
- http-request set-header X-Forwarded-Host %[req.fhdr(host)]
- http-request set-header X-Forwarded-Port 80
- http-request set-header X-Real-IP %[src]
- use_backend %[var(txn.route)]
-${BACKEND}`;
+  return [
+    `acl needs_token var(txn.host) -m str ${host}`,
+    "http-request set-var(txn.token) http_auth_bearer if needs_token",
+    "http-request set-var(txn.now) date if needs_token",
+    `http-request deny deny_status 401 unless !needs_token || ${checks.map((check) => `{ ${check} }`).join(" ")}`,
+  ].join("\n ");
+}
+
+/** With `token`, the guarded host needs a JWT instead, and the proxy also listens for TLS. */
+export function startEquivalentHaproxy(plain: string, guarded: string, token?) {
+  const [name, address] = ["hand-written", "10.123.2.2"];
+  const sections = handWrittenHaproxy({
+    binds: [`${address}:${PORTS.http}`, ...(token ? [`${address}:${PORTS.https} ssl crt ${saveCertificate()}`] : [])],
+    map: save("routes.map", `${plain}/ app\n${guarded}/ app\n`),
+    guards: token ? tokenRules({ ...token, host: guarded }) : guardRules(guarded),
+    endpoint: ENDPOINT,
+  });
   return { name, address, process: startStaticHaproxy(name, sections) };
 }
 
@@ -61,7 +70,7 @@ export async function startNginx(plain: string) {
   const [name, address] = ["nginx", "10.123.2.3"];
   const fields = `time_iso8601 remote_addr request_method host uri server_protocol status bytes_sent upstream_addr
     upstream_connect_time upstream_header_time request_time`.split(/\s+/);
-  const config = `daemon off; worker_processes auto; pid nginx.pid; events {}
+  const config = `daemon off; worker_processes auto; pid nginx.pid; events { worker_connections 4096; }
 http {
   ${["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((kind) => `${kind}_temp_path nginx-temp;`).join(" ")}
   keepalive_requests 1000000;
@@ -70,6 +79,10 @@ http {
   upstream app { server ${ENDPOINT}; keepalive 64; keepalive_requests 1000000; }
   server {
     listen ${address}:${PORTS.http};
+    listen ${address}:${PORTS.https} ssl http2;
+    ssl_certificate ${saveCertificate()};
+    ssl_certificate_key ${saveCertificate()};
+    ssl_protocols TLSv1.2 TLSv1.3;
     server_name ${plain};
     location / {
       proxy_pass http://app;

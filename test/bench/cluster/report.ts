@@ -1,12 +1,12 @@
-/** Prints the results. Each has a cluster's `kind` and `size`, the figures of `haptic` and `traefik`, and the `failed` rows. */
-import { comparisons } from "./targets.ts";
+/** Prints the results. Each has a cluster's `kind` and `size`, the figures of each proxy, and the `failed` rows. */
+import { comparisons, isMet } from "./targets.ts";
 
-const round = (value: number): number => (value >= 100 ? Math.round(value) : Number(value.toPrecision(3)));
+export const round = (value: number): number => (value >= 100 ? Math.round(value) : Number(value.toPrecision(3)));
 const titleOf = ({ kind, size }): string => `${size} ${kind === "ingress" ? "Ingresses" : "HTTPRoutes"}`;
 
 export function printFigures(result): void {
   const rows = {};
-  for (const proxy of ["haptic", "traefik"])
+  for (const proxy of ["haptic", "traefik", "haproxy", "nginx"])
     for (const [name, value] of Object.entries(result[proxy])) (rows[name] ??= {})[proxy] = round(value ?? Number.NaN);
   const phases = "cold start" in rows ? ", and the phases of a cold start count from its beginning" : "";
   console.log(`\n${titleOf(result)}; times are in ms${phases}`);
@@ -17,14 +17,16 @@ export function printTargets(results): void {
   for (const result of results) {
     const [smallest] = results.filter(({ kind }) => kind === result.kind).sort((a, b) => a.size - b.size);
     const rows = {};
-    for (const { name, value, baseline, atMost, atLeast } of comparisons(result, smallest)) {
+    for (const comparison of comparisons(result, smallest)) {
+      const { name, value, baseline, atMost, atLeast, within } = comparison;
       const compared = value / (baseline ?? 1);
       if (Number.isNaN(compared)) continue;
       rows[name] = {
         value: round(value),
         ...(baseline !== undefined && { baseline: round(baseline), ratio: round(compared) }),
-        ...(atMost !== undefined && { target: `<= ${atMost}`, met: compared <= atMost }),
-        ...(atLeast !== undefined && { target: `>= ${atLeast}`, met: compared >= atLeast }),
+        ...(atMost !== undefined && { target: `<= ${atMost}`, met: isMet(comparison) }),
+        ...(within !== undefined && { target: `+ ${within}`, met: isMet(comparison) }),
+        ...(atLeast !== undefined && { target: `>= ${atLeast}`, met: isMet(comparison) }),
       };
     }
     if (Object.keys(rows).length > 0) {

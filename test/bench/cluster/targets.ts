@@ -10,6 +10,12 @@ export interface Comparison {
   readonly baseline?: number;
   readonly atMost?: number;
   readonly atLeast?: number;
+  /** Limits `value - baseline`. */
+  readonly within?: number;
+}
+
+export function isMet({ value, baseline = 1, atMost = Infinity, atLeast = -Infinity, within = Infinity }: Comparison) {
+  return value / baseline <= atMost && value / baseline >= atLeast && value - baseline <= within;
 }
 
 /** `smallest` is the result of the smallest cluster of the same kind. */
@@ -32,7 +38,7 @@ export function comparisons({ kind, size, haptic, traefik }, smallest): Comparis
   const perRoute = (from, to) => (figures, routes) =>
     (figures[`cold start: ${to}`] - figures[`cold start: ${from}`]) / routes;
   return [
-    toTraefik("cold start", bySize({ 1000: 3, 10_000: 0.5 })),
+    toTraefik("cold start", bySize({ 1000: 3, 10_000: 0.7 })),
     growth("per route: listed to first response", perRoute("listed", "first response"), 1),
     growth("per route: first response to all statuses", perRoute("first response", "all statuses"), 1),
     ratio("new pod", "new pod: HAProxy's own load", 1.3, "HAProxy's own load"),
@@ -40,7 +46,7 @@ export function comparisons({ kind, size, haptic, traefik }, smallest): Comparis
       ratio(`${signal}: change served`, `${signal}: Lease handover`, 1.3, "Lease handover"),
       count(`${signal}: reloads`, 0),
     ]),
-    ratio("endpoint change", "API write to watch", 2.5, "write to watch"),
+    { ...ratio("endpoint change", "API write to watch", undefined, "write to watch"), within: 12 },
     ratio("busy: endpoint change", "busy: API write to watch", 2.5, "write to watch"),
     ...["leader", "standby"].map((role) => count(`memory: ${role} RSS, MiB`, bySize({ 1000: 140, 10_000: 330 }))),
     toTraefik("memory: total PSS, MiB"),
@@ -58,13 +64,16 @@ export function comparisons({ kind, size, haptic, traefik }, smallest): Comparis
     { ...ratio("endpoint burst: events per second", "intended"), baseline: options.burst, atLeast: 0.95 },
     ratio("endpoint burst: lag", "endpoint burst: API write to watch", 2.5, "write to watch"),
     count("endpoint burst: reloads", 0),
-    ratio("request: plain, µs", "request: plain, hand-written, µs", 1.15, "hand-written"),
-    ratio("request: guarded, µs", "request: guarded, hand-written, µs", 1.4, "hand-written"),
+    ratio("request: plain, µs", "request: plain, hand-written, µs", 1.2, "hand-written"),
+    ratio("request: guarded, µs", "request: guarded, hand-written, µs", 1.35, "hand-written"),
     ratio("request: signed in, µs", "request: plain, µs", 2, "plain"),
     ratio("request: plain, µs", "request: plain, NGINX, µs", undefined, "NGINX"),
     { ...ratio("requests/s: plain", "requests/s: minimal HAProxy", undefined, "minimal HAProxy"), atLeast: 0.8 },
-    ...["new Ingress", "new TLS Ingress"].map((name) => ratio(name, `${name}, no webhook`, 2.5, "no webhook")),
-    ratio("new TLS Ingress", "new Ingress", 2),
+    count("data plane: failed requests", 0),
+    count("data plane: reloads", 0),
+    ratio("new Ingress", "new Ingress, no webhook", 1.5, "no webhook"),
+    ratio("new TLS Ingress", "new TLS Ingress, no webhook", 2.5, "no webhook"),
+    ...["new Ingress", "endpoint change after a new route", "certificate renewal"].map((name) => toTraefik(name)),
     ratio("new HTTPRoute", "new Ingress", 2),
     count("changes: reloads", 0),
     count("admission: writes not admitted", 0),

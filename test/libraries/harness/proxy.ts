@@ -85,8 +85,12 @@ export async function send(address: string, options: Request): Promise<Response>
   }
 }
 
-/** Starts HAProxy. It fails with HAProxy's message if the configuration is rejected. */
-export async function serve({ files, version }: Rendered, environment: Record<string, string> = {}): Promise<Proxy> {
+/** Starts HAProxy. It fails with HAProxy's message if the configuration is rejected. `wrapper` is a command that runs it. */
+export async function serve(
+  { files, version }: Pick<Rendered, "files" | "version">,
+  environment: Record<string, string> = {},
+  wrapper: readonly string[] = [],
+): Promise<Proxy> {
   const folder = mkdtempSync(join(tmpdir(), "haptic-libraries-"));
   for (const [path, content] of files) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -95,7 +99,8 @@ export async function serve({ files, version }: Rendered, environment: Record<st
   const block = await takeAddresses();
   const address = block.pod(0);
   const socket = environment["HAPTIC_WORKER_SOCKET"] ?? join(folder, "worker.sock");
-  const child = spawn(testHaproxy(version)!, ["-db", "-f", join(folder, "haproxy.cfg")], {
+  const [program, ...args] = [...wrapper, testHaproxy(version)!, "-db", "-f", join(folder, "haproxy.cfg")];
+  const child = spawn(program, args, {
     cwd: folder,
     env: { ...process.env, HAPTIC_BIND_ADDRESS: address, HAPTIC_WORKER_SOCKET: socket, ...environment },
   });

@@ -5,20 +5,17 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { send } from "../../../libraries/harness/proxy.ts";
 import { clientEntries, sessionCookie } from "../../../libraries/routes/sessions.ts";
+import { GUARDS } from "../../hand-written.ts";
 import { create, forAll, remove } from "../api.ts";
 import { annotated, hostOf, ingress, PORTS, range } from "../objects.ts";
 import { options } from "../options.ts";
 import { prepareRoutes } from "../probes.ts";
 import { accessLogPath, folder, stop } from "../processes.ts";
-import { ALLOWED, startEquivalentHaproxy, startMinimalHaproxy, startNginx } from "../reference-proxies.ts";
+import { startEquivalentHaproxy, startMinimalHaproxy, startNginx } from "../reference-proxies.ts";
 import { median, timeUntil } from "../timing.ts";
 import { isServed } from "../traffic.ts";
 import { cpuMs } from "../usage.ts";
 
-const GUARDS = {
-  "haproxy-haptic.org/allowlist-source-range": ALLOWED.join(","),
-  "haproxy-haptic.org/response-set-header": "X-Frame-Options DENY",
-};
 /** Every request has a new path, so that HAProxy's pattern cache hides no lookup. */
 const WRK_SCRIPT = 'local n = 0\nfunction request() n = n + 1; return wrk.format(nil, "/items/" .. n) end\n';
 

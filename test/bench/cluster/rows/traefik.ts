@@ -7,6 +7,7 @@ import { timeUntil } from "../timing.ts";
 import { isLastRouteServed } from "../traffic.ts";
 import { pssMiB, untilIdle } from "../usage.ts";
 import { timeChanges } from "./changes.ts";
+import { measureTraefikDataPlane } from "./data-plane.ts";
 
 export async function measureTraefik() {
   const traefik = start("traefik", [
@@ -27,6 +28,7 @@ export async function measureTraefik() {
     }
     if (isSelected("changes"))
       Object.assign(figures, await timeChanges(() => untilIdle(traefik), { hasWebhook: false }));
+    if (isSelected("data-plane")) Object.assign(figures, await measureTraefikDataPlane(traefik));
     return figures;
   } finally {
     // A graceful stop would wait for the client's idle connections.
