@@ -73,6 +73,7 @@ modelTests({
     drift: {
       events: [
         { type: "POD.APPLY", planId: "p1", seq: 1, verify: true },
+        apply("p2"),
         done("readState", known("p1")),
         done("readState", known("p1", { drifted: true })),
         done("send", { kind: "applied", mode: "reload", known: known("p1") }),
@@ -156,6 +157,12 @@ modelTests({
     ),
   },
   scenarios: {
+    "a change does not wait for a drift check": [
+      apply("p1"),
+      done("readState", known("p1")),
+      [{ ...apply("p1"), verify: true }, "work.reading", "starts readState verify=true"],
+      [apply("p2"), "work.sending", "starts send planId=p2"],
+    ],
     "a new pod is read once, and later changes take one request": [
       [apply("p1"), "work.reading", "starts readState"],
       [done("readState", known("p1")), "work.idle", "sends POD.SETTLED outcome=applied mode=noop isLoaded=true"],

@@ -27,13 +27,13 @@ modelTests({
     completed(1),
     completed(2),
   ],
-  key: ({ deployment, isDue, verify }) => [deployment, isDue, verify],
+  key: ({ deployment, isDue, verify, isVerifying }) => [deployment, isDue, verify, isVerifying],
   // The deployment number grows forever, and the first few cover all behavior.
   skip: ({ context }) => context.deployment > 2,
   invariants: {
-    "one deployment runs at a time": whenever(
+    "only a drift check is interrupted": whenever(
       ["from deploying", "emits DEPLOYMENT.SCHEDULED"],
-      ({ event, before }) => event.deployment === before.context.deployment,
+      ({ event, before }) => event.deployment === before.context.deployment || before.context.isVerifying,
     ),
     "nothing is scheduled without a plan or without pods": whenever(not(canDeploy), not("emits")),
     "a plan that all pods have is not scheduled again": whenever(
@@ -53,6 +53,10 @@ modelTests({
     ),
   },
   scenarios: {
+    "another plan does not wait for a drift check": [
+      [released("drift_prevention"), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=1 verify=true"],
+      [released(), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=2 verify=false"],
+    ],
     "requests during a deployment are merged into the next one, and a drift check is not lost": [
       [released(), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=1 verify=false"],
       [released("drift_prevention"), "deploying"],

@@ -175,6 +175,7 @@ export const podApplyMachine = setup({
     }),
     markPlanInFlight: assign(({ context }) => ({ inFlight: context.wanted })),
     resetRetryState: assign({ attempt: 0, rereads: 0, form: "delta" }),
+    cancelDriftCheck: assign({ verify: false }),
     clearPodState: assign({ known: undefined }),
     countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
     countReread: assign(({ context }) => ({ rereads: context.rereads + 1 })),
@@ -209,6 +210,9 @@ export const podApplyMachine = setup({
      */
     hasAppliedRejectedPlanWithoutReload: ({ context: { known, rejected } }) =>
       rejected !== "" && known !== undefined && known.applied === rejected && known.lastGood !== rejected,
+    /** The agent still finishes its check, and reports damaged files at a later request. */
+    isChangeDuringDriftCheck: ({ context: { known, wanted } }, { planId }: { planId: string }) =>
+      known?.applied === wanted && planId !== wanted,
     hasNoDesiredPlan: ({ context }) => context.wanted === "",
     isUpToDate: ({ context }) => context.form === "delta" && context.known?.applied === context.wanted,
     isAppliedPlanValidatedButNotLastGood: ({ context: { known, validated } }) =>
@@ -280,6 +284,13 @@ export const podApplyMachine = setup({
           ],
         },
         reading: {
+          on: {
+            "POD.APPLY": {
+              guard: { type: "isChangeDuringDriftCheck", params: ({ event }) => event },
+              target: "deciding",
+              actions: ["cancelDriftCheck", { type: "setDesiredPlan", params: ({ event }) => event }],
+            },
+          },
           after: { responseOverdue: { actions: { type: "reportFailed", params: SILENT } } },
           invoke: {
             id: "readState",

@@ -7,7 +7,7 @@
  * Emits: DEPLOYMENT.SCHEDULED.
  *
  * A plan that all pods already have is scheduled again only for a drift check, which compares the pods' files with it,
- * or when the set of pods changes. Pods that have it then do nothing.
+ * or when the set of pods changes. Pods that have it then do nothing. Another plan does not wait for a drift check.
  */
 import { assign, emit, setup } from "xstate";
 import type { BusEventOf, Release, SchedulerEmitted } from "../events.ts";
@@ -23,6 +23,8 @@ interface SchedulerContext {
   readonly isDue: boolean;
   /** The next deployment is a drift check. */
   readonly verify: boolean;
+  /** The running deployment is a drift check. */
+  readonly isVerifying: boolean;
 }
 
 const isDriftCheck = ({ reasons }: Release): boolean => reasons.includes("drift_prevention");
@@ -42,17 +44,19 @@ export const schedulerMachine = setup({
       const { planId = "", seq = 0 } = nextDeployment(planState()) ?? {};
       return { type: "DEPLOYMENT.SCHEDULED", deployment, planId, seq, verify };
     }),
-    clearRequest: assign({ isDue: false, verify: false }),
+    takeRequest: assign(({ context }) => ({ isDue: false, verify: false, isVerifying: context.verify })),
   },
   guards: {
     isDueAndHasPlanAndPods: ({ context }) => context.isDue && nextDeployment(context.planState()) !== undefined,
     isDriftCheckOrNotOnAllPods: ({ context }, release: Release) =>
       isDriftCheck(release) || !isConverged(context.planState()),
+    isOtherPlanDueDuringDriftCheck: ({ context: { isDue, isVerifying, planState } }) =>
+      isDue && isVerifying && planState().desired?.planId !== planState().deployment.planId,
     isCurrentDeployment: ({ context }, params: { deployment: number }) => params.deployment === context.deployment,
   },
 }).createMachine({
   id: "scheduler",
-  context: ({ input }) => ({ ...input, deployment: 0, isDue: false, verify: false }),
+  context: ({ input }) => ({ ...input, deployment: 0, isDue: false, verify: false, isVerifying: false }),
   initial: "idle",
   on: {
     "PLAN.RELEASED": {
@@ -65,7 +69,8 @@ export const schedulerMachine = setup({
   states: {
     idle: { always: { guard: "isDueAndHasPlanAndPods", target: "deploying" } },
     deploying: {
-      entry: ["incrementDeploymentNumber", "announceScheduled", "clearRequest"],
+      entry: ["incrementDeploymentNumber", "announceScheduled", "takeRequest"],
+      always: { guard: "isOtherPlanDueDuringDriftCheck", target: "idle" },
       on: {
         "DEPLOYMENT.COMPLETED": {
           guard: { type: "isCurrentDeployment", params: ({ event }) => event },
