@@ -50,7 +50,7 @@ export class FailingServers {
   }
 
   get #tracked(): Tracked[] {
-    return [...this.#backends.values().flatMap((servers) => servers.values())];
+    return [...this.#backends.values()].flatMap((servers) => Array.from(servers.values()));
   }
 
   async #read(): Promise<void> {

@@ -31,7 +31,12 @@ const RESPONSES = ["1xx", "2xx", "3xx", "4xx", "5xx", "other"].map((status) => `
 export async function readServerStats(session: RuntimeSession, backend?: string): Promise<ServerStats[]> {
   const { text } = await session.command(`show stat ${backend === undefined ? -1 : safeWord("backend", backend)} 4 -1`);
   const [head = "", ...lines] = text.split("\n");
-  const columns = new Map(head.split(",").map((name, index) => [name, index]));
+  const columns = new Map(
+    head
+      .replace(/^# /, "")
+      .split(",")
+      .map((name, index) => [name, index]),
+  );
   return lines.map((line) => {
     // Descriptions of check results are quoted, and may contain commas.
     const fields = line.replaceAll(/"[^"]*"/g, "").split(",");
