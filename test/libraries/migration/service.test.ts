@@ -7,7 +7,7 @@ import { renderChart } from "../../cluster/chart/render.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { site } from "../annotations/fixtures.ts";
-import { check, contextOf, deployment, findingsOf, settings } from "./controller.ts";
+import { check, deployment, findingsOf, settings } from "./controller.ts";
 
 const INTERNAL = { "service.beta.kubernetes.io/azure-load-balancer-internal": "true" };
 const labels = { "app.kubernetes.io/name": "ingress-nginx", "app.kubernetes.io/instance": "edge" };
@@ -46,15 +46,14 @@ const internal = [
 
 needing(test, missingPrograms("helm"))("an internal load balancer stays internal, also for Gateways", async () => {
   const report = await check(internal);
-  const { metadata, spec } = (await renderChart(report.helmValues))
-    .all("Service")
-    .find(({ spec }) => spec.type === "LoadBalancer");
+  const release = await renderChart(report.helmValues);
+  const { metadata, spec } = release.all("Service").find(({ spec }) => spec.type === "LoadBalancer");
   assert.deepEqual(metadata.annotations, INTERNAL);
   assert.deepEqual(
     [spec.loadBalancerSourceRanges, spec.externalTrafficPolicy, spec.loadBalancerIP],
     [["10.0.0.0/8"], "Local", undefined],
   );
-  const gateways = contextOf(report).gateway.service;
+  const gateways = release.get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.gateway.service.inherited;
   assert.deepEqual([gateways.annotations, gateways.spec.loadBalancerSourceRanges], [INTERNAL, ["10.0.0.0/8"]]);
   assert.equal(verdicts(report, "edge")["spec.loadBalancerIP"], "unverified");
   assert.equal(report.summary.exposed, 0);

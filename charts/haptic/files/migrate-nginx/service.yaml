@@ -47,7 +47,6 @@ templateSnippets:
 
   migration-nginx-250-service:
     template: |
-      {%- import "util-nginx-controller" for Context -%}
       {%- import "util-nginx-services" for PortOf, ServicesOf -%}
       {%%-
         const Service = "haproxy.service."
@@ -60,7 +59,6 @@ templateSnippets:
         if not services {
           if usesNodes {
             translated(controller.kind, controller.object, "Service", map[string]any{Service + "type": "ClusterIP"}, "", true)
-            values[Context + "gateway.service.spec"] = map[string]any{"type": "ClusterIP"}
           } else {
             notes = append(notes, "The Service of ingress-nginx is not in the input. Unless you set haproxy.service, HAPTIC gets a public load balancer.")
           }
@@ -76,7 +74,7 @@ templateSnippets:
           skipped("Service", other, "Service", "lost", "The chart has one Service. Add a second one to extraObjects.", false)
         }
 
-        service, gatewaySpec := services[0], map[string]any{}
+        service := services[0]
         spec := service.spec
         carry := func(key string, field string, value any, security bool) {
           translated("Service", service, key, map[string]any{Service + field: value}, "", security)
@@ -84,13 +82,11 @@ templateSnippets:
         kind := service | dig_string("ClusterIP", "spec", "type")
         if kind != "LoadBalancer" {
           carry("spec.type", "type", kind, true)
-          gatewaySpec["type"] = kind
         }
         for field in split("loadBalancerClass loadBalancerSourceRanges externalTrafficPolicy ipFamilyPolicy ipFamilies", " ") {
           // Allow lists see a node's address unless the policy is Local.
           if value := dig(service, "spec", field); value and value != "Cluster" and value != "SingleStack" {
             carry("spec." + field, field, value, not hasPrefix(field, "ip"))
-            gatewaySpec[field] = value
           }
         }
 
@@ -110,13 +106,6 @@ templateSnippets:
           if own {
             carry("metadata." + field, field, own, true)
           }
-        }
-        // Gateways get Services of their own, which must not be more public than this one.
-        if gatewaySpec {
-          values[Context + "gateway.service.spec"] = gatewaySpec
-        }
-        if copied["annotations"] {
-          values[Context + "gateway.service.annotations"] = copied["annotations"]
         }
 
         for field in []string{"loadBalancerIP", "externalIPs"} | filter(each => not not dig(service, "spec", each)) {
