@@ -4,9 +4,13 @@
  *
  * Reads: nothing. Emits: nothing.
  */
-import { assign, fromPromise, setup } from "xstate";
+import { assertEvent, assign, fromPromise, setup } from "xstate";
+import type { Address } from "../../src/ratelimit/sentinel.ts";
 
-type StoreEvent = { readonly type: "COMMAND.FAILED" } | { readonly type: "CONNECTION.CLOSED" };
+type StoreEvent =
+  | { readonly type: "COMMAND.FAILED" }
+  | { readonly type: "CONNECTION.CLOSED" }
+  | { readonly type: "PRIMARY.CHANGED"; readonly primary: Address };
 
 interface StoreContext {
   /** Failures since the store was last ready. */
@@ -21,6 +25,8 @@ export const rateLimitStoreMachine = setup({
     connect: fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
     /** Tests that the store accepts writes, on a key that no rate limit uses. */
     probe: fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    /** Connects to a new primary, and replaces the connection once that one accepts writes. */
+    switchPrimary: fromPromise<void, Address>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
   },
   actions: {
     countFailure: assign({ failures: ({ context }) => context.failures + 1 }),
@@ -43,15 +49,35 @@ export const rateLimitStoreMachine = setup({
     connecting: {
       invoke: { id: "connect", src: "connect", onDone: "probing", onError: "unavailable" },
       after: { connectTimeout: "unavailable" },
+      on: { "PRIMARY.CHANGED": "unavailable" },
     },
     probing: {
       description: "One slow response does not cost the connection.",
       invoke: { id: "probe", src: "probe", onDone: "ready", onError: "unavailable" },
       after: { probeTimeout: "unavailable" },
+      on: { "PRIMARY.CHANGED": "unavailable" },
     },
     ready: {
       entry: ["resetFailures", "reportReady"],
       on: { "COMMAND.FAILED": "probing", "CONNECTION.CLOSED": "unavailable" },
+      initial: "connected",
+      states: {
+        connected: { on: { "PRIMARY.CHANGED": "switching" } },
+        switching: {
+          description: "Requests use the former primary meanwhile, so a planned failover fails none.",
+          invoke: {
+            id: "switchPrimary",
+            src: "switchPrimary",
+            input: ({ event }) => {
+              assertEvent(event, "PRIMARY.CHANGED");
+              return event.primary;
+            },
+            onDone: "connected",
+            onError: "#rateLimitStore.unavailable",
+          },
+          after: { connectTimeout: "#rateLimitStore.unavailable" },
+        },
+      },
     },
     unavailable: {
       entry: ["countFailure", "disconnect", "reportUnavailable"],

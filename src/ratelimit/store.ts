@@ -39,6 +39,8 @@ return granted`;
 
 type Client = Redis & { take(key: string, interval: number, burst: number, count: number): Promise<number> };
 
+const probe = (client: Client): Promise<number> => client.take("haptic:probe", 1, 1_000, 1);
+
 function withTimeout<T>(response: Promise<T>, timeoutMs: number): Promise<T> {
   const expiry = timer(timeoutMs).pipe(
     // Wait another millisecond before timing out. After a pause of this process, timers run before sockets are read,
@@ -68,12 +70,9 @@ export function openStore(options: StoreOptions): { take: TakeTokens; close(): v
     throw error;
   };
 
-  async function connect(signal: AbortSignal): Promise<void> {
-    lastError = undefined;
-    const { db = 0, ...server } = connection;
+  async function createClient({ db: _db, ...server }: StoreOptions["connection"]): Promise<Client> {
     const ca = caFile === undefined ? undefined : await readFile(caFile);
-    signal.throwIfAborted();
-    client = new Redis({
+    const created = new Redis({
       ...server,
       ...(ca && { tls: { ...server.tls, ca, allowPartialTrustChain: true } }),
       family: ANY_FAMILY,
@@ -86,10 +85,46 @@ export function openStore(options: StoreOptions): { take: TakeTokens; close(): v
       disconnectTimeout: 100,
       scripts: { take: { lua: TAKE_SCRIPT, numberOfKeys: 1 } },
     }) as Client;
-    client.on("error", recordError).on("end", () => actor.send({ type: "CONNECTION.CLOSED" }));
-    await client.connect();
+    return created.on("error", recordError);
+  }
+
+  async function open(target: Client): Promise<void> {
+    await target.connect();
     // The client's own `db` option would continue on database 0 if this fails.
-    if (db !== 0) await client.select(db);
+    if (connection.db) await target.select(connection.db);
+  }
+
+  const use = (next: Client): Client => (client = next.on("end", () => actor.send({ type: "CONNECTION.CLOSED" })));
+
+  async function connect(signal: AbortSignal): Promise<void> {
+    lastError = undefined;
+    const created = await createClient(connection);
+    signal.throwIfAborted();
+    await open(use(created));
+  }
+
+  // Not through Sentinel, because the one that is asked may not know of the failover yet.
+  async function switchPrimary(primary: Address, signal: AbortSignal): Promise<void> {
+    const { sentinels: _sentinels, ...server } = connection;
+    const next = await createClient({ ...server, ...primary });
+    const abandon = (): void => next.disconnect();
+    signal.throwIfAborted();
+    signal.addEventListener("abort", abandon);
+    try {
+      await open(next);
+      await probe(next);
+      signal.throwIfAborted();
+    } catch (error) {
+      abandon();
+      throw error;
+    } finally {
+      signal.removeEventListener("abort", abandon);
+    }
+    const former = client!.removeAllListeners("end");
+    use(next);
+    // QUIT is answered after the commands in flight.
+    const close = (): void => former.disconnect();
+    withTimeout(former.quit(), timeoutMs).then(close, close);
   }
 
   const actor = createActor(
@@ -97,8 +132,9 @@ export function openStore(options: StoreOptions): { take: TakeTokens; close(): v
       actors: {
         connect: fromPromise(({ signal }) => connect(signal).catch(recordAndThrow)),
         probe: fromPromise(async () => {
-          await client!.take("haptic:probe", 1, 1_000, 1).catch(recordAndThrow);
+          await probe(client!).catch(recordAndThrow);
         }),
+        switchPrimary: fromPromise(({ input, signal }) => switchPrimary(input, signal).catch(recordAndThrow)),
       },
       actions: {
         disconnect,
@@ -118,11 +154,12 @@ export function openStore(options: StoreOptions): { take: TakeTokens; close(): v
   );
   actor.start();
 
-  // Reconnects if the announced primary is another server. The Valkey client's own failover detector is not used,
+  // Switches if the announced primary is another server. The Valkey client's own failover detector is not used,
   // because it reconnects on every announcement, even a late one for the current primary.
   async function followPrimary(primary: Address): Promise<void> {
     const current = client;
-    if (!(await isConnectedTo(current?.stream, primary))) current?.disconnect();
+    if (!(await isConnectedTo(current?.stream, primary)) && current === client)
+      actor.send({ type: "PRIMARY.CHANGED", primary });
   }
   const stopWatching = watchFailovers(connection, (primary) => void followPrimary(primary));
 

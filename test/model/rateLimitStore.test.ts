@@ -2,6 +2,7 @@ import { rateLimitStoreMachine } from "../../machines/ratelimit/rateLimitStore.t
 import { done, failed, modelTests, whenever } from "./harness.ts";
 
 const [commandFailed, closed] = [{ type: "COMMAND.FAILED" }, { type: "CONNECTION.CLOSED" }];
+const primaryChanged = { type: "PRIMARY.CHANGED", primary: { host: "valkey-1", port: 6379 } };
 
 modelTests({
   machine: rateLimitStoreMachine,
@@ -14,6 +15,10 @@ modelTests({
     failed("probe"),
     commandFailed,
     closed,
+    primaryChanged,
+    done("switchPrimary"),
+    failed("switchPrimary"),
+    { type: "xstate.after.connectTimeout.rateLimitStore.ready.switching" },
     { type: "xstate.after.connectTimeout.rateLimitStore.connecting" },
     { type: "xstate.after.probeTimeout.rateLimitStore.probing" },
     { type: "xstate.after.backoff.rateLimitStore.unavailable" },
@@ -28,7 +33,13 @@ modelTests({
       done("connect"),
       done("probe"),
       [commandFailed, "probing", "starts probe"],
-      [done("probe"), "ready", "does reportReady"],
+      [done("probe"), "ready.connected", "does reportReady"],
+    ],
+    "the store stays in use while the primary changes": [
+      done("connect"),
+      done("probe"),
+      [primaryChanged, "ready.switching", "starts switchPrimary"],
+      [done("switchPrimary"), "ready.connected"],
     ],
     "the backoff grows until the store is ready": [
       failed("connect"),

@@ -57,18 +57,20 @@ export async function startFleet({ version, failClosed = false, stores = 1, name
     return child;
   }
 
-  const startValkey = (role, host = hosts[0]) =>
-    start("sh", [join(root, "charts/haptic/files/start-valkey.sh"), role], {
-      PATH: kubernetesFolder() + delimiter + process.env.PATH,
-      PASSWORD,
-      HOST: host,
-      BIND: addressOf(host),
-      PEERS: peers.join(" "),
-      PORT: "16379",
-      SENTINEL_PORT: "26379",
-      QUORUM: "2",
-      MAX_MEMORY: "96mb",
-    });
+  const runScript =
+    (name) =>
+    (role, host = hosts[0]) =>
+      start("sh", [join(root, "charts/haptic/files", name), role], {
+        PATH: kubernetesFolder() + delimiter + process.env.PATH,
+        PASSWORD,
+        HOST: host,
+        BIND: addressOf(host),
+        PEERS: peers.join(" "),
+        PORT: "16379",
+        SENTINEL_PORT: "26379",
+        QUORUM: "2",
+        MAX_MEMORY: "96mb",
+      });
   const cli = (host, port, command, password = PASSWORD) =>
     promisify(execFile)(programPath("valkey-cli"), ["-h", addressOf(host), "-p", String(port), ...command.split(" ")], {
       env: password ? { REDISCLI_AUTH: password } : {},
@@ -138,7 +140,8 @@ export async function startFleet({ version, failClosed = false, stores = 1, name
     proxies,
     rendered,
     start,
-    startValkey,
+    startValkey: runScript("start-valkey.sh"),
+    runPreStop: runScript("stop-valkey.sh"),
     startLimiter,
     cli,
     count,

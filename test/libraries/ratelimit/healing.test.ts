@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { isolated } from "../../e2e/harness/isolation.ts";
@@ -107,6 +108,31 @@ test("a first pod that starts without finding the others stops being a second pr
   await waitFor("its Sentinel runs", () => sentinel(0, "ping"));
   publishNames();
   assert.is(await untilHealed(), primary);
+  assert.equal(await fleet.count("small", 2, { client: "early" }), { 429: 2 });
+});
+
+test("a rolling restart fails no request and keeps the budgets", async () => {
+  const outcomes = new Set();
+  let isRolling = true;
+  const traffic = (async () => {
+    while (isRolling) {
+      for (const outcome in await fleet.count("exact", 2, { parallel: 2 })) outcomes.add(outcome);
+      await sleep(20);
+    }
+  })();
+  try {
+    for (const pod of [await untilHealed(), 0]) {
+      await untilKnown(3);
+      await Promise.all(["server", "sentinel"].map((role) => once(fleet.runPreStop(role, hostOf(pod)), "exit")));
+      await stop(pod);
+      start(pod);
+      assert.is.not(await untilHealed(), pod);
+    }
+  } finally {
+    isRolling = false;
+    await traffic;
+  }
+  assert.equal([...outcomes], ["web"]);
   assert.equal(await fleet.count("small", 2, { client: "early" }), { 429: 2 });
 });
 

@@ -107,7 +107,8 @@ test("sidecars follow a planned failover, and a Sentinel that announces it late 
   );
   await untilSentinelsAgree(others, former);
   const primary = await primaryOf(others[0]);
-  const scriptClients = async () => (await fleet.cli(primary, 16379, "client list")).match(/^id=\d+(?=.* cmd=eval)/gm);
+  const scriptClients = async () =>
+    (await fleet.cli(primary, 16379, "client list")).match(/^id=\d+(?=.* cmd=eval)/gm)?.sort();
   await until("both sidecars use the new primary", async () => (await scriptClients())?.length === 2);
   await fleet.untilShared();
 

@@ -60,6 +60,9 @@ spec:
             - {name: MAX_MEMORY, value: {{ quote $store.maxMemory }}}
           ports:
             - {name: {{ $role }}, containerPort: {{ $port }}}
+          lifecycle:
+            preStop:
+              exec: {command: [/bin/sh, -c, {{ $.Files.Get "files/stop-valkey.sh" | toJson }}, stop-valkey, {{ $role }}]}
           readinessProbe:
             tcpSocket: {port: {{ $role }}}
             periodSeconds: 5
