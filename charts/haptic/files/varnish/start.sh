@@ -3,6 +3,14 @@
 set -eu
 : "${HAPTIC_CACHE_TOKEN:?is empty. Put a random value into the key token of the cache Secret}"
 
+# Varnish exits if the name does not resolve, and Kubernetes would delay each restart further.
+case $ORIGIN_HOST in *.svc)
+  while command -v getent >/dev/null && ! getent hosts "$ORIGIN_HOST" >/dev/null; do
+    echo "Waiting for $ORIGIN_HOST to resolve"
+    sleep 1
+  done
+esac
+
 cat > main.vcl <<END
 vcl 4.1;
 backend origin { .host = "$ORIGIN_HOST"; .port = "$ORIGIN_PORT"; }
