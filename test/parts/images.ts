@@ -1,8 +1,8 @@
 /** Container images for the real node, built without a daemon or a registry. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { cp, mkdir, mkdtemp, readFile, realpath, rename, writeFile } from "node:fs/promises";
-import { basename, join, resolve } from "node:path";
+import { cp, mkdir, mkdtemp, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { cacheFolder } from "./index.ts";
 import { programPath } from "./programs.ts";
@@ -84,15 +84,26 @@ export async function rebuildImage(folder: string): Promise<Image> {
   return { name: TEST_IMAGE, archive };
 }
 
+/** The folder with the files of an earlier commit, extracted once into the cache. */
+export async function releaseSource(commit: string): Promise<string> {
+  const source = join(cacheFolder("release", commit), "source");
+  if (!existsSync(source)) {
+    await mkdir(dirname(source), { recursive: true });
+    const staging = await mkdtemp(`${source}-`);
+    await run("git", ["-C", root, "archive", `--output=${staging}.tar`, commit]);
+    await run("tar", ["-xf", `${staging}.tar`, "-C", staging]);
+    await rm(`${staging}.tar`);
+    await rename(staging, source);
+  }
+  return source;
+}
+
 /** The image and chart of an earlier commit, built once into the cache. */
 export async function buildRelease(commit: string): Promise<Image & { readonly chart: string }> {
-  const folder = cacheFolder("release", commit);
-  const [source, archive] = [join(folder, "source"), join(folder, "haptic.tar")];
+  const source = await releaseSource(commit);
+  const archive = join(dirname(source), "haptic.tar");
   const name = `localhost/haptic:${commit}`;
   if (!existsSync(archive)) {
-    await mkdir(source, { recursive: true });
-    await run("git", ["-C", root, "archive", `--output=${source}.tar`, commit]);
-    await run("tar", ["-xf", `${source}.tar`, "-C", source]);
     await buildDockerfile(source, name);
     await buildah("push", "--quiet", name, `oci-archive:${archive}.new:${name}`);
     await rename(`${archive}.new`, archive);

@@ -52,7 +52,7 @@ export class Release {
   /** A failure includes the state of the pods and the controllers' last warnings. */
   helm = async (verb, ...args) => {
     try {
-      return await this.node.helm(verb, this.name, ...args, `--namespace=${NAMESPACE}`, "--wait", "--timeout=300s");
+      return await this.node.helm(verb, this.name, ...args, `--namespace=${NAMESPACE}`, "--wait", "--timeout=600s");
     } catch (error) {
       throw new Error(
         `${error.message}\n${await this.kubectl("get", "pods")}${(await this.warnings()).slice(-5).join("\n")}`,

@@ -1,0 +1,124 @@
+// runner: tier full
+/** Values that were written for the last release render the same objects today, apart from released-differences.ts. */
+import assert from "node:assert/strict";
+import { globSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { test as base } from "uvu";
+import { parse } from "yaml";
+import { releaseSource } from "../../parts/images.ts";
+import { missingPrograms } from "../../parts/index.ts";
+import { needing } from "../../support/skip.ts";
+import { ADDITIONS, CHANGES, EQUIVALENTS, RELEASE } from "./released-differences.ts";
+import { chart, helm } from "./render.ts";
+
+const test = needing(base, missingPrograms("helm"));
+const root = resolve(chart, "../..");
+const source = await releaseSource(RELEASE);
+const read = (...path) => readFileSync(join(...path), "utf8");
+const usedEntries = new Set();
+
+/** The YAML blocks of the released documentation that hold Helm values. */
+function documentedValues() {
+  const keys = Object.keys(parse(read(source, "charts/haptic/values.yaml")));
+  return globSync("docs/**/*.md", { cwd: source })
+    .sort()
+    .flatMap((page) =>
+      [...read(source, page).matchAll(/^```yaml\n([^]*?)^```/gm)]
+        .map(([, text], index) => ({ name: `block ${index + 1} of ${page}`, text }))
+        .filter(({ text }) => text.match(/^\w+(?=:)/gm)?.every((key) => keys.includes(key)))
+        .map(({ name, text }) => ({ name, values: parse(text) })),
+    );
+}
+
+const { variants } = await import(join(source, "test/e2e/install/variants.ts"));
+const CASES = [
+  ...variants.map(({ name, sets }) => ({ name, args: sets.map((set) => `--set=${set}`) })),
+  { name: "every feature", values: parse(read(root, "test/e2e/install/lifecycle/values.yaml")) },
+  { name: "config.spec", values: { config: { spec: { dataplane: { minDeploymentInterval: "3s" } } } } },
+  { name: "watched namespaces", values: { controller: { watchNamespaces: ["shop"] } } },
+  ...documentedValues(),
+];
+
+/** The key of a list entry, so that an insertion does not change the paths of later entries. */
+function identify(entry) {
+  if (typeof entry !== "object") return "";
+  return entry.name ?? entry.alert ?? (entry.port && `${entry.port}/${entry.protocol ?? "TCP"}`);
+}
+
+/** One line for each leaf. */
+function listLeaves(value, path) {
+  if (value === null || typeof value !== "object") return [`${path} = ${JSON.stringify(value)}`];
+  return Object.entries(value).flatMap(([key, entry]) =>
+    listLeaves(entry, Array.isArray(value) ? `${path}[${identify(entry) ?? key}]` : `${path}.${key}`),
+  );
+}
+
+const listPermissions = ({ apiGroups, resources, verbs, resourceNames = ["*"] }) =>
+  apiGroups.flatMap((group) =>
+    resources.flatMap((resource) =>
+      verbs.flatMap((verb) => resourceNames.map((name) => `${verb} ${group}/${resource}/${name}`)),
+    ),
+  );
+
+/** Removes what differs between two renders, and the libraries' code, whose behavior the traffic tests cover. */
+function normalize(object) {
+  if (object.kind === "Secret") for (const key in object.data) object.data[key] = "generated";
+  for (const { clientConfig } of object.webhooks ?? []) clientConfig.caBundle &&= "generated";
+  if (object.kind === "HAProxyTemplateConfig") {
+    for (const reference of object.spec.libraryRefs ?? []) delete reference.revision;
+    const store = object.spec.k8sResources?.["rate-limit-store"];
+    if (store) store.template = parse(JSON.parse(store.template.slice(2, -2)));
+  }
+  return object;
+}
+
+/** The facts of a rendered chart, each as `KIND/NAME PATH = VALUE` or `KIND/NAME may VERB GROUP/RESOURCE/NAME`. */
+async function renderFacts(folder, { values, args = [] }) {
+  const text = await helm(["template", "haptic", folder, "--namespace=edge", ...args], values);
+  const facts = text.split(/^---$/m).flatMap((document) => {
+    // These hold copies of the configuration and the libraries.
+    if (/\nkind: ConfigMap\nmetadata:\n  name: \S+-preflight-\d/.test(document)) return [];
+    const isLibrary = document.includes("\nkind: HAProxyTemplateLibrary\n");
+    const parsed = parse(isLibrary ? document.split(/^spec:/m)[0] : document);
+    if (!parsed) return [];
+    const { rules = [], ...object } = normalize(parsed);
+    const id = `${object.kind}/${object.metadata.name} `;
+    return [...listLeaves(object, id), ...rules.flatMap(listPermissions).map((each) => `${id}may ${each}`)];
+  });
+  return new Set(facts);
+}
+
+function isListed(fact, patterns) {
+  const matching = patterns.filter((pattern) => pattern.test(fact));
+  for (const pattern of matching) usedEntries.add(pattern);
+  return matching.length > 0;
+}
+
+const changed = [...EQUIVALENTS, ...CHANGES.flatMap(({ facts }) => facts)];
+
+for (const each of CASES)
+  test(`the objects differ only as listed: ${each.name}`, async () => {
+    const [before, after] = await Promise.all(
+      [join(source, "charts/haptic"), chart].map((at) => renderFacts(at, each)),
+    );
+    const removed = [...before.difference(after)].filter((fact) => !isListed(fact, changed));
+    const added = [...after.difference(before)].filter((fact) => !isListed(fact, [...changed, ...ADDITIONS]));
+    const lines = [...removed.map((fact) => `- ${fact}`), ...added.map((fact) => `+ ${fact}`)];
+    assert.ok(lines.length === 0, `Unlisted differences:\n${lines.map((line) => line.slice(0, 240)).join("\n")}`);
+  });
+
+test("each listed difference occurs", () =>
+  assert.deepEqual(
+    [...ADDITIONS, ...changed].filter((pattern) => !usedEntries.has(pattern)),
+    [],
+  ));
+
+test("the upgrade notes name each change", () => {
+  const notes = read(root, "docs/guides/upgrade.md") + read(root, "CHANGELOG.md");
+  assert.deepEqual(
+    CHANGES.map(({ note }) => note).filter((note) => !notes.includes(note)),
+    [],
+  );
+});
+
+test.run();

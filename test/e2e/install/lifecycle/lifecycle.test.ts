@@ -1,0 +1,255 @@
+/** A release with every feature through its whole life, on a real node and under load. */
+// runner: needs valkey, coraza
+// runner: limit 3600 s
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test as base } from "uvu";
+import { crdFiles } from "../../../conformance/cluster.ts";
+import { corazaAgent, missingCoraza } from "../../../parts/coraza.ts";
+import { buildRelease, programImage, servicesImage } from "../../../parts/images.ts";
+import { provideNode } from "../../../parts/real-node.ts";
+import { needing } from "../../../support/skip.ts";
+import { chart, Release } from "../release.ts";
+import { Features, settles } from "./features.ts";
+
+const PREVIOUS = "dc5e03d0";
+const VALUES = `--values=${join(import.meta.dirname, "values.yaml")}`;
+const RELEASED_FEATURES = ["ingress", "gateway", "cache", "rateLimit", "waf", "telemetry"];
+const NEW_FEATURES = {
+  signIn: { enabled: true, allowedIssuers: ["http://provider.default.svc"] },
+  "controller.templateLibraries.zoneAwareRouting.enabled": true,
+};
+const CONTEXT = "controller.config.templatingSettings.extraContext";
+const OF_GATEWAYS = "--selector=gateway.networking.k8s.io/gateway-name";
+const POLICY = {
+  apiVersion: "haproxy-haptic.org/v1alpha1",
+  kind: "HAProxyRoutePolicy",
+  metadata: { name: "read-only" },
+  spec: { request: { allowedMethods: ["GET"] } },
+};
+
+const test = needing(base, (await provideNode())?.reason ?? missingCoraza());
+const folder = mkdtempSync(join(tmpdir(), "haptic-lifecycle-"));
+const release = new Release();
+const features = new Features(release);
+const { kubectl, get, helm } = release;
+const upgrade = (values) => release.upgrade(values, chart, VALUES);
+/** The statuses that each route of the Service may answer with. */
+const expected = { cached: [200], limited: [200], inspected: [200], edited: [200], intranet: [503] };
+let node, previous, gateways, installed;
+
+const gatewayServices = () =>
+  node.kubectl(
+    "get",
+    "services",
+    "--all-namespaces",
+    OF_GATEWAYS,
+    "--output=jsonpath={.items[*].metadata.uid} {.items[*].status}",
+  );
+const identity = async () => [
+  await get("service/haptic", "{.metadata.uid} {.spec.clusterIP} {.status}"),
+  await gatewayServices(),
+  await get("secret/haptic-agent-tls", "{.data}"),
+  await get("secret/haptic-default-certificate", "{.data}"),
+  await get("secret/haptic-valkey", "{.data}"),
+  await get("secret/haptic-cache", "{.data}"),
+];
+
+/** Helm waits neither for the Valkey StatefulSet, which the controller applies, nor for terminating pods. */
+const rolledOut = () =>
+  settles(
+    "the rollouts end",
+    async () => {
+      const { items } = JSON.parse(await kubectl("get", "statefulsets,pods", "--output=json"));
+      const isBusy = ({ kind, metadata, spec, status }) =>
+        kind === "Pod"
+          ? metadata.deletionTimestamp
+          : status.observedGeneration < metadata.generation ||
+            Math.min(status.updatedReplicas ?? 0, status.availableReplicas) < spec.replicas;
+      assert.deepEqual(
+        items.filter(isBusy).map(({ metadata }) => metadata.name),
+        [],
+      );
+    },
+    240,
+  );
+
+async function assertNoRestarts() {
+  const { items } = JSON.parse(await kubectl("get", "pods", "--output=json"));
+  const restarted = items.flatMap(({ metadata, status }) =>
+    [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]
+      .filter(({ restartCount }) => restartCount > 0)
+      .map(({ name }) => `${metadata.name}/${name}`),
+  );
+  assert.deepEqual(restarted, []);
+}
+
+/** Runs `change` under load on all routes, until the pods are replaced and the `working` features work. */
+async function transition(change, working) {
+  const address = await release.address();
+  const routes = Object.entries(expected).map(([name, expect]) => ({ address, host: `${name}.test`, expect }));
+  if (working.includes("gateway")) routes.push(...gateways);
+  const action = async () => {
+    await change();
+    await rolledOut();
+    await features.assertWorking(working);
+  };
+  await release.withoutLoss(action, { routes, pauseMs: 400, least: 0 });
+  await assertNoRestarts();
+}
+
+/** The objects that any release could have left, as NAMESPACE/KIND/NAME. */
+async function inventory() {
+  const kinds = (await node.kubectl("api-resources", "--verbs=list", "--output=name"))
+    .split("\n")
+    .filter((kind) => kind && !/^(events|componentstatuses|ipaddresses|customresourcedefinitions)\b/.test(kind));
+  const columns = "--output=custom-columns=A:.metadata.namespace,B:.kind,C:.metadata.name";
+  const rows = await node.kubectl("get", kinds.join(), "--all-namespaces", "--no-headers", columns);
+  return rows
+    .trim()
+    .split("\n")
+    .map((row) => row.trim().replaceAll(/ +/g, "/"));
+}
+
+let before;
+
+test.before(async () => {
+  previous = await buildRelease(PREVIOUS);
+  const images = [
+    previous,
+    await servicesImage(),
+    await programImage(folder, "localhost/coraza-agent:1", corazaAgent()),
+  ];
+  await release.start(
+    images.map(({ archive }) => archive),
+    { dns: true },
+  );
+  ({ node } = release);
+  await node.kubectl("create", ...crdFiles().map((file) => `--filename=${file}`));
+  await node.kubectl("wait", "--for=condition=Established", "crd", "--all");
+  await node.kubectl("create", "--filename", join(import.meta.dirname, "routes.yaml"));
+  await node.kubectl("wait", "--for=condition=Ready", "pods", "--all", "--all-namespaces", "--timeout=180s");
+  before = await inventory();
+});
+test.after(async () => {
+  await release.stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+test(`the release of ${PREVIOUS} installs, and each of its features works`, async () => {
+  await release.upgrade({}, previous.chart, VALUES, `--set-string=image.tag=${PREVIOUS}`);
+  await settles("the policy is admitted", () => node.exec(["kubectl", "apply", "-f-"], JSON.stringify(POLICY)));
+  await rolledOut();
+  await features.assertWorking(RELEASED_FEATURES);
+  gateways = await features.gateways();
+  installed = await identity();
+});
+
+test("an edit that HAProxy rejects is quarantined, so that later controllers must read its earlier revision", async () => {
+  const annotations = { "haproxy-haptic.org/config-backend": "no-such-keyword" };
+  const patch = JSON.stringify({ metadata: { labels: { "skip-webhook": "true" } } });
+  await node.kubectl("patch", "ingress/edited", "--patch", patch);
+  await node.kubectl("patch", "ingress/edited", "--patch", JSON.stringify({ metadata: { annotations } }));
+  await settles("the Event is written", async () =>
+    assert.match(await node.kubectl("events", "--for=ingress/edited"), /no-such-keyword/),
+  );
+  await kubectl("wait", "secret/haptic-quarantine", "--for=create");
+  assert.equal(await features.status("edited.test"), 200);
+});
+
+test("an upgrade loses no request, and keeps the addresses and the credentials", async () => {
+  await transition(() => upgrade({}), RELEASED_FEATURES);
+  assert.deepEqual(await identity(), installed);
+});
+
+test("a rollback loses no request, and keeps the addresses and the credentials", async () => {
+  await transition(() => helm("rollback", "1"), RELEASED_FEATURES);
+  assert.deepEqual(await identity(), installed);
+});
+
+test("a second upgrade, which turns on sign-in and zone-aware routing, loses no request", async () => {
+  expected.intranet = [503, 401];
+  await transition(() => upgrade(NEW_FEATURES), [...RELEASED_FEATURES, "signIn"]);
+  expected.intranet = [401];
+  assert.deepEqual(await identity(), installed);
+});
+
+const isGone = (...selection) =>
+  settles(`${selection.join(" ")} is gone`, async () =>
+    assert.equal(await node.kubectl("get", ...selection, "--all-namespaces", "--output=name"), ""),
+  );
+const componentIsGone = (name) =>
+  isGone("all,secrets,configmaps,pdb,networkpolicies", `--selector=app.kubernetes.io/component=${name}`);
+// The upgrades above have run the preflight Job.
+const values = { ...NEW_FEATURES, "preRolloutValidation.enabled": false };
+
+test("turning off the cache, shared limits and telemetry loses no request, and removes their objects", async () => {
+  Object.assign(values, {
+    "cache.varnish.enabled": false,
+    "rateLimit.shared.enabled": false,
+    "haproxy.telemetry.enabled": false,
+    [`${CONTEXT}.tracing.enabled`]: false,
+  });
+  await transition(() => upgrade(values), ["ingress", "gateway", "waf", "signIn"]);
+  await componentIsGone("cache");
+  await componentIsGone("rate-limit-store");
+  assert.deepEqual(
+    (await release.warnings()).filter((line) => /forbidden/i.test(line)),
+    [],
+  );
+});
+
+test("turning off sign-in and the WAF closes only their routes", async () => {
+  Object.assign(values, {
+    signIn: { enabled: false },
+    "spoaHub.agent": null,
+    "controller.templateLibraries.spoaHub.enabled": false,
+  });
+  Object.assign(expected, { intranet: [401, 503], inspected: [200, 503] });
+  await transition(() => upgrade(values), ["ingress", "gateway"]);
+  Object.assign(expected, { intranet: [503], inspected: [503] });
+});
+
+test("turning off Gateway API and the other optional libraries keeps the Ingresses, and removes the Gateways' Services", async () => {
+  for (const key of ["gateway", "haproxytech", "haproxyIngress", "nginxIngress", "zoneAwareRouting", "governance"])
+    values[`controller.templateLibraries.${key}.enabled`] = false;
+  await transition(() => upgrade(values), ["ingress"]);
+  await isGone("services,endpointslices", OF_GATEWAYS);
+  await isGone("gatewayclasses");
+});
+
+test("turning every feature on again loses no request", async () => {
+  Object.assign(expected, { intranet: [503, 401], inspected: [503, 200] });
+  await transition(() => upgrade({ ...NEW_FEATURES, "preRolloutValidation.enabled": false }), ["ingress"]);
+  await features.assertWorking(Object.keys(features.checks));
+});
+
+test("uninstalling leaves only the documented objects", async () => {
+  await helm("uninstall");
+  const documented = [
+    /^default\/HAProxyRoutePolicy\/read-only$/,
+    /\/GatewayClass\/haptic$/,
+    /\/(Service|Endpoints|EndpointSlice)\/gateway-(edge|local)-/,
+    /\/Secret\/haptic-default-certificate$/,
+  ];
+  await settles("the release's objects are gone", async () =>
+    assert.deepEqual(
+      (await inventory()).filter((name) => !before.includes(name) && !documented.some((each) => each.test(name))),
+      [],
+    ),
+  );
+});
+
+test("a release with another name takes over the Ingresses and the Gateways", async () => {
+  const services = await gatewayServices();
+  release.name = "haptic-moved";
+  await upgrade(NEW_FEATURES);
+  await rolledOut();
+  await features.assertWorking(Object.keys(features.checks));
+  await assertNoRestarts();
+  assert.equal(await gatewayServices(), services);
+});
+
+test.run();
