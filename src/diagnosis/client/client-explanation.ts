@@ -6,6 +6,7 @@ import {
   explain,
   type Explanation,
   findListeners,
+  isCatchAll,
   type Listener,
   nameOf,
   type Sandbox,
@@ -103,16 +104,18 @@ async function isAdmitted({ sandbox }: Context, { explanation, request }: Hop, c
 async function findRootCause(context: Context, hop: Hop): Promise<{ cause: Cause | undefined; findings: Finding[] }> {
   const { explanation, request } = hop;
   let { cause } = explanation;
-  if (cause === undefined || (cause.location !== undefined && cause.reason !== "redirect_loop"))
-    return { cause, findings: [] };
+  const listUnserved = (): Finding[] => findUnserved(context.subject, explanation, request, context.settings);
+  // A catch-all rule hides that the object for this host got no route.
+  if (cause === undefined)
+    return { cause, findings: isCatchAll(explanation.rule ?? {}) ? listUnserved().slice(0, 1) : [] };
+  if (cause.location !== undefined && cause.reason !== "redirect_loop") return { cause, findings: [] };
   if (cause.reason === "address_denied")
     cause = await explainDenial(explanation, cause, request, (client) => isAdmitted(context, hop, client));
-  const [unserved] = NO_ROUTE.has(cause.reason)
-    ? findUnserved(context.subject, explanation, request, context.settings)
-    : [];
+  const [unserved] = NO_ROUTE.has(cause.reason) ? listUnserved() : [];
   if (unserved === undefined) return { cause, findings: [toFinding(cause, hop)] };
   // The object without a route may be meant for another path than the request's.
-  if (cause.reason === "no_path") return { cause, findings: [toFinding(cause, hop), unserved] };
+  const hasOwnRules = explanation.lostRules.some((rule) => rule.id !== undefined && !isCatchAll(rule));
+  if (cause.reason === "no_path" && hasOwnRules) return { cause, findings: [toFinding(cause, hop), unserved] };
   return { cause: toCause(cause.reason, unserved), findings: [unserved] };
 }
 
@@ -136,14 +139,14 @@ async function assess(context: Context, hop: Hop): Promise<Omit<ClientExplanatio
   };
 }
 
-/** Undefined if no object asks for the host, which is then taken to be served elsewhere. */
-async function sendRedirected(context: Context, request: Request): Promise<Explanation | undefined> {
+/** Undefined if the request is for another host that no object names, which is then taken to be served elsewhere. */
+async function sendRedirected(context: Context, first: Request, request: Request): Promise<Explanation | undefined> {
   try {
     const explanation = await send(context, request);
-    const isKnown = [explanation.rule, ...explanation.lostRules].some(
-      (rule) => rule !== undefined && !rule.id?.endsWith("/default"),
+    const isNamed = [explanation.rule, ...explanation.lostRules].some(
+      (rule) => rule !== undefined && !isCatchAll(rule),
     );
-    return isKnown || explanation.cause?.location !== undefined ? explanation : undefined;
+    return isNamed || request.hostname === first.hostname ? explanation : undefined;
   } catch (failure) {
     if (failure instanceof UsageError) return undefined;
     throw failure;
@@ -161,7 +164,7 @@ export async function explainForClient(
   const context = { subject, sandbox, settings, now };
   const first = await send(context, request);
   const { redirects, destination, loop } = await followRedirects({ request, explanation: first }, (next) =>
-    sendRedirected(context, next),
+    sendRedirected(context, request, next),
   );
   const explanation = await assess(context, { request, explanation: { ...first, cause: loop ?? first.cause } });
   if (destination === undefined) return { ...explanation, redirects };

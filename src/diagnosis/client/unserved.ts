@@ -5,6 +5,7 @@ import {
   declaredPorts,
   type Explanation,
   inheritsHosts,
+  isCatchAll,
   listWarnings,
   nameOf,
   namesHost,
@@ -69,7 +70,9 @@ export function findUnserved(
   request: Request,
   settings: ClientSettings,
 ): Finding[] {
-  const served = new Set([rule, ...lostRules].filter((each) => each?.id !== undefined).map((each) => each!.object));
+  const served = new Set(
+    [rule, ...lostRules].filter((each) => each?.id !== undefined && !isCatchAll(each)).map((each) => each!.object),
+  );
   const listErrors = (candidates: readonly KubeObject[]): Finding[] => {
     const unserved = candidates.filter((object) => !served.has(nameOf(object)));
     return listWarnings(outcome, new Set(unserved.map(nameOf)))
@@ -82,7 +85,7 @@ export function findUnserved(
   const owners = findPortOwners(objects, request);
   const routes = objects.filter((object) => namesHost(object, request.hostname) && declaredPorts(object).length === 0);
   // A route without hostnames may be meant for any host, so it counts only if nothing else asks for this one.
-  const isUnclaimed = routes.length === 0 && served.size === 0;
+  const isUnclaimed = routes.length === 0 && served.size === 0 && rule === undefined;
   const ofRoutes = listErrors(isUnclaimed ? objects.filter(inheritsHosts) : routes);
   const ofOwners = listErrors(owners);
   // A route repeats the problem of its listener, which tells it from the Gateway's other conditions.

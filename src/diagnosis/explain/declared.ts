@@ -5,7 +5,6 @@ interface Spec {
   readonly rules?: readonly ({ readonly host?: unknown } | null)[];
   readonly hostnames?: readonly unknown[];
   readonly listeners?: readonly ({ readonly hostname?: unknown; readonly port?: unknown } | null)[];
-  readonly parentRefs?: unknown;
 }
 
 /** Objects of other kinds may have these fields with any type. */
@@ -29,9 +28,9 @@ export function namesHost(object: KubeObject, host: string): boolean {
   return declaredHosts(object).some((name) => name.toLowerCase() === host || covers(name));
 }
 
-/** Whether this is a Gateway API route without hostnames, which takes those of its listeners. */
+/** Whether this is an HTTPRoute or GRPCRoute without hostnames, which takes those of its listeners. */
 export const inheritsHosts = (object: KubeObject): boolean =>
-  specOf(object).parentRefs !== undefined && declaredHosts(object).length === 0;
+  /^(HTTP|GRPC)Route$/.test(object.kind) && declaredHosts(object).length === 0;
 
 export const declaredPorts = (object: KubeObject): number[] =>
   listOf(specOf(object).listeners).map((listener) => Number(listener?.port));
@@ -42,7 +41,6 @@ export function toDeclaration(object: KubeObject): KubeObject {
   const spec: Spec = {
     hostnames: declaredHosts(object),
     listeners: declaredPorts(object).map((port) => ({ port })),
-    ...(inheritsHosts(object) && { parentRefs: [] }),
   };
   const { name, namespace } = metadata;
   return { apiVersion, kind, metadata: { name, ...(namespace !== undefined && { namespace }) }, spec };

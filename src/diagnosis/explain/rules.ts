@@ -14,8 +14,14 @@ export interface Rule {
   readonly reason?: string;
 }
 
+const ANY_HOST = "any host";
+
+/** Whether a rule takes requests for hosts that its object does not name. */
+export const isCatchAll = ({ id, match }: Partial<Rule>): boolean =>
+  id?.endsWith("/default") === true || match?.startsWith(ANY_HOST) === true;
+
 function describeEntry({ scope, path, match, value }: MapRoute): string {
-  const host = hostOfScope(scope) || "any host";
+  const host = hostOfScope(scope) || ANY_HOST;
   if (match === "regex") return host;
   if (isImplicitRoute(value)) return `${host}, the paths that no rule has`;
   return `${host}, ${match === "exact" ? "exact path" : "path prefix"} ${path}`;

@@ -49,7 +49,7 @@ export function publicAnswer(explanation: Explanation, render: DeployedRender, w
   const health =
     backend && (healthOf(plan, backend.name) ?? (backend.endpoints.length > 0 ? countEndpoints(backend) : undefined));
   // Without a rule, any object that names the host may be the one that was meant.
-  const others = rule === undefined ? explanation.events.map(({ object }) => object) : [];
+  const others = (rule === undefined ? explanation.events : explanation.findings).map(({ object }) => object);
   const related = [rule?.object ?? origin, cause?.object, ...others].filter((object) => object !== undefined);
   return {
     outcome,

@@ -82,6 +82,8 @@ async function listObjects(isFixed: boolean) {
     site("implied", { [`${NGINX}proxy-read-timeout`]: "5" }, tls("implied.test", "implied")),
     site("ping", to("http://pong.test/")),
     site("pong", pick(to("http://ping.test/"), {})),
+    ingress("any", { "/moved": "web" }, {}, to("http://elsewhere.test/moved")),
+    ingress("all", { "/all": "web" }),
     site("away", to("https://elsewhere.test/")),
     gateway("edge", [listener("http", "HTTP", 8000)]),
     attached("filtered", "edge", [rule("/", "web", pick({ filters: [toHttps], backendRefs: [] }, {}))]),
@@ -223,6 +225,13 @@ test("a redirect is followed to its failure, but not to another server", async (
   assert.equal([away.redirects.length, away.destination, away.findings], [1, undefined, []]);
 });
 
+test("a rule for any host neither makes a redirect to another server a loop, nor hides a misspelled class", async () => {
+  const { cause, redirects } = await broken("http://unknown.test/moved");
+  assert.equal([cause.reason === "redirect_loop", redirects.length], [false, 1]);
+  const { outcome, findings } = await broken("http://misspelled.test/all");
+  assert.equal([outcome, findings.map(({ code }) => code)], ["forwarded", ["IngressClassNotFound"]]);
+});
+
 const FORWARDED = { "x-forwarded-for": "203.0.113.7" };
 for (const url of ["http://office.test/", "http://legacy.test/", "http://policy.test:8000/"])
   test(`the allow list of ${url} names the address that it checked, and trustedProxies`, async () => {
@@ -266,9 +275,9 @@ for (const [url, reason, object, message] of [
   ["http://a.b.orphans.test:8000/", "no_host", "HTTPRoute default/orphans", "Gateway default/egde does not exist"],
   ["https://bare.test:8444/", "listener_unavailable", "Gateway default/bare", 'Secret "missing" does not exist'],
   ["http://typo.test:8001/", "listener_unavailable", "Gateway default/typo", 'GatewayClass "hatpic"'],
-  ["https://bare.test/", "no_host", "Gateway default/shared", 'Secret "missing" does not exist'],
-  ["http://misspelled.test/", "no_host", "Ingress default/misspelled", 'IngressClass "hatpic" does not exist'],
-  ["http://foreign.test/", "no_host", "Ingress default/foreign", "belongs to the controller example.com/other"],
+  ["https://bare.test/", "no_path", "Gateway default/shared", 'Secret "missing" does not exist'],
+  ["http://misspelled.test/", "no_path", "Ingress default/misspelled", 'IngressClass "hatpic" does not exist'],
+  ["http://foreign.test/", "no_path", "Ingress default/foreign", "belongs to the controller example.com/other"],
 ])
   test(`${url} has no route because of ${object}`, async () => {
     const { cause, text } = await broken(url);
