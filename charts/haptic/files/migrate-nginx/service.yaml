@@ -71,7 +71,7 @@ templateSnippets:
           return
         }
         for other in services[1:] | filter(each => each.spec["type"] == "LoadBalancer" or each.spec["type"] == "NodePort") {
-          skipped("Service", other, "Service", "lost", "The chart has one Service. Add a second one to extraObjects.", false)
+          skipped("Service", other, "Service", "lost", "It is not copied. Describe it in haproxy.service.internal.", false)
         }
 
         service := services[0]
