@@ -31,6 +31,9 @@ test.before(async () => {
   const { certificate, key } = await (await createAuthority("company", new Date())).issue(["shop.example"], "server");
   issued = { "tls.crt": btoa(certificate), "tls.key": btoa(key) };
   await cluster.start("127.98.43.1");
+  // Helm 4 cannot install a chart whose CRDs differ from those that another manager wrote.
+  cluster.kubectl(`create -f ${chart}/crds`);
+  cluster.kubectl("wait --for=condition=Established crd --all");
 });
 test.after(async () => {
   await cluster.plane?.close();
@@ -45,7 +48,8 @@ for (const [title, program] of HELMS) {
       try {
         steps({
           ...release,
-          upgrade: (values, ...rest) => release.upgrade({ ...small, ...values }, ...rest),
+          upgrade: (values, args = [], from) =>
+            release.upgrade({ ...small, ...values }, [...args, "--skip-crds"], from),
           certificate: () => release.get(`secret/${SECRET}`).data,
           putCertificate: () => release.kubectl(`patch secret ${SECRET} -p ${JSON.stringify({ data: issued })}`),
         });
@@ -118,7 +122,11 @@ for (const [title, program] of HELMS) {
     const { upgrade, helm, kubectl } = release;
     const workloads = "deployment/haptic-haproxy statefulset/haptic-cache";
     const replicas = () => kubectl(`get ${workloads} -o jsonpath={.items[*].spec.replicas}`);
-    const sized = (settings) => ({ config: {}, haproxy: settings, cache: { varnish: { enabled: true, ...settings } } });
+    const sized = (settings) => ({
+      config: { create: false },
+      haproxy: settings,
+      cache: { varnish: { enabled: true, ...settings } },
+    });
     const scaled = sized({ autoscaling: { enabled: true, minReplicas: 3 } });
     upgrade(sized({ replicas: 4 }));
     for (const step of [() => upgrade(scaled), () => upgrade(scaled), () => helm("rollback")]) {
