@@ -1,4 +1,4 @@
-/** The states of a backend's servers for the Routes view. It has no addresses. */
+/** The states of a backend's servers for the Routes view. */
 import type { FailingBackend } from "../../config/index.ts";
 import type { DeployedRender } from "../../controller/index.ts";
 import type { ServerFailure } from "../explain/basis.ts";

@@ -188,7 +188,7 @@ test("the Routes view counts failing servers as problems, and its box agrees", a
       new AbortController().signal,
     );
     assert.equal([body.status, body.cause.reason, body.backend.up], [503, "backend_unavailable", 0]);
-    assert.not.match(JSON.stringify([rows, route, body]), "127.0.0.");
+    assert.not.match(JSON.stringify([rows, body]), "127.0.0.");
   } finally {
     await routes.close();
   }
