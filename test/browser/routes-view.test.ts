@@ -1,11 +1,12 @@
 // runner: tier ci
 // runner: open realm
-// runner: limit 240 s
+// runner: limit 300 s
 // The live page's health view, tables and route view, on a render of the bundled libraries.
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
+import { backendRef, certificates, gateway, listener, route, rule } from "../libraries/gateway/objects.ts";
 import { ingress, issue, Libraries, secret } from "../libraries/harness/index.ts";
 import { missingHaproxy } from "../support/parts.ts";
 import { demoSite, pods, SECRET, startRoutesServer } from "../support/routes-server.ts";
@@ -23,6 +24,18 @@ const site = (await demoSite()).put(
   ingress("blog", { "blog.example.com/": "web" }, { tls: [{ hosts: ["blog.example.com"], secretName: "blog" }] }),
   ingress("wiki", { "wiki.example.com/": "web" }, { ingressClassName: "hatpic" }),
 );
+// Give the Gateway its Service and an address, as the controller and a cloud would.
+for (const { object } of (await site.render()).result!.effects.resources.values())
+  if (object.kind === "Service") site.put({ ...object, status: { loadBalancer: { ingress: [{ ip: "192.0.2.10" }] } } });
+const refusing = {
+  name: "default_api_80",
+  object: "Service default/api",
+  reason: "ServersFailing",
+  message: "1 of 2 ready pods refuses connections (port 8080).",
+  usable: 1,
+  reportingPods: 2,
+  servers: [{ name: "127.94.0.2_8080", address: "127.94.0.2:8080", state: "refusing", pods: 2 }],
+};
 const began = Date.now();
 const server = await startRoutesServer({ now: () => began });
 let browser: Browser;
@@ -50,7 +63,7 @@ async function visit(view: string) {
 }
 
 async function open(view: string, libraries, faults?) {
-  await server.show(libraries, faults);
+  await server.show(libraries, faults, libraries === site ? [refusing] : []);
   await visit(view);
 }
 
@@ -80,19 +93,130 @@ async function explain(url: string) {
   return answer();
 }
 
+test("the page opens on the counts and on the worst findings, each with object, cause and fix", async () => {
+  await open("", site);
+  assert.is(await text("#verdict"), "4 of 12 routes are failing");
+  assert.is(await text("#routesCard"), "Routes 12 4 Failing 3 Warning 5 Healthy");
+  assert.is(await text("#certificatesCard"), "Certificates 4 1 Failing 1 Warning 2 Healthy");
+  assert.is(await text("#podsCard"), "HAProxy pods 2 0 Failing 0 Warning 2 Healthy");
+  const findings = (await page.locator("#findings li").allInnerTexts()).map(squeeze);
+  assert.equal(
+    findings.map((finding) => /^(\w+) (\w+ \S+) .* Fix \w/.exec(finding)?.slice(1).join(" ")),
+    [
+      "Error Service default/reports",
+      "Error Secret default/blog",
+      "Error Ingress default/cart",
+      "Error Ingress default/wiki",
+      "Warning Service default/api",
+      "Warning Secret default/admin",
+    ],
+  );
+  assert.match(findings[0], "*.reports.example.com/ Port 80 has no ready endpoint");
+  assert.not.match(findings.join(), /ServiceNotFound|default_/);
+});
+
+test("each count leads to a table with as many rows", async () => {
+  for (const [view, health, expected] of [
+    ["routes", "failing", ["reports", "blog", "cart", "wiki"]],
+    ["routes", "warning", ["admin", "api", "api-v2"]],
+    ["certificates", "failing", ["blog"]],
+    ["certificates", "healthy", ["shop", "store"]],
+    ["pods", "healthy", ["haproxy-1", "haproxy-2"]],
+  ]) {
+    await visit("");
+    await press(`#${view}Card a.${health}`);
+    assert.equal(await names(), expected);
+    assert.is(await page.locator(`#filter-${health}`).getAttribute("aria-pressed"), "true");
+  }
+  await visit("certificates?search=shop");
+  await press("#table td.routes a");
+  assert.equal(await names(), ["cart", "shop", "shop"]);
+  await press(".removable");
+  assert.ok((await names()).length >= 12);
+});
+
+test("the table shows hosts, objects, policies, certificates, Services and findings", async () => {
+  await visit("routes");
+  const row = (object: string) => text(`#table tbody:has(td.object:has-text("${object}"))`);
+  assert.match(await row("default/admin"), /^Warning admin.example.com\/ .* basic auth 5 days left 3 of 3 ready/);
+  assert.match(await row("default/api-v2"), "rate limit JWT 1 of 2 up default/api:80");
+  assert.match(await row("default/blog"), /^Failing .* expired .*Secret default\/blog/);
+  assert.match(await row("default/cart"), /HAProxy answers 503 .*Service "cart" does not exist.* Fix Create/);
+  assert.not.match(await page.content(), SECRET);
+});
+
+test("search, filter and order are in the address, and survive a reload and the Back button", async () => {
+  assert.equal(await search("https://shop.example.com/cart"), ["cart"]);
+  assert.equal(await search("API.example jwt"), ["api-v2"]);
+  assert.equal(await search("ServiceNotFound"), ["cart"]);
+  assert.equal(await search("wiki.example.com"), ["wiki"]);
+  assert.equal(await search("default/api:80"), ["api", "api-v2"]);
+  assert.equal(await search(".*"), []);
+  assert.is(await text("#noRows"), "No route matches the search.");
+  await search("example");
+  await press("#filter-failing");
+  await press("#sort-object");
+  assert.equal(await names(), ["blog", "cart", "reports", "wiki"]);
+  // The redrawn heading keeps the focus.
+  await page.keyboard.press("Enter");
+  await settled();
+  await page.reload();
+  await settled();
+  assert.equal(await names(), ["wiki", "reports", "cart", "blog"]);
+  assert.is(await text('th[aria-sort="descending"]'), "Object");
+  await page.goBack();
+  await page.locator('th[aria-sort="ascending"]').waitFor();
+  assert.equal(await names(), ["blog", "cart", "reports", "wiki"]);
+  await visit("routes?sort=expiry");
+  assert.equal((await names()).slice(0, 3), ["blog", "admin", "store"]);
+  await visit("routes?search=shop.example.com&problems=true");
+  assert.equal(await names(), ["cart"]);
+});
+
+test("a route's view has its certificate, rule, steps, servers and findings, but no setting", async () => {
+  await visit("");
+  await page.keyboard.press("/");
+  await page.keyboard.type("admin.example.com\n");
+  await press("#table td.host a");
+  assert.is(await text("#routeHealth"), "Warning");
+  assert.match(await text("#findings"), /Secret default\/admin: .* Fix Renew/);
+  assert.match(await text("#certificate"), "5 days left Secret default/admin Names admin.example.com");
+  assert.is(await text("#rule"), "Rule Host admin.example.com Path / Match path prefix");
+  assert.match(await text("#steps"), /^Steps basic auth \w+/);
+  assert.match(await text("#servers"), "default/web:80 3 of 3 ready");
+  assert.is(await page.locator("#servers li").count(), 3);
+  await page.locator("#ask").press("Enter");
+  assert.match(await answer(), "401");
+  await visit(`route?id=${(await server.list("search=api-v2")).rows[0].id}`);
+  assert.match(await text("#servers"), /up 127.94.0.2_8080 refusing .*2 of 2 HAProxy pods 127.94.0.1_8080 up /);
+  for (const { id } of (await server.list()).rows)
+    assert.not.match(JSON.stringify(await server.get(`route?id=${id}`)), SECRET);
+});
+
+test("the box explains a typed URL and a row's URL", async () => {
+  await visit("routes");
+  await page.locator("#table tbody", { hasText: "traffic split" }).locator("button").click();
+  assert.match(await answer(), /Gateway default\/edge.* store.example.com, expiry .*HTTPRoute default\/store/);
+  assert.match(
+    await explain("https://shop.example.com/cart?id=1"),
+    /503 .*query was left out.* Rule Ingress default\/cart.* a longer prefix wins .*Service "cart" does not exist/,
+  );
+  assert.match(await explain("https://blog.example.com/"), /Clients reject the certificate .*Secret default\/blog/);
+  assert.match(await explain("http://wiki.example.com/"), /404 .*Ingress default\/wiki: .*"hatpic"/);
+  assert.equal(complaints, []);
+});
+
 test("no view overflows on a laptop or phone in either theme", async () => {
-  await server.show(site);
   const [{ id }] = (await server.list("search=api.example.com/v2")).rows;
   const views = { health: "", routes: "routes", route: `route?id=${id}`, certificates: "certificates", pods: "pods" };
   const shown = ["health", "health-dark", "health-phone", "routes", "routes-phone-dark", "route", "certificates"];
   for (const [view, path] of Object.entries(views)) {
     await visit(path);
-    if (pictures !== undefined && view === "route") await explain("http://api.example.com/v2");
     for (const [name, width, height, colorScheme] of [
       [`${view}-phone`, 390, 1300, "light"],
       [`${view}-phone-dark`, 390, 1300, "dark"],
       [`${view}-dark`, 1024, 800, "dark"],
-      [view, 1280, view === "certificates" ? 520 : 760, "light"],
+      [view, 1280, { certificates: 480, route: 620 }[view] ?? 750, "light"],
     ] as const) {
       await page.setViewportSize({ width, height });
       await page.emulateMedia({ colorScheme });
@@ -100,11 +224,32 @@ test("no view overflows on a laptop or phone in either theme", async () => {
         "document.documentElement.scrollWidth - document.documentElement.clientWidth",
       );
       assert.is(overflow, 0, name);
+      const isOverfull = (cells) => cells.some((cell) => cell.scrollWidth > cell.clientWidth);
+      assert.not.ok(await page.locator("th, td").evaluateAll(isOverfull), `${name} has an overfull cell`);
       if (pictures === undefined || !shown.includes(name)) continue;
       await page.evaluate("document.activeElement.blur(); scrollTo(0, 0)");
       await page.mouse.move(0, 0);
       await page.screenshot({ path: join(pictures, `live-${name}.png`) });
     }
+  }
+});
+
+test("a problem of a Gateway or its route is shown once", async () => {
+  const libraries = (await demoSite()).put(
+    gateway("broken", [listener("https", "HTTPS", 8443, { tls: certificates("absent") })]),
+    gateway("plain", [listener("a", "HTTP", 81), listener("b", "HTTP", 82)]),
+    route("orders", [rule("/a", "gone"), rule("/b", "gone")], {
+      parentRefs: [{ name: "plain" }],
+      hostnames: ["o.test"],
+    }),
+    route("lost", [{ backendRefs: [backendRef("web")] }], { parentRefs: [{ name: "edge", sectionName: "absent" }] }),
+  );
+  await open("", libraries);
+  for (const object of ["Gateway default/broken", "HTTPRoute default/orders", "HTTPRoute default/lost"]) {
+    await visit("");
+    assert.is(await page.locator("#findings .subject", { hasText: object }).count(), 1, object);
+    await visit(`routes?object=${object}`);
+    assert.is(await page.locator("#table .finding").count(), 1, object);
   }
 });
 

@@ -100,7 +100,7 @@ export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}
     origin,
     counts,
     status,
-    async show(libraries: Libraries | undefined, faults: object[] = []) {
+    async show(libraries: Libraries | undefined, faults: object[] = [], failing: { name: string }[] = []) {
       const result = (await libraries?.render())?.result;
       status.faults = faults;
       for (const pod of status.pods) pod.applied = result?.plan.id ?? "";
@@ -113,6 +113,7 @@ export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}
           defaultCertificate: { namespace: "default", name: "default-certificate" },
         },
         faults,
+        failing: new Map(failing.map((backend) => [backend.name, backend])),
         inputs: result,
         snapshot: libraries.snapshot(),
         loadEffects: async () => (counts.builds++, result.effects),

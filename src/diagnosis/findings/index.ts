@@ -10,4 +10,5 @@ export {
   warning,
 } from "./finding.ts";
 export { type Advice, adviceFor, REASONS } from "./reasons.ts";
+export { mergeRepeats } from "./repeats.ts";
 export { fromConditions, fromWarning, type RaisedWarning, toWarningJson, type WarningJson } from "./warnings.ts";

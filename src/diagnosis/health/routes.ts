@@ -9,6 +9,7 @@ import type { BackendHealth, RouteTable, Row } from "../routes/table.ts";
 import { type Assessed, type Entry, healthOfFindings, Listing, toEntry } from "./listing.ts";
 
 export interface RouteRow extends Row, Assessed {
+  readonly backends: readonly (BackendHealth & ServerHealth)[];
   /** Stays the same from one plan to the next, as long as the route's object and match do. */
   readonly id: string;
 }
@@ -26,8 +27,14 @@ const objectOf = ({ name, service }: BackendHealth): string =>
 
 function checkBackend(backend: BackendHealth & ServerHealth): Finding | undefined {
   if (backend.ready > 0) return backend.finding;
-  const cause = `${backend.service ?? backend.name} has no ready endpoint, so its requests fail.`;
-  return error("NoEndpoints", objectOf(backend), cause, "Check that its pods are ready, and that it selects them.");
+  const port = /:(\d+)$/.exec(backend.service ?? "")?.[1];
+  const cause = `${port === undefined ? "It" : `Port ${port}`} has no ready endpoint, so its requests fail.`;
+  return error(
+    "NoEndpoints",
+    objectOf(backend),
+    cause,
+    "Check that the Service selects pods, and that they are ready.",
+  );
 }
 
 /** For a route that fails without a known cause. It may be meant to, or a standby lacks the leader's faults. */
@@ -57,17 +64,19 @@ function assess(row: Row): Assessed {
 }
 
 function describe(row: RouteRow): Entry<RouteRow> {
-  const { host, hosts = [], path, conditions, object, policies, backends, findings } = row;
+  const { host, hosts = [], path, conditions, object, policies, certificate, backends, findings } = row;
   const names = backends.flatMap(({ name, service = "" }) => [name, service]);
   const objects = [object, ...backends.map(objectOf), ...findings.map((finding) => finding.object)];
+  if (certificate?.isFallback === false) objects.push(certificate.object);
   return toEntry(row, [host + path, ...hosts, ...conditions, object, ...policies, ...names], objects);
 }
 
 const SORT_KEYS = {
-  host: ({ host }) => host || undefined,
+  host: ({ host, hosts }) => host || hosts?.[0],
   object: ({ object }) => object || undefined,
   expiry: ({ certificate }) => (certificate?.isFallback === false ? certificate.notAfter : undefined),
-  endpoints: ({ backends }) => (backends.length === 0 ? undefined : Math.min(...backends.map(({ ready }) => ready))),
+  endpoints: ({ backends }) =>
+    backends.length === 0 ? undefined : Math.min(...backends.map(({ ready, up = ready }) => up)),
 } satisfies Record<SortColumn<"routes">, (row: RouteRow) => unknown>;
 
 export async function assessRoutes({ rows }: RouteTable, render: DeployedRender): Promise<Routes> {
@@ -75,6 +84,7 @@ export async function assessRoutes({ rows }: RouteTable, render: DeployedRender)
   const entries: Entry<RouteRow>[] = [];
   /** Two rules can look the same, because the values in their conditions are masked. */
   const repeats = new Map<string, number>();
+  const shown = new Set<string>();
   await forEachSliced(rows, (row) => {
     const { object, host, path, match, port, conditions, backends } = row;
     const key = JSON.stringify([object, host, path, match, port, conditions, match === "backend" && backends[0]?.name]);
@@ -85,6 +95,10 @@ export async function assessRoutes({ rows }: RouteTable, render: DeployedRender)
       backends: backends.map((each) => ({ ...each, ...assessServers(render, each.name, each.ready) })),
     };
     const route = { ...live, id, ...assess(live) };
+    // Routes come first. A Secret or Service needs no row for a finding that they already show.
+    const keys = route.findings.map((finding) => `${finding.object} ${finding.code}`);
+    if (route.health === undefined && keys.every((each) => shown.has(each))) return;
+    for (const each of keys) shown.add(each);
     byId.set(id, route);
     entries.push(describe(route));
   });

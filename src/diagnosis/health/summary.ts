@@ -33,7 +33,7 @@ const byImpact = (a: RankedFinding, b: RankedFinding): number =>
 
 export async function rankFindings(routes: Iterable<RouteRow>): Promise<Ranking> {
   const ranked = new Map<string, RankedFinding>();
-  await forEachSliced(routes, ({ id, host, path, health, findings }) => {
+  await forEachSliced(routes, ({ id, host, hosts, path, health, findings }) => {
     for (const finding of findings) {
       const key = `${finding.object}\0${finding.code}\0${finding.cause}`;
       const known: RankedFinding = ranked.get(key) ?? { ...finding, routes: 0, failing: 0 };
@@ -43,7 +43,7 @@ export async function rankFindings(routes: Iterable<RouteRow>): Promise<Ranking>
         ...known,
         routes: known.routes + Number(isRoute),
         failing: known.failing + Number(isFailing),
-        example: isBetterExample ? { id, host, path } : known.example,
+        example: isBetterExample ? { id, host: hosts?.[0] ?? host, path } : known.example,
       });
     }
   });

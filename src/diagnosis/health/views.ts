@@ -2,7 +2,7 @@
 import type { ControllerStatus, DeployedRender } from "../../controller/index.ts";
 import { failure, type RouteReply, type ViewQuery } from "../../observe/index.ts";
 import { stepDescription, stepLabel } from "../route-maps/step-descriptions.ts";
-import { listServers } from "../routes/servers.ts";
+import { listServers, type ServerRow } from "../routes/servers.ts";
 import type { RouteTable } from "../routes/table.ts";
 import { type CertificateRow, listCertificates } from "./certificates.ts";
 import type { Listing } from "./listing.ts";
@@ -51,6 +51,9 @@ function summarize(status: ControllerStatus, current: AssessedRender | undefined
   };
 }
 
+/** Failing servers come first, so that a long list is never cut off before them. */
+const rankOf = ({ state }: ServerRow): number => ["up", "unknown", "draining", "not ready"].indexOf(state);
+
 function describeRoute(route: RouteRow, render: DeployedRender): object {
   const stepsByLabel = Map.groupBy(route.steps, stepLabel);
   const steps = route.policies.map((name) => ({
@@ -59,7 +62,9 @@ function describeRoute(route: RouteRow, render: DeployedRender): object {
   }));
   const backends = route.backends.map((backend) => ({
     ...backend,
-    servers: listServers(render, backend.name).slice(0, MAX_SERVERS),
+    servers: listServers(render, backend.name)
+      .sort((a, b) => rankOf(a) - rankOf(b))
+      .slice(0, MAX_SERVERS),
   }));
   return { ...route, steps, backends };
 }

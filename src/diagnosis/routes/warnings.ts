@@ -7,7 +7,7 @@ import type { RenderEffects } from "../../render/types.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { toDeclaration } from "../explain/declared.ts";
 import { listWarnings, type Warning } from "../explain/objects.ts";
-import { formatObject } from "../findings/index.ts";
+import { formatObject, mergeRepeats } from "../findings/index.ts";
 import { partialOutcome } from "./partial-result.ts";
 import { forEachSliced } from "./plan-text.ts";
 
@@ -46,11 +46,12 @@ export async function collectWarnings(
     const [kind = ""] = origin.split(" ", 1);
     kinds.set(kind.toLowerCase(), kind);
   });
-  // Skip faults of pods, watches and the configuration, which the debug page's overview shows.
+  // Skip faults of pods, watches and the configuration, which the Health view shows.
   await forEachSliced(faults, (fault) => {
     const [kind = "", name] = fault.object.split(" ", 2);
     if (name !== undefined && kinds.has(kind.toLowerCase())) add(fault);
   });
+  await forEachSliced(byObject, ([object, own]) => void byObject.set(object, mergeRepeats(own)));
   const declarations = new Map<string, KubeObject>();
   const warnedKinds = new Set(byObject.keys().map((object) => object.split(" ", 1)[0]));
   for (const alias of byObject.size === 0 ? [] : (snapshot?.aliases() ?? [])) {

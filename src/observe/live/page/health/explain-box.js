@@ -7,10 +7,11 @@ import { findingLine } from "./findings.js";
 /**
  * @typedef {{ object: string, match?: string, reason?: string }} Rule
  * @typedef {{ object?: string, reason: string, message: string, severity?: "error" | "warning", fix?: string }} Warning
- * @typedef {{ outcome: string, status?: number, cause?: { message: string, fix: string }, conditions: string[],
+ * @typedef {{ outcome: string, status?: number, cause?: { reason: string, message: string, fix: string }, conditions: string[],
  *   basis?: { description: string }, notChecked?: string[],
  *   listener: { frontend: string, podPort: number, owner?: string }, alsoServedBy: string[],
- *   certificate?: { names: string[], notAfter: string }, rule?: Rule, otherRules: Rule[], moreRules: number,
+ *   certificate?: { names: string[], notAfter: string, secret?: string, finding?: import("./findings.js").Finding },
+ *   rule?: Rule, otherRules: Rule[], moreRules: number,
  *   steps: { name: string, answered?: number }[], backend?: import("./cells.js").Backend,
  *   warnings: Warning[] }} Answer
  */
@@ -23,7 +24,9 @@ const output = byId("answer");
 const join = (...parts) => parts.filter(Boolean).join(", ");
 
 /** @param {Answer} response */
-function result({ outcome, status = 0 }) {
+function result({ outcome, status = 0, cause, certificate }) {
+  if (certificate?.finding?.severity === "error") return chip("Clients reject the certificate", "bad");
+  if (cause?.reason === "redirect_loop") return chip("Redirect loop", "bad");
   if (outcome === "forwarded") return chip("Forwarded to a pod, which was not contacted", "good");
   if (outcome === "passthrough") return chip("Passed through to a pod, which was not contacted", "good");
   if (outcome === "closed") return chip("No response", "bad");
@@ -42,9 +45,18 @@ function describe(response, hadQuery) {
     Cause: [cause?.message],
     "Next step": [cause?.fix],
     Note: [...response.conditions, hadQuery ? "The query was left out. haptic explain sends it." : undefined],
-    Listener: [join(listener.owner, `frontend ${listener.frontend}`, `pod port ${listener.podPort}`)],
+    Listener: [
+      join(listener.owner, listener.frontend && `frontend ${listener.frontend}, pod port ${listener.podPort}`),
+    ],
     "Also on": response.alsoServedBy,
-    Certificate: [certificate && join(...certificate.names, `valid until ${certificate.notAfter.slice(0, 10)}`)],
+    Certificate: [
+      certificate &&
+        join(
+          certificate.secret && `Secret ${certificate.secret}`,
+          ...certificate.names,
+          `expiry ${certificate.notAfter.slice(0, 10)}`,
+        ),
+    ],
     Rule: [rule && join(rule.object, rule.match)],
     "Other rules": [
       ...response.otherRules.map(({ object, match, reason }) => `${join(object, match)}: ${reason}`),

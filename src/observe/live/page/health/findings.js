@@ -7,6 +7,8 @@ import { objectName } from "./cells.js";
  *   hasMessage?: boolean }} Finding
  */
 
+const TIMESTAMP = /\b(\d{4}-\d\d-\d\d)T(\d\d:\d\d):[\d.]+Z/g;
+
 /** A fault's message can quote templates and their output, so it loads only on request. @param {Finding} finding */
 function messageButton({ object, code }) {
   const output = make("pre", { class: "message" });
@@ -27,7 +29,7 @@ function messageButton({ object, code }) {
 export function causeAndFix(finding, subject = []) {
   const { cause, fix, code, hasMessage } = finding;
   return [
-    make("p", { class: "cause", title: code }, ...subject, cause),
+    make("p", { class: "cause", title: code }, ...subject, cause.replaceAll(TIMESTAMP, "$1 $2 UTC")),
     ...(fix === "" ? [] : [make("p", { class: "fix" }, make("b", { text: "Fix " }), fix)]),
     ...(hasMessage === true ? messageButton(finding) : []),
   ];

@@ -63,7 +63,7 @@ function stepList({ steps }) {
 
 /** @param {Server} server */
 function serverLine({ name, state, detail }) {
-  const label = state === "unknown" ? muted("ready, state unknown") : status(SERVER_HEALTH[state] ?? "failing", state);
+  const label = state === "unknown" ? muted("ready") : status(SERVER_HEALTH[state] ?? "failing", state);
   return make("li", {}, make("code", { text: name }), label, ...(detail ? [make("small", { text: detail })] : []));
 }
 
