@@ -207,6 +207,7 @@ test("the box explains a typed URL and a row's URL", async () => {
 });
 
 test("no view overflows on a laptop or phone in either theme", async () => {
+  await server.show(site, [], [refusing]);
   const [{ id }] = (await server.list("search=api.example.com/v2")).rows;
   const views = { health: "", routes: "routes", route: `route?id=${id}`, certificates: "certificates", pods: "pods" };
   const shown = ["health", "health-dark", "health-phone", "routes", "routes-phone-dark", "route", "certificates"];
