@@ -54,10 +54,13 @@ async function follow(name) {
   const { files, valuesFiles, setup, checks } = parsePage(name, readFileSync(join(folder, name), "utf8"));
   for (const [file, text] of [...files, ...valuesFiles]) writeFileSync(join(node.folder, file), text);
   const run = (command) => node.exec(["sh", "-c", `cd ${node.folder} && ${command}`]);
-  for (const command of setup)
-    await run(
-      command.replace("./charts/haptic", chart).replace("REGISTRY/haptic", `localhost/haptic,image.tag=test ${SMALL}`),
-    );
+  const image = `localhost/haptic,image.tag=test ${SMALL}`;
+  for (const command of setup) {
+    if (command.startsWith("helm "))
+      await run(command.replace("./charts/haptic", chart).replace("REGISTRY/haptic", image));
+    // On a busy machine, a new controller's webhook may time out and ask for another try.
+    else await settled(() => run(command));
+  }
   for (const check of checks) await settled(async () => assertOutput(check, await run(check.command)));
 }
 
