@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { closeSync, fstatSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type Documents, parseDocuments } from "./documents.ts";
-import { MAX_FILE_BYTES } from "./limits.ts";
+import { MemoryBudget } from "./memory-budget.ts";
 
 const STDIN = "-";
 /** Cached, because standard input can be read only once, but `haptic diff` may need it for both sides of the diff. */
@@ -25,15 +25,16 @@ function readBlocking(descriptor: number, buffer: Buffer): number {
 
 function readBytes(descriptor: number): Buffer {
   const { size } = fstatSync(descriptor);
+  const { maxFileBytes } = new MemoryBudget();
   const chunks: Buffer[] = [];
   const buffer = Buffer.allocUnsafe(64 * 1024);
-  for (let total = 0; Math.max(size, total) <= MAX_FILE_BYTES;) {
+  for (let total = 0; Math.max(size, total) <= maxFileBytes;) {
     const count = readBlocking(descriptor, buffer);
     if (count === 0) return Buffer.concat(chunks);
     chunks.push(Buffer.from(buffer.subarray(0, count)));
     total += count;
   }
-  throw new Error(`the file exceeds the limit of ${MAX_FILE_BYTES / 2 ** 20} MiB`);
+  throw new Error(`the file exceeds the limit of ${maxFileBytes / 2 ** 20} MiB`);
 }
 
 function decode(bytes: Buffer): string {
@@ -76,9 +77,10 @@ function orProblem(file: string, read: () => Documents[]): Documents[] {
 
 /** A directory stands for its *.yaml, *.yml and *.json files, in name order. Never throws. */
 export function readDocuments(paths: readonly string[], { recursive = false } = {}): Documents {
+  const budget = new MemoryBudget();
   const readFile = (path: string): Documents[] => {
     const name = path === STDIN ? "stdin" : path;
-    return orProblem(name, () => [parseDocuments(readText(path), name)]);
+    return orProblem(name, () => [parseDocuments(readText(path), name, budget)]);
   };
   const results = paths.flatMap((path) => orProblem(path, () => listFiles(path, recursive).flatMap(readFile)));
   return {

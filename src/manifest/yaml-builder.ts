@@ -90,6 +90,8 @@ class Builder {
   #scalar(event: ScalarEvent): Node {
     const line = this.#lineAt(event.valueStart);
     const text = getScalarValue(this.#source, event);
+    // Text with escapes is a chain of parts, which takes ten times the memory. Reading a character flattens it.
+    text.charCodeAt(0);
     let value: unknown = text;
     if (event.tagStart >= 0) {
       const tag = this.#source.slice(event.tagStart, event.tagEnd);

@@ -9,6 +9,7 @@ import * as assert from "uvu/assert";
 import { formatProblem, parseObjects } from "../../../src/config/index.ts";
 import { parseJson } from "../../../src/common/json.ts";
 import { formatYaml, parseDocuments, parseYaml, readDocuments } from "../../../src/manifest/index.ts";
+import { MemoryBudget } from "../../../src/manifest/memory-budget.ts";
 import { Folder } from "../../e2e/cli/harness.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
@@ -152,6 +153,39 @@ test("UTF-16 and byte order marks are read; other encodings and oversized files 
     assert.is(read(bytes), "é");
   assert.match(read(Buffer.from("\na: é", "latin1")), "line 2 is not UTF-8");
   assert.match(read(Buffer.from("a"), 2 ** 29), "limit of 256 MiB");
+});
+
+const configMaps = (count) =>
+  Array.from({ length: count }, (_, i) => ({ apiVersion: "v1", kind: "ConfigMap", metadata: { name: `c${i}` } }));
+const yamlList = (count) =>
+  `apiVersion: v1\nkind: List\nitems:\n${"- apiVersion: v1\n  kind: ConfigMap\n  metadata:\n    name: c\n".repeat(count)}`;
+
+test("a YAML List that does not fit the heap is rejected, and the same objects are read as JSON", () => {
+  const parse = (text) => parseDocuments(text, "f", new MemoryBudget(2 ** 21));
+  const { documents, problems } = parse(`a: 1\n---\n${yamlList(1_000)}`);
+  assert.equal([documents.length, problems.length, problems[0].line], [1, 1, 2]);
+  assert.match(problems[0].message, /needs about 2 MiB of memory, which exceeds the limit of 1 MiB/);
+  assert.match(problems[0].hint, /use JSON.*--max-old-space-size=256/);
+  assert.equal(parse(JSON.stringify({ items: configMaps(1_000) })).problems, []);
+});
+
+test("files that fit the heap one by one are rejected together", () => {
+  const budget = new MemoryBudget(2 ** 21);
+  const text = JSON.stringify({ items: configMaps(1_000) });
+  const problems = ["a", "b", "c"].flatMap((file) => parseDocuments(text, file, budget).problems);
+  assert.is(problems.at(-1).file, "c");
+  assert.match(problems.at(-1).hint, "pass fewer objects");
+});
+
+test("render and migrate-check name the memory limit instead of aborting", async () => {
+  writeFileSync(join(folder.path, "list.yaml"), yamlList(200_000));
+  for (const command of [["render", "--library=default"], ["migrate-check"]]) {
+    const { code, err } = await folder.haptic([...command, "-f", "list.yaml"], "", {
+      NODE_OPTIONS: "--max-old-space-size=160",
+    });
+    assert.ok(code === 1 || code === 2, err);
+    assert.match(err, /list\.yaml.*exceeds the limit of \d+ MiB[^]*--max-old-space-size=/);
+  }
 });
 
 test.run();
