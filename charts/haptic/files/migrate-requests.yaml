@@ -6,7 +6,7 @@ files:
       {%- import "util-migration" for ID -%}
       {%- import "util-nginx-controller" for ConfigMapNamed, Controllers, LabeledConfigMaps -%}
       {%%-
-        if not extraContext.migration.translate {
+        if not extraContext.migration.probes {
           return
         }
         const Word = "haptic-check"

@@ -56,10 +56,28 @@ interface Rendered {
   readonly failures: ReadonlyMap<string, string>;
 }
 
+/** The report and the requests of `--compare` are rendered for all objects at once, so their errors name none. */
+function blameLargest({ objects }: Input, kind: string): InputError["problems"] {
+  const sizes = objects
+    .map(({ object }) => object)
+    .filter((object) => object.kind === kind)
+    .map((object) => ({ object, size: JSON.stringify(object).length }));
+  const [largest] = sizes.sort((a, b) => b.size - a.size);
+  if (largest === undefined) return [];
+  const { namespace = "", name } = largest.object.metadata;
+  const advice = `Split it if it has thousands of paths, or check fewer objects with --namespace or --class.`;
+  return [
+    ofFile(
+      describeObject({ kind, namespace, name }),
+      `The input is too large, and this is its largest ${kind}. ${advice}`,
+    ),
+  ];
+}
+
 /**
  * Throws if anything other than a checked object fails to render, because its missing Events would look like a pass.
  */
-async function render(loaded: Loaded, { subject }: Rules): Promise<Rendered> {
+async function render(loaded: Loaded, { subject }: Rules, input: Input): Promise<Rendered> {
   const { stores, warnings } = loadStores(loaded);
   const snapshot = stores.snapshot();
   const service = (await compile(loaded)).createService();
@@ -75,6 +93,7 @@ async function render(loaded: Loaded, { subject }: Rules): Promise<Rendered> {
     return { result, warnings: warnings.map(({ text }) => text), failures: new Map(failures) };
   }
   throw new InputError([
+    ...(problems.some(({ code }) => code === "HAPTIC_E_TEMPLATE_LIMIT") ? blameLargest(input, subject.kind) : []),
     ...problems.map(ofTemplate),
     ...isolated.map(({ source, id, problem }) => ofFile(`${source} ${id}`, problem.message)),
   ]);
@@ -87,12 +106,17 @@ async function translateSettings(input: Input, rules: Rules, options: Options): 
   const { result } = await render(
     loadWithRules(input, rules, { ...options, settings: undefined }, { translate: true }),
     rules,
+    input,
   );
   return readJson(result, "migration-values.json") as Translation;
 }
 
 export async function deriveProbes(input: Input, rules: Rules, options: Options): Promise<Probe[]> {
-  const { result } = await render(loadWithRules(input, rules, options, { translate: true }), rules);
+  const { result } = await render(
+    loadWithRules(input, rules, options, { translate: true, probes: true }),
+    rules,
+    input,
+  );
   const probes = readJson(result, "migration-requests.json") as Probe[];
   if (probes.length === 0) throw nothingFound(input.objects);
   return probes.map((probe) => ({ ...probe, path: encodePath(probe.path) }));
@@ -112,7 +136,7 @@ export async function checkMigration(input: Input, rules: Rules, options: Option
     { ...options, settings },
     { old: oldScopeOf(translated), libraries: settings.libraries },
   );
-  const { result, warnings, failures } = await render(loaded, rules);
+  const { result, warnings, failures } = await render(loaded, rules, input);
   const subjects = [...(readJson(result, "migration.json") as Subject[]), ...translation.subjects];
   if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(input.objects);
 

@@ -74,7 +74,7 @@ export const renderFailure = (subject: Subject, problem: string): Finding => ({
   status: "lost",
   impact: "blocked",
   security: false,
-  message: `It cannot be rendered, so its values were not checked. Split it into smaller objects. Cause: ${problem}`,
+  message: `It cannot be rendered, so its values were not checked. Cause: ${problem}`,
 });
 
 /**

@@ -93,7 +93,7 @@ export class Executor {
         const result = this.#runDirectly(job) ?? (yield* this.#runInSlices(job));
         completion = { run: this.#running!, result };
       } catch (error) {
-        completion = { run: this.#running!, problem: toProblem(error, job.id.template) };
+        completion = { run: this.#running!, problem: blameObject(toProblem(error, job.id.template), job) };
       }
       this.#running = undefined;
       done.push(completion);
@@ -162,6 +162,17 @@ function toProblem(error: unknown, template: string): TemplateProblem {
   if (error instanceof TemplateFault) return templateProblem(template, error.message, error.hint ?? "fix the template");
   const message = `internal error: ${messageOf(error)}`;
   return templateProblem(template, message, "this is a bug in HAPTIC; please report it with the template");
+}
+
+/** With the bundled libraries, an object that exceeds a limit is too large. Its owner cannot change the template. */
+function blameObject(problem: TemplateProblem, { item }: Job): TemplateProblem {
+  if (item === undefined || problem.code !== "HAPTIC_E_TEMPLATE_LIMIT") return problem;
+  const { namespace, name } = item.metadata;
+  const kind = item.kind || "object";
+  const message =
+    `${kind} ${namespace ? `${namespace}/` : ""}${name}: ${problem.message}. One object may take ` +
+    `${INSTANCE_FUEL / 1e6} million steps. If it is large, split the ${kind} into smaller ones`;
+  return { ...problem, message, text: problem.text.replace(problem.message, () => message) };
 }
 
 function timeoutProblem(template: string, ms: number | undefined): TemplateProblem {

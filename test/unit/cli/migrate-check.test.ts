@@ -135,10 +135,17 @@ const withPaths = (name, count, annotations) => ({
 });
 
 test("an Ingress that exceeds the template budget is blocked, and the others are checked", async () => {
-  const objects = read(withPaths("huge", 4000, office), site("invalid", { "proxy-body-size": "big" }), service("web"));
+  const objects = read(
+    withPaths("huge", 20_000, office),
+    site("invalid", { "proxy-body-size": "big" }),
+    service("web"),
+  );
   const checked = await checkMigration(objects, rules, { accept: ["RenderFailed"] });
   assert.equal(find(checked, "huge").verdict, "blocked");
-  assert.match(find(checked, "huge").findings.at(-1).message, /cannot be rendered.*budget/);
+  assert.match(
+    find(checked, "huge").findings.at(-1).message,
+    /Ingress default\/huge: .*budget.* 5 million steps.*split the Ingress/,
+  );
   assert.equal(find(checked, "invalid").findings[0].status, "lost");
 });
 
