@@ -109,6 +109,9 @@ export type EventRecorderEmitted =
 /** The set of servers that HAProxy cannot use has changed. */
 export type ServerMonitorEmitted = { readonly type: "SERVERS.CHANGED" };
 
+/** A warning on an object or a failed write has begun or ended. */
+export type FaultsChanged = { readonly type: "FAULTS.CHANGED" };
+
 export type RolloutMonitorEmitted = {
   readonly type: "ROLLOUT.CHANGED";
   /** The newest plan that every ready pod enforces. */
@@ -303,6 +306,7 @@ export type BusEvent =
   | PublisherEmitted
   | RolloutMonitorEmitted
   | ServerMonitorEmitted
+  | FaultsChanged
   | PodProbed
   | RenderGateEmitted
   | PlanStoreEmitted

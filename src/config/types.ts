@@ -838,6 +838,11 @@ export interface HAProxyCfgStatus {
   readonly observedGeneration?: number;
   readonly auxiliaryFiles?: AuxiliaryFiles;
   readonly metadata?: PublishedFigures;
+  readonly objectWarnings?: ObjectWarningSummary;
+  /**
+   * Rendered objects and status patches that the controller cannot write. Absent if there are none.
+   */
+  readonly failedWrites?: readonly FailedWrite[];
   /**
    * Backends with ready servers that HAProxy cannot use, unavailable ones first. Absent if there are none.
    */
@@ -920,6 +925,70 @@ export interface PublishedFigures {
    * When HAProxy accepted it.
    */
   readonly validatedAt?: string;
+}
+
+/**
+ * The standing warnings on watched objects, including quarantined ones. Absent if there are none.
+ */
+export interface ObjectWarningSummary {
+  /**
+   * Number of objects with a warning.
+   */
+  readonly objects: number;
+  /**
+   * The most frequent reasons.
+   */
+  readonly reasons: readonly WarningsOfReason[];
+}
+
+/**
+ * The warnings with one reason.
+ */
+export interface WarningsOfReason {
+  /**
+   * The reason of their Events.
+   */
+  readonly reason: string;
+  /**
+   * Number of objects with such a warning.
+   */
+  readonly objects: number;
+  /**
+   * The first warnings, by object.
+   */
+  readonly examples: readonly WarningExample[];
+}
+
+/**
+ * A warning.
+ */
+export interface WarningExample {
+  /**
+   * The object, as `Kind namespace/name`.
+   */
+  readonly object: string;
+  /**
+   * The start of the Event's message.
+   */
+  readonly message: string;
+}
+
+/**
+ * A write that fails.
+ */
+export interface FailedWrite {
+  /**
+   * The object that is written.
+   */
+  readonly object: string;
+  /**
+   * ResourceApplyFailed or StatusPatchFailed.
+   */
+  readonly reason: string;
+  /**
+   * The error.
+   */
+  readonly message: string;
 }
 
 /**

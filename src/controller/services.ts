@@ -24,6 +24,7 @@ import type { ApplyRecord } from "./deploy/pod-sessions.ts";
 import { API_VERSION } from "./ports.ts";
 import type { ControllerPorts, Log } from "./ports.ts";
 import { createPublisher } from "./status/publication.ts";
+import { isPublished } from "./status/published-faults.ts";
 import { FaultReporter } from "./status/fault-reporter.ts";
 import { RunningActors } from "./runtime/actor-registry.ts";
 import { ServerStates } from "./servers/server-states.ts";
@@ -62,9 +63,20 @@ export interface ControllerServices {
 
 export function createServices(ports: ControllerPorts): ControllerServices {
   const { kube, namespace, configName, clock, log } = ports;
+  // One render can change thousands of faults, so they are announced together.
+  let isAnnouncing = false;
+  const announceFaults = (): void => {
+    if (isAnnouncing) return;
+    isAnnouncing = true;
+    queueMicrotask(() => {
+      isAnnouncing = false;
+      bus.publish({ type: "FAULTS.CHANGED" });
+    });
+  };
   const faults = new FaultRegistry(
     () => new Date(ports.wallClock()),
-    ({ object, reason, message }, state) => {
+    ({ object, reason, message }, state, source) => {
+      if (isPublished({ object, reason, message }, source)) announceFaults();
       if (state === "began") log.warn({ event: "fault.raised", object, reason, message }, "Fault");
       else log.info({ event: "fault.resolved", object, reason }, "Fault resolved");
     },
@@ -169,7 +181,10 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     ports.agentPort,
   );
   const serverStates = new ServerStates(ports.connect);
-  const publishing = createPublisher({ ports, source, iterations, sessions, serverStates, plans, planState }, bus);
+  const publishing = createPublisher(
+    { ports, source, iterations, sessions, serverStates, faults, plans, planState },
+    bus,
+  );
   const listPods = (): void => {
     const candidates = iterations.candidates();
     if (candidates !== undefined) bus.publish({ type: "PODS.LISTED", candidates });

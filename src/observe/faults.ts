@@ -19,9 +19,10 @@ export interface ActiveFault extends Fault {
 export class FaultRegistry {
   readonly #now: () => Date;
   readonly #bySource = new Map<string, readonly ActiveFault[]>();
-  readonly #onChange: (fault: ActiveFault, state: "began" | "ended") => void;
+  readonly #onChange: (fault: ActiveFault, state: "began" | "ended", source: string) => void;
+  #revision = 0;
 
-  constructor(now: () => Date, onChange: (fault: ActiveFault, state: "began" | "ended") => void) {
+  constructor(now: () => Date, onChange: (fault: ActiveFault, state: "began" | "ended", source: string) => void) {
     this.#now = now;
     this.#onChange = onChange;
   }
@@ -29,6 +30,7 @@ export class FaultRegistry {
   state(source: string, faults: readonly Fault[]): void {
     const before = this.#bySource.get(source) ?? [];
     if (faults.length === 0 && before.length === 0) return;
+    this.#revision += 1;
     const since = this.#now().toISOString();
     const keyOf = ({ object, reason }: Fault): string => `${object}\u0000${reason}`;
     const sinceOf = new Map(before.toReversed().map((old) => [keyOf(old), old.since]));
@@ -37,9 +39,19 @@ export class FaultRegistry {
     else this.#bySource.set(source, after);
     const alreadyReported = new Set(before.map((old) => `${keyOf(old)}\u0000${old.message}`));
     for (const fault of after)
-      if (!alreadyReported.has(`${keyOf(fault)}\u0000${fault.message}`)) this.#onChange(fault, "began");
+      if (!alreadyReported.has(`${keyOf(fault)}\u0000${fault.message}`)) this.#onChange(fault, "began", source);
     const activeKeys = new Set(after.map(keyOf));
-    for (const old of before) if (!activeKeys.has(keyOf(old))) this.#onChange(old, "ended");
+    for (const old of before) if (!activeKeys.has(keyOf(old))) this.#onChange(old, "ended", source);
+  }
+
+  /** Grows whenever the faults may have changed. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** In no particular order. */
+  select(isWanted: (fault: Fault, source: string) => boolean): ActiveFault[] {
+    return [...this.#bySource].flatMap(([source, faults]) => faults.filter((fault) => isWanted(fault, source)));
   }
 
   /** The number of active faults of one source. */

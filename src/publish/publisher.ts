@@ -12,7 +12,7 @@ import type { Pause, PlanFile, RenderPlan } from "../plan/index.ts";
 import { PodTracker, type PodApply, type PodUpdate, type PodPlans } from "./pods.ts";
 import { Checksums, describeSet, factsOf, mainFile, type PublishedSet } from "./published-set.ts";
 import { type FileStatus, lackingStatuses } from "./file-status.ts";
-import { sameStatus, statusOf, type GateUpdate, type PublishProblem } from "./status.ts";
+import { sameStatus, statusOf, type StatusParts, type GateUpdate, type PublishProblem } from "./status.ts";
 import { toPublishProblem } from "./publish-error.ts";
 import { type Found, type Owner, PublishedObjects } from "./writes.ts";
 
@@ -43,6 +43,7 @@ export interface PublisherOptions {
   readonly podPlans: (pod: string) => PodPlans;
   /** Returns undefined while they are unknown. */
   readonly failingBackends?: () => HAProxyCfgStatus["failingBackends"];
+  readonly faults?: () => StatusParts["faults"];
   /** Wall-clock milliseconds. */
   readonly wallClock: () => number;
   /** Monotonic milliseconds. */
@@ -269,6 +270,7 @@ export class Publisher {
         planId: this.#published,
         pods: this.#entries(),
         failingBackends: this.#deps.failingBackends?.(),
+        faults: this.#deps.faults?.(),
         set,
       },
       this.#now(),

@@ -25,6 +25,7 @@ export interface StatusParts {
   readonly pods: readonly DeployedToPod[];
   /** If undefined, the published ones are kept. */
   readonly failingBackends?: HAProxyCfgStatus["failingBackends"];
+  readonly faults?: Pick<HAProxyCfgStatus, "objectWarnings" | "failedWrites"> | undefined;
   /** The status fields of a newly written file set. If undefined, the published ones are kept. */
   readonly set: Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> | undefined;
 }
@@ -121,6 +122,7 @@ export function statusOf(
     ...(metadata !== undefined && { metadata }),
     deployedToPods: pods,
     ...(failingBackends.length > 0 && { failingBackends }),
+    ...parts.faults,
     conditions: [
       ...condition("ConfigValidated", validated(gate)),
       ...condition("ConfigPinned", pinned(gate)),
@@ -140,6 +142,8 @@ export function sameStatus(published: HAProxyCfgStatus | undefined, wanted: HAPr
       auxiliaryFiles,
       metadata,
       failingBackends,
+      objectWarnings,
+      failedWrites,
       deployedToPods = [],
       conditions = [],
     } = status;
@@ -149,6 +153,8 @@ export function sameStatus(published: HAProxyCfgStatus | undefined, wanted: HAPr
       auxiliaryFiles,
       metadata,
       failingBackends,
+      objectWarnings,
+      failedWrites,
       deployedToPods,
       conditions: own,
     });

@@ -55,6 +55,10 @@ const NAMES: Readonly<Record<string, string>> = {
   "auxiliaryFiles.sslCaFiles.*": "FileReference",
   metadata: "PublishedFigures",
   "deployedToPods.*": "DeployedToPod",
+  objectWarnings: "ObjectWarningSummary",
+  "objectWarnings.reasons.*": "WarningsOfReason",
+  "objectWarnings.reasons.*.examples.*": "WarningExample",
+  "failedWrites.*": "FailedWrite",
   "failingBackends.*": "FailingBackend",
   "failingBackends.*.servers.*": "FailingBackendServer",
 };

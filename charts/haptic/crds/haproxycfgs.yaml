@@ -256,6 +256,65 @@ spec:
                       description: When HAProxy accepted it.
                       type: string
                       format: date-time
+                objectWarnings:
+                  description: The standing warnings on watched objects, including quarantined ones. Absent if there are none.
+                  type: object
+                  required: [objects, reasons]
+                  properties:
+                    objects:
+                      description: Number of objects with a warning.
+                      type: integer
+                    reasons:
+                      description: The most frequent reasons.
+                      type: array
+                      maxItems: 50
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The warnings with one reason.
+                        type: object
+                        required: [reason, objects, examples]
+                        properties:
+                          reason:
+                            description: The reason of their Events.
+                            type: string
+                          objects:
+                            description: Number of objects with such a warning.
+                            type: integer
+                          examples:
+                            description: The first warnings, by object.
+                            type: array
+                            maxItems: 3
+                            x-kubernetes-list-type: atomic
+                            items:
+                              description: A warning.
+                              type: object
+                              required: [object, message]
+                              properties:
+                                object:
+                                  description: The object, as `Kind namespace/name`.
+                                  type: string
+                                message:
+                                  description: The start of the Event's message.
+                                  type: string
+                failedWrites:
+                  description: Rendered objects and status patches that the controller cannot write. Absent if there are none.
+                  type: array
+                  maxItems: 20
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A write that fails.
+                    type: object
+                    required: [object, reason, message]
+                    properties:
+                      object:
+                        description: The object that is written.
+                        type: string
+                      reason:
+                        description: ResourceApplyFailed or StatusPatchFailed.
+                        type: string
+                      message:
+                        description: The error.
+                        type: string
                 failingBackends:
                   description: Backends with ready servers that HAProxy cannot use, unavailable ones first. Absent if there are none.
                   type: array

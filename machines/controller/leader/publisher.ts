@@ -36,6 +36,7 @@ export const publisherReads = [
   "PODS.CHANGED",
   "PODS.LISTED",
   "SERVERS.CHANGED",
+  "FAULTS.CHANGED",
 ] as const;
 
 export interface PublisherInput {

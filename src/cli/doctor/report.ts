@@ -6,8 +6,11 @@ import { checkConfig, checkQuarantine } from "./checks/config.ts";
 import { checkCrds } from "./checks/crds.ts";
 import { checkDegraded } from "./checks/degraded.ts";
 import { checkFleet } from "./checks/fleet.ts";
+import { checkGateways } from "./checks/gateways.ts";
 import { checkController, checkLeader, checkVersions } from "./checks/pods.ts";
 import { checkRbac } from "./checks/rbac.ts";
+import { checkBackends, checkObjects, checkWrites } from "./checks/reported.ts";
+import { checkServices } from "./checks/services.ts";
 import { checkCache, checkStore } from "./checks/shared-services.ts";
 import { checkWebhook } from "./checks/webhook.ts";
 import type { Finding } from "../../diagnosis/findings/index.ts";
@@ -28,6 +31,11 @@ const CHECKS: Readonly<Record<string, (release: Release) => AsyncIterable<Findin
   store: checkStore,
   cache: checkCache,
   degraded: checkDegraded,
+  services: checkServices,
+  gateways: checkGateways,
+  objects: checkObjects,
+  writes: checkWrites,
+  backends: checkBackends,
 };
 
 /** Text output shows this many findings of one code. */

@@ -2,11 +2,17 @@
 import type { Condition } from "../../config/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 
+export interface ContainerPort {
+  readonly name?: string;
+  readonly hostPort?: number;
+}
+
 interface Container {
   readonly name: string;
   readonly image: string;
   readonly args?: readonly string[];
   readonly env?: readonly { readonly name: string; readonly value?: string }[];
+  readonly ports?: readonly ContainerPort[];
   readonly resources?: object;
   readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
 }
@@ -35,6 +41,7 @@ export interface Pod extends KubeObject {
   readonly spec: PodSpec;
   readonly status?: {
     readonly phase?: string;
+    readonly podIP?: string;
     readonly conditions?: readonly Condition[];
     readonly containerStatuses?: readonly ContainerStatus[];
     readonly initContainerStatuses?: readonly ContainerStatus[];

@@ -8,9 +8,11 @@ import type { ConfigSource } from "../config/source.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
 import type { PodSessions } from "../deploy/pod-sessions.ts";
+import type { FaultRegistry } from "../../observe/index.ts";
 import type { ControllerPorts } from "../ports.ts";
 import { limitForStatus } from "../servers/failing-backends.ts";
 import type { ServerStates } from "../servers/server-states.ts";
+import { createFaultSummary } from "./published-faults.ts";
 
 export interface PublisherDeps {
   readonly ports: ControllerPorts;
@@ -18,6 +20,7 @@ export interface PublisherDeps {
   readonly iterations: IterationManager;
   readonly sessions: PodSessions;
   readonly serverStates: ServerStates;
+  readonly faults: FaultRegistry;
   readonly plans: PlanCache;
   readonly planState: () => PlanState;
 }
@@ -46,6 +49,7 @@ export function createPublisher(deps: PublisherDeps, bus: Bus): Publisher {
     validation: () => validationOf(planState()),
     podPlans: (pod) => sessions.plansOf(pod),
     failingBackends: () => (serverStates.hasPolled ? limitForStatus(serverStates.failing ?? new Map()) : undefined),
+    faults: createFaultSummary(deps.faults),
     wallClock: ports.wallClock,
     now: () => ports.clock.now(),
     pause: ports.pause,

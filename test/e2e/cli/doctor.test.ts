@@ -34,7 +34,9 @@ const examine = () =>
 /** Waits until every check runs and exactly these codes are reported. Returns the findings as text. */
 async function expectCodes(codes, limitMs = 60_000) {
   const matches = async () => {
-    const { findings, incomplete } = await examine();
+    const { findings: all, incomplete } = await examine();
+    // Many faults also leave a warning on an object. doctor-traffic.test.ts covers their summary.
+    const findings = all.filter(({ check }) => check !== "objects");
     const found = [...new Set(findings.map(({ code }) => code))].sort();
     assert.deepEqual([found, incomplete], [codes.toSorted(), []], JSON.stringify({ findings, incomplete }));
     assert.ok(findings.every(({ fix }) => fix.length > 10));
@@ -119,7 +121,7 @@ test.after(async () => {
 test("a healthy release has no findings", async () => {
   assert.deepEqual(await doctor("--strict"), {
     code: 0,
-    out: "No problems found in namespace edge (14 checks).\n",
+    out: "No problems found in namespace edge (19 checks).\n",
     err: "",
   });
 });
@@ -157,7 +159,7 @@ test("missing permissions, a wrong namespace and a wrong context are never repor
     "json",
   );
   const { healthy, complete, incomplete } = JSON.parse(denied.out);
-  assert.deepEqual([denied.code, healthy, complete, incomplete.length], [1, false, false, 14]);
+  assert.deepEqual([denied.code, healthy, complete, incomplete.length], [1, false, false, 19]);
   const elsewhere = await doctor("-n", "default");
   assert.equal(elsewhere.code, 1);
   assert.match(elsewhere.out, /^error ConfigMissing: Namespace default\n.*\n {2}fix: .*kubectl get htplcfg -A/);
@@ -237,7 +239,7 @@ fault(
   "a served certificate that expires soon",
   () => reissue("haptic-default-certificate", "shop.example", 27),
   ["CertificateExpiring"],
-  /warning File .*DNS:shop.example expires at/,
+  /warning Secret edge\/haptic-default-certificate: .*shop.example expires at/,
 );
 
 fault(

@@ -6,6 +6,9 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { Release } from "../../../src/cli/doctor/release.ts";
+import { diagnose } from "../../../src/cli/doctor/report.ts";
 import { startDevCluster } from "../../../src/devcluster/cluster.ts";
 import { send } from "../../libraries/harness/index.ts";
 import { kubernetesFolder, missingPrograms } from "../../parts/programs.ts";
@@ -41,7 +44,7 @@ spec:
         paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}}}}]
 `;
 
-test("a request to one pod uses up the budget on the other", async () => {
+test("a request to one pod uses up the budget on the other, and doctor points to the pods' metrics", async () => {
   const manifests = mkdtempSync(join(tmpdir(), "haptic-shared-limits-"));
   cpSync(resolve(import.meta.dirname, "../../../examples/demo"), manifests, { recursive: true });
   writeFileSync(join(manifests, "limits.yaml"), MANIFESTS);
@@ -58,6 +61,15 @@ test("a request to one pod uses up the budget on the other", async () => {
       return statuses.join() === "200,429";
     };
     await until("the pods share the limit", isShared, 30_000);
+
+    const release = new Release(
+      { kube: cluster.session.client, namespace: "default" },
+      {},
+      AbortSignal.timeout(30_000),
+    );
+    const { fix } = (await diagnose(release)).findings.find(({ code }) => code === "DegradationUnknown");
+    assert.match(fix, "as under `haptic dev`");
+    assert.match(await (await fetch(/http:\S+metrics/.exec(fix)[0])).text(), "haptic_degraded_requests_total");
   } finally {
     await cluster.stop();
     rmSync(manifests, { recursive: true });

@@ -26,17 +26,18 @@ export class InstalledRelease {
   /** While false, the HAProxy pod keeps its last status. */
   reportsPodStatus = true;
 
-  /** `prefix` is the first three octets of the loopback addresses. */
-  async start(prefix, values) {
+  /** `prefix` is the first three octets of the loopback addresses. `flags` are for the controller. */
+  async start(prefix, values, { crds = "", flags = [] } = {}) {
     this.plane = await startRealPlane(`${prefix}.1`);
     this.client = createKubeClient(await findConnection({ kubeconfig: this.plane.kubeconfig }));
+    if (crds !== "") await this.kubectl("apply -f", crds);
     const install = ["install", "haptic", chart, "--namespace=edge", "--create-namespace"];
     // No pod runs here, so a Job would never finish.
     const withoutJobs = "--set=preRolloutValidation.enabled=false,crds.upgradeJob.enabled=false";
     await helm([...install, withoutJobs, `--kubeconfig=${this.plane.kubeconfig}`], values);
     await this.kubectl("create serviceaccount default");
     await this.#startHaproxy(`${prefix}.2`);
-    await this.#startController();
+    await this.#startController(flags);
   }
 
   async kubectl(command, ...args) {
@@ -87,25 +88,28 @@ export class InstalledRelease {
     await this.haproxy.start();
   }
 
-  async #startController() {
+  async #startController(flags) {
     const { metadata, spec } = await this.#template("haptic-controller");
     for (const name of ["controller-1", "controller-2"]) {
       await this.client.create(PODS, { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, name }, spec });
       const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
       await this.client.mergePatch(PODS, name, { status }, { subresource: "status" });
     }
-    // The webhook's endpoint is a dummy address that is never contacted: tests give their objects the release's
-    // `app.kubernetes.io/instance` label, which exempts them from the webhook.
-    await this.client.create(
-      { apiVersion: "discovery.k8s.io/v1", resource: "endpointslices", namespace: "edge" },
-      {
-        apiVersion: "discovery.k8s.io/v1",
-        kind: "EndpointSlice",
-        metadata: { name: "haptic-webhook", labels: { "kubernetes.io/service-name": "haptic-webhook" } },
-        addressType: "IPv4",
-        endpoints: [{ addresses: ["192.0.2.1"], conditions: { ready: true } }],
-      },
-    );
+    // The endpoints and the load balancer have dummy addresses that are never contacted: tests give their objects the
+    // release's `app.kubernetes.io/instance` label, which exempts them from the webhook.
+    for (const name of ["haptic-webhook", "haptic"])
+      await this.client.create(
+        { apiVersion: "discovery.k8s.io/v1", resource: "endpointslices", namespace: "edge" },
+        {
+          apiVersion: "discovery.k8s.io/v1",
+          kind: "EndpointSlice",
+          metadata: { name, labels: { "kubernetes.io/service-name": name } },
+          addressType: "IPv4",
+          endpoints: [{ addresses: ["192.0.2.1"], conditions: { ready: true } }],
+        },
+      );
+    const status = { loadBalancer: { ingress: [{ ip: "192.0.2.3" }] } };
+    await this.client.mergePatch({ ...PODS, resource: "services" }, "haptic", { status }, { subresource: "status" });
     const [command, ...args] = hapticCommand([
       "run",
       "--crd-name=haptic",
@@ -115,6 +119,7 @@ export class InstalledRelease {
       `--agent-tls-dir=${await this.#mount("haptic-controller-tls")}`,
       `--haproxy=${testHaproxy("3.4")}`,
       "--metrics-port=0",
+      ...flags,
     ]);
     const environment = { ...process.env, POD_NAME: "controller-1" };
     this.controller = this.supervisor.start({

@@ -1,38 +1,36 @@
 /** Checks the certificates of the controller, the agents and the webhook, and those that HAProxy serves. */
-import type { X509Certificate } from "node:crypto";
 import { readPublishedCertificates } from "../../../publish/index.ts";
-import { error, type Finding, warning } from "../../../diagnosis/findings/index.ts";
+import { checkCertificate, readCertificate, secretOfCertificateFile } from "../../../diagnosis/certificates/index.ts";
+import { distinctFindings, error, type Finding } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
-import { isTrusted, parseCertificates, readTlsSecret, type TlsSecret } from "../tls-secret.ts";
+import { isTrusted, readTlsSecret, type TlsSecret } from "../tls-secret.ts";
 import { controllerFlag, mountedSecret } from "../workloads.ts";
 
-const DAY_MS = 86_400_000;
-const WARNING_MS = 14 * DAY_MS;
 const REISSUE =
   "Run `helm upgrade`, which reissues the chart's certificates. With cert-manager, check its Certificate.";
 
-function* checkValidity(
-  object: string,
-  certificate: X509Certificate,
-  fix: string,
-  onInvalid = error,
-): Generator<Finding> {
-  const { validFromDate: from, validToDate: to } = certificate;
-  const names = certificate.subjectAltName ?? certificate.subject;
-  const left = to.getTime() - Date.now();
-  // Warn about a short-lived certificate only in the last quarter of its lifetime.
-  const threshold = Math.min(WARNING_MS, (to.getTime() - from.getTime()) / 4);
-  if (left < 0)
-    yield onInvalid("CertificateExpired", object, `The certificate for ${names} expired at ${to.toISOString()}.`, fix);
-  else if (from.getTime() > Date.now())
-    yield onInvalid(
-      "CertificateInvalid",
-      object,
-      `The certificate for ${names} is not valid before ${from.toISOString()}.`,
-      fix,
-    );
-  else if (left < threshold)
-    yield warning("CertificateExpiring", object, `The certificate for ${names} expires at ${to.toISOString()}.`, fix);
+function* checkValidity(object: string, pem: string | Uint8Array, fix?: string): Generator<Finding> {
+  const details = readCertificate(pem);
+  const finding = details && checkCertificate(details, { object, now: Date.now(), ...(fix !== undefined && { fix }) });
+  if (finding === undefined) return;
+  // Scripts know a certificate that is not valid yet by this code.
+  yield finding.code === "CertificateNotYetValid" ? { ...finding, code: "CertificateInvalid" } : finding;
+}
+
+/** A tenant's expired certificate does not make the release unhealthy. */
+async function* checkServed(release: Release): AsyncGenerator<Finding> {
+  const published = await release.published();
+  if (published === undefined) return;
+  const settings = (await release.resolved()).assembled.spec.templatingSettings?.extraContext ?? {};
+  const findings = (await readPublishedCertificates(release.kube, published, release.signal)).flatMap(
+    ({ path, bytes }) => {
+      const secret = secretOfCertificateFile(path, settings);
+      return secret === undefined
+        ? [...checkValidity(`File ${path}`, bytes, "Renew the TLS Secret that it comes from.")]
+        : [...checkValidity(`Secret ${secret}`, bytes)];
+    },
+  );
+  for (const finding of distinctFindings(findings)) yield { ...finding, severity: "warning" };
 }
 
 function* checkMutualTls(controller: TlsSecret, agent: TlsSecret, agentName: string): Generator<Finding> {
@@ -53,15 +51,7 @@ function* checkMutualTls(controller: TlsSecret, agent: TlsSecret, agentName: str
 }
 
 export async function* checkCertificates(release: Release): AsyncGenerator<Finding> {
-  const published = await release.published();
-  // A tenant's expired certificate does not make the release unhealthy.
-  for (const { path, bytes } of published === undefined
-    ? []
-    : await readPublishedCertificates(release.kube, published, release.signal)) {
-    const [leaf] = parseCertificates(bytes);
-    if (leaf !== undefined)
-      yield* checkValidity(`File ${path}`, leaf, "Renew the TLS Secret that it comes from.", warning);
-  }
+  yield* checkServed(release);
 
   const { spec } = (await release.controller()).spec.template;
   const [pod] = await release.haproxyPods();
@@ -78,7 +68,7 @@ export async function* checkCertificates(release: Release): AsyncGenerator<Findi
     names.map(async (name) => (name === undefined ? undefined : readTlsSecret(release, name))),
   );
   for (const { object, chain, problem } of secrets.filter((secret) => secret !== undefined)) {
-    if (problem === undefined) yield* checkValidity(object, chain[0]!, REISSUE);
+    if (problem === undefined) yield* checkValidity(object, chain[0]!.raw, REISSUE);
     else yield error("CertificateInvalid", object, problem, `Delete the Secret if it exists. ${REISSUE}`);
   }
   const [controller, agent] = secrets;

@@ -1,5 +1,5 @@
 /** Reports HAProxy pods that recently handled requests without the rate limit store, the cache or the WAF. */
-import { messageOf } from "../../../common/errors.ts";
+import { KubeError, messageOf } from "../../../common/errors.ts";
 import { type JsonMap, settingAt } from "../../../config/index.ts";
 import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
@@ -56,9 +56,24 @@ const DEGRADATIONS: Readonly<Record<string, Degradation>> = {
   },
 };
 
-async function readMetrics({ kube, namespace, signal }: Release, pod: Pod): Promise<string> {
+function metricsPortOf(pod: Pod): number {
   const flag = findContainer(pod.spec, "agent")?.args?.findLast((arg) => arg.startsWith("--metrics-listen="));
-  const port = Number(flag?.split(":").at(-1) ?? 9101);
+  return Number(flag?.split(":").at(-1) ?? 9101);
+}
+
+function adviseOnMetrics(pod: Pod, cause: unknown): string {
+  const port = metricsPortOf(pod);
+  if (!(port > 0)) return "Give the agent a port with --metrics-listen.";
+  const status = cause instanceof KubeError ? cause.status : 0;
+  if (status === 403) return "Grant `get` on pods/proxy.";
+  // The pod was just listed, so it is the proxy that is missing.
+  if (status === 404 || status === 405)
+    return `This API server has no pod proxy, as under \`haptic dev\`. Look for haptic_degraded_requests_total in http://${pod.status?.podIP}:${port}/metrics.`;
+  return "Let the API server reach the agent's metrics port, for example with networkPolicy.monitoringFrom.";
+}
+
+async function readMetrics({ kube, namespace, signal }: Release, pod: Pod): Promise<string> {
+  const port = metricsPortOf(pod);
   if (!(port > 0)) throw new Error("its agent serves no metrics");
   const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
   return kube.podMetrics({ namespace, name: pod.metadata.name, port }, limited);
@@ -77,7 +92,7 @@ async function checkPod(release: Release, pod: Pod): Promise<Finding[]> {
         "DegradationUnknown",
         object,
         `Its metrics cannot be read, so degraded requests go unnoticed: ${messageOf(cause)}`,
-        "Grant `get` on pods/proxy, and let the API server reach the agent's metrics port.",
+        adviseOnMetrics(pod, cause),
       ),
     ];
   }

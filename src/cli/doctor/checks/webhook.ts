@@ -2,6 +2,7 @@
 import type { KubeObject } from "../../../stores/index.ts";
 import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
 import { INSTANCE_LABEL, type Release } from "../release.ts";
+import { type EndpointSlice, hasReadyEndpoint, SERVICE_NAME_LABEL } from "../services.ts";
 import { isTrusted, parseCertificates, readTlsSecret } from "../tls-secret.ts";
 import { controllerFlag, mountedSecret } from "../workloads.ts";
 
@@ -15,17 +16,12 @@ interface Registration extends KubeObject {
   }[];
 }
 
-interface EndpointSlice {
-  readonly endpoints?: readonly { readonly conditions?: { readonly ready?: boolean } }[] | null;
-}
-
 async function findServiceProblem(release: Release, name: string): Promise<string | undefined> {
   if ((await release.get(release.target("v1", "services"), name)) === undefined) return "does not exist";
   const slices = await release.list<EndpointSlice>(release.target("discovery.k8s.io/v1", "endpointslices"), {
-    "kubernetes.io/service-name": name,
+    [SERVICE_NAME_LABEL]: name,
   });
-  const hasEndpoint = slices.some(({ endpoints }) => endpoints?.some(({ conditions }) => conditions?.ready !== false));
-  return hasEndpoint ? undefined : "has no ready endpoints";
+  return slices.some(hasReadyEndpoint) ? undefined : "has no ready endpoints";
 }
 
 export async function* checkWebhook(release: Release): AsyncGenerator<Finding> {

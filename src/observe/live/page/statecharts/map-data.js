@@ -148,6 +148,7 @@ export const edges = [
   { from: "renderGate", to: "publisher", types: ["CHECK.ERRORED"] },
   { from: "deployer", to: "publisher", types: ["POD.APPLIED", "POD.FAILED", "POD.REVERTED"] },
   { from: "serverMonitor", to: "publisher", types: ["SERVERS.CHANGED"] },
+  { from: "writeBack", to: "publisher", types: ["FAULTS.CHANGED"], source: "" },
   { from: "discovery", to: "publisher", types: ["PODS.CHANGED"] },
   { from: "watcher", to: "publisher", types: ["PODS.LISTED"], source: "" },
 ];
