@@ -61,6 +61,8 @@ module.exports = {
           "^src/[^/]+/(index|types|api|ops|client|generated|[^/]+\\.generated)\\.ts$",
           // Each subfolder has its own index, so that a command loads only the part that it uses.
           "^src/diagnosis/[^/]+/index\\.ts$",
+          // The playground has the live page's theme button.
+          "^src/observe/live/page/theme\\.js$",
         ],
         dependencyTypesNot: ["type-only"],
       },

@@ -25,7 +25,7 @@ const site = (await demoSite()).put(
   ingress("wiki", { "wiki.example.com/": "web" }, { ingressClassName: "hatpic" }),
 );
 // Give the Gateway its Service and an address, as the controller and a cloud would.
-for (const { object } of (await site.render()).result!.effects.resources.values())
+for (const { object } of (await site.render()).result.effects.resources.values())
   if (object.kind === "Service") site.put({ ...object, status: { loadBalancer: { ingress: [{ ip: "192.0.2.10" }] } } });
 const refusing = {
   name: "default_api_80",
@@ -210,7 +210,15 @@ test("no view overflows on a laptop or phone in either theme", async () => {
   await server.show(site, [], [refusing]);
   const [{ id }] = (await server.list("search=api.example.com/v2")).rows;
   const views = { health: "", routes: "routes", route: `route?id=${id}`, certificates: "certificates", pods: "pods" };
-  const shown = ["health", "health-dark", "health-phone", "routes", "routes-phone-dark", "route", "certificates"];
+  const shown = new Set([
+    "health",
+    "health-dark",
+    "health-phone",
+    "routes",
+    "routes-phone-dark",
+    "route",
+    "certificates",
+  ]);
   for (const [view, path] of Object.entries(views)) {
     await visit(path);
     for (const [name, width, height, colorScheme] of [
@@ -227,7 +235,7 @@ test("no view overflows on a laptop or phone in either theme", async () => {
       assert.is(overflow, 0, name);
       const isOverfull = (cells) => cells.some((cell) => cell.scrollWidth > cell.clientWidth);
       assert.not.ok(await page.locator("th, td").evaluateAll(isOverfull), `${name} has an overfull cell`);
-      if (pictures === undefined || !shown.includes(name)) continue;
+      if (pictures === undefined || !shown.has(name)) continue;
       await page.evaluate("document.activeElement.blur(); scrollTo(0, 0)");
       await page.mouse.move(0, 0);
       await page.screenshot({ path: join(pictures, `live-${name}.png`) });
@@ -276,7 +284,7 @@ test("markup in object names, paths, findings and the address stays text", async
   const libraries = new Libraries().put(pods("web", 1), ingress(name, { [`a.test${path}`]: "web" }));
   const expectText = async (selector: string) => {
     const shown = decodeURI(await text(selector));
-    for (const part of [name, message, "path"]) assert.ok(shown.includes(part), `${part}: ${shown}`);
+    for (const part of [name, message, "path"]) assert.ok(shown.has(part), `${part}: ${shown}`);
     assert.is(await page.locator("main u, main img").count(), 0);
   };
   await open("", libraries, [{ object: `Ingress default/${name}`, reason: "<u>Reason</u>", message }]);

@@ -43,13 +43,11 @@ function describe({ input, reason, message }: Rejection) {
 }
 
 function report({ faults, faultReporter }: ControllerServices, quarantine: Quarantine): void {
-  const warnings = quarantine
-    .list()
-    .map((rejection) => ({
-      object: describe(rejection).object,
-      reason: rejection.reason,
-      message: describeRejection(rejection),
-    }));
+  const warnings = quarantine.list().map((rejection) => ({
+    object: describe(rejection).object,
+    reason: rejection.reason,
+    message: describeRejection(rejection),
+  }));
   faults.state(
     "quarantine",
     warnings.map((warning) => ({

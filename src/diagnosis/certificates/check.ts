@@ -36,7 +36,8 @@ const normalizeAddress = (address: string): string =>
 export function readCertificate(pem: string | Uint8Array): CertificateDetails | undefined {
   try {
     const certificate = new X509Certificate(pem);
-    const { subjectAltName = "", subject = "", issuer = "" } = certificate;
+    // Node.js returns undefined for an empty subject or issuer, although their types do not say so.
+    const { subjectAltName = "", subject = "", issuer = "" } = certificate as Partial<X509Certificate>;
     const list = (pattern: RegExp): string[] => Array.from(subjectAltName.matchAll(pattern), ([, value]) => value!);
     const names = list(/DNS:([^\s,]+)/g).map((name) => name.toLowerCase());
     return {

@@ -1,5 +1,5 @@
 /** Converts between findings and the forms in which the controller reports problems. */
-import { type Finding, formatObject, type ObjectName, type Severity } from "./finding.ts";
+import { type Finding, formatObject, type ObjectName } from "./finding.ts";
 import { adviceFor } from "./reasons.ts";
 
 /** A template's `recordEvent`, a fault of the controller, or a Kubernetes Event. */
@@ -9,23 +9,10 @@ export interface RaisedWarning {
   readonly message: string;
 }
 
-/** A finding in the JSON of `explain` and of the Routes view, which name its fields as an Event does. */
-export interface WarningJson {
-  readonly object: string;
-  readonly reason: string;
-  readonly message: string;
-  readonly severity: Severity;
-  readonly fix: string;
-}
-
 export function fromWarning({ object, reason, message }: RaisedWarning): Finding {
   const { severity, fix } = adviceFor(reason);
   const name = typeof object === "string" ? object : formatObject(object);
   return { object: name, code: reason, severity, cause: message, fix };
-}
-
-export function toWarningJson({ object, code, cause, severity, fix }: Finding): WarningJson {
-  return { object, reason: code, message: cause, severity, fix };
 }
 
 /** The conditions that report a problem when they are true. */

@@ -12,7 +12,7 @@ import { UnitFile } from "./unit-file.ts";
 /** The bundler defines it as `compilerVersion()`. */
 declare const BUNDLED_COMPILER_VERSION: string | undefined;
 
-/** Files of other compiler versions are deleted when nothing was written to them for this long. */
+/** Files of other compiler versions are deleted if they are this much older than the newest file. */
 const STALE_MS = 24 * 3600_000;
 
 let version: string | undefined;
@@ -39,8 +39,9 @@ function preparePrivateFolder(folder: string): boolean {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     const stats = lstatSync(folder);
     if (!stats.isDirectory() || stats.uid !== process.getuid?.() || (stats.mode & 0o077) !== 0) return false;
+    // The folder's own time is that of its newest file's creation.
     for (const name of readdirSync(folder).filter((each) => each !== unitFileName()))
-      if (Date.now() - lstatSync(join(folder, name)).mtimeMs > STALE_MS) rmSync(join(folder, name), { force: true });
+      if (stats.mtimeMs - lstatSync(join(folder, name)).mtimeMs > STALE_MS) rmSync(join(folder, name), { force: true });
     return true;
   } catch {
     return false;

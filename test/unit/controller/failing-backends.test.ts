@@ -13,13 +13,11 @@ const report = (server: string, state = "refusing") => ({ backend: "web", server
 const judge = (plan, ...reports) => findFailingBackends(plan, reports).get("web");
 
 function explainWith(plan, ...reports) {
-  const endpoints = plan.backends
-    .get("web")
-    .record.servers.map(({ name, port, weight }) => ({
-      name,
-      address: `10.0.0.1:${port}`,
-      state: weight === 0 ? "draining" : "ready",
-    }));
+  const endpoints = plan.backends.get("web").record.servers.map(({ name, port, weight }) => ({
+    name,
+    address: `10.0.0.1:${port}`,
+    state: weight === 0 ? "draining" : "ready",
+  }));
   const failing = limitForStatus(findFailingBackends(planOf(endpoints.length - 1), reports));
   const forwarded = { outcome: "forwarded", conditions: [], backend: { name: "web", endpoints } };
   return withFacts(forwarded, { failing, quarantined: [] });

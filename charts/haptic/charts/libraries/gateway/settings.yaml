@@ -27,7 +27,9 @@ templatingSettings:
         inherit: true
         inherited: {}
         # An existing load balancer keeps inherited annotations whose names match, since a change may replace it.
-        replacingAnnotations: '(?i)internal|private|public|scheme|type$|class|subnet|network|vpc|vlan|pool|tier|zone|location|rbs$|resource-group'
+        replacingAnnotations:
+          "(?i)internal|private|public|scheme|type$|class|subnet|network|vpc|vlan|pool|tier|zone|location|rbs$|\
+          resource-group"
         # The labels of the HAProxy pods, for Services in controllerNamespace. The Helm chart sets them.
         podSelector: {}
     settingRules:

@@ -12,7 +12,8 @@ templateSnippets:
             namesUs := dig_string(class, "", "spec", "controllerName") == own.controllerName
             if owner != "" and namesUs and not isOwn {
               recordEvent(class, "ClassOfAnotherRelease", sprintf(
-                "This class was created by %s, but has the controller name of GatewayClass %s, whose release serves it.",
+                "This class was created by %s, but has the controller name of GatewayClass %s, " +
+                  "whose release serves it.",
                 owner, own.name,
               ) + " Give each release its own ingressClass.controller, or delete the class if its release is gone.")
             }
