@@ -1,5 +1,6 @@
 /** The label that ties a written object to its configuration. */
 import { hash } from "node:crypto";
+import { KubeError } from "../../common/errors.ts";
 import type { KubeClient } from "../../kube/types.ts";
 import { API_VERSION } from "../ports.ts";
 
@@ -11,9 +12,21 @@ export function instanceName(namespace: string, name: string): string {
   return full.length <= 63 ? full : `${full.slice(0, 50)}-${hash("sha256", full).slice(0, 12)}`;
 }
 
-/** Lists the configurations, because a shortened name cannot be looked up. A cache could miss a new release. */
-export async function instanceExists(kube: KubeClient, instance: string, signal: AbortSignal): Promise<boolean> {
+/**
+ * Undefined without the permission to find out. Lists the configurations, because a shortened name cannot be looked up.
+ * A cache could miss a new release.
+ */
+export async function instanceExists(
+  kube: KubeClient,
+  instance: string,
+  signal: AbortSignal,
+): Promise<boolean | undefined> {
   const target = { apiVersion: API_VERSION, resource: "haproxytemplateconfigs" };
-  const { items } = await kube.list(target, { metadataOnly: true }, signal);
-  return items.some(({ metadata: { namespace = "", name } }) => instanceName(namespace, name) === instance);
+  try {
+    const { items } = await kube.list(target, { metadataOnly: true }, signal);
+    return items.some(({ metadata: { namespace = "", name } }) => instanceName(namespace, name) === instance);
+  } catch (error) {
+    if (error instanceof KubeError && error.status === 403) return undefined;
+    throw error;
+  }
 }

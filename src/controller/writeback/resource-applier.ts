@@ -1,6 +1,6 @@
 /** Applies and prunes the objects that `k8sResources` templates render. */
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
-import { ControllerError, KubeError } from "../../common/errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import { FIELD_MANAGER } from "../../kube/index.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import type { EffectTable, RenderedResource } from "../../render/types.ts";
@@ -66,13 +66,9 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
     let detail = "";
     if (appliedBy(live, FIELD_MANAGER).length > 0) {
       if (manager === undefined) return;
-      try {
-        if (!(await instanceExists(this.#deps.kube, manager, signal))) return;
-        detail = ` but by ${manager}`;
-      } catch (error) {
-        if (!(error instanceof KubeError && error.status === 403)) throw error;
-        detail = ` but by ${manager}, which may still exist (no permission to list haproxytemplateconfigs)`;
-      }
+      const exists = await instanceExists(this.#deps.kube, manager, signal);
+      if (exists === false) return;
+      detail = ` but by ${manager}${exists ? "" : ", which may still exist (no permission to list haproxytemplateconfigs)"}`;
     }
     throw new ControllerError(
       `k8sResources.${template}: the object exists and is not managed by this configuration${detail}. ` +

@@ -4,6 +4,7 @@
  */
 import { candidateOf, failureOf, laggingPods } from "../../../machines/controller/plans/queries.ts";
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
+import { FIELD_MANAGER } from "../../kube/index.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import type { EffectTable, StatusPatch, StatusVariant } from "../../render/types.ts";
 import { sameJson } from "../../stores/index.ts";
@@ -11,6 +12,7 @@ import type { KubeObject } from "../../stores/types.ts";
 import type { EventQueue } from "../status/event-queue.ts";
 import { appliedBy, asList, getPath, isApplied } from "./fields.ts";
 import { GracePeriods } from "./grace-periods.ts";
+import { instanceExists } from "./instance.ts";
 import type { OwnerConditions } from "./owner-conditions.ts";
 import {
   checkOwnership,
@@ -29,6 +31,9 @@ const MAX_NAMED_PODS = 5;
 
 /** How long a write waits for the render of a change that the live object already has. */
 const RENDER_WAIT_MS = 1_000;
+
+/** Followed by the configuration's instance name. */
+const MANAGER_PREFIX = `${FIELD_MANAGER}/`;
 
 interface DesiredStatus {
   /** The patch's key among the status patches of a render. */
@@ -129,7 +134,7 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   project(object: KubeObject): KubeObject {
     const { uid = "", generation = 0 } = object.metadata;
     const body = statusBody(object, object["status"]);
-    const managedFields = appliedBy(object, this.#deps.fieldManager);
+    const managedFields = managersOf(object).flatMap((manager) => appliedBy(object, manager));
     return { ...body, metadata: { ...body.metadata, uid, generation, managedFields } };
   }
 
@@ -159,8 +164,13 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     return planStatus(selectStatus(patch.variants, phase, live["status"]) ?? this.#lastEnforcedStatus(desired, live));
   }
 
-  apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject> {
-    const { kube, fieldManager } = this.#deps;
+  apply(
+    target: ResourceTarget,
+    body: KubeObject,
+    signal: AbortSignal,
+    fieldManager = this.#deps.fieldManager,
+  ): Promise<KubeObject> {
+    const { kube } = this.#deps;
     // An apply of `status: {}` that removes a custom resource's last field yields `status: null`, which fails
     // validation.
     const status = sameJson(body["status"], {}) ? undefined : body["status"];
@@ -174,8 +184,21 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     );
   }
 
-  remove(target: ResourceTarget, live: KubeObject, { ownership = {} }: Scope, signal: AbortSignal): Promise<unknown> {
-    return this.apply(target, statusBody(live, withForeignEntries({}, live["status"], ownership)), signal);
+  /** A field stays while any manager owns it, so this also acts for configurations that no longer exist. */
+  async remove(
+    target: ResourceTarget,
+    live: KubeObject,
+    { ownership = {} }: Scope,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { kube, fieldManager } = this.#deps;
+    const status = withForeignEntries({}, live["status"], ownership);
+    let current = live;
+    for (const manager of managersOf(live).filter((each) => each !== fieldManager)) {
+      const exists = await instanceExists(kube, manager.slice(MANAGER_PREFIX.length), signal);
+      if (exists === false) current = await this.apply(target, statusBody(current, status), signal, manager);
+    }
+    await this.apply(target, statusBody(current, status), signal);
   }
 
   /** The object has changed since it was rendered, and may now belong to another controller. */
@@ -242,12 +265,20 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
       Object.entries(status).every(([name, value]) =>
         isApplied(value, getPath(live, "status", name), getPath(owned, `f:${name}`)),
       );
-    return isCurrent ? undefined : statusBody(live, status);
+    // Share the fields that an earlier release wrote with the same values, so that they can be cleaned up later.
+    const isInherited = owned === undefined && Object.keys(ours).length > 0 && managersOf(live).length > 0;
+    return isCurrent && !isInherited ? undefined : statusBody(live, status);
   }
 
   #ownedFields(live: KubeObject): unknown {
     return appliedBy(live, this.#deps.fieldManager)[0]?.fieldsV1?.["f:status"];
   }
+}
+
+/** The field managers of the HAPTIC configurations that have written the object's status. */
+function managersOf({ metadata }: KubeObject): string[] {
+  const managers = asList(metadata["managedFields"]).map((entry) => String(getPath(entry, "manager")));
+  return [...new Set(managers)].filter((manager) => manager.startsWith(MANAGER_PREFIX));
 }
 
 /** Carries the resourceVersion, so that the write fails if another controller has changed a shared list meanwhile. */

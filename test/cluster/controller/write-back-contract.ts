@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import { isFullTier } from "../../support/tier.ts";
-import { type Cluster, respondWith, watch } from "./harness.ts";
+import { type Cluster, respondWith, targetOf, watch } from "./harness.ts";
 
 const INGRESSES = Number(process.env["HAPTIC_TEST_INGRESSES"] ?? (isFullTier ? 1_000 : 20));
 const ANY = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
@@ -256,6 +256,31 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     assert.is(replica.kube.counters.writes["ingresses/status"], INGRESSES);
     await putIngress("web-0", "theirs");
     await hasAddress("web-0", undefined);
+  });
+
+  test("a status that an uninstalled release also wrote is removed, and that of an existing release stays", async () => {
+    await cluster.put("HAProxyTemplateConfig", "other", {
+      spec: { ...SPEC, podSelector: { matchLabels: { a: "b" } } },
+    });
+    const status = { loadBalancer: { ingress: [{ ip: "192.0.2.1" }] } };
+    for (const [name, remaining] of [
+      ["gone", undefined],
+      ["other", "192.0.2.1"],
+    ]) {
+      const isShared = async () =>
+        (await cluster.get("Ingress", name)).metadata.managedFields.some((each) => each.manager.endsWith(".main"));
+      await putIngress(name, "theirs");
+      await cluster.admin.apply(
+        targetOf("Ingress"),
+        { apiVersion: "networking.k8s.io/v1", kind: "Ingress", metadata: { name }, status },
+        { subresource: "status", fieldManager: `haptic/default.${name}` },
+      );
+      await putIngress(name);
+      await cluster.until("the status is shared", isShared);
+      await putIngress(name, "theirs");
+      await cluster.until("the status is released", async () => !(await isShared()));
+      await hasAddress(name, remaining);
+    }
   });
 
   test("a new leader deletes and rewrites nothing", async () => {
