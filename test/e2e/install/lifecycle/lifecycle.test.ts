@@ -100,11 +100,13 @@ async function transition(change, working) {
   await assertNoRestarts();
 }
 
-/** The objects that any release could have left, as NAMESPACE/KIND/NAME. */
+/** The objects that a release could have left, as NAMESPACE/KIND/NAME. The CRDs stay, and so do their APIServices. */
 async function inventory() {
   const kinds = (await node.kubectl("api-resources", "--verbs=list", "--output=name"))
     .split("\n")
-    .filter((kind) => kind && !/^(events|componentstatuses|ipaddresses|customresourcedefinitions)\b/.test(kind));
+    .filter(
+      (kind) => kind && !/^(events|componentstatuses|ipaddresses|apiservices|customresourcedefinitions)\b/.test(kind),
+    );
   const columns = "--output=custom-columns=A:.metadata.namespace,B:.kind,C:.metadata.name";
   const rows = await node.kubectl("get", kinds.join(), "--all-namespaces", "--no-headers", columns);
   return rows
