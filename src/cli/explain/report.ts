@@ -65,7 +65,7 @@ function describeRedirects({ redirects = [], destination }: Partial<ClientView>)
 export function formatExplanation(explanation: Explanation & Partial<ClientView>): string {
   const { cause, listener, certificate, rule, forwarded, backend } = explanation;
   const join = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(", ");
-  const { client, findings = [] } = explanation;
+  const { client, findings = [], possibleFailures = [] } = explanation;
   const result = describeOutcome(explanation);
   const others = findings.filter((finding) => cause?.message.endsWith(finding.cause) !== true);
   const rows: Record<string, string | readonly string[] | undefined> = {
@@ -94,6 +94,7 @@ export function formatExplanation(explanation: Explanation & Partial<ClientView>
     "Pod gets": forwarded && `${forwarded.target} with Host ${forwarded.host}`,
     Backend: backend && join(backend.name, backend.source && `from ${backend.source}`),
     Endpoints: limit(backend?.endpoints.map(describeEndpoint) ?? []),
+    "If you get": possibleFailures.flatMap(({ status, message, fix }) => [`${status}: ${message}`, `  Fix: ${fix}`]),
     Events: limit(explanation.events.map(({ object, reason, message }) => `${reason} ${object}: ${message}`)),
     "Based on": explanation.basis?.description,
     "Not checked": explanation.notChecked,

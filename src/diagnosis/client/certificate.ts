@@ -1,13 +1,31 @@
 /** Validates the certificate that a request was offered. */
 import { baseName } from "../../plan/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
 import { checkCertificate } from "../certificates/index.ts";
-import type { Explanation } from "../explain/index.ts";
+import { type Explanation, nameOf } from "../explain/index.ts";
 import { type Finding, fromWarning } from "../findings/index.ts";
 
 /** The Events that say why a host has no certificate of its own. */
 export const UNUSABLE_SECRET = new Set(["CertificateNotFound", "InvalidCertificate"]);
 
+/** Adds that the Secret which an Ingress lacks exists in another namespace. */
+function withMisplacedSecret(objects: readonly KubeObject[], finding: Finding, host: string): Finding {
+  const ingress = objects.find((each) => each.kind === "Ingress" && nameOf(each) === finding.object);
+  if (ingress === undefined || finding.code !== "CertificateNotFound") return finding;
+  const { tls = [] } = (ingress.spec ?? {}) as { tls?: { hosts?: string[]; secretName?: string }[] };
+  const name = tls.find(({ hosts }) => hosts?.includes(host) ?? true)?.secretName;
+  const { namespace } = ingress.metadata;
+  const secrets = objects.filter(({ kind, metadata }) => kind === "Secret" && metadata.name === name);
+  if (secrets.length === 0 || secrets.some(({ metadata }) => metadata.namespace === namespace)) return finding;
+  return {
+    ...finding,
+    cause: `${finding.cause} ${nameOf(secrets[0]!)} is in another namespace, where the Ingress cannot use it.`,
+    fix: `Create the Secret in the namespace ${namespace}.`,
+  };
+}
+
 export function findCertificateProblem(
+  objects: readonly KubeObject[],
   { certificate, rule, events }: Explanation,
   secret: string | undefined,
   host: string,
@@ -19,7 +37,8 @@ export function findCertificateProblem(
   if (finding?.code === "CertificateHostMismatch" && baseName(certificate.file) === "default.pem") {
     const cause = `${host} has no certificate of its own, and the default one in ${object} is not valid for it.`;
     const unusable = events.find(({ reason }) => UNUSABLE_SECRET.has(reason));
-    if (unusable !== undefined) return { ...fromWarning(unusable), cause: `${unusable.message} ${cause}` };
+    if (unusable !== undefined)
+      return withMisplacedSecret(objects, { ...fromWarning(unusable), cause: `${unusable.message} ${cause}` }, host);
     const fix = `List ${host} in the Ingress's spec.tls, with a Secret whose certificate has this name.`;
     return { ...finding, object: rule?.object ?? object, cause, fix };
   }

@@ -13,8 +13,17 @@ import {
   type Subject,
 } from "../explain/index.ts";
 import { distinctFindings, error, type Finding } from "../findings/index.ts";
+import {
+  findFailingServers,
+  findMissingEndpoints,
+  findUnusableBackend,
+  listPossibleFailures,
+  type PossibleFailure,
+} from "./backend.ts";
 import { findCertificateProblem } from "./certificate.ts";
+import { findBrokenEntry } from "./entry.ts";
 import { explainDenial, findIgnoredHeaders, listProxyConditions, TRUSTED_PROXIES } from "./forwarding.ts";
+import { findExactRule, listLostConflicts, listRejectedEdits } from "./intent.ts";
 import { followRedirects, type Hop, type Redirect, type Request } from "./redirects.ts";
 import type { ClientSettings } from "./settings.ts";
 import { findPortOwners, findUnserved } from "./unserved.ts";
@@ -28,6 +37,7 @@ export interface ClientView {
     | undefined;
   /** Everything that is wrong with this request, including its `cause`, in the order in which a client meets it. */
   readonly findings: readonly Finding[];
+  readonly possibleFailures: readonly PossibleFailure[];
   readonly redirects: readonly Redirect[];
   /** Where the redirects end, if this HAProxy serves that URL. */
   readonly destination?: Pick<Explanation, "outcome" | "status"> &
@@ -100,31 +110,48 @@ async function isAdmitted({ sandbox }: Context, { explanation, request }: Hop, c
   return (await sandbox.send(bind, { ...request, headers, client })).log.reason !== "address_denied";
 }
 
+function findDetail({ objects }: Subject, explanation: Explanation, { reason }: Cause): Finding | undefined {
+  if (reason === "no_endpoints") return findMissingEndpoints(objects, explanation);
+  if (reason === "invalid_backend") return findUnusableBackend(explanation);
+  return reason === "no_path" ? findExactRule(explanation) : undefined;
+}
+
 /** Replaces a general cause with the specific one. The first finding is the cause, if it has one. */
 async function findRootCause(context: Context, hop: Hop): Promise<{ cause: Cause | undefined; findings: Finding[] }> {
   const { explanation, request } = hop;
   let { cause } = explanation;
   const listUnserved = (): Finding[] => findUnserved(context.subject, explanation, request, context.settings);
-  // A catch-all rule hides that the object for this host got no route.
-  if (cause === undefined)
-    return { cause, findings: isCatchAll(explanation.rule ?? {}) ? listUnserved().slice(0, 1) : [] };
+  const edits = listRejectedEdits(context.subject, explanation, request.hostname);
+  if (cause === undefined) {
+    const findings = [
+      // A catch-all rule hides that the object for this host got no route.
+      ...(isCatchAll(explanation.rule ?? {}) ? listUnserved().slice(0, 1) : []),
+      ...edits.map((edit): Finding => ({ ...edit, severity: "warning" })),
+      ...listLostConflicts(explanation),
+      ...findFailingServers(explanation),
+    ];
+    return { cause, findings };
+  }
   if (cause.location !== undefined && cause.reason !== "redirect_loop") return { cause, findings: [] };
   if (cause.reason === "address_denied")
     cause = await explainDenial(explanation, cause, request, (client) => isAdmitted(context, hop, client));
-  const [unserved] = NO_ROUTE.has(cause.reason) ? listUnserved() : [];
-  if (unserved === undefined) return { cause, findings: [toFinding(cause, hop)] };
+  const detail = findDetail(context.subject, explanation, cause);
+  const own = detail ?? toFinding(cause, hop);
+  if (detail !== undefined) cause = toCause(cause.reason, detail);
+  const [unserved] = NO_ROUTE.has(cause.reason) ? [...listUnserved(), ...edits] : [];
+  if (unserved === undefined) return { cause, findings: [own] };
   // The object without a route may be meant for another path than the request's.
   const hasOwnRules = explanation.lostRules.some((rule) => rule.id !== undefined && !isCatchAll(rule));
-  if (cause.reason === "no_path" && hasOwnRules) return { cause, findings: [toFinding(cause, hop), unserved] };
+  if (cause.reason === "no_path" && hasOwnRules) return { cause, findings: [own, unserved] };
   return { cause: toCause(cause.reason, unserved), findings: [unserved] };
 }
 
 async function assess(context: Context, hop: Hop): Promise<Omit<ClientExplanation, "redirects">> {
-  const { settings, now } = context;
+  const { subject, settings, now } = context;
   const { explanation, request } = hop;
   const { certificate, listener } = explanation;
   const secret = certificate && secretOfCertificateFile(certificate.file, settings);
-  const finding = findCertificateProblem(explanation, secret, request.hostname, now);
+  const finding = findCertificateProblem(subject.objects, explanation, secret, request.hostname, now);
   const { cause, findings } = await findRootCause(context, hop);
   const ignored = cause?.message.includes(TRUSTED_PROXIES) ? undefined : findIgnoredHeaders(explanation, request);
   return {
@@ -136,6 +163,23 @@ async function assess(context: Context, hop: Hop): Promise<Omit<ClientExplanatio
     ],
     certificate: certificate && { ...certificate, secret, finding },
     findings: distinctFindings([finding, ...findings, ignored].filter((each) => each !== undefined)),
+    possibleFailures: listPossibleFailures(subject.objects, explanation),
+  };
+}
+
+/** Keeps the rule and the other findings, which apply once the request reaches HAProxy. */
+function withBrokenEntry(explanation: Omit<ClientExplanation, "redirects">, entry: Finding): ClientExplanation {
+  return {
+    ...explanation,
+    outcome: "closed",
+    status: undefined,
+    cause: toCause("haproxy_unreachable", entry),
+    conditions: ["The result holds for clients that connect through this Service, and not to a host port."],
+    certificate: undefined,
+    forwarded: undefined,
+    findings: [entry, ...explanation.findings],
+    possibleFailures: [],
+    redirects: [],
   };
 }
 
@@ -167,6 +211,8 @@ export async function explainForClient(
     sendRedirected(context, request, next),
   );
   const explanation = await assess(context, { request, explanation: { ...first, cause: loop ?? first.cause } });
+  const entry = first.listener.owner === undefined ? findBrokenEntry(subject.objects, request.port) : undefined;
+  if (entry !== undefined) return withBrokenEntry(explanation, entry);
   if (destination === undefined) return { ...explanation, redirects };
   const { outcome, status, findings } = await assess(context, destination);
   const failure = findings.find(({ severity }) => severity === "error");

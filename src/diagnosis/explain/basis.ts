@@ -66,19 +66,19 @@ function withServerStates<T extends Result>(result: T, failing: readonly Failing
     outcome: outcome === "forwarded" ? "answered" : "closed",
     status: outcome === "forwarded" ? 503 : undefined,
     forwarded: undefined,
-    cause: { reason: "backend_unavailable", message: `${object}: ${message}`, fix: adviceFor(reason).fix },
+    cause: { reason: "backend_unavailable", object, message: `${object}: ${message}`, fix: adviceFor(reason).fix },
     conditions: witnesses < reportingPods ? [...conditions, partly] : conditions,
   };
 }
 
 function withQuarantine<T extends Result>(result: T, quarantined: readonly QuarantinedObject[]): T {
   const { rule, cause } = result;
-  const isClosed = quarantined.some(
+  const closed = quarantined.find(
     ({ object, serving }) => serving === "closed form" && nameOf(object) === rule?.object,
   );
-  if (!isClosed || (cause?.reason !== "invalid_backend" && cause?.reason !== "respond")) return result;
-  const message = `${rule!.object} is quarantined, and no valid revision of it is known. Its paths are closed.`;
-  return { ...result, cause: { ...cause, message } };
+  if (closed === undefined || (cause?.reason !== "invalid_backend" && cause?.reason !== "respond")) return result;
+  const message = `${rule!.object} is quarantined, and no valid revision of it is known. ${closed.message}`;
+  return { ...result, cause: { ...cause, message, fix: adviceFor("Rejected").fix } };
 }
 
 export function withFacts<T extends Result>(

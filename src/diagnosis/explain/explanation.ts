@@ -7,7 +7,7 @@ import type { RenderOutcome } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { type Facts, type ServerFailure, withFacts } from "./basis.ts";
 import { type Cause, findCause, listConditions } from "./causes.ts";
-import type { Endpoint } from "./isolate.ts";
+import type { Endpoint, Protocol } from "./isolate.ts";
 import type { Certificate } from "./keys.ts";
 import type { Listener } from "./listeners.ts";
 import { findMentions, findOwner, listWarnings, nameOf, type Warning } from "./objects.ts";
@@ -45,6 +45,15 @@ interface ExplainedEndpoint extends Endpoint {
   readonly failure?: ServerFailure;
 }
 
+interface ExplainedBackend {
+  readonly name: string;
+  readonly source: string | undefined;
+  readonly endpoints: readonly ExplainedEndpoint[];
+  readonly protocol: Protocol | undefined;
+  /** Undefined if the request did not go directly to this backend's servers. */
+  readonly serverTimeoutMs: number | undefined;
+}
+
 export interface Explanation extends Partial<Pick<Facts, "basis" | "notChecked">> {
   /**
    * `forwarded`: a pod gets the request. `passthrough`: a pod gets the raw stream. `answered`, `closed`: HAProxy ends
@@ -72,9 +81,7 @@ export interface Explanation extends Partial<Pick<Facts, "basis" | "notChecked">
   readonly lostRules: readonly (Partial<Rule> & { readonly object: string })[];
   readonly steps: readonly ExplainedStep[];
   readonly forwarded: Observation["forwarded"];
-  readonly backend:
-    | { readonly name: string; readonly source: string | undefined; readonly endpoints: readonly ExplainedEndpoint[] }
-    | undefined;
+  readonly backend: ExplainedBackend | undefined;
   readonly events: readonly Warning[];
 }
 
@@ -195,7 +202,13 @@ export async function explain(
       sources: sources?.get(text) ?? [],
     })),
     forwarded: observed.forwarded,
-    backend: section && { name, source, endpoints: section.endpoints.map((each) => withHints(data, name, each)) },
+    backend: section && {
+      name,
+      source,
+      endpoints: section.endpoints.map((each) => withHints(data, name, each)),
+      protocol: section.protocol,
+      serverTimeoutMs: (observed.forwarded && log.backend === name && Number(log.server_timeout)) || undefined,
+    },
     events: listWarnings(outcome, new Set(related)),
   };
   return facts === undefined ? explanation : withFacts(explanation, facts);

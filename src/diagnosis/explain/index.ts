@@ -6,5 +6,5 @@ export type { Bind } from "./isolate.ts";
 export { findListeners, type Listener, type PortSettings } from "./listeners.ts";
 export { listWarnings, nameOf } from "./objects.ts";
 export { parseClient, parseHeader, parseMethod, parseRequest } from "./request.ts";
-export { isCatchAll } from "./rules.ts";
+export { EXACT_ONLY, isCatchAll } from "./rules.ts";
 export { BACKEND_HEADER, type Probe, type Sandbox, startSandbox } from "./sandbox.ts";

@@ -18,10 +18,18 @@ export interface Endpoint {
   readonly slowStart?: string;
 }
 
+/** What HAProxy speaks to a backend's servers. */
+export interface Protocol {
+  readonly name: "HTTP/1.1" | "HTTP/2" | "FastCGI";
+  readonly isTls: boolean;
+}
+
 export interface BackendSection {
   /** The section's line in the original haproxy.cfg. */
   readonly line: number;
   readonly endpoints: Endpoint[];
+  /** Undefined without servers. */
+  protocol?: Protocol;
 }
 
 export interface IsolatedConfig {
@@ -60,9 +68,10 @@ export const VARIABLES = [
 
 const FIELDS = VARIABLES.map((name) => `%(${name})[var(txn.${name})]`).join(" ");
 const CONNECTION = "%{+json}o %(port)cp %(frontend)f";
+const TIMEOUT = "%(server_timeout)[cur_server_timeout]";
 const LOGGING = [
   "log stdout len 65535 format raw local0",
-  `log-format "${CONNECTION} %(client)ci %(backend)b %(server)s %(termination)ts ${FIELDS}"`,
+  `log-format "${CONNECTION} %(client)ci %(backend)b %(server)s %(termination)ts ${TIMEOUT} ${FIELDS}"`,
   `error-log-format "${CONNECTION} %(error)[fc_err_str]"`,
 ];
 
@@ -138,12 +147,19 @@ function partition(words: readonly string[], options: Options): { listed: string
   return { listed, others };
 }
 
+function protocolOf(options: readonly string[]): Protocol {
+  const text = options.join(" ");
+  const name = /\bproto fcgi\b/.test(text) ? "FastCGI" : /\b(proto|alpn) h2\b/.test(text) ? "HTTP/2" : "HTTP/1.1";
+  return { name, isTls: options.includes("ssl") };
+}
+
 class Rewriter {
   readonly binds: Bind[] = [];
   readonly backends = new Map<string, BackendSection>();
   readonly scripts = new Set<string>();
   #keyword = "";
   #name = "";
+  #defaultServer: string[] = [];
 
   /** Returns the lines that replace one line. */
   rewrite(text: string, line: number): string[] {
@@ -166,6 +182,7 @@ class Rewriter {
 
   #startSection(keyword: string, words: readonly string[], line: number): string[] {
     [this.#keyword, this.#name] = [keyword, unquote(words[1] ?? "")];
+    this.#defaultServer = [];
     const header = words.join(" ");
     if (keyword === "backend" || keyword === "listen") this.backends.set(this.#name, { line, endpoints: [] });
     if (keyword === "frontend" || keyword === "listen") return [header, ...LOGGING];
@@ -189,6 +206,7 @@ class Rewriter {
   #proxy(keyword: string, words: readonly string[]): string[] {
     if (keyword === "bind") return this.#bind(words);
     if (keyword === "server" || keyword === "server-template") return [this.#server(keyword, words)];
+    if (keyword === "default-server") this.#defaultServer.push(...words.slice(1));
     if (DROPPED.test(words.slice(0, 4).map(unquote).join(" "))) return [];
     // Skip upstream certificate checks, because the stub backend has no certificate.
     if (keyword === "tcp-response" && /gateway_verif(y_san|ied)/.test(words.join(" "))) return [];
@@ -224,9 +242,9 @@ class Rewriter {
     const state = kept.includes("disabled") ? "disabled" : /\bweight 0\b/.test(kept.join(" ")) ? "draining" : "ready";
     const time = partition(options, { slowstart: 1 }).listed.at(-1);
     const slowStart = time?.replace(/^\d+$/, (ms) => `${Number(ms) / 1000}s`);
-    this.backends
-      .get(this.#name)
-      ?.endpoints.push({ name, address: unquote(address), state, ...(slowStart !== undefined && { slowStart }) });
+    const section = this.backends.get(this.#name);
+    section?.endpoints.push({ name, address: unquote(address), state, ...(slowStart !== undefined && { slowStart }) });
+    if (section !== undefined) section.protocol ??= protocolOf([...this.#defaultServer, ...options]);
     return `server ${name} unix@${STUB_SOCKET} ${kept.join(" ")}`;
   }
 }

@@ -33,6 +33,7 @@ function describeCondition(step: Step): string {
 }
 
 const OTHER_PATH = "the path does not match";
+export const EXACT_ONLY = "the path does not match, but would if the rule were a prefix";
 const PRECEDED = "it matches too, but the chosen rule takes precedence";
 
 /** Lists the chosen rule first, then those that nearly matched. */
@@ -42,8 +43,9 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
   const coversHost = (scope: string): boolean =>
     [host, hostKey, "", host.replace(/^[^.]+/, "")].includes(scope) ||
     (isGateway && scope.startsWith(".") && host.endsWith(scope));
-  const coversPath = (entry: MapRoute): boolean =>
-    entry.match === "exact" ? path === entry.path : `${path}/`.startsWith(entry.path.replace(/\/?$/, "/"));
+  const isBelow = (entry: MapRoute): boolean => `${path}/`.startsWith(entry.path.replace(/\/?$/, "/"));
+  const coversPath = (entry: MapRoute): boolean => (entry.match === "exact" ? path === entry.path : isBelow(entry));
+  const describeMiss = (entry: MapRoute): string => (isBelow(entry) ? EXACT_ONLY : OTHER_PATH);
   const ofHost = [...readMapRoutes(blockingSource(data), data)].filter(
     ({ listener, scope }) => listener === log.gateway_listener_id && coversHost(scope),
   );
@@ -55,7 +57,7 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
     const rule = { id: decodeRoute(entry.value).id, match };
     const failed = candidates.get(candidate);
     const hasWon = rule.id === id && (candidates.has(candidate) || conditions.length === 0);
-    if (!coversPath(entry)) rules.push({ ...rule, reason: OTHER_PATH });
+    if (!coversPath(entry)) rules.push({ ...rule, reason: describeMiss(entry) });
     else if (failed !== undefined)
       rules.push({ ...rule, reason: `the request does not match its ${describeCondition(data.steps(failed)[0]!)}` });
     else if (hasWon) rules.push(rule);
@@ -67,7 +69,7 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
     const rule = { id: decodeRoute(entry.value).id, match: describeEntry(entry) };
     if (entry === chosen) rules.push(rule);
     else if (rule.id === id || isImplicitRoute(entry.value)) continue;
-    else if (!coversPath(entry)) rules.push({ ...rule, reason: OTHER_PATH });
+    else if (!coversPath(entry)) rules.push({ ...rule, reason: describeMiss(entry) });
     else if (chosen === undefined) rules.push({ ...rule, reason: PRECEDED });
     else if (entry.scope !== chosen.scope) rules.push({ ...rule, reason: "a more specific host wins" });
     else rules.push({ ...rule, reason: chosen.match === "exact" ? "an exact path wins" : "a longer prefix wins" });

@@ -30,7 +30,8 @@ export interface Probe {
   readonly client: string;
 }
 
-type LogField = (typeof VARIABLES)[number] | "frontend" | "client" | "backend" | "server" | "termination" | "error";
+type ConnectionField = "frontend" | "client" | "backend" | "server" | "server_timeout" | "termination" | "error";
+type LogField = (typeof VARIABLES)[number] | ConnectionField;
 
 export interface Observation {
   /** Undefined if the connection ended without a response. */

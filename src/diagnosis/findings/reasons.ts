@@ -59,7 +59,9 @@ const GATEWAY_API = {
   ParentNotFound: fails("Correct the name and namespace in spec.parentRefs, or create the Gateway."),
   GatewayClassNotFound: fails("Correct the Gateway's spec.gatewayClassName, or create the class."),
   NoMatchingParent: fails("Correct the sectionName and port in parentRefs."),
-  NoMatchingListenerHostname: fails("Use a hostname that a listener of the Gateway covers."),
+  NoMatchingListenerHostname: fails(
+    "Use a hostname that a listener of the Gateway covers, or add the host to a listener.",
+  ),
   NotAllowedByListeners: fails("Allow the route's namespace and kind in the listener's allowedRoutes."),
   NotAllowed: fails("Allow the ListenerSet's namespace in the Gateway's allowedListeners."),
   ParentNotAccepted: fails("Correct the failed conditions of the Gateway."),

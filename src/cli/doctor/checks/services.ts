@@ -1,5 +1,12 @@
 /** Checks that the Services in front of HAProxy lead to its pods. */
-import { error, type Finding, nameOf, warning } from "../../../diagnosis/findings/index.ts";
+import {
+  error,
+  type Finding,
+  nameOf,
+  selects,
+  selectsNoHaproxyPod,
+  warning,
+} from "../../../diagnosis/findings/index.ts";
 import { INSTANCE_LABEL, type Release } from "../release.ts";
 import {
   ENDPOINT_SLICES,
@@ -14,9 +21,6 @@ import { type ContainerPort, containersOf, isReady, type Pod } from "../workload
 const PROVISIONING_MS = 300_000;
 const RESTORE = "Restore the Service with `helm upgrade`";
 
-const selects = ({ spec: { selector = {} } }: Service, { metadata: { labels = {} } }: Pod): boolean =>
-  Object.entries(selector).every(([key, value]) => labels[key] === value);
-
 const portsOf = ({ spec }: Pod): ContainerPort[] => containersOf(spec).flatMap(({ ports = [] }) => ports);
 
 /** Reports the first break between a Service and the HAProxy pods. `slices` are the Service's own. */
@@ -29,16 +33,9 @@ export function findBreak(
   const object = nameOf("Service", service);
   // The fleet check reports pods that are missing or not ready.
   if (!pods.some(isReady)) return undefined;
-  const selected = pods.filter((pod) => selects(service, pod));
-  if (selected.length === 0) {
-    const selector = Object.entries(spec.selector ?? {}).map(([key, value]) => `${key}=${value}`);
-    return error(
-      "ServiceSelectsNoPod",
-      object,
-      `Its selector ${selector.join(",")} matches no HAProxy pod, so no request through it reaches HAProxy.`,
-      `${RESTORE}, or correct spec.selector.`,
-    );
-  }
+  const { selector = {} } = spec;
+  const selected = pods.filter((pod) => selects(selector, pod));
+  if (selected.length === 0) return selectsNoHaproxyPod(object, selector);
   const names = new Set(selected.flatMap(portsOf).map(({ name }) => name));
   const unknown = spec.ports?.find(({ targetPort }) => typeof targetPort === "string" && !names.has(targetPort));
   if (unknown !== undefined)

@@ -1,0 +1,115 @@
+/** Explains what can go wrong between a rule and its pods. */
+import type { KubeObject } from "../../stores/index.ts";
+import { type Explanation, nameOf } from "../explain/index.ts";
+import { error, type Finding, formatSelector, fromWarning, type Selector } from "../findings/index.ts";
+
+interface ServiceSpec {
+  readonly selector?: Selector;
+  readonly ports?: readonly { readonly name?: string; readonly port: number; readonly targetPort?: number | string }[];
+}
+
+interface Slice {
+  readonly endpoints?: readonly unknown[] | null;
+  readonly ports?: readonly { readonly name?: string }[] | null;
+}
+
+/** A status that HAProxy sends in place of a forwarded request's response. */
+export interface PossibleFailure {
+  readonly status: number;
+  readonly message: string;
+  readonly fix: string;
+}
+
+function listSlices(objects: readonly KubeObject[], { metadata: { namespace, name } }: KubeObject): Slice[] {
+  return objects.filter(
+    ({ kind, metadata }) =>
+      kind === "EndpointSlice" &&
+      metadata.namespace === namespace &&
+      metadata.labels?.["kubernetes.io/service-name"] === name,
+  ) as Slice[];
+}
+
+/** Why a backend has no ready endpoint. Undefined without its Service or EndpointSlices. */
+export function findMissingEndpoints(objects: readonly KubeObject[], { backend }: Explanation): Finding | undefined {
+  const service = objects.find((each) => each.kind === "Service" && nameOf(each) === backend?.source);
+  const slices = service === undefined ? [] : listSlices(objects, service);
+  if (service === undefined || slices.length === 0) return undefined;
+  const object = nameOf(service);
+  const report = (problem: string, fix: string): Finding => error("NoEndpoints", object, `${object} ${problem}.`, fix);
+  const { selector, ports = [] } = (service.spec ?? {}) as ServiceSpec;
+  const kubectl = `kubectl -n ${service.metadata.namespace}`;
+  if (backend!.endpoints.length > 0)
+    return report(
+      "has endpoints, but none is ready",
+      `Find out with \`${kubectl} describe pods\` why the pods crash or fail their readiness probe.`,
+    );
+  const populated = slices.filter(({ endpoints }) => (endpoints?.length ?? 0) > 0);
+  if (populated.length === 0)
+    return selector === undefined
+      ? report("has no selector, and its EndpointSlices are empty", "Add spec.selector, or list the addresses.")
+      : report(
+          `has no endpoints: its selector ${formatSelector(selector)} matches no running pod`,
+          `Compare it with \`${kubectl} get pods --show-labels\`, and correct spec.selector or start the pods.`,
+        );
+  const offered = new Set(populated.flatMap((slice) => slice.ports ?? []).map(({ name = "" }) => name));
+  const missing = ports.filter(({ name = "" }) => !offered.has(name));
+  if (missing.length === 0) return undefined;
+  const names = missing.flatMap(({ targetPort }) => (typeof targetPort === "string" ? JSON.stringify(targetPort) : []));
+  return names.length > 0
+    ? report(
+        `selects pods, but none declares a container port named ${names.join(" or ")}`,
+        "Set the Service's targetPort to the name or number of the pods' port.",
+      )
+    : report(
+        `has endpoints, but its EndpointSlices lack its port ${missing.map(({ port }) => port).join(" and ")}`,
+        "Give the EndpointSlices' ports the names of the Service's ports.",
+      );
+}
+
+const UNUSABLE_BACKEND = new Set([
+  "ServiceNotFound",
+  "ServicePortNotFound",
+  "BackendNotFound",
+  "InvalidBackend",
+  "UnsupportedService",
+  "RefNotPermitted",
+  "Rejected",
+]);
+
+/** Undefined if the rule's object has several unusable backends, because an Event does not say which rule has which. */
+export function findUnusableBackend({ rule, events }: Explanation): Finding | undefined {
+  const own = events.filter(({ object, reason }) => object === rule?.object && UNUSABLE_BACKEND.has(reason));
+  const isCertain = new Set(own.map(({ message }) => message)).size === 1 && own[0]!.reason !== "Rejected";
+  return isCertain ? fromWarning(own[0]!) : undefined;
+}
+
+export function findFailingServers({ backend }: Explanation): Finding[] {
+  const failing = backend?.endpoints.filter(({ failure }) => failure !== undefined) ?? [];
+  if (backend === undefined || failing.length === 0) return [];
+  const message = `HAProxy cannot use ${failing.map(({ name, failure }) => `${name} (${failure})`).join(", ")}.`;
+  return [fromWarning({ object: backend.source ?? `Backend ${backend.name}`, reason: "ServersFailing", message })];
+}
+
+function suggestTimeout(objects: readonly KubeObject[], owner: string): string {
+  if (!owner.startsWith("Ingress ")) return "Raise the rule's timeouts, or those of its policy or Service.";
+  const annotations = objects.find((each) => nameOf(each) === owner)?.metadata.annotations ?? {};
+  const own = Object.keys(annotations).find((key) => /\/(timeout-server|proxy-read-timeout)$/.test(key));
+  return own === undefined ? "Set haproxy-haptic.org/timeout-server on the Ingress." : `Raise ${own}.`;
+}
+
+/** No pod is contacted, so these name the settings that a pod has to fit. */
+export function listPossibleFailures(objects: readonly KubeObject[], explanation: Explanation): PossibleFailure[] {
+  const { outcome, rule, backend } = explanation;
+  if (outcome !== "forwarded" || rule === undefined || backend?.protocol === undefined) return [];
+  const { protocol, serverTimeoutMs: ms, source = `Backend ${backend.name}` } = backend;
+  const failure = protocol.isTls ? "fails the TLS handshake" : "closed the connection";
+  const mismatch = {
+    status: protocol.isTls ? 503 : 502,
+    message: `${source}: The pod ${failure}, or does not speak ${protocol.name} ${protocol.isTls ? "over" : "without"} TLS.`,
+    fix: "Set the Service port's appProtocol to what the pod speaks: http, https, kubernetes.io/h2c or grpcs.",
+  };
+  if (ms === undefined) return [mismatch];
+  const duration = ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`;
+  const message = `${rule.object}: The pod took longer than the server timeout of ${duration}.`;
+  return [mismatch, { status: 504, message, fix: suggestTimeout(objects, rule.object) }];
+}
