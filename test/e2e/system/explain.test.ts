@@ -1,200 +1,215 @@
 // runner: tier full
 // runner: limit 400 s
-/** `explain` and the Routes view agree with a real client during incidents, and again after their fixes. */
-import { once } from "node:events";
+/**
+ * Causes the incidents in ./incidents on a running installation. For each, `explain` must agree with a real client and
+ * name the cause, and the request must succeed after the fix that it suggests.
+ *
+ * Ten were chosen without knowledge of the tools: the first five in backends.ts, the first three in routes.ts and the
+ * first two in clients.ts.
+ */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { formatExplanation } from "../../../src/cli/explain/report.ts";
 import { fromCluster, renderSubject } from "../../../src/cli/explain/subject.ts";
 import { load } from "../../../src/cli/input/loading.ts";
 import { allWatches, loadStores } from "../../../src/cli/input/resources.ts";
-import { explain, findListeners, parseRequest, startSandbox } from "../../../src/diagnosis/explain/index.ts";
+import { explainForClient } from "../../../src/diagnosis/client/index.ts";
+import { parseRequest, startSandbox } from "../../../src/diagnosis/explain/index.ts";
 import { LiveRoutes } from "../../../src/diagnosis/routes/index.ts";
 import { parseViewQuery } from "../../../src/observe/live/view-query.ts";
-import { send, startBackend } from "../../libraries/harness/index.ts";
+import { PLAN_ANNOTATION } from "../../../src/publish/index.ts";
+import { backendNames } from "../../libraries/harness/backend.ts";
+import { send, service } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { Folder } from "../cli/harness.ts";
-import { backends, clusterObjects, endpoints, ingress, workload } from "./objects.ts";
+import { POD_LABELS } from "../harness/in-process.ts";
+import { BACKEND_INCIDENTS } from "./incidents/backends.ts";
+import { BALANCER, CLIENT_INCIDENTS, defaultSecret, trusted } from "./incidents/clients.ts";
+import { site, urlOf } from "./incidents/incident.ts";
+import { FAILING_HOOK, ROUTE_INCIDENTS } from "./incidents/routes.ts";
+import { backends, clusterObjects, workload } from "./objects.ts";
 import { eventually, System } from "./system.ts";
+
+const INCIDENTS = [...BACKEND_INCIDENTS, ...ROUTE_INCIDENTS, ...CLIENT_INCIDENTS];
+const HEALTHY = { namespace: "healthy", before: [site("healthy")] };
 
 const test = needing(base, missingHaproxy("3.4"));
 let routes: LiveRoutes;
 const createRoutes = (current, status) => (routes = new LiveRoutes({ current, status, haproxy: haproxy.path }));
 const extraContext = { annotations: { allowSnippets: true } };
+const snippets = { "routes-900-hook": FAILING_HOOK };
 const system = new System({ size: 1, extraContext, controller: { routes: createRoutes } });
 const folder = new Folder();
 const haproxy = { version: "3.4", path: testHaproxy("3.4") };
-test.after(() => system.close().then(() => folder.remove()));
-
-const snippets = {
-  "routes-900-hook": {
-    requires: ["ingresses"],
-    incremental: { source: "ingresses", group: "routes" },
-    template: '{%- if dig(item, "metadata", "labels", "broken") -%}{{ fail("the hook says no") }}{%- end -%}',
-  },
-};
-const broken = (object) => ({ ...object, metadata: { ...object.metadata, labels: { broken: "yes" } } });
-const site = (namespace: string, settings = {}) => ingress(namespace, "site", ["/"], settings);
-const TYPO = { "config-backend": "http-request set-heder A b" };
-const admin = ingress("added", "admin", ["/admin"]);
-
-/** Nothing listens on this port of 127.0.0.2, and on 127.0.0.1 only the blue backend does. */
-const { port } = backends.blue;
-const podsAt = (namespace: string, ...addresses: string[]) => ({
-  ...endpoints(namespace, "blue"),
-  endpoints: addresses.map((address) => ({ addresses: [address] })),
+test.after(async () => {
+  await routes?.close();
+  await system.close();
+  folder.remove();
 });
-const closed = await startBackend("closed");
-await once(closed.server.close(), "close");
 
-const HEALTHY = [
-  ...["healthy", "typo", "added", "edited", "port", "refusing", "half", "checked"].flatMap(workload),
-  ...["healthy", "added", "edited", "port", "refusing", "half"].map((namespace) => site(namespace)),
-  site("checked", { check: "true" }),
+const PORTS = [
+  { name: "http", port: 80, targetPort: 8080 },
+  { name: "https", port: 443, targetPort: 8443 },
 ];
-const INCIDENTS = [
-  site("typo", TYPO),
-  broken(admin),
-  broken(ingress("edited", "site", ["/new"])),
-  { ...endpoints("port", "blue"), ports: [{ name: "http", port: closed.port }] },
-  podsAt("refusing", "127.0.0.2", "127.0.0.3"),
-  podsAt("half", "127.0.0.1", "127.0.0.2"),
-  podsAt("checked", "127.0.0.1", "127.0.0.2"),
-];
-const URLS = ["healthy/", "typo/", "added/", "added/admin", "edited/", "port/", "refusing/", "half/", "checked/"].map(
-  (text) => `http://${text.replace("/", ".test/")}`,
-);
+const haproxyService = (selector: object) => service("haptic", { selector, ports: PORTS }, { labels: POD_LABELS });
+/** Some builders invent a UID, which the API server would take for a precondition. */
+const put = (...objects) =>
+  system.put(...objects.map((object) => ({ ...object, metadata: { ...object.metadata, uid: undefined } })));
+const existingFor = ({ namespace, before = [] }) => [...workload(namespace), ...before];
 
-async function request(url: string): Promise<number> {
-  const { host, pathname: path } = new URL(url);
-  return (await send(system.pods[0].address, { host, path })).status;
+/** The HAProxy pod's port behind a public port, as kube-proxy would find it. */
+function findPodPort(publicPort: number): number | undefined {
+  const [{ metadata: pod }] = system.api.objects.list("v1", "Pod");
+  const selectsPod = ({ selector }) => Object.entries(selector).every(([key, value]) => pod.labels[key] === value);
+  return system.api.objects
+    .list("v1", "Service")
+    .filter(({ metadata: { name }, spec }) => name.startsWith("gateway-") || (name === "haptic" && selectsPod(spec)))
+    .flatMap(({ spec }) => spec.ports)
+    .find(({ port }) => port === publicPort)?.targetPort;
 }
 
+/** Sends the request from the load balancer's address, and verifies the certificate. */
+async function request(incident): Promise<number | string> {
+  const { protocol, hostname: host, port: given, pathname: path } = new URL(urlOf(incident));
+  const tls = protocol === "https:" && { ca: trusted, rejectUnauthorized: true };
+  const port = findPodPort(Number(given || (tls ? 443 : 80)));
+  if (port === undefined) return "refused";
+  try {
+    const { headers } = incident;
+    return (await send(system.pods[0].address, { host, path, port, tls, headers, from: BALANCER })).outcome;
+  } catch ({ code }) {
+    return code === "ECONNREFUSED" ? "refused" : code.includes("CERT") ? "untrusted" : code;
+  }
+}
+
+/** What a client gets according to an explanation, in the terms of `request`. */
+function predict({ outcome, status, certificate, backend }): number | string {
+  if (certificate?.finding?.severity === "error") return "untrusted";
+  if (outcome !== "forwarded") return status ?? "refused";
+  return backendNames.get(backend.endpoints.find(({ failure }) => failure === undefined).address);
+}
+
+let explained;
 const published = () => system.api.objects.list("haproxy-haptic.org/v1alpha1", "HAProxyCfg")[0];
-const failing = () =>
-  (published()?.status?.failingBackends ?? []).map(({ object, servers }) => `${object} ${servers[0].state}`).sort();
 const eventsOf = (namespace: string) =>
   system.api.objects
     .list("v1", "Event")
     .filter(({ involvedObject }) => involvedObject.kind === "Service" && involvedObject.namespace === namespace);
 
-async function awaitPublication(expected: string[]): Promise<void> {
-  await system.settle();
-  await eventually("the failing backends are published", async () => {
-    await Promise.all(URLS.map(request));
-    assert.equal(failing(), expected);
-    return published().status.conditions.some(({ type, status }) => type === "Ready" && status === "True");
-  });
+/** Explains the incidents also after a timeout, so that one of them cannot hide the others. */
+async function explainOncePublished(expected: (incident) => unknown, failing: string[]): Promise<void> {
+  await eventually("the clients get the expected results, and the state is published", async () => {
+    assert.equal(await Promise.all(INCIDENTS.map(request)), INCIDENTS.map(expected));
+    await system.settle();
+    const { metadata, status } = published();
+    const [{ applied }] = (await system.leader()).handle.variables["pods"]();
+    assert.is(metadata.annotations[PLAN_ANNOTATION], applied);
+    const states = (status.failingBackends ?? []).map(({ object, servers }) => `${object} ${servers[0].state}`);
+    assert.equal(states.sort(), failing);
+    return status.conditions.some((each) => each.type === "Ready" && each.status === "True");
+  }).finally(async () => (explained = await explainCluster()));
 }
 
-/** The explanation of each URL, by the URL without its scheme. */
-async function explainAll(content, urls = URLS) {
+/** The explanation of each incident, or the error that it threw, by its namespace. */
+async function explainAll(content, incidents) {
   const subject = await renderSubject(content, haproxy, {});
-  const { result } = subject.outcome;
-  const sandbox = await startSandbox(result.plan, haproxy.path, false);
+  const sandbox = await startSandbox(subject.outcome.result.plan, haproxy.path, false);
+  const settings = content.loaded.spec.templatingSettings.extraContext;
   const all = {};
-  try {
-    for (const url of urls) {
-      const probe = parseRequest(url, { request: "GET", header: [], client: "127.0.0.1" });
-      const listeners = findListeners(result, sandbox.config.binds, {}, probe);
-      all[url.slice("http://".length)] = await explain(subject, sandbox, listeners, probe);
-    }
-  } finally {
-    await sandbox.close();
+  for (const incident of incidents) {
+    const header = Object.entries(incident.headers ?? {});
+    const probe = parseRequest(urlOf(incident), { request: "GET", header, client: BALANCER });
+    all[incident.namespace] = await explainForClient(subject, sandbox, settings, probe).catch((error) => error);
   }
+  await sandbox.close();
   return all;
 }
-const explainCluster = async () => explainAll(await fromCluster({ kube: system.client, namespace: "default" }));
-const statusesOf = (all) => Object.values(all).map(({ outcome, status }) => (outcome === "forwarded" ? 200 : status));
+const explainCluster = async (incidents = [HEALTHY, ...INCIDENTS]) =>
+  explainAll(await fromCluster({ kube: system.client, namespace: "default" }), incidents);
 
-let explained;
+function explanationOf({ namespace }) {
+  if (explained[namespace] instanceof Error) throw explained[namespace];
+  return { ...explained[namespace], text: formatExplanation(explained[namespace]) };
+}
 
 test("the system starts, and the incidents happen", async () => {
-  await system.start([...(await clusterObjects()), ...HEALTHY], snippets);
-  system.put(...INCIDENTS);
-  await eventually("three Ingresses are quarantined", async () => (await system.quarantined()).length === 3);
-  await awaitPublication([
-    "Service checked/web down",
-    "Service half/web ejected",
-    "Service port/web refusing",
-    "Service refusing/web refusing",
-  ]);
-  explained = await explainCluster();
+  const existing = [HEALTHY, ...INCIDENTS].flatMap(existingFor);
+  const [ingressClass] = await clusterObjects();
+  await system.start([ingressClass, defaultSecret, haproxyService(POD_LABELS), ...existing], snippets);
+  put(...INCIDENTS.flatMap(({ broken }) => broken));
+  await eventually("four Ingresses are quarantined", async () => (await system.quarantined()).length === 4);
+  await explainOncePublished(
+    ({ client }) => client,
+    [
+      "Service checked/web down",
+      "Service half/web ejected",
+      "Service port/web refusing",
+      "Service refusing/web refusing",
+    ],
+  );
 });
 
-test("explain gives the status that a client gets", async () => {
-  const real = await Promise.all(URLS.map(request));
-  assert.equal(real, [200, 503, 200, 503, 200, 503, 503, 200, 200]);
-  assert.equal(statusesOf(explained), real);
-});
+for (const incident of INCIDENTS)
+  test(`explain agrees with a client, and gives the cause and the fix: ${incident.title}`, async () => {
+    const explanation = explanationOf(incident);
+    const { cause, findings, possibleFailures, text } = explanation;
+    const result = await request(incident);
+    assert.is(result, incident.client, `the client got ${result}\n${text}`);
+    // Only a pod's response decides about these, and `explain` contacts no pod.
+    const ofPod = possibleFailures?.find(({ status }) => status === result);
+    if (ofPod === undefined) assert.is(predict(explanation), result, text);
+    const { object, message, cause: problem, fix } = cause ?? ofPod ?? findings[0] ?? {};
+    assert.match(message ?? `${object}: ${problem}`, incident.cause, text);
+    assert.match(fix, incident.fix, text);
+    assert.match(text, fix);
+  });
 
 test("a healthy URL is forwarded on the basis of the deployed files", () => {
-  const { basis, notChecked, events } = explained["healthy.test/"];
-  assert.equal([basis.source, notChecked, events], ["deployed", [], []]);
-  assert.match(formatExplanation(explained["healthy.test/"]), `to 127.0.0.1:${port}; the pod was not contacted`);
+  const { basis, notChecked, events, findings, text } = explanationOf(HEALTHY);
+  assert.equal([basis.source, notChecked, events, findings], ["deployed", [], [], []]);
+  assert.match(text, `to 127.0.0.1:${backends.blue.port}; the pod was not contacted`);
 });
 
-test("a closed route names its quarantined object and the cause", () => {
-  assert.match(formatExplanation(explained["typo.test/"]), /Cause: +Ingress typo\/site is quarantined[^]*set-heder/);
-  assert.match(formatExplanation(explained["added.test/admin"]), /Ingress added\/admin is quarantined[^]*hook says no/);
-});
-
-test("a rejected edit is explained with the revision that still serves", () => {
-  const { rule, events } = explained["edited.test/"];
-  assert.is(rule.object, "Ingress edited/site");
-  assert.match(events[0].message, /^The last accepted revision stays in use: [^]*hook says no/);
-});
-
-test("pods that refuse connections are the cause, and their Service gets an Event", async () => {
-  const { cause } = explained["port.test/"];
-  assert.is(cause.reason, "backend_unavailable");
-  assert.match(cause.message, `Service port/web: The only ready pod refuses connections (port ${closed.port}).`);
-  assert.match(cause.fix, "targetPort");
+test("a Service gets an Event if all of its pods refuse connections", async () => {
   const { reason, message } = await eventually("the Event exists", () => eventsOf("refusing")[0]);
   assert.equal(
     [reason, message],
-    ["BackendUnavailable", `All 2 ready pods refuse connections (port ${port}). Requests fail.`],
+    ["BackendUnavailable", `All 2 ready pods refuse connections (port ${backends.blue.port}). Requests fail.`],
   );
   assert.equal(eventsOf("half"), []);
 });
 
-test("servers that are ejected or down are marked", () => {
-  const failuresOf = (url: string) =>
-    explained[url].backend.endpoints.map(({ address, failure }) => [address, failure]);
-  for (const [url, failure] of Object.entries({ "half.test/": "ejected", "checked.test/": "down" }))
-    assert.equal(Object.fromEntries(failuresOf(url)), {
-      [`127.0.0.1:${port}`]: undefined,
-      [`127.0.0.2:${port}`]: failure,
-    });
-});
+const readView = async (view: string, query = {}) =>
+  (await routes.read(parseViewQuery(view, new URLSearchParams(query)))).body;
+const askBox = async (url: string) => (await routes.explain({ url, method: "GET" }, new AbortController().signal)).body;
 
 test("the Routes view counts failing servers as problems, and its box agrees", async () => {
-  const read = async (view: string, query = {}) =>
-    (await routes.read(parseViewQuery(view, new URLSearchParams(query)))).body;
-  try {
-    const { rows } = await read("routes");
-    const rowOf = (name: string) => rows.find(({ host }) => host === `${name}.test`);
-    assert.equal(
-      ["healthy", "half", "checked", "refusing"]
-        .map(rowOf)
-        .map(({ health, backends: [{ up, ready }] }) => `${health} ${up}/${ready}`),
-      ["healthy 1/1", "warning 1/2", "warning 1/2", "failing 0/2"],
-    );
-    const { route } = await read("route", { id: rowOf("half").id });
-    assert.equal(route.backends[0].servers.map(({ state }) => state).sort(), ["ejected", "up"]);
-    const { body } = await routes.explain(
-      { url: "http://refusing.test/", method: "GET" },
-      new AbortController().signal,
-    );
-    assert.equal([body.status, body.cause.reason, body.backend.up], [503, "backend_unavailable", 0]);
-    assert.not.match(JSON.stringify([rows, body]), "127.0.0.");
-  } finally {
-    await routes.close();
-  }
+  const { rows } = await readView("routes");
+  const rowOf = (name: string) => rows.find(({ host }) => host === `${name}.test`);
+  assert.equal(
+    ["healthy", "half", "checked", "refusing"]
+      .map(rowOf)
+      .map(({ health, backends: [{ up, ready }] }) => `${health} ${up}/${ready}`),
+    ["healthy 1/1", "warning 1/2", "warning 1/2", "failing 0/2"],
+  );
+  const { route } = await readView("route", { id: rowOf("half").id });
+  assert.equal(route.backends[0].servers.map(({ state }) => state).sort(), ["ejected", "up"]);
+  const body = await askBox("http://refusing.test/");
+  assert.equal([body.status, body.cause.reason, body.backend.up], [503, "backend_unavailable", 0]);
+  assert.not.match(JSON.stringify([rows, body]), "127.0.0.");
 });
 
-test("the command explains a healthy URL while another Ingress is quarantined", async () => {
+const named = (...namespaces: string[]) => INCIDENTS.filter(({ namespace }) => namespaces.includes(namespace));
+
+for (const incident of named("misspelled", "uncovered"))
+  test(`the Routes view finds the object by its host, and its box gives the cause: ${incident.title}`, async () => {
+    const { rows } = await readView("routes", { search: `${incident.namespace}.test`, health: "failing" });
+    assert.match(JSON.stringify(rows), `${incident.namespace}/site`);
+    assert.match((await askBox(urlOf(incident))).cause.message, incident.cause);
+  });
+
+test("the command explains a healthy URL while other Ingresses are quarantined", async () => {
   folder.write({ kubeconfig: system.api.kubeconfig });
   const flags = ["--kubeconfig=kubeconfig", "-n", "default", "--haproxy", haproxy.path, "-o", "json"];
   const { code, out, err } = await folder.haptic(["explain", "http://healthy.test/", ...flags]);
@@ -203,37 +218,52 @@ test("the command explains a healthy URL while another Ingress is quarantined", 
 });
 
 test("from files, bad objects are isolated as in the cluster", async () => {
-  const spec = { templateSnippets: snippets, templatingSettings: { extraContext } };
   const config = {
     apiVersion: "haproxy-haptic.org/v1alpha1",
     kind: "HAProxyTemplateConfig",
     metadata: { name: "own" },
-    spec,
+    spec: { templateSnippets: snippets, templatingSettings: { extraContext } },
   };
-  const items = [config, ...(await clusterObjects()), ...HEALTHY, site("typo", TYPO), broken(admin)];
+  const incidents = [HEALTHY, ...named("typo", "added")];
+  const objects = incidents.flatMap((incident) => [...existingFor(incident), ...(incident.broken ?? [])]);
+  const items = [config, ...(await clusterObjects()), ...objects];
   folder.write({ "objects.json": JSON.stringify({ apiVersion: "v1", kind: "List", items }) });
   const loaded = load([`${folder.path}/objects.json`], { bundled: ["default"] });
-  const urls = URLS.slice(0, 4);
-  const all = await explainAll(
-    { loaded, watches: allWatches(loaded.spec), ...loadStores(loaded), schemas: loaded.schemas },
-    urls,
-  );
-  assert.equal(statusesOf(all), await Promise.all(urls.map(request)));
-  const { basis, cause, notChecked } = all["typo.test/"];
+  const content = { loaded, watches: allWatches(loaded.spec), ...loadStores(loaded), schemas: loaded.schemas };
+  const all = await explainAll(content, incidents);
+  assert.equal(Object.values(all).map(predict), await Promise.all(incidents.map(request)));
+  const { basis, cause, notChecked } = all["typo"];
   assert.is(basis.source, "files");
   assert.match(cause.message, "Ingress typo/site is quarantined");
   assert.match(notChecked.join(), /accept connections.*Earlier revisions of .*typo\/site/);
 });
 
-test("after the fixes, requests succeed and nothing is reported", async () => {
-  const revived = await Promise.all(["127.0.0.2", "127.0.0.3"].map((address) => startBackend("late", { address })));
-  for (const { server, address } of revived) await once(server.close().listen(port, address).unref(), "listening");
-  system.put(site("typo"), admin, site("edited"), endpoints("port", "blue"));
-  await eventually("the quarantine is empty", async () => (await system.quarantined()).length === 0);
-  await awaitPublication([]);
-  const ok = URLS.map(() => 200);
-  assert.equal([await Promise.all(URLS.map(request)), statusesOf(await explainCluster())], [ok, ok]);
+test("the suggested fixes are applied", async () => {
+  put(...INCIDENTS.flatMap(({ apply = [] }) => apply));
+  for (const object of INCIDENTS.flatMap(({ remove = [] }) => remove)) system.remove(object);
+  Object.assign(extraContext, ...INCIDENTS.map(({ settings }) => settings));
+  system.configure(snippets);
+  await explainOncePublished(({ pod = "blue" }) => pod, []);
   await eventually("the Event is resolved", () => eventsOf("refusing").some(({ reason }) => reason === "Resolved"));
+});
+
+for (const incident of INCIDENTS)
+  test(`after the fix, the request succeeds and explain reports nothing: ${incident.title}`, async () => {
+    const { pod = "blue" } = incident;
+    const explanation = explanationOf(incident);
+    const { cause, findings, text } = explanation;
+    assert.equal([await request(incident), predict(explanation), cause, findings], [pod, pod, undefined, []], text);
+  });
+
+// This incident affects every Ingress, so it cannot happen together with the others.
+test("explain names an HAProxy Service that selects no pod, and its fix ends the outage", async () => {
+  put(haproxyService({ ...POD_LABELS, tier: "typo" }));
+  const { healthy } = await explainCluster([HEALTHY]);
+  assert.equal([await request(HEALTHY), predict(healthy)], ["refused", "refused"]);
+  assert.match(healthy.cause.message, /^Service default\/haptic: Its selector .*tier=typo matches no HAProxy pod/);
+  assert.match(healthy.cause.fix, "correct spec.selector");
+  put(haproxyService(POD_LABELS));
+  assert.is(await request(HEALTHY), "blue");
 });
 
 test.run();
