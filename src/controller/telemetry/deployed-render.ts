@@ -14,6 +14,8 @@ export interface DeployedRender {
   /** `extraContext` of the active configuration. */
   readonly settings: Readonly<Record<string, unknown>>;
   readonly faults: readonly Fault[];
+  /** Those of `faults` that quarantine an object. */
+  readonly quarantined?: readonly Fault[];
   /** The backends with failing servers, by name. Undefined if that is unknown, as on a standby. */
   readonly failing?: ReadonlyMap<string, FailingBackend> | undefined;
   /**
@@ -56,6 +58,7 @@ export function followDeployedRender(services: ControllerServices): () => Deploy
       state: deployed === undefined ? "rendered" : "deployed",
       settings: serving.config.assembled.spec.templatingSettings?.extraContext ?? {},
       faults: faults.list(),
+      quarantined: faults.select((_, source) => source === "quarantine"),
       failing: serverStates.failing,
       inputs: context,
       snapshot: context?.snapshot,

@@ -24,7 +24,7 @@ const MAX_PER_OBJECT = 10;
 const MAX_MESSAGE_LENGTH = 1_000;
 
 export async function collectWarnings(
-  { plan, faults, snapshot }: DeployedRender,
+  { plan, faults, quarantined = [], snapshot }: DeployedRender,
   effects: RenderEffects | undefined,
 ): Promise<ObjectWarnings> {
   const byObject = new Map<string, Omit<Warning, "object">[]>();
@@ -42,10 +42,13 @@ export async function collectWarnings(
   await forEachSliced(effects?.statusPatches.values() ?? [], (patch) => {
     listWarnings(partialOutcome(plan, { statusPatches: [patch] }), new Set([nameOf(patch.object)])).forEach(add);
   });
-  await forEachSliced(plan.backends.values(), ({ origin = "" }) => {
-    const [kind = ""] = origin.split(" ", 1);
+  const noteKind = (object: string): void => {
+    const [kind = ""] = object.split(" ", 1);
     kinds.set(kind.toLowerCase(), kind);
-  });
+  };
+  await forEachSliced(plan.backends.values(), ({ origin = "" }) => noteKind(origin));
+  // If every object of a kind is quarantined, nothing else names that kind.
+  await forEachSliced(quarantined, ({ object }) => noteKind(object));
   // Skip faults of pods, watches and the configuration, which the Health view shows.
   await forEachSliced(faults, (fault) => {
     const [kind = "", name] = fault.object.split(" ", 2);

@@ -149,7 +149,7 @@ test("a stored invalid object denies no other, and can be repaired", async () =>
 });
 
 test("certificates that HAProxy cannot load deny only the writes that add them", async () => {
-  const identity = await issue(["renewed.test"]);
+  const identity = await issue(["renewed.test", "healthy.test"]);
   const badChain = `${identity.certificate}\n${weakAuthority}`;
   const withTls = (name) => {
     const { spec, ...rest } = ingress(name);

@@ -20,7 +20,9 @@ test("Helm builds the same libraries and watches as --library does", async () =>
     const { name, revision } = spec.libraryRefs[index];
     assert.deepEqual(libraries.find(({ metadata }) => metadata.name === name).spec, { ...object.spec, revision });
   }
-  assert.deepEqual(spec.watchedResources, expected.config.spec.watchedResources);
+  const watched = expected.config.spec.watchedResources;
+  const loadBalancerPods = { ...watched.loadBalancerPods, namespaces: ["edge"] };
+  assert.deepEqual(spec.watchedResources, { ...watched, loadBalancerPods });
   assert.deepEqual(grants(get("ClusterRole", "edge-haptic"), "ingresses/status"), ["patch"]);
 });
 

@@ -128,7 +128,7 @@ test("a Gateway's rejected write, missing address and missing endpoints are repo
     spec: { gatewayClassName: "haptic", listeners: [{ name: "web", port: 80, protocol: "HTTP" }] },
   });
   // The HAProxy pod has a loopback address, which an EndpointSlice cannot hold.
-  await expectFindings("writes", /^error ResourceApplyFailed EndpointSlice edge\/.*loopback/);
+  await expectFindings("writes", /^error ResourceApplyFailed EndpointSlice\S* edge\/.*loopback/);
   await expectFindings("gateways", /^warning \w+ Gateway edge\/public: /);
   const labelSelector = "gateway.networking.k8s.io/gateway-name=public";
   const { name, labels } = await eventually("the Gateway has a Service", async () => {

@@ -216,19 +216,19 @@ for (const [what, first, second, alert] of [
       raw("app5", "http-request deny unless { http_auth(staff) }"),
     ],
     () => app("app1"),
-    /staff/,
+    /unable to find userlist/,
   ],
   [
     "a map entry that another backend cannot parse",
     () => [raw("app1", "http-request set-var(txn.x) src,map_ip(maps/typed.map)")],
     () => typed("app5", "not-an-address"),
-    /not-an-address/,
+    /not a valid IPv4 or IPv6 address/,
   ],
   [
     "a new reader that cannot parse an old map entry",
     () => [typed("app5", "not-an-address")],
     () => raw("app1", "http-request set-var(txn.x) src,map_ip(maps/typed.map)"),
-    /not-an-address/,
+    /not a valid IPv4 or IPv6 address/,
   ],
 ]) {
   test(`${what} is rejected`, async () => {

@@ -134,7 +134,10 @@ export const isRejection = ({ status, headers }, expected) =>
 /** The ways in which a site differs from what the table says about its features. */
 export async function faultsOf(context, site) {
   const { kind, name, host, placed } = site;
-  const events = reasons(context.rendered, `${kind} default/${name}`);
+  // All sites share one certificate, which names none of them.
+  const events = reasons(context.rendered, `${kind} default/${name}`).filter(
+    (reason) => reason !== "CertificateHostMismatch",
+  );
   const { status } = await sendTo(context, site);
   if (isReported(placed))
     return [401, 503].includes(status) && events.length > 0 ? [] : [`is not closed and reported: ${status}`];
