@@ -175,7 +175,13 @@ export const podApplyMachine = setup({
     }),
     markPlanInFlight: assign(({ context }) => ({ inFlight: context.wanted })),
     resetRetryState: assign({ attempt: 0, rereads: 0, form: "delta" }),
-    cancelDriftCheck: assign({ verify: false }),
+    /** The agent still finishes its drift check, and reports damaged files at a later request. */
+    skipCheck: assign((_, { planId, seq, verify }: { planId: string; seq: number; verify: boolean }) => ({
+      wanted: planId,
+      seq,
+      verify,
+      isReportPending: true,
+    })),
     clearPodState: assign({ known: undefined }),
     countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
     countReread: assign(({ context }) => ({ rereads: context.rereads + 1 })),
@@ -210,8 +216,8 @@ export const podApplyMachine = setup({
      */
     hasAppliedRejectedPlanWithoutReload: ({ context: { known, rejected } }) =>
       rejected !== "" && known !== undefined && known.applied === rejected && known.lastGood !== rejected,
-    /** The agent still finishes its check, and reports damaged files at a later request. */
-    isChangeDuringDriftCheck: ({ context: { known, wanted } }, { planId }: { planId: string }) =>
+    /** While reading, the state is known only if the read is a drift check. */
+    isNewPlan: ({ context: { known, wanted } }, { planId }: { planId: string }) =>
       known?.applied === wanted && planId !== wanted,
     hasNoDesiredPlan: ({ context }) => context.wanted === "",
     isUpToDate: ({ context }) => context.form === "delta" && context.known?.applied === context.wanted,
@@ -286,9 +292,9 @@ export const podApplyMachine = setup({
         reading: {
           on: {
             "POD.APPLY": {
-              guard: { type: "isChangeDuringDriftCheck", params: ({ event }) => event },
+              guard: { type: "isNewPlan", params: ({ event }) => event },
               target: "deciding",
-              actions: ["cancelDriftCheck", { type: "setDesiredPlan", params: ({ event }) => event }],
+              actions: { type: "skipCheck", params: ({ event }) => event },
             },
           },
           after: { responseOverdue: { actions: { type: "reportFailed", params: SILENT } } },

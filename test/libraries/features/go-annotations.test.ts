@@ -3,12 +3,12 @@
 import * as assert from "uvu/assert";
 import { native } from "../annotations/fixtures.ts";
 import { certificates, gateway, listener, podPort, rule } from "../gateway/objects.ts";
-import { ingress, issue, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { ingress, issue, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { immutable, KIND, policy, uses } from "../policies/fixtures.ts";
 import { basic, BCRYPT, httpRoute, onBothApis, site, withEdge } from "../routes/site.ts";
 
 const web = await startBackend("web", { handle: (_, response) => response.setHeader("x-powered-by", "node") });
-const tls = certificates("default-certificate");
+const tls = certificates("sites");
 const UNSUPPORTED = [
   ["upstream-authorization-secret", 503, /auth-headers-succeed/],
   ["jwt-resource-metadata-configmap", "web", /resourceMetadata/],
@@ -16,6 +16,7 @@ const UNSUPPORTED = [
 ];
 
 const objects = [
+  secret("sites", await issue(["*.test"])),
   gateway("edge", [listener("http", "HTTP", 80), listener("https", "HTTPS", 443, { tls })]),
   workload(web),
   immutable("users", { auth: `ann:${BCRYPT}` }),

@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { endpointSlice, reasons, service, startBackend, trafficSuite } from "../harness/index.ts";
+import { endpointSlice, issue, reasons, secret, service, startBackend, trafficSuite } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { podSuite, httpRoute as liveRoute } from "../lifecycle/pod.ts";
 import { httpRoute, withEdge } from "../routes/site.ts";
@@ -39,10 +39,8 @@ const invalid = site("invalid", sticky("/", { sessionName: "a b" }));
 const objects = [
   workloads,
   manifests,
-  gateway("edge", [
-    listener("http", "HTTP", 80),
-    listener("https", "HTTPS", 443, { tls: certificates("default-certificate") }),
-  ]),
+  secret("sites", await issue(["*.test"])),
+  gateway("edge", [listener("http", "HTTP", 80), listener("https", "HTTPS", 443, { tls: certificates("sites") })]),
   site("plain", rule("/", "blue")),
   site(
     "header",

@@ -123,7 +123,11 @@ oracleSuite(
     });
 
     test("the route table lists an implicit root only if it redirects", async ({ rendered }) => {
-      const { rows } = await buildTable({ plan: rendered.result.plan, faults: [] }, undefined, Date.now());
+      const { rows } = await buildTable(
+        { plan: rendered.result.plan, faults: [], settings: {} },
+        undefined,
+        Date.now(),
+      );
       const hosts = rows.filter(({ row }) => row.match === "default").map(({ row }) => row.host);
       assert.equal(hosts, ["moved.test"]);
     });
