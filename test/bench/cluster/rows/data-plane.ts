@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { send } from "../../../libraries/harness/proxy.ts";
 import { create, forAll, remove } from "../api.ts";
 import { annotated, hostOf, ingress, POD_IP, PORTS, range } from "../objects.ts";
+import { options } from "../options.ts";
 import { endpointChange, prepareRoutes } from "../probes.ts";
 import { accessLogPath, stop } from "../processes.ts";
 import { startEquivalentHaproxy, startNginx } from "../reference-proxies.ts";
@@ -14,7 +15,7 @@ import { cpuMs, pssMiB, untilIdle } from "../usage.ts";
 import { sendLoad } from "../vegeta.ts";
 import { WORKLOADS } from "../workloads.ts";
 
-const [ROUNDS, SECONDS] = [3, 4];
+const [ROUNDS, SECONDS] = [Math.min(3, options.rounds), 4];
 /** A round of one workload gets one route change and one endpoint change. */
 const CHANGE_INTERVAL_MS = (SECONDS * 1000) / 2;
 /** More paths than HAProxy's pattern cache holds. */
