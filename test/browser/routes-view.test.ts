@@ -284,7 +284,7 @@ test("markup in object names, paths, findings and the address stays text", async
   const libraries = new Libraries().put(pods("web", 1), ingress(name, { [`a.test${path}`]: "web" }));
   const expectText = async (selector: string) => {
     const shown = decodeURI(await text(selector));
-    for (const part of [name, message, "path"]) assert.ok(shown.has(part), `${part}: ${shown}`);
+    for (const part of [name, message, "path"]) assert.ok(shown.includes(part), `${part}: ${shown}`);
     assert.is(await page.locator("main u, main img").count(), 0);
   };
   await open("", libraries, [{ object: `Ingress default/${name}`, reason: "<u>Reason</u>", message }]);

@@ -128,7 +128,7 @@ oracleSuite(
         undefined,
         Date.now(),
       );
-      const hosts = rows.filter(({ row }) => row.match === "default").map(({ row }) => row.host);
+      const hosts = rows.filter(({ match }) => match === "default").map(({ host }) => host);
       assert.equal(hosts, ["moved.test"]);
     });
 
