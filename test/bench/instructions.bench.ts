@@ -20,7 +20,7 @@ import { guardRules, GUARDS, handWrittenHaproxy } from "./hand-written.ts";
 
 const [WARM_UP, REQUESTS] = [50, 200];
 /** The ratios that a change to the libraries must not exceed. Lower them when they improve. */
-const BUDGETS = { plain: 2.2, guarded: 2.6 };
+const BUDGETS = { plain: 2.05, guarded: 2.4 };
 const ONE_THREAD = "    nbthread 1\n";
 
 /** Instructions per request for each host, on one connection. */
@@ -79,7 +79,6 @@ needing(test, spawnSync("vgdb", ["--help"]).error && "needs valgrind")(
       ingress("guarded", { "guarded.test/": "web" }, {}, GUARDS),
     );
     const [own, floors] = [await count(await libraries.render()), await count(handWritten(backend))];
-    await backend.close();
     for (const [name, budget] of Object.entries(BUDGETS)) {
       const [p50, floor] = [own[name], floors[name]];
       const ratio = p50 / floor;
