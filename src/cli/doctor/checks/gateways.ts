@@ -39,11 +39,13 @@ export async function* checkGateways(release: Release): AsyncGenerator<Finding> 
     const options = { namespaces: watch.namespaces, ...(labelSelector !== "" && { labelSelector }) };
     return (await release.kube.list(target, options, release.signal)).items as T[];
   };
-  const classes = (await release.list<GatewayClass>(classWatch.target))
-    .filter((each) => each.spec.controllerName === controller)
-    .map(({ metadata }) => metadata.name);
+  const classes = new Set(
+    (await release.list<GatewayClass>(classWatch.target))
+      .filter((each) => each.spec.controllerName === controller)
+      .map(({ metadata }) => metadata.name),
+  );
   const gateways = (await list<Gateway>(watch.target, watch.labelSelector)).filter((each) =>
-    classes.includes(each.spec.gatewayClassName),
+    classes.has(each.spec.gatewayClassName),
   );
   // A tenant's mistake does not make the release unhealthy. The writes check reports the controller's own failures.
   for (const gateway of gateways)
