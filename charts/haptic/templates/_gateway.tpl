@@ -3,11 +3,16 @@ Matches the annotations and labels that only one Service can have. All others ar
 its own for an internal load balancer.
 */}}
 {{- define "haptic.singleServiceKeys" -}}
-{{- $tools := `^(kubectl\.kubernetes\.io|(meta\.)?helm\.sh|app\.kubernetes\.io|argocd\.argoproj\.io|.*\.fluxcd\.io|external-dns\..*|prometheus\.io|haproxy-haptic\.org)/` -}}
 {{- $addresses := `(balancer-?|[/.])(ips?|ipv[46]|id)$|(name|addresses|ip-address|reserved-?ips?|floating-?ip|eip-allocations|eip-id|shared-ip|sharing-key|pip-prefix-id)$` -}}
+{{ include "haptic.unrestrictingKeys" . }}|{{ $addresses }}
+{{- end -}}
+
+{{/* Matches annotations and labels that have no effect on who can reach a load balancer. */}}
+{{- define "haptic.unrestrictingKeys" -}}
+{{- $tools := `^(kubectl\.kubernetes\.io|(meta\.)?helm\.sh|app\.kubernetes\.io|argocd\.argoproj\.io|.*\.fluxcd\.io|external-dns\..*|prometheus\.io|haproxy-haptic\.org)/` -}}
 {{- $ports := `[-/_]ports?($|[-_])|/(neg|backend-config|app-protocols)$|health-?(check|probe)` -}}
 {{- $termination := `ssl|tls|cert|(backend-|balancer-|default-|/)protocol$|redirect-http` -}}
-(?i){{ join "|" (list $tools $addresses $ports $termination) }}
+(?i){{ join "|" (list $tools $ports $termination) }}
 {{- end -}}
 
 {{/* Gives the Services of Gateways the restrictions of haproxy.service, and the selector of the HAProxy pods. */}}

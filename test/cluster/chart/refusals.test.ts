@@ -36,6 +36,23 @@ const cases: readonly { readonly sets: readonly string[]; readonly says: readonl
   { sets: ["haproxy.service.https.targetPort=offload", "haproxy.ports.http=8480"], says: ["haproxy.ports.offload"] },
   { sets: ["haproxy.ports.offload=8480", "config.spec.dataplane.port=1"], says: ["needs the bundled library ssl"] },
   { sets: ["haproxy.service.internal.enabled=true"], says: ["would get a public load balancer"] },
+  {
+    sets: [
+      "haproxy.service.internal.enabled=true",
+      String.raw`haproxy.service.internal.annotations.external-dns\.alpha\.kubernetes\.io/hostname=a.example`,
+      "haproxy.service.internal.annotations.aws-load-balancer-ssl-cert=arn",
+    ],
+    says: ["would get a public load balancer"],
+  },
+  {
+    sets: ["haproxy.service.https.targetPort=ofload"],
+    says: ["templates/values/check.yaml", "haproxy.service.https.targetPort is ofload", "https, offload"],
+  },
+  {
+    sets: ["haproxy.service.spec.loadBalancerSourceRange={10.0.0.0/8}"],
+    says: ["spec.loadBalancerSourceRange is not", "loadBalancerSourceRanges"],
+  },
+  { sets: ["haproxy.service.spec.annotations.a=b"], says: ["Move it to haproxy.service.annotations"] },
   { sets: ["haproxy.service.spec.selector.a=b"], says: ["haproxy.service.spec.selector is set by the chart"] },
   { sets: ["haproxy.podSpec.hostNetwork=true", "haproxy.hostPorts.http=80"], says: ["set haproxy.ports.http=80"] },
   { sets: ["haproxy.lifecycle.preStop.sleep.seconds=5"], says: ["preStop", "exec"] },

@@ -50,6 +50,29 @@ test("without the first Service, Ingresses report the internal one", async () =>
 test("without a Service, the notes point to the pods", async () =>
   assert.match(await notesOf({ haproxy: { service: { enabled: false } } }), /no Service.*\n.* get pods/));
 
+test("without a Service, the notes warn if Gateways still get load balancers", async () => {
+  const warns = async (service, controller = {}) =>
+    (await notesOf({ haproxy: { service }, controller })).includes("Gateway still gets a load balancer");
+  assert.ok(await warns({ enabled: false }));
+  assert.ok(!(await warns({})));
+  assert.ok(!(await warns({ enabled: false, type: "ClusterIP" })));
+  assert.ok(!(await warns({ enabled: false }, withContext({ gateway: { service: { enabled: false } } }))));
+  assert.ok(!(await warns({ enabled: false }, { templateLibraries: { gateway: { enabled: false } } })));
+});
+
+test("either port can target offload or a sidecar's port", async () => {
+  const sidecars = [{ name: "tls", image: "tls", ports: [{ name: "tls", containerPort: 9443 }] }];
+  const service = { http: { targetPort: "offload" }, https: { targetPort: "tls" } };
+  const chart = await render({ haproxy: { sidecars, service } });
+  assert.deepEqual(targets(chart.get("Service", "haptic")), ["80:offload", "443:tls"]);
+  assert.equal(contextOf(chart).ports.offload, 8480);
+});
+
+test("an annotation with a fixed address is enough for the internal Service", async () => {
+  const internal = { enabled: true, annotations: { "metallb.io/loadBalancerIPs": "10.0.0.9" } };
+  assert.ok((await render({ haproxy: { service: { internal } } })).get("Service", "haptic-internal"));
+});
+
 test("on the host's network, only HAProxy gets the capability, and only for a port below 1024", async () => {
   const summarize = async (ports, controller = {}) => {
     const haproxy = { podSpec: { hostNetwork: true }, ports, service: { enabled: false } };

@@ -17,32 +17,74 @@ holding all fields but the selector and the ports. The first one gives Ingresses
       {{- with $value }}{{ $_ := set $spec $key . }}{{ end -}}
     {{- end -}}
     {{- range $key, $value := .spec -}}
-      {{- if has $key (list "ports" "selector") -}}
-        {{- fail (printf "%s.spec.%s is set by the chart. Remove it; the ports are in http, https and extraPorts." $service.key $key) -}}
-      {{- end -}}
+      {{- include "haptic.checkServiceField" (list $service.key $key) -}}
       {{- $_ := set $spec $key $value -}}
     {{- end -}}
     {{- $_ := set . "spec" $spec -}}
     {{- if not (or .http.enabled .https.enabled) -}}
       {{- fail (printf "%s: http and https are both disabled, and a Service needs a port. Enable one, or set %s.enabled=false." .key .key) -}}
     {{- end -}}
-    {{- if and (eq (toString .https.targetPort) "offload") (not $haproxy.ports.offload) -}}
+    {{- if and (has "offload" (list .http.targetPort .https.targetPort)) (not $haproxy.ports.offload) -}}
       {{- $_ := set $haproxy.ports "offload" 8480 -}}
     {{- end -}}
     {{- $services = append $services . -}}
   {{- end -}}
 {{- end -}}
 {{- $_ := set .haptic "services" $services -}}
-{{- with $internal -}}
-  {{- if and .enabled (eq .spec.type "LoadBalancer") (not (or .annotations .labels .spec.loadBalancerClass .spec.loadBalancerSourceRanges .spec.loadBalancerIP)) -}}
-    {{- fail "haproxy.service.internal would get a public load balancer. Add your cloud's annotation for an internal one to its annotations, or set its spec.loadBalancerClass." -}}
-  {{- end -}}
-{{- end -}}
+{{- include "haptic.checkTargetPorts" . -}}
+{{- include "haptic.checkInternalService" $internal -}}
 {{- if ($haproxy.podSpec).hostNetwork -}}
   {{- range $name, $port := $haproxy.hostPorts -}}
     {{- if and $port (ne (int $port) (int (get $haproxy.ports $name))) -}}
       {{- fail (printf "With haproxy.podSpec.hostNetwork, HAProxy binds the node's ports itself. Remove haproxy.hostPorts.%s and set haproxy.ports.%s=%d." $name $name (int $port)) -}}
     {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+(list KEY FIELD): a field of a free-form spec. A client that does not validate strictly drops an unknown field, so a misspelled
+restriction would leave the load balancer public. Other unknown fields pass, because Kubernetes adds new ones.
+*/}}
+{{- define "haptic.checkServiceField" -}}
+{{- $key := first . -}}
+{{- $field := last . -}}
+{{- $restrictions := list "loadBalancerClass" "loadBalancerIP" "loadBalancerSourceRanges" -}}
+{{- if has $field (list "ports" "selector") -}}
+  {{- fail (printf "%s.spec.%s is set by the chart. Remove it; the ports are in http, https and extraPorts." $key $field) -}}
+{{- else if has $field (list "annotations" "labels") -}}
+  {{- fail (printf "%s.spec.%s is not a field of a Service's spec. Move it to %s.%s." $key $field $key $field) -}}
+{{- else if and (regexMatch "(?i)^loadbalancer|sourcerange" $field) (not (has $field $restrictions)) -}}
+  {{- fail (printf "%s.spec.%s is not a field of a Service's spec. Use one of: %s." $key $field (join ", " $restrictions)) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Kubernetes accepts a target that names no port of the pods, and gives that port no endpoints. */}}
+{{- define "haptic.checkTargetPorts" -}}
+{{- $haproxy := .Values.haproxy -}}
+{{- $names := list "http" "https" "offload" "status" -}}
+{{- range concat ($haproxy.sidecars | default list) ($haproxy.initContainers | default list) -}}
+  {{- range .ports }}{{ with .name }}{{ $names = append $names . }}{{ end }}{{ end -}}
+{{- end -}}
+{{- range $service := .haptic.services -}}
+  {{- range $name, $port := pick . "http" "https" -}}
+    {{- if and .enabled (kindIs "string" .targetPort) (regexMatch "[^0-9]" .targetPort) (not (has .targetPort $names)) -}}
+      {{- fail (printf "%s.%s.targetPort is %s, which is not a port of HAProxy or of your sidecars. Use a number or one of: %s." $service.key $name .targetPort (join ", " $names)) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Each cloud has its own key for an internal load balancer, so any key counts unless it is known to be for something else. */}}
+{{- define "haptic.checkInternalService" -}}
+{{- if and .enabled (eq .spec.type "LoadBalancer") -}}
+  {{- $isRestricted := or .spec.loadBalancerClass .spec.loadBalancerSourceRanges .spec.loadBalancerIP -}}
+  {{- $unrelated := print (include "haptic.unrestrictingKeys" .) "|proxy-?protocol" -}}
+  {{- range keys (.annotations | default dict) (.labels | default dict) -}}
+    {{- if not (regexMatch $unrelated .) }}{{ $isRestricted = true }}{{ end -}}
+  {{- end -}}
+  {{- if not $isRestricted -}}
+    {{- fail "haproxy.service.internal would get a public load balancer. Add your cloud's annotation for an internal one to its annotations, or set its spec.loadBalancerClass or spec.loadBalancerSourceRanges." -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}
