@@ -1,14 +1,17 @@
 /**
- * A file of compiled units, one per line: the id, the dependencies and the rest, as JSON separated by tabs. Several
- * processes may append to it. A missing, damaged or unwritable file only makes compiling slower.
+ * A file of compiled units, one per line. Tabs separate the id, a CRC-32, and the JSON of the dependencies and of the
+ * rest. Several processes may append to it. A missing, damaged or unwritable file only makes compiling slower.
  */
 import { appendFileSync, readFileSync, rmSync, statSync } from "node:fs";
+import { crc32 } from "node:zlib";
 import type { Dependencies } from "../check/lookup.ts";
 import type { CompiledUnit } from "../compiled-unit.ts";
 
 /** A larger file starts again. The bundled libraries take about a fifth of this. */
 const MAX_BYTES = 32 << 20;
 const [TAB, NEWLINE] = [0x09, 0x0a];
+
+const checksum = (id: string, content: string | Buffer): string => String(crc32(content, crc32(id)));
 
 export class UnitFile {
   readonly #path: string;
@@ -21,15 +24,16 @@ export class UnitFile {
 
   *find(id: string, isCurrent: (dependencies: Dependencies) => boolean): Generator<CompiledUnit> {
     for (const line of (this.#lines ??= this.#read()).get(id) ?? []) {
-      const unit = parseLine(line, isCurrent);
+      const unit = parseLine(id, line, isCurrent);
       if (unit !== undefined) yield unit;
     }
   }
 
   append(units: readonly (readonly [string, CompiledUnit])[]): void {
-    const lines = units.map(
-      ([id, { dependencies, ...rest }]) => `${id}\t${JSON.stringify(dependencies)}\t${JSON.stringify(rest)}`,
-    );
+    const lines = units.map(([id, { dependencies, ...rest }]) => {
+      const content = `${JSON.stringify(dependencies)}\t${JSON.stringify(rest)}`;
+      return `${id}\t${checksum(id, content)}\t${content}`;
+    });
     try {
       if ((statSync(this.#path, { throwIfNoEntry: false })?.size ?? 0) > MAX_BYTES) rmSync(this.#path);
       // The first newline ends a line that an interrupted write left incomplete.
@@ -58,12 +62,19 @@ export class UnitFile {
   }
 }
 
-function parseLine(line: Buffer, isCurrent: (dependencies: Dependencies) => boolean): CompiledUnit | undefined {
-  const tab = line.indexOf(TAB);
+function parseLine(
+  id: string,
+  line: Buffer,
+  isCurrent: (dependencies: Dependencies) => boolean,
+): CompiledUnit | undefined {
+  const checksumEnd = line.indexOf(TAB);
+  const content = line.subarray(checksumEnd + 1);
+  if (line.toString("latin1", 0, checksumEnd) !== checksum(id, content)) return undefined;
+  const tab = content.indexOf(TAB);
   try {
-    const dependencies = JSON.parse(line.toString("utf8", 0, tab)) as Dependencies;
+    const dependencies = JSON.parse(content.toString("utf8", 0, tab)) as Dependencies;
     if (!isCurrent(dependencies)) return undefined;
-    return { ...(JSON.parse(line.toString("utf8", tab + 1)) as Omit<CompiledUnit, "dependencies">), dependencies };
+    return { ...(JSON.parse(content.toString("utf8", tab + 1)) as Omit<CompiledUnit, "dependencies">), dependencies };
   } catch {
     return undefined;
   }

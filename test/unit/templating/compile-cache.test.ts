@@ -129,6 +129,15 @@ test("a truncated cache file loses only its last unit", () => {
   assert.is(misses(first), 0);
 });
 
+test("a unit whose code was damaged is compiled again, although it still parses", () => {
+  const texts = { ...first, "part-b": "deny" };
+  misses(texts);
+  const file = join(folder, readdirSync(folder)[0]);
+  writeFileSync(file, readFileSync(file, "utf8").replaceAll("deny", "dent"));
+  assert.is(misses(texts), 1);
+  assert.is(misses(texts), 0);
+});
+
 test("a cache folder that others can write to is not read", () => {
   const all = misses(first);
   chmodSync(folder, 0o777);
