@@ -42,6 +42,8 @@ export async function makeIdentities(root: string): Promise<Identities> {
 export interface Pod {
   readonly baseDir: string;
   readonly address: string;
+  /** The output of HAProxy and the agent. */
+  readonly logFile: string;
   readonly client: AgentClient;
   readonly agent: () => RunningAgent;
   readonly haproxy: () => ChildProcess;
@@ -60,6 +62,8 @@ export interface PodOptions {
   readonly identities: Identities;
   readonly name: string;
   readonly reloadIntervalMs?: number;
+  /** The agent's clock for intervals. */
+  readonly monotonic?: () => number;
   readonly removalGraceMs?: number;
   readonly pacing?: AgentOptions["pacing"];
   readonly bodyTimes?: AgentOptions["bodyTimes"];
@@ -77,7 +81,8 @@ export async function startPod(options: PodOptions): Promise<Pod> {
   const baseDir = join(options.identities.root, options.name);
   mkdirSync(baseDir, { recursive: true });
   const paths = agentPaths({ baseDir });
-  const log = createWriteStream(join(options.identities.root, `${options.name}.log`), { flags: "a" });
+  const logFile = join(options.identities.root, `${options.name}.log`);
+  const log = createWriteStream(logFile, { flags: "a" });
   let master: ChildProcess | undefined;
   let agent: RunningAgent | undefined;
   const listen = `${options.address}:${options.port ?? 5555}`;
@@ -90,6 +95,7 @@ export async function startPod(options: PodOptions): Promise<Pod> {
   const pod: Pod = {
     baseDir,
     address: options.address,
+    logFile,
     client,
     agent: () => agent!,
     haproxy: () => master!,
@@ -131,7 +137,7 @@ export async function startPod(options: PodOptions): Promise<Pod> {
         ...(options.metricsPort !== undefined && { metricsListen: `${options.address}:${options.metricsPort}` }),
         log: pino({ level: "debug" }, log),
         now: () => performance.timeOrigin + performance.now(),
-        monotonic: () => performance.now(),
+        monotonic: options.monotonic ?? (() => performance.now()),
       });
       await until("the agent is ready", () => agent!.isReady());
     },

@@ -2,6 +2,7 @@
 // runner: limit 300 s
 /** Idle keep-alive connections, across a reload and when the pod terminates. */
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { Agent, request } from "node:http";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,11 +11,12 @@ import { agentPaths } from "../../../src/agent/index.ts";
 import { drain } from "../../../src/agent/lifecycle/drain.ts";
 import { masterProcesses } from "../../../src/haproxy/index.ts";
 import { until } from "../../support/poll.ts";
-import { ingress } from "../harness/index.ts";
+import { ingress, startGrpcAuth } from "../harness/index.ts";
 import { httpRoute, type LivePod, podSuite } from "./pod.ts";
 import { serving, startApps } from "./services.ts";
 
 const [app, auth] = await startApps("app", 2);
+const grpcAuth = await startGrpcAuth("grpc-auth", () => ({}));
 const HOSTS = ["site.test", "site.gateway.test"];
 const annotate = (name: string, annotations: object) => ingress(name, { [`${name}.test/`]: "app" }, {}, annotations);
 const objects = [
@@ -45,12 +47,12 @@ async function keepAlive(pod: LivePod, host: string) {
 }
 
 let reloads = 0;
-async function reload(pod: LivePod): Promise<void> {
+async function reload(pod: LivePod, ...changed: object[]): Promise<void> {
   const annotations = {
     "haproxy-haptic.org/affinity": "cookie",
     "haproxy-haptic.org/session-cookie-name": `c${reloads++}`,
   };
-  assert.is(await pod.deploy(annotate("sticky", annotations)), "reload");
+  assert.is(await pod.deploy(annotate("sticky", annotations), ...changed), "reload");
 }
 
 const LAST_RESPONSE = { status: 200, reused: true, connection: "close" };
@@ -78,6 +80,18 @@ podSuite("idle connections", { extraContext: { timeouts: { httpKeepAlive: "10m" 
       60_000,
     );
     assert.is(await pod.outcome("site.test"), "app-1");
+  });
+
+  test("an old worker answers 503 if the new one lacks its auth service, and a retry is served", async (pod) => {
+    const urls = { http: "http://former.default.svc/check", grpc: "grpc://former-grpc.default.svc" };
+    const names = Object.keys(urls);
+    const guarded = names.map((name) => annotate(name, { "haproxy-haptic.org/auth-url": urls[name] }));
+    await pod.deploy(serving("former", [auth]), serving("former-grpc", [grpcAuth]), ...guarded);
+    const clients = await Promise.all(names.map((name) => keepAlive(pod, `${name}.test`)));
+    await reload(pod, ...names.map((name) => annotate(name, {})));
+    for (const client of clients) assert.equal(await client.get(), { ...LAST_RESPONSE, status: 503 });
+    for (const name of names) assert.is(await pod.outcome(`${name}.test`), "app-1");
+    await until("the reason is logged", () => readFileSync(pod.logFile, "utf8").includes('"worker_replaced"'));
   });
 
   test("a terminating pod keeps its internal listeners until its idle connections have ended", async (pod) => {

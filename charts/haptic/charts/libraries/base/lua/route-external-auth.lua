@@ -41,6 +41,14 @@ function R.begin_auth(txn, step)
   if (step.max_body or 0) > 0 then return R.request_body(txn, step.max_body) end
 end
 
+-- The reply when the auth service gave no verdict. A replaced worker can no longer accept its own subrequests, and its
+-- successor may not have the backend. The client's next connection reaches that successor.
+function R.auth_failure(txn, response)
+  if not R.lacks_backend(response) then return { status = 500, reason = "auth_service_unavailable" } end
+  if not R.is_true(txn.f:stopping()) then return { status = 503, reason = "reload_pending" } end
+  return { status = 503, reason = "worker_replaced", headers = { { "retry-after", "0" } } }
+end
+
 function R.check.external_auth(context, step, is_strict)
   local txn = context.txn
   local body, reply = R.begin_auth(txn, step)
@@ -49,7 +57,7 @@ function R.check.external_auth(context, step, is_strict)
   local method = step.method == "*" and txn.sf:method() or step.method
   local target = R.expand_target(context, step.path)
   local response = R.subrequest(step.backend, method, target, request_headers(context, step), is_relayed, body)
-  if not response or response.status >= 500 then return { status = 500, reason = "auth_service_unavailable" } end
+  if not response or response.status >= 500 then return R.auth_failure(txn, response) end
   if R.on_auth_response then R.on_auth_response(txn, response) end
   if is_strict and response.status < 300 and response.status ~= 200 then return { status = 403 } end
   if is_relayed(response) and step.signin == "" then return relay(response, step) end

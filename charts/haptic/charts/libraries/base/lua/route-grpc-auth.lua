@@ -143,10 +143,10 @@ function R.check.grpc_auth(context, step)
   local txn = context.txn
   local body, reply = R.begin_auth(txn, step)
   if reply then return reply end
-  local answer = R.call_grpc(step.backend, step.authority, CHECK, check_request(context, step, body))
+  local answer, http_response = R.call_grpc(step.backend, step.authority, CHECK, check_request(context, step, body))
   local response = answer and decode(answer)
   -- Field 5 is error_response.
-  if not response or response:has(5) then return { status = 500, reason = "auth_service_unavailable" } end
+  if not response or response:has(5) then return R.auth_failure(txn, http_response) end
   -- The call itself also succeeds for a denial, which is in status.code.
   if response:message(1):integer(1) ~= 0 or response:has(2) then return rejection(context, step, response) end
 

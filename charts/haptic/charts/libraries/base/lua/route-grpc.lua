@@ -84,7 +84,7 @@ function Message:integer(field) return table.remove(self:list(field, VARINT)) or
 function Message:string(field) return table.remove(self:list(field)) or "" end
 function Message:message(field) return protobuf.decode(table.concat(self:list(field))) end
 
--- Returns the encoded answer, or nil if the call failed, and the HTTP status if there is one. The request travels as
+-- Returns the encoded answer, or nil if the call failed, and the HTTP response if there is one. The request travels as
 -- HTTP/1.1 to the internal frontend, and the backend speaks HTTP/2.
 function R.call_grpc(backend, authority, method, message)
   local headers = "host: " .. authority .. "\r\ncontent-type: application/grpc\r\nte: trailers\r\n"
@@ -95,5 +95,5 @@ function R.call_grpc(backend, authority, method, message)
   local succeeded = response.status == 200 and is_whole and body:read_trailers()["grpc-status"] == "0"
   body:close()
   local is_one_message = succeeded and #frame >= 5 and frame:sub(1, 5) == string.pack(">BI4", 0, #frame - 5)
-  return is_one_message and frame:sub(6) or nil, response.status
+  return is_one_message and frame:sub(6) or nil, response
 end

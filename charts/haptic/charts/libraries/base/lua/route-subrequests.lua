@@ -6,6 +6,7 @@ local TIMEOUT_SECONDS = 10
 local MAX_BODY_BYTES = 1 << 20
 -- With larger pieces, HAProxy 3.0.11 stalls despite the timer in Body:read.
 local PIECE_BYTES = 1000
+local MAX_RETRY_DELAY_MS = 256
 
 -- A response body, read in pieces. Without a length or chunks, it lasts until the close.
 local Body = {}
@@ -90,10 +91,23 @@ function R.open_request(address, method, target, header_lines, content)
   return response
 end
 
+-- Whether the worker that accepted a subrequest did not have its backend.
+function R.lacks_backend(response)
+  return response ~= nil and response.status == 503 and response.fields["x-haptic-no-backend"] ~= nil
+end
+
 -- Returns status, headers and fields, or nil, and a Body to close. An empty backend routes by host and path.
+-- For a moment during a reload, both workers accept subrequests, so another attempt may reach the right one.
 function R.open_subrequest(backend, method, target, header_lines, content)
   header_lines = "x-haptic-target: " .. backend .. "\r\n" .. header_lines
-  return R.open_request(R.sockets.subrequest, method, target, header_lines, content)
+  local delay = 1
+  while true do
+    local response, body = R.open_request(R.sockets.subrequest, method, target, header_lines, content)
+    if not R.lacks_backend(response) or delay > MAX_RETRY_DELAY_MS then return response, body end
+    if body then body:close() end
+    core.msleep(delay)
+    delay = delay * 4
+  end
 end
 
 -- Like R.open_subrequest. The response has the field body if that is wanted, complete and not too large.
