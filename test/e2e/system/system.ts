@@ -63,6 +63,7 @@ export class System {
   #addresses!: AddressBlock;
   #webhook!: WebhookRegistration;
   readonly #started: Pod[] = [];
+  #clockStoppedAt: number | undefined;
 
   constructor(options: SystemOptions = {}) {
     this.#options = options;
@@ -124,7 +125,8 @@ export class System {
     const [name, address] = [`haproxy-${index}`, this.#addresses.pod(index)];
     this.#started.length += 1;
     const { reloadIntervalMs } = this.#options;
-    const pod = await this.#cluster.startPod(name, address, { binary: this.#binary, reloadIntervalMs });
+    const monotonic = () => this.#clockStoppedAt ?? performance.now();
+    const pod = await this.#cluster.startPod(name, address, { binary: this.#binary, reloadIntervalMs, monotonic });
     this.#started[index] = pod;
     await eventually(`${name} serves`, () => send(address, {}));
     await this.#cluster.setPodStatus(name, { conditions: [{ type: "Ready", status: "True" }] });
@@ -186,6 +188,12 @@ export class System {
     const file = join(this.root, `hold-${which}`);
     writeFileSync(file, "");
     await work().finally(() => rmSync(file));
+  }
+
+  /** Stops the agents' clock while `work` runs, so that no reload interval ends, however slow the machine is. */
+  async withReloadsHeld(work: () => Promise<unknown>): Promise<void> {
+    this.#clockStoppedAt = performance.now();
+    await work().finally(() => (this.#clockStoppedAt = undefined));
   }
 
   /** The pod port of the only Gateway's first listener. */

@@ -12,9 +12,9 @@ import { runTransitions } from "./transitions/run.ts";
 
 const [first, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? (isFullTier ? "1-40" : "1-2")).split("-").map(Number);
 
-for (const version of haproxyVersions.slice(0, 2)) {
-  const test = needing(base, missingHaproxy(version));
-  for (let seed = first; seed <= last; seed++) {
+for (let seed = first; seed <= last; seed++) {
+  for (const version of haproxyVersions.slice(0, 2)) {
+    const test = needing(base, missingHaproxy(version));
     test(`seed ${seed} on HAProxy ${version}: no edit opens a guarded URL or interrupts a served one`, async () => {
       const { violations, writes, responses } = await runTransitions(seed, version);
       assert.ok(writes >= 25 && responses > 2_000, `only ${writes} writes and ${responses} responses`);

@@ -4,23 +4,31 @@ import type { Outcome, Probe } from "./probes.ts";
 import type { Response, Write } from "./recording.ts";
 import type { Answers } from "./reference.ts";
 
+interface Run {
+  readonly answers: Answers;
+  readonly writes: readonly Write[];
+  readonly probes: readonly Probe[];
+  /** The output of each pod. */
+  readonly logs: readonly string[];
+}
+
 const isServed = (outcome: Outcome | undefined): boolean => typeof outcome === "string";
 
 /** Whether a state refuses valid credentials for this URL that the state before it accepted. */
-function hasGainedGuard({ url }: Probe, states: Answers): boolean {
-  const siblings = [...states[0]!.keys()].filter((probe) => probe.url === url && probe.isPermanent);
+function hasGainedGuard({ url }: Probe, states: Answers, probes: readonly Probe[]): boolean {
+  const siblings = probes.filter((probe) => probe.url === url && probe.isPermanent);
   return states
     .slice(1)
     .some((state, index) =>
-      siblings.some((probe) => isServed(states[index]!.get(probe)) && !isServed(state.get(probe))),
+      siblings.some(({ name }) => isServed(states[index]!.get(name)) && !isServed(state.get(name))),
     );
 }
 
 /** The rule that the response breaks, if any. */
-export function findViolation(response: Response, answers: Answers, writes: readonly Write[]): string | undefined {
+function findViolation(response: Response, { answers, writes, probes, logs }: Run): string | undefined {
   const { probe, outcome, from, to, conditions } = response;
   const states = answers.slice(from, to + 1);
-  const expected = new Set(states.map((state) => state.get(probe)));
+  const expected = new Set(states.map((state) => state.get(probe.name)));
   if (isServed(outcome)) {
     if (![...expected].some(isServed)) return "every state refuses it";
     return String(outcome).startsWith(`${probe.site}/`) || expected.has(outcome) ? undefined : "it is another tenant's";
@@ -32,19 +40,29 @@ export function findViolation(response: Response, answers: Answers, writes: read
     writes.slice(from, to).some(({ site }) => site === probe.site);
   // The backend of a Service that the route has moved to may wait for a reload.
   const hasMoved = expected.size > 1;
-  return isHeld || hasMoved || hasGainedGuard(probe, states) ? undefined : "every state serves it";
+  if (isHeld || hasMoved || hasGainedGuard(probe, states, probes)) return undefined;
+  // An old worker cannot reach an auth service that a reload has removed. A pod's client has one request in flight.
+  const wasReplaced = logExcerpt(logs[response.pod]!, response.id).includes('"worker_replaced"');
+  return wasReplaced && response.count === 1 ? undefined : "every state serves it";
 }
 
-/** One line for each URL and outcome that breaks a rule, with the writes that were under way at its first occurrence. */
-export function describeViolations(
-  responses: Iterable<Response>,
-  answers: Answers,
-  writes: readonly Write[],
-): string[] {
+/** The request's line in a pod's log, between the nearest lines that are not about requests. */
+function logExcerpt(log: string, id: string): string {
+  const lines = log
+    .split("\n")
+    .filter((line) => !/"user_agent"|cumulated conns/.test(line) || line.includes(`"${id}"`));
+  const at = lines.findIndex((line) => line.includes(`"${id}"`));
+  const excerpt = at < 0 ? [] : lines.slice(Math.max(0, at - 6), at + 4);
+  return excerpt.map((line) => `\n    ${line.slice(0, 700)}`).join("");
+}
+
+/** One entry for each URL and outcome that breaks a rule, with the writes that were under way at its first occurrence. */
+export function describeViolations(responses: Iterable<Response>, run: Run): string[] {
+  const { writes, logs } = run;
   const lines = new Map<string, string>();
   for (const response of responses) {
     const { probe, pod, outcome, from, to, conditions } = response;
-    const rule = findViolation(response, answers, writes);
+    const rule = findViolation(response, run);
     const key = `${probe.url} ${String(outcome)} ${from}`;
     if (rule === undefined || lines.has(key)) continue;
     const recent = writes
@@ -54,7 +72,8 @@ export function describeViolations(
         ({ cause, object, isDeletion }) => `${cause} ${isDeletion ? "-" : ""}${object.kind}/${object.metadata.name}`,
       );
     const situation = `states ${from}-${to}, ${conditions.join("+") || "settled"}: ${recent.join(", ") || "no own edit"}`;
-    lines.set(key, `${probe.name} got ${String(outcome)} from pod ${pod}, but ${rule} (${situation})`);
+    const summary = `${probe.name} got ${String(outcome)} from pod ${pod}, but ${rule} (${situation})`;
+    lines.set(key, summary + logExcerpt(logs[pod]!, response.id));
   }
   return [...lines.values()];
 }

@@ -35,14 +35,16 @@ export const conditionObjects = () => [
 
 export const CONDITIONS: Record<string, Condition> = {
   pendingReload: ({ system }, edits) =>
-    edits(async () => {
-      await eventually("a reload is pending", async () => {
-        if (await system.hasPendingReload()) return true;
-        system.put(nextPassword());
-        await sleep(100);
-        return false;
-      });
-    }),
+    edits(() =>
+      system.withReloadsHeld(() =>
+        eventually("a reload is pending", async () => {
+          if (await system.hasPendingReload()) return true;
+          system.put(nextPassword());
+          await sleep(100);
+          throw new Error(await system.describe());
+        }),
+      ),
+    ),
 
   async search({ system }, edits) {
     // HAProxy reports one bad certificate at a time, so finding the second needs a check.

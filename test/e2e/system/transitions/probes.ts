@@ -52,9 +52,9 @@ export function probesOf(site: Site, gatewayPort: number): Probe[] {
   );
 }
 
-/** Uses a new connection. */
-export const outcomeOf = (address: string, { request }: Probe): Promise<Outcome> =>
-  send(address, request).then(
+/** Uses a new connection. `id` marks the request in the access log. */
+export const outcomeOf = (address: string, { request }: Probe, id = "probe"): Promise<Outcome> =>
+  send(address, { ...request, headers: { ...request.headers, "user-agent": id } }).then(
     ({ outcome }) => outcome,
     (error: Error) => error,
   );

@@ -27,6 +27,8 @@ export interface Response {
   readonly to: number;
   /** What was under way. */
   readonly conditions: readonly string[];
+  /** Marks the first of them in the access log. */
+  readonly id: string;
   count: number;
 }
 
@@ -45,6 +47,12 @@ export class TestedSystem extends System {
     return states.some((state) => state.status === "fulfilled" && state.value.reload_pending_at);
   }
 
+  /** The leader's view, for the message of a wait that fails. */
+  async describe(): Promise<string> {
+    const { handle } = await this.leader();
+    return JSON.stringify({ states: handle.states(), faults: handle.faults(), pods: handle.variables["pods"]() });
+  }
+
   /** Waits until the controller has seen all writes so far, by sending another one after them. */
   async catchUp(): Promise<void> {
     const color = ++this.#marks % 2 === 0 ? "blue" : "green";
@@ -60,6 +68,7 @@ export class Recording {
   conditions: readonly string[] = [];
   #probes: readonly Probe[] = [];
   #settled = 0;
+  #requests = 0;
   #clients: Promise<void>[] = [];
   readonly #stop = new AbortController();
 
@@ -110,10 +119,11 @@ export class Recording {
   async #request(pod: number, probe: Probe): Promise<void> {
     const from = this.#settled;
     const before = this.conditions;
-    const outcome = await outcomeOf(this.system.pods[pod]!.address, probe);
+    const id = `probe-${++this.#requests}`;
+    const outcome = await outcomeOf(this.system.pods[pod]!.address, probe, id);
     const [to, conditions] = [this.writes.length, before.length > 0 ? before : this.conditions];
     const key = [probe.name, pod, String(outcome), from, to, conditions].join("|");
-    const response = this.responses.get(key) ?? { probe, pod, outcome, from, to, conditions, count: 0 };
+    const response = this.responses.get(key) ?? { probe, pod, outcome, from, to, conditions, id, count: 0 };
     response.count += 1;
     this.responses.set(key, response);
   }

@@ -3,8 +3,8 @@ import type { HaproxyVersion } from "../../../support/parts.ts";
 import { type Outcome, outcomeOf, type Probe } from "./probes.ts";
 import { TestedSystem, type Write } from "./recording.ts";
 
-/** For each state, the outcome of each probe. */
-export type Answers = readonly ReadonlyMap<Probe, Outcome>[];
+/** For each state, the outcome of each probe by its name. */
+export type Answers = readonly ReadonlyMap<string, Outcome>[];
 
 export async function replay(
   version: HaproxyVersion,
@@ -17,7 +17,7 @@ export async function replay(
     const outcomes = await Promise.all(some.map((probe) => outcomeOf(system.pods[0]!.address, probe)));
     const error = outcomes.find((outcome) => outcome instanceof Error);
     if (error !== undefined) throw error;
-    return some.map((probe, index) => [probe, outcomes[index]!] as const);
+    return some.map((probe, index) => [probe.name, outcomes[index]!] as const);
   };
   try {
     await system.start(objects);

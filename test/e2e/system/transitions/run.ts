@@ -1,4 +1,5 @@
 /** Runs one seed: rounds of edits under conditions, then the reference, then the check. */
+import { readFileSync } from "node:fs";
 import type { HaproxyVersion } from "../../../support/parts.ts";
 import { generator, whole } from "../../../support/random.ts";
 import { clusterObjects, gateway, ingress, workload } from "../objects.ts";
@@ -7,11 +8,11 @@ import { conditionObjects, CONDITIONS, type Edits, ROUNDS } from "./conditions.t
 import { EDITS, type Pick } from "./edits.ts";
 import { probe, type Probe, probesOf } from "./probes.ts";
 import { Recording, TestedSystem } from "./recording.ts";
-import { replay } from "./reference.ts";
+import { type Answers, replay } from "./reference.ts";
 import { Site } from "./site.ts";
 
-/** The default. A shorter one can end before a reload does on a busy machine, and no reload would then be pending. */
-const RELOAD_INTERVAL_MS = 5_000;
+/** Long enough for several edits. The default of 5 s would only add waiting. */
+const RELOAD_INTERVAL_MS = 3_000;
 /** The controller gives up on a check after a minute, and then deploys nothing that needs a reload. */
 const HOLD_SECONDS = 40;
 /** Short pauses let changes coalesce, and long ones deploy each alone. */
@@ -60,6 +61,9 @@ async function runRound(recording: Recording, sites: readonly Site[], names: rea
   await recording.settle();
 }
 
+/** The last seed's answers. A seed makes the same writes on every HAProxy version, and all must answer alike. */
+let reference: { readonly seed: number; readonly answers: Answers } | undefined;
+
 export interface Result {
   readonly violations: readonly string[];
   readonly writes: number;
@@ -84,6 +88,7 @@ export async function runTransitions(seed: number, version: HaproxyVersion): Pro
   const system = new TestedSystem(version, { reloadIntervalMs: RELOAD_INTERVAL_MS, holdSeconds: HOLD_SECONDS });
   const recording = new Recording(system);
   let probes: Probe[];
+  let logs: string[];
   try {
     await system.start(objects);
     const port = await system.gatewayPort();
@@ -91,15 +96,16 @@ export async function runTransitions(seed: number, version: HaproxyVersion): Pro
     await recording.settle();
     recording.startClients(probes);
     for (const names of rounds) await runRound(recording, sites, names, pick);
+    logs = system.pods.map(({ logFile }) => readFileSync(logFile, "utf8"));
   } finally {
     await recording.stopClients();
     await system.close();
   }
 
   const { writes, responses } = recording;
-  const answers = await replay(version, objects, writes, probes);
+  if (reference?.seed !== seed) reference = { seed, answers: await replay(version, objects, writes, probes) };
   return {
-    violations: describeViolations(responses.values(), answers, writes),
+    violations: describeViolations(responses.values(), { answers: reference.answers, writes, probes, logs }),
     writes: writes.length,
     responses: responses.values().reduce((sum, { count }) => sum + count, 0),
   };
