@@ -50,12 +50,18 @@ export function findListeners(
   if (gateway !== undefined)
     found = found.filter(({ owner }) => owner?.endsWith(gateway.includes("/") ? ` ${gateway}` : `/${gateway}`));
   if (found.length > 0) return found.filter((each, i) => found.findIndex(({ bind }) => bind === each.bind) === i);
+  if (gateway !== undefined) {
+    const gateways = owned.map((each) => `${each.port} (${each.owner})`).join(", ");
+    throw new UsageError(
+      `no Gateway ${gateway} listens on port ${port}`,
+      gateways === ""
+        ? "No Gateway has an open port. Omit --gateway."
+        : `Correct --gateway or the URL's port. Gateways listen on: ${gateways}.`,
+    );
+  }
   const known = binds.map((bind) => {
     const listener = owned.find((each) => each.bind === bind);
     return listener === undefined ? `${bind.port} (${bind.frontend})` : `${listener.port} (${listener.owner})`;
   });
-  throw new UsageError(
-    `${gateway === undefined ? "nothing listens" : `no Gateway ${gateway} listens`} on port ${port}`,
-    `Use one of these ports in the URL: ${known.join(", ")}.`,
-  );
+  throw new UsageError(`nothing listens on port ${port}`, `Use one of these ports in the URL: ${known.join(", ")}.`);
 }

@@ -241,6 +241,12 @@ test("the client's address and headers decide", async () => {
   assert.is((await ask("https://shop.test/basic", { header })).outcome, "forwarded");
 });
 
+test("a misspelled --gateway lists only the ports of Gateways", async () => {
+  const { hint } = await ask("https://shop.test/app", { gateway: "egde" }).catch((error) => error);
+  assert.match(hint, /^Correct --gateway .*443 \(Gateway default\/edge\)/);
+  assert.not.match(hint, "(status)");
+});
+
 test("a Gateway's rule that lost names the condition", async () => {
   const { rule: chosen, lostRules } = await ask("https://shop.test/app", { gateway: "edge" });
   assert.equal(
