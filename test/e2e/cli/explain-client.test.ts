@@ -296,6 +296,26 @@ test("an application's manifests need not contain the class haptic", async () =>
   assert.match(notes.join(), "assuming the IngressClass haptic");
 });
 
+test("explain and render name an Ingress that exceeds the template budget", async () => {
+  const huge = site("huge");
+  const { http } = huge.spec.rules[0];
+  http.paths = Array.from({ length: 100_000 }, (_, i) => ({ ...http.paths[0], path: `/p${i}` }));
+  folder.write({ "huge.json": list(web, huge) });
+  const input = ["--library=default", "-f", "huge.json"];
+  const expected = /Ingress default\/huge: .*5 million steps.*split the Ingress/;
+  const { out } = await folder.haptic([
+    "explain",
+    "http://huge.test/p1",
+    "--haproxy",
+    testHaproxy("3.4"),
+    "-o",
+    "json",
+    ...input,
+  ]);
+  assert.match(JSON.parse(out).cause.message, expected);
+  assert.match((await folder.haptic(["render", ...input])).err, expected);
+});
+
 test.after(async () => {
   for (const sandbox of sandboxes) await sandbox.close();
   folder.remove();
