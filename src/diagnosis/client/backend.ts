@@ -1,7 +1,7 @@
 /** Explains what can go wrong between a rule and its pods. */
 import type { KubeObject } from "../../stores/index.ts";
 import { type Explanation, nameOf } from "../explain/index.ts";
-import { error, type Finding, formatSelector, fromWarning, type Selector } from "../findings/index.ts";
+import { closesRoutes, error, type Finding, formatSelector, fromWarning, type Selector } from "../findings/index.ts";
 
 interface ServiceSpec {
   readonly selector?: Selector;
@@ -81,6 +81,15 @@ export function findUnusableBackend({ rule, events }: Explanation): Finding | un
   const own = events.filter(({ object, reason }) => object === rule?.object && UNUSABLE_BACKEND.has(reason));
   const isCertain = new Set(own.map(({ message }) => message)).size === 1 && own[0]!.reason !== "Rejected";
   return isCertain ? fromWarning(own[0]!) : undefined;
+}
+
+/** The problem that closed the route. Undefined if the rule's object has several, or is quarantined. */
+export function findBrokenGuard({ rule, events, status }: Explanation): Finding | undefined {
+  const own = events.filter(
+    ({ object, reason, message }) => object === rule?.object && (reason === "Rejected" || closesRoutes(message)),
+  );
+  const isCertain = own.length === 1 && own[0]!.reason !== "Rejected";
+  return status === 503 && isCertain ? fromWarning(own[0]!) : undefined;
 }
 
 export function findFailingServers({ backend }: Explanation): Finding[] {

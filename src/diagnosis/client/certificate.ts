@@ -3,10 +3,7 @@ import { baseName } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { checkCertificate } from "../certificates/index.ts";
 import { type Explanation, nameOf } from "../explain/index.ts";
-import { type Finding, fromWarning } from "../findings/index.ts";
-
-/** The Events that say why a host has no certificate of its own. */
-export const UNUSABLE_SECRET = new Set(["CertificateNotFound", "InvalidCertificate"]);
+import { type Finding, fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";
 
 /** Adds that the Secret which an Ingress lacks exists in another namespace. */
 function withMisplacedSecret(objects: readonly KubeObject[], finding: Finding, host: string): Finding {

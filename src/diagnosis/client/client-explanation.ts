@@ -14,6 +14,7 @@ import {
 } from "../explain/index.ts";
 import { distinctFindings, error, type Finding } from "../findings/index.ts";
 import {
+  findBrokenGuard,
   findFailingServers,
   findMissingEndpoints,
   findUnusableBackend,
@@ -23,7 +24,7 @@ import {
 import { findCertificateProblem } from "./certificate.ts";
 import { findBrokenEntry } from "./entry.ts";
 import { explainDenial, findIgnoredHeaders, listProxyConditions, TRUSTED_PROXIES } from "./forwarding.ts";
-import { findExactRule, listLostConflicts, listRejectedEdits } from "./intent.ts";
+import { findExactRule, findShortWildcard, listLostConflicts, listRejectedEdits } from "./intent.ts";
 import { followRedirects, type Hop, type Redirect, type Request } from "./redirects.ts";
 import type { ClientSettings } from "./settings.ts";
 import { findPortOwners, findUnserved } from "./unserved.ts";
@@ -110,9 +111,12 @@ async function isAdmitted({ sandbox }: Context, { explanation, request }: Hop, c
   return (await sandbox.send(bind, { ...request, headers, client })).log.reason !== "address_denied";
 }
 
-function findDetail({ objects }: Subject, explanation: Explanation, { reason }: Cause): Finding | undefined {
+function findDetail({ objects }: Subject, { explanation, request }: Hop, { reason }: Cause): Finding | undefined {
   if (reason === "no_endpoints") return findMissingEndpoints(objects, explanation);
   if (reason === "invalid_backend") return findUnusableBackend(explanation);
+  if (reason === "respond") return findBrokenGuard(explanation);
+  if (reason === "no_host" && explanation.listener.owner === undefined)
+    return findShortWildcard(objects, request.hostname);
   return reason === "no_path" ? findExactRule(explanation) : undefined;
 }
 
@@ -135,7 +139,7 @@ async function findRootCause(context: Context, hop: Hop): Promise<{ cause: Cause
   if (cause.location !== undefined && cause.reason !== "redirect_loop") return { cause, findings: [] };
   if (cause.reason === "address_denied")
     cause = await explainDenial(explanation, cause, request, (client) => isAdmitted(context, hop, client));
-  const detail = findDetail(context.subject, explanation, cause);
+  const detail = findDetail(context.subject, hop, cause);
   const own = detail ?? toFinding(cause, hop);
   if (detail !== undefined) cause = toCause(cause.reason, detail);
   const [unserved] = NO_ROUTE.has(cause.reason) ? [...listUnserved(), ...edits] : [];

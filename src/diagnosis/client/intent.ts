@@ -1,5 +1,6 @@
 /** Finds rules that were probably meant for a request, and did not get it. */
-import { EXACT_ONLY, type Explanation, nameOf, namesHost, type Subject } from "../explain/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import { declaredHosts, EXACT_ONLY, type Explanation, nameOf, namesHost, type Subject } from "../explain/index.ts";
 import { error, type Finding, fromWarning } from "../findings/index.ts";
 
 /** An exact rule that would match as a prefix. */
@@ -12,6 +13,23 @@ export function findExactRule({ lostRules }: Explanation): Finding | undefined {
     rule.object,
     `No rule matches. The one for ${rule.match} does not cover the paths below it.`,
     `Give that rule ${prefix}, or add a rule for this path.`,
+  );
+}
+
+/** An Ingress whose wildcard would match the host if it covered several labels. */
+export function findShortWildcard(objects: readonly KubeObject[], host: string): Finding | undefined {
+  if (objects.some((object) => namesHost(object, host))) return undefined;
+  const [nearest] = objects
+    .filter(({ kind }) => kind === "Ingress")
+    .flatMap((object) => declaredHosts(object).map((name) => ({ object, name })))
+    .filter(({ name }) => name.startsWith("*.") && host.endsWith(name.slice(1)))
+    .sort((a, b) => b.name.length - a.name.length);
+  if (nearest === undefined) return undefined;
+  return error(
+    "NoHost",
+    nameOf(nearest.object),
+    `No rule has the host ${host}. The wildcard in ${nearest.name} covers only one label.`,
+    `Add a rule for ${host} or ${host.replace(/^[^.]+/, "*")}.`,
   );
 }
 

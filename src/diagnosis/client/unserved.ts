@@ -11,8 +11,7 @@ import {
   namesHost,
   type Subject,
 } from "../explain/index.ts";
-import { error, type Finding, fromWarning } from "../findings/index.ts";
-import { UNUSABLE_SECRET } from "./certificate.ts";
+import { adviceFor, error, type Finding, fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";
 import type { Request } from "./redirects.ts";
 import type { ClientSettings } from "./settings.ts";
 
@@ -77,7 +76,7 @@ export function findUnserved(
     const unserved = candidates.filter((object) => !served.has(nameOf(object)));
     return listWarnings(outcome, new Set(unserved.map(nameOf)))
       .map(fromWarning)
-      .filter(({ severity, code }) => severity === "error" && !NO_CAUSE.has(code))
+      .filter(({ code }) => adviceFor(code).severity === "error" && !NO_CAUSE.has(code))
       .filter(({ code }) => cause?.reason === "tls_handshake" || !UNUSABLE_SECRET.has(code))
       .sort((a, b) => Number(a.code === "Invalid") - Number(b.code === "Invalid"))
       .concat(unserved.flatMap((object) => findForeignClass(objects, object, settings)));

@@ -3,6 +3,7 @@ import type { KubeObject } from "../../stores/index.ts";
 
 interface Spec {
   readonly rules?: readonly ({ readonly host?: unknown } | null)[];
+  readonly tls?: readonly ({ readonly hosts?: readonly unknown[] } | null)[];
   readonly hostnames?: readonly unknown[];
   readonly listeners?: readonly ({ readonly hostname?: unknown; readonly port?: unknown } | null)[];
 }
@@ -28,6 +29,12 @@ export function namesHost(object: KubeObject, host: string): boolean {
   return declaredHosts(object).some((name) => name.toLowerCase() === host || covers(name));
 }
 
+/** The hosts for which an Ingress asks for a certificate. An entry without hosts stands for those of the rules. */
+export const declaredTlsHosts = (object: KubeObject): string[] =>
+  listOf(specOf(object).tls)
+    .flatMap((entry) => listOf(entry?.hosts ?? declaredHosts(object)))
+    .filter((host) => typeof host === "string");
+
 /** Whether this is an HTTPRoute or GRPCRoute without hostnames, which takes those of its listeners. */
 export const inheritsHosts = (object: KubeObject): boolean =>
   /^(HTTP|GRPC)Route$/.test(object.kind) && declaredHosts(object).length === 0;
@@ -40,6 +47,7 @@ export function toDeclaration(object: KubeObject): KubeObject {
   const { apiVersion, kind, metadata } = object;
   const spec: Spec = {
     hostnames: declaredHosts(object),
+    tls: [{ hosts: declaredTlsHosts(object) }],
     listeners: declaredPorts(object).map((port) => ({ port })),
   };
   const { name, namespace } = metadata;

@@ -1,5 +1,5 @@
 export { bySeverity, distinctFindings, error, type Finding, formatObject, nameOf, warning } from "./finding.ts";
-export { adviceFor, REASONS } from "./reasons.ts";
+export { adviceFor, REASONS, UNUSABLE_SECRET } from "./reasons.ts";
 export { mergeRepeats } from "./repeats.ts";
 export { formatSelector, type Selector, selects, selectsNoHaproxyPod } from "./selectors.ts";
-export { fromConditions, fromWarning } from "./warnings.ts";
+export { closesRoutes, fromConditions, fromWarning } from "./warnings.ts";

@@ -55,6 +55,9 @@ const CERTIFICATES = {
   OCSPNotStapled: warns("Allow the certificate's OCSP responder, and include its issuer in the chain."),
 };
 
+/** The Events that say why a host has no certificate of its own. */
+export const UNUSABLE_SECRET = new Set(["CertificateNotFound", "InvalidCertificate"]);
+
 const GATEWAY_API = {
   ParentNotFound: fails("Correct the name and namespace in spec.parentRefs, or create the Gateway."),
   GatewayClassNotFound: fails("Correct the Gateway's spec.gatewayClassName, or create the class."),

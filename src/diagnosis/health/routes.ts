@@ -56,7 +56,8 @@ function assess(row: Row): Assessed {
   }
   const own = [...backends.map(checkBackend), row.certificate?.finding].filter((finding) => finding !== undefined);
   if (answers >= 500 && ofObject.length === 0) own.push(describeFixedError(row));
-  const isReported = ({ code }: Finding): boolean => own.some((finding) => finding.code === code);
+  const isReported = ({ code, cause }: Finding): boolean =>
+    own.some((finding) => finding.code === code && (finding.object !== object || finding.cause === cause));
   const findings = [...own, ...ofObject.filter((finding) => !isReported(finding))].sort(bySeverity);
   let health: Health = findings.length > 0 ? "warning" : "healthy";
   if (answers >= 500 || healthOfFindings(own) === "failing") health = "failing";

@@ -2,11 +2,12 @@
 import type { DeployedRender } from "../../controller/index.ts";
 import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
-import { declaredHosts } from "../explain/declared.ts";
+import { declaredHosts, declaredTlsHosts } from "../explain/declared.ts";
+import { fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";
 import { decodeRoute, isImplicitRoute, RouteData, type Step } from "../route-maps/route-data.ts";
 import { type HostCertificate, indexCertificates } from "./certificates.ts";
 import { listEntries, type RouteEntry } from "./entries.ts";
-import { forEachSliced } from "./plan-text.ts";
+import { filtersFor, forEachSliced } from "./plan-text.ts";
 import { describeCondition, listPolicies } from "./policies.ts";
 import { collectWarnings, type ObjectWarnings } from "./warnings.ts";
 
@@ -76,6 +77,22 @@ function findDestination(
   return { backends, answers: backends.length === 0 ? ERROR_BACKENDS.get(backend) : undefined };
 }
 
+/** A default certificate that lacks the host is a problem only if the object asks for TLS on that host. */
+function withUnusableSecret(
+  certificate: HostCertificate,
+  host: string,
+  object: string,
+  { byObject, declarations }: ObjectWarnings,
+): HostCertificate {
+  const declaration = declarations.get(object);
+  if (!certificate.isFallback || declaration === undefined) return certificate;
+  const unusable = byObject.get(object)?.find(({ reason }) => UNUSABLE_SECRET.has(reason));
+  if (unusable === undefined) return certificate;
+  const names = new Set(filtersFor(host));
+  const isTls = declaredTlsHosts(declaration).some((name) => names.has(name));
+  return isTls ? { ...certificate, finding: fromWarning({ ...unusable, object }) } : certificate;
+}
+
 const NO_ROUTE = { host: "", path: "", conditions: [], policies: [], steps: [], backends: [] } as const;
 
 export async function buildTable(
@@ -107,7 +124,8 @@ export async function buildTable(
     const { backend, id, chain } = isEncoded ? decodeRoute(value) : { backend: value, id: "", chain: "" };
     const steps = data.steps(chain);
     const object = ownerOf(id, warnings) ?? plan.backends.get(backend)?.origin ?? "";
-    const found = findCertificate(host, listener?.podPort);
+    const offered = findCertificate(host, listener?.podPort);
+    const found = offered && withUnusableSecret(offered, host, object, warnings);
     const destination = findDestination(plan, data, backend, steps);
     // Nobody wrote an implicit route, so it is listed only if it redirects.
     if (isImplicitRoute(value) && Math.floor((destination.answers ?? 0) / 100) !== 3) return;

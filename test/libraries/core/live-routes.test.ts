@@ -122,6 +122,29 @@ test("a certificate that clients reject makes its row a problem, and the box nam
   });
 });
 
+test("a missing TLS Secret fails only the hosts that ask for it, and a guard that fails closed is an error", async () => {
+  const tls = ["a", "b"].map((name) => ({ hosts: [`${name}.test`], secretName: name }));
+  const libraries = new Libraries().put(
+    pods("web", 1),
+    secret("default-certificate", await issue(["default.test"])),
+    ingress("site", { "a.test/": "web", "b.test/": "web", "plain.test/": "web" }, { tls }),
+    ingress("staff", { "staff.test/": "web" }, {}, { "haproxy-haptic.org/auth-secret": "absent" }),
+  );
+  await serving(libraries, async ({ list, explain }) => {
+    const { rows } = await list("sort=host");
+    assert.equal(
+      rows.map(({ host, health, findings }) => `${host} ${health} ${findings.map(({ severity }) => severity)}`),
+      [
+        "a.test failing error,error",
+        "b.test failing error,error",
+        "plain.test warning error,error",
+        "staff.test failing error",
+      ],
+    );
+    assert.match((await explain("http://staff.test/")).cause.message, /auth-secret: .*absent/);
+  });
+});
+
 test("the search and the box find an object without a route by its host", () =>
   serving(
     withGatewayClass().put(

@@ -20,6 +20,12 @@ const podsOn = (namespace: string, { port }) => ({ ...endpoints(namespace, "blue
 const withPort = (namespace: string, fields: object) =>
   withSpec(service(namespace), { ports: [{ name: "http", port: 80, ...fields }] });
 
+function siteOnPort(namespace: string, number: number) {
+  const object = site(namespace);
+  object.spec.rules[0].http.paths[0].backend.service.port = { number };
+  return object;
+}
+
 /** The embedded API has no EndpointSlice controller, so each Service comes with the slice that Kubernetes would write. */
 export const BACKEND_INCIDENTS: Incident[] = [
   {
@@ -122,5 +128,15 @@ export const BACKEND_INCIDENTS: Incident[] = [
     cause: /^Ingress absent\/site: Service "wbe" does not exist/,
     fix: /correct the backend's name/,
     apply: [site("absent")],
+  },
+  {
+    title: "the Ingress names a port that the Service lacks",
+    namespace: "renumbered",
+    before: [site("renumbered")],
+    broken: [withPort("renumbered", { port: 81 })],
+    client: 503,
+    cause: /^Ingress renumbered\/site: Service "web" has no TCP port "80"/,
+    fix: /Use a TCP port of the Service/,
+    apply: [siteOnPort("renumbered", 81)],
   },
 ];

@@ -6,7 +6,7 @@ export interface Incident {
   readonly namespace: string;
   /** Default: `http://NAMESPACE.test/`. */
   readonly url?: string;
-  /** What a load balancer adds to the request. */
+  /** The headers that the client or a load balancer sends. */
   readonly headers?: Record<string, string>;
   /** Exists before the incident, besides the namespace and its Service `web` with the blue pod. */
   readonly before?: readonly object[];

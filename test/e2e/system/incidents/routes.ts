@@ -1,4 +1,5 @@
 /** Incidents in which an object gets no route, or loses it. */
+import { hash } from "node:crypto";
 import { gateway, listener, route, rule } from "../../../libraries/gateway/objects.ts";
 import { ingress as ingressOf } from "../../../libraries/harness/index.ts";
 import { endpoints, ingress, service } from "../objects.ts";
@@ -31,6 +32,13 @@ const admitting = (...values: string[]) => {
   const selector = { matchExpressions: [{ key: "kubernetes.io/metadata.name", operator: "In", values }] };
   return edge("default", 8001, { allowedRoutes: { namespaces: { from: "Selector", selector } } });
 };
+
+const usersUnder = (key: string) => ({
+  apiVersion: "v1",
+  kind: "Secret",
+  metadata: { namespace: "staff", name: "users" },
+  data: { [key]: btoa(`ann:{SHA}${hash("sha1", "password", "base64")}`) },
+});
 
 export const ROUTE_INCIDENTS: Incident[] = [
   {
@@ -144,5 +152,25 @@ export const ROUTE_INCIDENTS: Incident[] = [
     cause: /^HTTPRoute uncovered\/site: .*No listener's hostname matches spec.hostnames/,
     fix: /add the host to a listener/,
     apply: [edge("uncovered", 8004, { hostname: "uncovered.test" })],
+  },
+  {
+    title: "the host is two labels below a wildcard",
+    namespace: "deep",
+    url: "http://a.b.deep.test/",
+    broken: [site("deep", {}, { host: "*.deep.test" })],
+    client: 404,
+    cause: /^Ingress deep\/site: .*\*.deep.test covers only one label/,
+    fix: /Add a rule for a.b.deep.test or \*.b.deep.test/,
+    apply: [site("deep", {}, { host: "*.b.deep.test" })],
+  },
+  {
+    title: "the Secret with the passwords has the wrong key",
+    namespace: "staff",
+    headers: { authorization: `Basic ${btoa("ann:password")}` },
+    broken: [usersUnder("htpasswd"), site("staff", { "auth-secret": "users" })],
+    client: 503,
+    cause: /^Ingress staff\/site: .*Secret staff\/users has no usable password hash .*under the key "auth"/,
+    fix: /correct the object that the annotation refers to/,
+    apply: [usersUnder("auth")],
   },
 ];
