@@ -31,7 +31,8 @@ its own for an internal load balancer.
   {{- end -}}
   {{- range $field := list "annotations" "labels" -}}
     {{- $entries := dict -}}
-    {{- range $key, $value := get $service $field | default dict -}}
+    {{- $common := get $.Values (print "common" (title $field)) | default dict -}}
+    {{- range $key, $value := merge dict (get $service $field | default dict) $common -}}
       {{- if not (regexMatch $excluded $key) }}{{ $_ := set $entries $key (toString $value) }}{{ end -}}
     {{- end -}}
     {{- with $entries }}{{ $_ := set $inherited $field . }}{{ end -}}

@@ -12,8 +12,9 @@ const annotate = (keys) => Object.fromEntries(keys.map((key) => [key, "x"]));
 const grants = (role, resource) =>
   [...new Set(role.rules.filter(({ resources }) => resources.includes(resource)).flatMap(({ verbs }) => verbs))].join();
 
-async function inheritedFrom(service, extraContext = {}) {
+async function inheritedFrom(service, extraContext = {}, values = {}) {
   const release = await renderChart({
+    ...values,
     haproxy: { service },
     controller: { config: { templatingSettings: { extraContext } } },
   });
@@ -64,6 +65,14 @@ test("Gateways inherit the restrictions of haproxy.service, but nothing that nam
     labels: { pool: "office", "app.kubernetes.io/part-of": "edge" },
   });
   assert.deepEqual(inherited, { spec, annotations: annotate(RESTRICTIONS), labels: { pool: "office" } });
+});
+
+test("Gateways inherit a restriction that the Service gets from commonAnnotations or commonLabels", async () => {
+  const commonAnnotations = { [`${AWS}scheme`]: "internal", [`${AWS}subnets`]: "all", [`${AWS}name`]: "edge" };
+  const service = { annotations: { [`${AWS}subnets`]: "own" } };
+  const inherited = await inheritedFrom(service, {}, { commonAnnotations, commonLabels: { pool: "office" } });
+  assert.deepEqual(inherited.annotations, { [`${AWS}scheme`]: "internal", [`${AWS}subnets`]: "own" });
+  assert.deepEqual(inherited.labels, { pool: "office" });
 });
 
 test("the free-form spec wins, and the PROXY protocol is inherited if listeners expect it", async () => {
