@@ -19,20 +19,17 @@ function examplesOf(page) {
   const text = readFileSync(`${chart}/../../${page}`, "utf8");
   const blocks = Array.from(text.matchAll(/^ *```yaml\n(.*?)^ *```$/gms), ({ index, 1: body }) => ({
     index,
-    isBlock: true,
     values: /^ *apiVersion:/.test(body.replace(/^#.*\n/, "")) ? {} : parse(body),
   }));
   const lines = Array.from(text.matchAll(/^.+$/gm), ({ index, 0: line }) => ({
     index,
-    isBlock: false,
     values: Array.from(line.matchAll(/(?:`|--set )((\w+)\.[\w.]+=[\w./-]+)/g))
       .filter((match) => isValue(match[2]))
       .reduce((values, match) => assign(values, match[1]), {}),
   }));
   return [...blocks, ...lines]
-    .map(({ index, isBlock, values }) => ({
+    .map(({ index, values }) => ({
       name: `${page}:${text.slice(0, index).split("\n").length}`,
-      isBlock,
       values: Object.fromEntries(Object.entries(values).filter(([key]) => key !== "image")),
     }))
     .filter(({ values }) => Object.keys(values).length > 0);

@@ -138,8 +138,9 @@ const promises = [
   ],
 ];
 
-const blocks = examples.filter(({ isBlock }) => isBlock);
-for (const [index, { name, values }] of blocks.entries()) {
+/** Values such as `rbac.create=false` serve nothing until the user supplies those objects. */
+const complete = examples.filter(({ values }) => !JSON.stringify(values).includes('"create":false'));
+for (const [index, { name, values }] of complete.entries()) {
   // The hook Jobs are slow, and the controller repeats preflight's checks.
   test(`${name} serves a request`, () => serve(values, ...(index === 0 ? [] : ["--no-hooks"])));
   for (const [title, , check] of promises.filter(([, applies]) => applies(values)))
@@ -149,7 +150,7 @@ for (const [index, { name, values }] of blocks.entries()) {
 test("the guides have an example for each further check", () => {
   for (const [title, applies] of promises)
     assert.ok(
-      blocks.some(({ values }) => applies(values)),
+      complete.some(({ values }) => applies(values)),
       title,
     );
 });
