@@ -99,7 +99,8 @@ export class DevSession {
   #config: { readonly name: string; readonly namespace: string } | undefined;
   readonly controllers: readonly DevController[];
   readonly pods: DevPod[] = [];
-  readonly #generations = new Map<string, number>();
+  /** Each object's generation, labels and annotations, by UID. */
+  readonly #revisions = new Map<string, string>();
   #watchedLast: ReadonlySet<string> = new Set();
 
   constructor(options: DevOptions, listener: DevListener) {
@@ -297,15 +298,16 @@ export class DevSession {
 
   /**
    * Reports a change, except for status-only writes. Those are detected by generation, so kinds without one always
-   * report.
+   * report. Editing labels or annotations keeps the generation.
    */
   #reportChange(resource: string, object: ApiObject, deleted: boolean): void {
-    const { uid = "", generation } = object.metadata;
+    const { uid = "", generation, labels, annotations } = object.metadata;
     const isConfig = resource.startsWith("haproxytemplate");
     if (!isConfig && (isPublished(object) || !this.#watched().has(resource))) return;
-    if (!deleted && generation !== undefined && this.#generations.get(uid) === generation) return;
-    if (deleted) this.#generations.delete(uid);
-    else if (generation !== undefined) this.#generations.set(uid, generation);
+    const revision = JSON.stringify(isConfig ? generation : [generation, labels, annotations]);
+    if (!deleted && this.#revisions.get(uid) === revision) return;
+    if (deleted) this.#revisions.delete(uid);
+    else if (generation !== undefined) this.#revisions.set(uid, revision);
     this.#listener.changed(`${displayName(object)}${deleted ? " (deleted)" : ""}`);
   }
 

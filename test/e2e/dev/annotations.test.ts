@@ -104,6 +104,8 @@ test("annotations and their Secrets reach traffic, and password hashes stay out 
     .then(() => changeAnnotations(cluster.session))
     .catch((error) => assert.unreachable(`${error.stack}\n${error.details ?? ""}\n${log.join("\n")}`))
     .finally(() => cluster.stop());
+  // The second change of this Ingress edits only an annotation.
+  assert.is(log.filter((line) => /Ingress default\/b\b.*: deployed/.test(line)).length, 2, log.join("\n"));
 });
 
 test.run();
