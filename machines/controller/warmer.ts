@@ -7,7 +7,7 @@
  * Reads: RECONCILE.TRIGGERED, ITERATION.ACCEPTED.
  * Emits: GRAPH.WARMED, GRAPH.FAILED.
  *
- * It renders as often as the leader does, so it has the same plans (render outputs). It can therefore take over at any
+ * It renders as often as the leader does, so it has the same plans. It can therefore take over at any
  * moment, without having to read the deployed plan back from the pods.
  */
 import { assign, emit, fromPromise, setup } from "xstate";

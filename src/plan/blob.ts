@@ -1,5 +1,5 @@
 /**
- * Serializes a plan (the output of a render) as a blob, so that a new leader can read from an agent what its pod runs.
+ * Serializes a plan as a blob, so that a new leader can read from an agent what its pod runs.
  * A plan keeps its entries in trees of small chunks. Each chunk is compressed into its own frame and cached, so
  * encoding the next plan costs only its changed chunks. File contents are omitted, except for maps and crt-lists, which
  * are diffed entry by entry.

@@ -1,5 +1,5 @@
 /**
- * Describes the objects that a plan (the output of a render) is published as: one for haproxy.cfg, and others for the
+ * Describes the objects that a plan is published as: one for haproxy.cfg, and others for the
  * auxiliary files.
  */
 import { sha256 } from "../plan/index.ts";

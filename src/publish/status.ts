@@ -18,7 +18,7 @@ export interface PublishProblem {
 export interface StatusParts {
   /** Undefined until this leader has a result. */
   readonly gate: GateUpdate | undefined;
-  /** Why the newest plan (render output) that HAProxy accepted is not published. */
+  /** Why the newest plan that HAProxy accepted is not published. */
   readonly problem: PublishProblem | undefined;
   /** The plan that is published. */
   readonly planId: string;

@@ -6,7 +6,7 @@
  * children.
  * Emits: DEPLOYMENT.COMPLETED, POD.APPLIED, POD.FAILED, POD.REVERTED, TERM.DEPOSED.
  *
- * A deployment is complete when each pod has applied the plan (the output of a render) or failed. A pod that does
+ * A deployment is complete when each pod has applied the plan or failed. A pod that does
  * neither within `slowPodTimeout` counts as pending: its apply continues, but does not delay newer plans for the other
  * pods.
  */

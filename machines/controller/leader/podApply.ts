@@ -1,5 +1,5 @@
 /**
- * Deploys plans (render outputs) to one HAProxy pod. It also uploads the serialized plan (the blob), and promotes a
+ * Deploys plans to one HAProxy pod. It also uploads the serialized plan (the blob), and promotes a
  * validated plan to be the pod's rollback target.
  *
  * Child of `deployer`, one for each admitted pod.

@@ -1,5 +1,5 @@
 /**
- * Publishes the accepted configuration, its files and each pod's deployed plan (render output) as Kubernetes objects,
+ * Publishes the accepted configuration, its files and each pod's deployed plan as Kubernetes objects,
  * for users and tools to read.
  *
  * Runs during a leadership term.

@@ -1,5 +1,5 @@
 /**
- * Follows a deployment until every ready pod enforces its plan (the output of a render), which means that the pod's
+ * Follows a deployment until every ready pod enforces its plan, which means that the pod's
  * HAProxy worker serves it. An agent that has to delay a reload acknowledges the update first, so it is probed until
  * the reload is done.
  *

@@ -1,5 +1,5 @@
 /**
- * Validates a plan (the output of a render) with a reduced check, which runs `haproxy -c` on only the parts that differ
+ * Validates a plan with a reduced check, which runs `haproxy -c` on only the parts that differ
  * from a baseline plan. See docs/adr/0024-check-changes-on-a-reduced-configuration.md.
  */
 import { LRUCache } from "lru-cache";

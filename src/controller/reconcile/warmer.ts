@@ -17,7 +17,7 @@ export const wireWarmer = (iterations: IterationManager, plans: PlanCache, bus: 
           const { serving } = iterations;
           if (serving === undefined) throw new ControllerError("no configuration is active");
           const { result, problems } = await serving.render(signal);
-          // Cache the plan (the render output), since the leader may deploy the same one. If this replica takes over
+          // Cache the plan, since the leader may deploy the same one. If this replica takes over
           // before the agents have stored a copy, it needs this one to compute differences from.
           if (result !== undefined) plans.put(result.plan);
           return { planId: result?.plan.id ?? "", message: problems.map((problem) => problem.text).join("\n") };

@@ -1,4 +1,4 @@
-/** Finds the plan (render output) that the live page's Routes view describes. It keeps only one plan id as state. */
+/** Finds the plan that the live page's Routes view describes. It keeps only one plan id as state. */
 import { findRender } from "../../../machines/controller/plans/queries.ts";
 import type { FailingBackend } from "../../config/index.ts";
 import type { Fault } from "../../observe/index.ts";

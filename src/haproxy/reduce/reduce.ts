@@ -1,5 +1,5 @@
 /**
- * Reduces a plan (the output of a render) to what HAProxy must read to validate its difference from another plan:
+ * Reduces a plan to what HAProxy must read to validate its difference from another plan:
  * shared sections such as `global` and the frontends, plus the backends, named `defaults` sections, map entries and
  * certificates that the difference touches. See docs/adr/0024-check-changes-on-a-reduced-configuration.md.
  */

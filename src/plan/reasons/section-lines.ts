@@ -34,7 +34,7 @@ const PAIRED = new Set(
 );
 
 /**
- * Compares a section of haproxy.cfg in two plans (outputs of a render). Undefined if it is too long, or if a plan was
+ * Compares a section of haproxy.cfg in two plans. Undefined if it is too long, or if a plan was
  * read back from a pod and so lacks the text.
  */
 export function changedLines(section: string, next: RenderPlan, baseline: RenderPlan): ChangedLines | undefined {

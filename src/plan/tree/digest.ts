@@ -1,5 +1,5 @@
 /**
- * The digests and canonical encodings from which the ID of a plan (a render's output) is computed. Changing any of them
+ * The digests and canonical encodings from which the ID of a plan is computed. Changing any of them
  * changes every plan ID.
  */
 import { hash } from "node:crypto";
