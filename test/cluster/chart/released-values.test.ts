@@ -85,7 +85,8 @@ async function renderFacts(folder, { values, args = [] }) {
     const id = `${object.kind}/${object.metadata.name} `;
     return [...listLeaves(object, id), ...rules.flatMap(listPermissions).map((each) => `${id}may ${each}`)];
   });
-  return new Set(facts);
+  const { version } = parse(read(folder, "Chart.yaml"));
+  return new Set(facts.map((fact) => fact.replace(`${version}"`, 'VERSION"')));
 }
 
 function isListed(fact, patterns) {
