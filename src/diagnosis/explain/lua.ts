@@ -65,8 +65,8 @@ core.register_init(function()
   -- The stub does not speak gRPC. Its 200 stands for an empty message, which allows the request.
   local call_grpc = Routes.call_grpc
   function Routes.call_grpc(...)
-    local _, status = call_grpc(...)
-    return status == 200 and "" or nil, status
+    local _, response = call_grpc(...)
+    return response and response.status == 200 and "" or nil, response
   end
   for name, holds in pairs(Routes.condition) do
     Routes.condition[name] = function(query, candidate, step, ...)
