@@ -50,6 +50,8 @@ export interface TemplateEvent {
   };
   readonly reason: string;
   readonly message: string;
+  /** Declared by the template, if the problem closes routes. */
+  readonly severity?: "error";
 }
 
 /** Identifies the object that was passed to `statusPatch` or `recordEvent`. */

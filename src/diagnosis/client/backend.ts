@@ -1,7 +1,7 @@
 /** Explains what can go wrong between a rule and its pods. */
 import type { KubeObject } from "../../stores/index.ts";
 import { type Explanation, nameOf } from "../explain/index.ts";
-import { closesRoutes, error, type Finding, formatSelector, fromWarning, type Selector } from "../findings/index.ts";
+import { error, type Finding, formatSelector, fromWarning, type Selector } from "../findings/index.ts";
 
 interface ServiceSpec {
   readonly selector?: Selector;
@@ -86,7 +86,7 @@ export function findUnusableBackend({ rule, events }: Explanation): Finding | un
 /** The problem that closed the route. Undefined if the rule's object has several, or is quarantined. */
 export function findBrokenGuard({ rule, events, status }: Explanation): Finding | undefined {
   const own = events.filter(
-    ({ object, reason, message }) => object === rule?.object && (reason === "Rejected" || closesRoutes(message)),
+    ({ object, reason, severity }) => object === rule?.object && (reason === "Rejected" || severity === "error"),
   );
   const isCertain = own.length === 1 && own[0]!.reason !== "Rejected";
   return status === 503 && isCertain ? fromWarning(own[0]!) : undefined;

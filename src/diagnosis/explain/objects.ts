@@ -7,6 +7,8 @@ export interface Warning {
   readonly object: string;
   readonly reason: string;
   readonly message: string;
+  /** Declared by the template, if the problem closes routes. */
+  readonly severity?: "error";
 }
 
 const format = (kind: string, namespace: string | undefined, name: string): string =>
@@ -43,8 +45,8 @@ function failedConditions(value: unknown): Pick<Warning, "reason" | "message">[]
 export function listWarnings({ result, isolated }: RenderOutcome, names: ReadonlySet<string>): Warning[] {
   const { events, statusPatches } = result!.effects;
   const all = [
-    ...events.values().map(({ object: { kind, namespace, name }, reason, message }) => {
-      return { object: format(kind, namespace, name), reason, message };
+    ...events.values().map(({ object: { kind, namespace, name }, ...event }) => {
+      return { object: format(kind, namespace, name), ...event };
     }),
     ...statusPatches.values().flatMap(({ object: { kind, namespace, name }, variants }) => {
       const object = format(kind, namespace, name);

@@ -2,4 +2,4 @@ export { bySeverity, distinctFindings, error, type Finding, formatObject, nameOf
 export { adviceFor, REASONS, UNUSABLE_SECRET } from "./reasons.ts";
 export { mergeRepeats } from "./repeats.ts";
 export { formatSelector, type Selector, selects, selectsNoHaproxyPod } from "./selectors.ts";
-export { closesRoutes, fromConditions, fromWarning } from "./warnings.ts";
+export { fromConditions, fromWarning } from "./warnings.ts";

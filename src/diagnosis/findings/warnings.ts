@@ -7,16 +7,14 @@ export interface RaisedWarning {
   readonly object: string | ObjectName;
   readonly reason: string;
   readonly message: string;
+  /** Replaces the severity of the reason. */
+  readonly severity?: "error";
 }
 
-/** One reason covers both a setting that is ignored and a guard that fails closed, so only the message tells them apart. */
-export const closesRoutes = (message: string): boolean =>
-  /(Its routes return|The route returns|The paths it covers return) 503\.$/.test(message);
-
-export function fromWarning({ object, reason, message }: RaisedWarning): Finding {
+export function fromWarning({ object, reason, message, severity: declared }: RaisedWarning): Finding {
   const { severity, fix } = adviceFor(reason);
   const name = typeof object === "string" ? object : formatObject(object);
-  return { object: name, code: reason, severity: closesRoutes(message) ? "error" : severity, cause: message, fix };
+  return { object: name, code: reason, severity: declared ?? severity, cause: message, fix };
 }
 
 /** The conditions that report a problem when they are true. */

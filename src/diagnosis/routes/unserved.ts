@@ -25,7 +25,7 @@ export function listSuspects(
   ]);
   const events = [...suspects].flatMap(([key, { apiVersion, kind, metadata }]): TemplateEvent[] => {
     const object = { apiVersion, kind, namespace: metadata.namespace ?? "", name: metadata.name, uid: "" };
-    return (byObject.get(key) ?? []).map(({ reason, message }) => ({ object, reason, message }));
+    return (byObject.get(key) ?? []).map((warning) => ({ ...warning, object }));
   });
   return { objects: [...suspects.values()], events };
 }

@@ -29,10 +29,10 @@ export async function collectWarnings(
 ): Promise<ObjectWarnings> {
   const byObject = new Map<string, Omit<Warning, "object">[]>();
   const kinds = new Map<string, string>();
-  const add = ({ object, reason, message: whole }: Warning): void => {
+  const add = ({ object, reason, message: whole, severity }: Warning): void => {
     const [known, message] = [byObject.get(object) ?? [], whole.slice(0, MAX_MESSAGE_LENGTH)];
     if (known.length < MAX_PER_OBJECT && !known.some((each) => each.message === message))
-      byObject.set(object, [...known, { reason, message }]);
+      byObject.set(object, [...known, { reason, message, ...(severity && { severity }) }]);
   };
   const nameOf = ({ kind, namespace, name }: { kind: string; namespace: string; name: string }): string => {
     kinds.set(kind.toLowerCase(), kind);

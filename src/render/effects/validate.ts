@@ -90,12 +90,23 @@ function parseGracePeriods(periods: Readonly<Record<string, unknown>>): Record<s
 }
 
 /** The Event API requires a CamelCase reason and limits a message to 1,024 bytes. */
-export function parseEvent(resource: unknown, reason: string, message: string): TemplateEvent {
+export function parseEvent(
+  resource: unknown,
+  reason: string,
+  message: string,
+  severity: readonly string[],
+): TemplateEvent {
   const { resourceVersion: _version, generation: _generation, ...object } = referenceOf(resource, "recordEvent");
   if (!/^[A-Z][A-Za-z0-9]{0,127}$/.test(reason))
     throw new TemplateFault(
       `recordEvent: invalid reason ${JSON.stringify(reason)}`,
       "a reason is one word in CamelCase",
     );
-  return { object, reason, message: message.length > 1000 ? `${message.slice(0, 1000)}…` : message };
+  if (severity.length > 0 && severity.join() !== "error")
+    throw new TemplateFault(
+      `recordEvent: invalid severity ${JSON.stringify(severity.join())}`,
+      'pass "error", or nothing',
+    );
+  const event = { object, reason, message: message.length > 1000 ? `${message.slice(0, 1000)}…` : message };
+  return severity.length > 0 ? { ...event, severity: "error" } : event;
 }

@@ -113,7 +113,7 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
   deriveResource: { type: "func(name string, item any, path string, value any) any" },
   statusPatch: { type: "func(resource any, variants any, ownership ...any) string" },
   fileRegistry: { type: "FileRegistry" },
-  recordEvent: { type: "func(resource any, reason string, message string) string" },
+  recordEvent: { type: "func(resource any, reason string, message string, severity ...string) string" },
   timeHasPassed: { type: "func(timestamp string) bool", effect: false },
   first_seen: { type: "func(parts ...any) bool", effect: false },
 };

@@ -120,9 +120,9 @@ function effectFunctions(current: () => Run): Readonly<Record<string, HostMethod
       current().recorder.statusPatches.push(parseStatusPatch(resource, variants, ownership));
       return "";
     },
-    recordEvent(resource: unknown, reason: string, message: string): string {
+    recordEvent(resource: unknown, reason: string, message: string, ...severity: readonly string[]): string {
       current().require("recordEvent");
-      current().recorder.events.push(parseEvent(resource, reason, message));
+      current().recorder.events.push(parseEvent(resource, reason, message, severity));
       return "";
     },
   };

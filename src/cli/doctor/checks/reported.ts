@@ -13,7 +13,6 @@ export async function* checkObjects(release: Release): AsyncGenerator<Finding> {
   const reasons = summary.reasons.toSorted((a, b) => bySeverity(adviceFor(a.reason), adviceFor(b.reason)));
   const worst = reasons
     .flatMap(({ reason, examples }) => examples.map((example) => fromWarning({ ...example, reason })))
-    .sort(bySeverity)
     .slice(0, MAX_NAMED);
   const [first] = worst;
   if (first === undefined) return;

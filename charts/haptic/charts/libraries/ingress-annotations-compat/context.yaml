@@ -23,7 +23,7 @@ templateSnippets:
           a["reported"] = append(toStringSlice(a.reported), tostring(origin.setting))
           if origin.security {
             a["closed"] = true
-            recordEvent(a.object, reason, message + " Its routes return 503.")
+            recordEvent(a.object, reason, message + " Its routes return 503.", "error")
           } else {
             recordEvent(a.object, reason, message + " It is ignored.")
           }

@@ -134,7 +134,7 @@ templateSnippets:
             draft.Invalid, draft.Unresolved = problem, policy.unresolved
           } else if problem != "" {
             draft.Closed = true
-            recordEvent(object, "InvalidRoutePolicy", problem + ". The route returns 503.")
+            recordEvent(object, "InvalidRoutePolicy", problem + ". The route returns 503.", "error")
           }
         }
 

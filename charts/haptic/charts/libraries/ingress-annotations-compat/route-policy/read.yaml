@@ -63,7 +63,7 @@ templateSnippets:
         if policy.problem and renderSubject.mode == "admission" {
           fail(policy.problem.message + ".")
         } else if policy.problem {
-          recordEvent(object, "InvalidRoutePolicy", policy.problem.message + ". Its routes return 503.")
+          recordEvent(object, "InvalidRoutePolicy", policy.problem.message + ". Its routes return 503.", "error")
         }
 
         shared.Publish("route-policies", policy.id, policy)

@@ -119,7 +119,8 @@ templateSnippets:
             if renderMode == "admission" and not isGlobal {
               fail(key + ": " + problem + ". Remove it, or use an annotation instead.")
             }
-            recordEvent(ingress, "InvalidAnnotationValue", key + ": " + problem + ". The paths it covers return 503.")
+            message := key + ": " + problem + ". The paths it covers return 503."
+            recordEvent(ingress, "InvalidAnnotationValue", message, "error")
           }
           for problem in program.Warnings[:min(5, len(program.Warnings))] {
             recordEvent(ingress, "UnsupportedDirective", "In " + key + ", " + problem + ". It is ignored.")
