@@ -86,6 +86,12 @@ test("every kind of write is denied with HAProxy's reason, and nothing is stored
   assert.is((await cluster.send("get", ingress("shop"))).body.metadata.annotations.raw, "retries 3");
 });
 
+test("a denial names a misspelled action and its correction, without HAProxy's list of keywords", async () => {
+  const misspelled = ingress("new", { annotations: { raw: "http-request set-heder A b" } });
+  const { message } = await expectCode(403, "create", misspelled);
+  assert.match(message, "expects a known keyword, but got 'set-heder'. Did you mean 'set-header'");
+});
+
 test("a template's denial names the field", async () => {
   const object = ingress("query");
   object.spec.rules[0].http.paths[0].path = "/search?q";

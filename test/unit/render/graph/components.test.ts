@@ -43,6 +43,15 @@ test("a long instance pauses between slices, and its text and effects count once
   assert.ok(pauses > 1000, `${pauses} pauses`);
 });
 
+test("an Event carries the severity error, and another severity fails the render", async () => {
+  const renderWith = (severity) => {
+    const template = `{{ recordEvent(resources.routes.List()[0], "Closed", "no key", "${severity}") }}`;
+    return render(serviceOf({ "haproxy.cfg": template }), cluster(1));
+  };
+  assert.is((await renderWith("error")).result.events[0].severity, "error");
+  assert.match((await renderWith("fatal")).problems[0].message, 'invalid severity "fatal"');
+});
+
 test("winners follow snippet, source, name and call order, and the next is promoted", async () => {
   const unique =
     '{{ shared.Unique("c", "k", source + " " + tostring(item.metadata.name)) }}{{ shared.Unique("c", "k", "late") }}';
