@@ -145,7 +145,7 @@ test("the table shows hosts, objects, policies, certificates, Services and findi
   assert.not.match(await page.content(), SECRET);
 });
 
-test("search, filter and order are in the address, and survive a reload and the Back button", async () => {
+test("search, filter and sort order are in the URL, and survive a page reload and the Back button", async () => {
   assert.equal(await search("https://shop.example.com/cart"), ["cart"]);
   assert.equal(await search("API.example jwt"), ["api-v2"]);
   assert.equal(await search("ServiceNotFound"), ["cart"]);
@@ -193,7 +193,7 @@ test("a route's view has its certificate, rule, steps, servers and findings, but
     assert.not.match(JSON.stringify(await server.get(`route?id=${id}`)), SECRET);
 });
 
-test("the box explains a typed URL and a row's URL", async () => {
+test("the explain form traces a typed URL and a table row's URL", async () => {
   await visit("routes");
   await page.locator("#table tbody", { hasText: "traffic split" }).locator("button").click();
   assert.match(await answer(), /Gateway default\/edge.* store.example.com, expiry .*HTTPRoute default\/store/);

@@ -182,14 +182,14 @@ const afterBeginning = (...events: { readonly type: string }[]): string[] => {
   return ran.slice(2);
 };
 
-test("a request that cannot be served is answered at once", () => {
+test("a request is rejected at once if the agent is busy or HAProxy is unavailable", () => {
   assert.equal(heard(apply, another), ['rejectAsBusy {"id":3}']);
   assert.equal(heard(apply, done("recover")), ['rejectAsUnavailable {"ids":[1]}']);
   assert.equal(heard(done("recover"), apply), ['rejectAsUnavailable {"ids":[]}', 'rejectAsUnavailable {"ids":[1]}']);
   assert.equal(afterBeginning(apply, lost), ['rejectAsUnavailable {"ids":[1]}']);
 });
 
-test("a request whose step failed hears of it", () => {
+test("a request gets an error response if one of its steps fails", () => {
   const told = (id: number): string[] => [`respondWithError {"id":${id},"error":"defect"}`];
   assert.equal(heard(done("recover"), start, failed("prepareStart")).slice(1), told(2));
   assert.equal(afterBeginning(start, failed("prepareStart")), told(2));
@@ -201,7 +201,7 @@ test("a request whose step failed hears of it", () => {
   );
 });
 
-test("a reload that is owed while nobody is at it is wanted again, one that somebody is at is not", () => {
+test("a checkpoint that finds a pending reload schedules it again, unless a reload is in progress", () => {
   const pacing = (...events: { readonly type: string }[]): unknown =>
     (stateAfter(agentMachine, input, [...begun, ...events]) as { ready: { pacing: unknown } }).ready.pacing;
   const folding = [
@@ -221,7 +221,7 @@ test("a reload that is owed while nobody is at it is wanted again, one that some
   assert.equal(pacing(...folding, ...reload, done("fold", "reloadPending")), content);
 });
 
-test("a step of nobody's that fails is logged by its name", () => {
+test("a failed background step is logged with its name", () => {
   const logged = (what: string): string => `logFailure {"what":"${what}","error":"defect"}`;
   assert.equal(heard(failed("recover")), [logged("recover")]);
   assert.equal(heard(done("recover"), done("attach"), failed("reconcile")).slice(1, 2), [logged("reconcile")]);

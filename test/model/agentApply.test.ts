@@ -51,7 +51,7 @@ modelTests({
   },
 });
 
-test("whatever fails before the set is the tail is answered", () => {
+test("an apply gets an error response if staging, writing or the fallback to a reload fails", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
     recordedActions(agentApplyMachine, { id: 7 }, ["respondWithError"], events);
   const answered = ['respondWithError {"id":7,"error":"ENOSPC"}'];
@@ -61,7 +61,7 @@ test("whatever fails before the set is the tail is answered", () => {
   assert.equal(heard(done("stage", "operate"), done("write"), failed("operate"), done("requireReload")), []);
 });
 
-test("what fails after the turning point is told before the reload that it makes necessary", () => {
+test("an error in the runtime operations or the commit is reported as the cause of the fallback reload", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
     recordedActions(agentApplyMachine, { id: 7 }, ["reportReloadCause"], events);
   const told = ['reportReloadCause {"id":7,"error":"ENOSPC"}'];

@@ -69,7 +69,7 @@ modelTests({
   },
 });
 
-test("a set that cannot be taken, and an answer that cannot be given, are told to the requester", () => {
+test("a reload request gets an error response if its `take` or `answer` step fails", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
     recordedActions(agentReloadMachine, { id: 7, attempts: 1 }, ["respondWithError"], events);
   const answered = ['respondWithError {"id":7,"error":"ECONNREFUSED"}'];

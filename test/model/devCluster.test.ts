@@ -127,7 +127,7 @@ async function running(): Promise<Cluster> {
 }
 const everything = ["controller", "a/agent", "a/haproxy", "b/agent", "b/haproxy"];
 
-test("the parts come up one after the other, and live traffic is told when all are ready", async () => {
+test("the cluster's parts start in order, and CLUSTER.LIVE is emitted when all are ready", async () => {
   const one = await running();
   const steps = [
     "prepare",
@@ -147,7 +147,7 @@ test("the parts come up one after the other, and live traffic is told when all a
   assert.is(one.log.at(-1), "CLUSTER.LIVE");
 });
 
-test("stopping ends the controller, then the pods, then the API, then clears", async () => {
+test("shutdown stops the controller, the pods and the API server in that order, then cleans up", async () => {
   const one = await running();
   one.ready(...everything);
   const before = one.log.length;
@@ -166,7 +166,7 @@ test("stopping ends the controller, then the pods, then the API, then clears", a
   assert.is(one.actor.getSnapshot().status, "done");
 });
 
-test("what does not end in its grace is left to the clearing", async () => {
+test("cleanup starts after the grace period even if a process has not exited", async () => {
   const one = await running();
   one.actor.send({ type: "CLUSTER.STOP" });
   one.clock.increment(7_999);
@@ -177,7 +177,7 @@ test("what does not end in its grace is left to the clearing", async () => {
   assert.is(one.actor.getSnapshot().status, "done");
 });
 
-test("no live traffic in time is a failure that names what is missing", async () => {
+test("a startup timeout fails the cluster and names the parts that are not ready", async () => {
   const one = await running();
   one.ready("a/agent", "a/haproxy", "b/agent");
   one.clock.increment(30_000);
@@ -188,7 +188,7 @@ test("no live traffic in time is a failure that names what is missing", async ()
   assert.is(one.log.at(-1), "end controller");
 });
 
-test("time that passes after live traffic is no failure, nor is a part that fails later", async () => {
+test("the startup timeout no longer applies once the cluster is live", async () => {
   const one = await running();
   one.ready(...everything);
   one.clock.increment(60_000);
@@ -196,7 +196,7 @@ test("time that passes after live traffic is no failure, nor is a part that fail
   assert.ok(one.actor.getSnapshot().matches({ up: { running: "live" } }));
 });
 
-test("a step that fails is told, and everything is cleared", async () => {
+test("a failed startup step emits CLUSTER.FAILED and cleans up", async () => {
   const preparing = cluster();
   await preparing.prepare.reject("no HAProxy");
   assert.equal(preparing.log.slice(-2), ["CLUSTER.FAILED Error: no HAProxy", "clear"]);
@@ -214,7 +214,7 @@ test("a step that fails is told, and everything is cleared", async () => {
   assert.equal(objects.log.slice(-3), ["api down", "CLUSTER.FAILED Error: not valid", "clear"]);
 });
 
-test("a stop is obeyed at each step", async () => {
+test("CLUSTER.STOP starts the shutdown from every startup step", async () => {
   const preparing = cluster();
   preparing.actor.send({ type: "CLUSTER.STOP" });
   assert.equal(preparing.log, ["prepare", "clear"]);

@@ -84,7 +84,7 @@ test("a container is ready when its probe passes, unready when it fails, and rea
   assert.equal(one.phases(), ["starting", "ready", "unready", "ready"]);
 });
 
-test("a process that ends is started again after its backoff, which grows", async () => {
+test("a process that exits is restarted with an increasing backoff", async () => {
   const one = container();
   await one.exit("exit code 1");
   assert.equal([one.last().phase, one.last().lastExit, one.last().restarts], ["waiting", "exit code 1", 0]);
@@ -98,7 +98,7 @@ test("a process that ends is started again after its backoff, which grows", asyn
   assert.equal([one.started(), one.last().restarts], [3, 2]);
 });
 
-test("after a long life earlier ends count no more for the backoff, but for the number of restarts", async () => {
+test("a long uptime resets the backoff, but not the restart count", async () => {
   const one = container();
   await one.exit("exit code 1");
   one.clock.increment(0);
@@ -111,7 +111,7 @@ test("after a long life earlier ends count no more for the backoff, but for the 
   assert.equal([one.started(), one.last().restarts], [4, 3]);
 });
 
-test("a container that is stopped while it runs asks its process to end, and is stopped when that is gone", async () => {
+test("stopping a running container terminates its process and waits for the exit", async () => {
   for (const error of [undefined, new Error("would not end")]) {
     const one = container();
     one.probe({ type: "PROBE.PASSED" });
@@ -125,7 +125,7 @@ test("a container that is stopped while it runs asks its process to end, and is 
   }
 });
 
-test("a container that is stopped while it waits does not start again", async () => {
+test("a container that is stopped during its backoff does not restart", async () => {
   const one = container();
   await one.exit("exit code 0");
   one.stop();
@@ -134,7 +134,7 @@ test("a container that is stopped while it waits does not start again", async ()
   assert.is(one.started(), 1);
 });
 
-test("a probe that breaks makes its container unready", () => {
+test("a probe that throws makes its container unready", () => {
   const heard: ContainerChanged[] = [];
   const parent = createMachine({
     invoke: {

@@ -73,7 +73,7 @@ test("a pod is ready when each of its containers is", () => {
   assert.equal([one.heard.at(-1)!.ready, one.heard.at(-1)!.pod], [true, "haproxy-1"]);
 });
 
-test("a change during a write is written too", async () => {
+test("a container change during a status write causes another write", async () => {
   const one = pod();
   const first = one.writes.at(-1)!;
   assert.equal(first.phases, ["agent starting", "haproxy starting"]);
@@ -84,7 +84,7 @@ test("a change during a write is written too", async () => {
   assert.equal(one.writes.at(-1)!.phases, ["agent ready", "haproxy starting"]);
 });
 
-test("what was written is not written again without a change", async () => {
+test("an unchanged pod status is not written again", async () => {
   const one = pod();
   const before = one.writes.length;
   await one.writes.at(-1)!.settle();
@@ -92,7 +92,7 @@ test("what was written is not written again without a change", async () => {
   assert.is(one.writes.length, before);
 });
 
-test("a refused write is tried again after a while, or at the next change", async () => {
+test("a failed status write is retried after one second, or at the next change", async () => {
   const one = pod();
   await one.writes.at(-1)!.settle(new Error("unreachable"));
   const before = one.writes.length;
@@ -105,7 +105,7 @@ test("a refused write is tried again after a while, or at the next change", asyn
   assert.is(one.writes.length, before + 2);
 });
 
-test("a pod that is told to stop stops both containers, and says when both are", async () => {
+test("stopping a pod stops both containers, and is reported once when both have stopped", async () => {
   const one = pod();
   one.ready("agent");
   one.ready("haproxy");

@@ -35,7 +35,7 @@ function workloads(watches: () => void = () => undefined): {
   };
 }
 
-test("a change brings one look, and no look comes without a change", async () => {
+test("workloads are reconciled once after a change, and never without one", async () => {
   const one = workloads();
   assert.is(one.looks(), 0);
   one.changed();
@@ -45,7 +45,7 @@ test("a change brings one look, and no look comes without a change", async () =>
   assert.is(one.looks(), 1);
 });
 
-test("changes during a look bring one more", async () => {
+test("changes during a reconcile are coalesced into one more reconcile", async () => {
   const one = workloads();
   one.changed();
   one.changed();
@@ -57,7 +57,7 @@ test("changes during a look bring one more", async () => {
   assert.is(one.looks(), 2);
 });
 
-test("a look that failed is repeated after a while", async () => {
+test("a failed reconcile is retried after one second", async () => {
   const one = workloads();
   one.changed();
   one.changed();
@@ -70,7 +70,7 @@ test("a look that failed is repeated after a while", async () => {
   assert.is(one.looks(), 2);
 });
 
-test("watches that break bring a look after a while", () => {
+test("a failed watch triggers a reconcile after one second", () => {
   const one = workloads(() => {
     throw new Error("no API");
   });

@@ -267,7 +267,7 @@ test("a plan that passes while an older one is being promoted is promoted next",
   assert.equal(asked, ["p2", "p3"], "and not again");
   root.stop();
 });
-test("an agent that does not answer is reported once within 10 s, for a read and for an apply, and heard later", async () => {
+test("a hanging state read or apply is reported once within 10 s, and its late response is still used", async () => {
   const clock = new SimulatedClock();
   const reports: string[] = [];
   const state = Promise.withResolvers<KnownState>();

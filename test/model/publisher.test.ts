@@ -94,7 +94,7 @@ function scene(differs: () => boolean) {
   return { actor, advance, published, reads: () => reads };
 }
 
-test("waits until nothing has happened for a second, and publishes once for all of it", async () => {
+test("a burst of events is published once, after one quiet second", async () => {
   let differs = false;
   const { actor, advance, published } = scene(() => differs);
   await advance(2_000);
@@ -108,7 +108,7 @@ test("waits until nothing has happened for a second, and publishes once for all 
   assert.is(published.length, 1);
 });
 
-test("under churn that never rests it publishes all the same, not more often than once an interval", async () => {
+test("under constant churn the publisher still publishes, at most once per interval", async () => {
   const { actor, advance, published } = scene(() => true);
   for (let change = 0; change < 600; change += 1) {
     actor.send({ type: "PLAN.PASSED", planId: `p${change}` });
@@ -119,7 +119,7 @@ test("under churn that never rests it publishes all the same, not more often tha
     if (index > 0) assert.ok(at - (published[index - 1] ?? 0) >= 10_000, `${at - (published[index - 1] ?? 0)} ms`);
 });
 
-test("with nothing to write it looks what is there every five minutes, and writes nothing", async () => {
+test("an idle publisher rereads its objects every five minutes and writes nothing", async () => {
   const { actor, advance, published, reads } = scene(() => false);
   await advance(2_000);
   assert.is(actor.getSnapshot().value, "idle");
@@ -129,7 +129,7 @@ test("with nothing to write it looks what is there every five minutes, and write
   assert.equal(published, []);
 });
 
-test("is stopped in the middle: what it writes is given up", async () => {
+test("stopping the publisher aborts the publication in progress", async () => {
   let aborted = false;
   const machine = publisherMachine.provide({
     actors: {

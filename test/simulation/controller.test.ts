@@ -11,7 +11,7 @@ const condition = (world: World): { status: string; reason: string } | undefined
   ).status?.conditions?.[0];
 const faultReasons = (world: World): string[] => world.controller.faults().map((fault) => fault.reason);
 
-test("a configuration comes into force on every pod, proven before its first dispatch", async () => {
+test("the first configuration is checked once and deployed to every pod", async () => {
   const world = await startWorld(1, (empty) => {
     empty.addPod("one");
     empty.addPod("two");
@@ -39,7 +39,7 @@ test("an ordinary change is one POST to each pod, and no reload", async () => {
   await world.close();
 });
 
-test("a reload that the agent chose, as an operation could not be done, says which and why", async () => {
+test("a fallback reload is logged with the failed runtime operation and its error", async () => {
   const world = await startWorld(12);
   const agent = world.addPod("one");
   await world.advance(2_000);
@@ -53,7 +53,7 @@ test("a reload that the agent chose, as an operation could not be done, says whi
   await world.close();
 });
 
-test("of many changes while one is deployed the newest wins", async () => {
+test("50 rapid changes are coalesced into at most five applies, and the newest is deployed", async () => {
   const world = await startWorld(3);
   const agent = world.addPod("one");
   world.setObject("a", 0);
@@ -69,7 +69,7 @@ test("of many changes while one is deployed the newest wins", async () => {
   await world.close();
 });
 
-test("idle for an hour with relists, touched objects and drift checks: no apply, no check, no write", async () => {
+test("relists, managedFields updates and drift checks cause no apply, check, reload or write", async () => {
   const world = await startWorld(4);
   const agent = world.addPod("one");
   world.setConfig("one", "5s");
@@ -179,7 +179,7 @@ for (const [status, what] of [
   [403, "may not list and watch"],
   [400, "rejected the request"],
 ] as const) {
-  test(`a watched resource that the API server answers ${status} for is named, harms nothing else, and is forgotten when it is served or not watched any more`, async () => {
+  test(`status ${status} for a new watch rejects the configuration until fixed, and the old one serves`, async () => {
     const world = await startWorld(11);
     const agent = world.addPod("one");
     await world.advance(2_000);
@@ -209,7 +209,7 @@ for (const [status, what] of [
   });
 }
 
-test("an agent that has seen a newer epoch deposes the term; the next one has a higher epoch", async () => {
+test("after an agent rejects a stale epoch, the leader starts a term with a higher one", async () => {
   const world = await startWorld(9);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -224,7 +224,7 @@ test("an agent that has seen a newer epoch deposes the term; the next one has a 
   await world.close();
 });
 
-test("a watch that is forbidden after its first list keeps its objects; an Event says so, another one when it is granted", async () => {
+test("a watch that becomes forbidden keeps its objects, and Events report the failure and the recovery", async () => {
   const world = await startWorld(15);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -249,7 +249,7 @@ test("a watch that is forbidden after its first list keeps its objects; an Event
   await world.close();
 });
 
-test("a configuration that cannot be read, as its definition is not there yet, is named until it can", async () => {
+test("a missing HAProxyTemplateConfig CRD is a WatchFailed fault until it is installed", async () => {
   const world = await startWorld(14, ({ api }) => {
     api.unserved.set("haproxytemplateconfigs", 404);
   });
@@ -266,7 +266,7 @@ test("a configuration that cannot be read, as its definition is not there yet, i
   await world.close();
 });
 
-test("an epoch that a restored Lease gave a second time is given up for a higher one", async () => {
+test("the leader moves to a higher epoch if a restored Lease reissued a used one", async () => {
   const world = await startWorld(13);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -281,7 +281,7 @@ test("an epoch that a restored Lease gave a second time is given up for a higher
   await world.close();
 });
 
-test("a pod that does not answer keeps nothing from the others, and catches up", async () => {
+test("an unreachable pod does not delay the other pods, and catches up later", async () => {
   const world = await startWorld(10);
   const good = world.addPod("good");
   const deaf = world.addPod("deaf");
@@ -299,7 +299,7 @@ test("a pod that does not answer keeps nothing from the others, and catches up",
   await world.close();
 });
 
-test("a pod whose files were changed behind the controller's back is brought back by the drift check", async () => {
+test("the drift check restores files that were modified on a pod", async () => {
   const world = await startWorld(11);
   const agent = world.addPod("one");
   world.setConfig("one", "5s");
@@ -311,7 +311,7 @@ test("a pod whose files were changed behind the controller's back is brought bac
   await world.close();
 });
 
-test("a lost API server changes nothing on the pods, and nothing is missed afterwards", async () => {
+test("an API server outage causes no reload, and the controller leads again afterwards", async () => {
   const world = await startWorld(12);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -337,7 +337,7 @@ test("a lost API server changes nothing on the pods, and nothing is missed after
 });
 
 for (const seed of [101, 102, 103, 104, 105, 106]) {
-  test(`whatever happens, the pods end with what was asked for last (seed ${seed})`, async () => {
+  test(`after random changes and faults, all pods converge on the latest plan (seed ${seed})`, async () => {
     const world = await startWorld(seed);
     world.addPod("p0");
     const pick = <T>(list: readonly T[]): T => list[Math.floor(world.random() * list.length)] as T;

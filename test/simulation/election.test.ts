@@ -63,7 +63,7 @@ test("of three controllers one leads, all are ready, and only the leader writes"
   await replicas.close();
 });
 
-test("idle: the leader writes the Lease alone, and a follower nothing, whatever it is told by the watches", async () => {
+test("an idle leader writes only the Lease and a standby writes nothing, even after a relist", async () => {
   const replicas = await begin(2);
   const leader = theLeader(replicas);
   const follower = other(replicas, leader);
@@ -78,7 +78,7 @@ test("idle: the leader writes the Lease alone, and a follower nothing, whatever 
   await replicas.close();
 });
 
-test("on shutdown another leads at once, and reloads nothing", async () => {
+test("when the leader shuts down, the standby takes over at once without a reload", async () => {
   const replicas = await begin(3);
   const leader = theLeader(replicas);
   const follower = other(replicas, leader);
@@ -94,7 +94,7 @@ test("on shutdown another leads at once, and reloads nothing", async () => {
   await replicas.close();
 });
 
-test("a killed leader is followed when its Lease has run out, not before; what changed meanwhile comes into force", async () => {
+test("a standby replaces a killed leader only after the Lease expires, and deploys the missed changes", async () => {
   const replicas = await begin(4);
   const leader = theLeader(replicas);
   const follower = other(replicas, leader);
@@ -108,7 +108,7 @@ test("a killed leader is followed when its Lease has run out, not before; what c
   await replicas.close();
 });
 
-test("a leader that is killed before a pod was told what it runs: its successor knows, and reloads nothing", async () => {
+test("a failover needs no reload even if the leader died before storing its plan on the pod", async () => {
   const replicas = await begin(14);
   const leader = theLeader(replicas);
   const { reloads } = replicas.agent();
@@ -125,7 +125,7 @@ test("a leader that is killed before a pod was told what it runs: its successor 
   await replicas.close();
 });
 
-test("a container that was started again takes the Lease of its former life back once it is warm", async () => {
+test("a restarted leader reacquires its Lease with a new epoch, without waiting for it to expire", async () => {
   const replicas = await begin(5);
   const leader = theLeader(replicas);
   const { epoch } = lease(replicas.world);
@@ -137,7 +137,7 @@ test("a container that was started again takes the Lease of its former life back
   await replicas.close();
 });
 
-test("a second process of the same name does not take turns with the first", async () => {
+test("the Lease does not flap between two processes with the same identity", async () => {
   const world = makeWorld(6);
   world.addPod("one");
   const replicas = await startReplicas(world, 1);
@@ -160,7 +160,7 @@ test("a second process of the same name does not take turns with the first", asy
   await replicas.close();
 });
 
-test("a leader that is cut off stands down before another can lead; the pods keep what they have", async () => {
+test("a leader that loses the API server steps down before another leads, and pods keep their plan", async () => {
   const replicas = await begin(7);
   const leader = theLeader(replicas);
   const { applied } = replicas.agent();
@@ -183,7 +183,7 @@ test("a leader that is cut off stands down before another can lead; the pods kee
   await replicas.close();
 });
 
-test("a frozen leader that wakes after another took over changes nothing, and follows", async () => {
+test("a frozen leader that resumes after a takeover applies nothing and becomes a standby", async () => {
   const replicas = await begin(8);
   const leader = theLeader(replicas);
   const follower = other(replicas, leader);
@@ -202,7 +202,7 @@ test("a frozen leader that wakes after another took over changes nothing, and fo
   await replicas.close();
 });
 
-test("a Lease that was deleted is its holder's again at once, and the term goes on", async () => {
+test("the leader recreates a deleted Lease at once, with the same epoch", async () => {
   const replicas = await begin(9, 3);
   const leader = theLeader(replicas);
   const { epoch } = lease(replicas.world);
@@ -213,7 +213,7 @@ test("a Lease that was deleted is its holder's again at once, and the term goes 
   await replicas.close();
 });
 
-test("a Lease that somebody took by force ends the term at once; it is waited out, and its epoch passed", async () => {
+test("an overwritten Lease ends the term at once, and is reacquired with a higher epoch after it expires", async () => {
   const replicas = await begin(10);
   const { world } = replicas;
   const { epoch } = lease(world);
@@ -239,7 +239,7 @@ test("a Lease that somebody took by force ends the term at once; it is waited ou
   await replicas.close();
 });
 
-test("an etcd that was restored to an older epoch costs one change of the leader, no more", async () => {
+test("after an etcd restore to an older epoch, one new term passes the agent's epoch and stays stable", async () => {
   const replicas = await begin(11);
   const { world } = replicas;
   const agent = replicas.agent();
@@ -254,7 +254,7 @@ test("an etcd that was restored to an older epoch costs one change of the leader
   await replicas.close();
 });
 
-test("two controllers without election stand back for longer each time, and say who is in the way", async () => {
+test("two controllers without leader election back off increasingly and report LeadershipContested", async () => {
   const world = makeWorld(12);
   const config = world.api.at("haproxytemplateconfigs", "main") as unknown as { spec: object };
   world.api.put("haproxytemplateconfigs", {
@@ -286,7 +286,7 @@ test("two controllers without election stand back for longer each time, and say 
   await replicas.close();
 });
 
-test("settings that change count at once: all elect anew on the other Lease, and nothing reloads", async () => {
+test("changing leaseName moves the election to the new Lease at once, without a reload", async () => {
   const replicas = await begin(13);
   const { world } = replicas;
   const { reloads } = replicas.agent();
@@ -311,7 +311,7 @@ test("settings that change count at once: all elect anew on the other Lease, and
 });
 
 for (const seed of [201, 202, 203, 204]) {
-  test(`whatever happens, no agent takes two leaders' work, and one leads in the end (seed ${seed})`, async () => {
+  test(`under random faults, agents fence off former leaders and one leader remains (seed ${seed})`, async () => {
     const replicas = await begin(seed, 3);
     const { world, all } = replicas;
     world.addPod("two");

@@ -44,7 +44,7 @@ const begun = async (seed: number): Promise<World> => {
   return world;
 };
 
-test("a change has one id from the watcher to every pod, and its life says how it went", async () => {
+test("a change keeps one correlation id from the watcher to every pod, and its trace has the results", async () => {
   const world = await begun(1);
   world.setObject("a", 2);
   await world.advance(300);
@@ -78,7 +78,7 @@ test("a change has one id from the watcher to every pod, and its life says how i
   await world.close();
 });
 
-test("changes that one render answers go on under its id, whichever of them one asks for", async () => {
+test("the correlation id of a coalesced trigger finds the render that handled it", async () => {
   const world = await begun(2);
   const { observation } = world.controller;
   for (let value = 1; value <= 6; value += 1) {
@@ -100,7 +100,7 @@ test("changes that one render answers go on under its id, whichever of them one 
   await world.close();
 });
 
-test("a page is told everything once, then what changes: charts, events, lives, panels", async () => {
+test("the live page gets a full snapshot, then updates of states, events, traces and panels", async () => {
   const world = await begun(3);
   const page = attach(world);
   const [full] = page.of("full") as [Record<string, never>];
@@ -137,7 +137,7 @@ test("a page is told everything once, then what changes: charts, events, lives, 
   await world.close();
 });
 
-test("no content and no message is told: not of an object, not HAProxy's words", async () => {
+test("the live page's feed contains neither object content nor HAProxy's alerts", async () => {
   const world = await begun(4);
   const page = attach(world);
   world.setObject("b", `${SECRET} poison`);
@@ -156,7 +156,7 @@ test("no content and no message is told: not of an object, not HAProxy's words",
   await world.close();
 });
 
-test("while no page is attached nothing is inspected, and the last page to leave ends it", async () => {
+test("actors are inspected only while a live page is connected", async () => {
   const world = await begun(5);
   const { feed } = world.controller.observation;
   assert.is(feed.pages, 0);
@@ -176,7 +176,7 @@ test("while no page is attached nothing is inspected, and the last page to leave
   await world.close();
 });
 
-test("a thousand events a second are told in few small frames, and none is lost in the sums", async () => {
+test("1,000 events a second reach the live page in few small frames, with exact totals", async () => {
   const world = await begun(6);
   const page = attach(world);
   await looked();
@@ -217,7 +217,7 @@ test("a thousand events a second are told in few small frames, and none is lost 
   await world.close();
 });
 
-test("a page that takes nothing is left out, and told everything anew when it does again", async () => {
+test("a stalled live page gets no frames, and a full snapshot when it reads again", async () => {
   const world = await begun(7);
   const page = attach(world);
   page.stall(2 << 20);
@@ -238,7 +238,7 @@ test("a page that takes nothing is left out, and told everything anew when it do
   await world.close();
 });
 
-test("what a component says is on the component map, where another one reads it", async () => {
+test("every published event that has a subscriber has an edge on the component map", async () => {
   const world = await begun(8);
   world.setObject("b", "poison");
   await world.advance(2_000);
@@ -253,7 +253,7 @@ test("what a component says is on the component map, where another one reads it"
   await world.close();
 });
 
-test("a render's life is one line of the log, with the id that the events carry", async () => {
+test("a render's trace is logged as one line with its correlation id", async () => {
   const world = await begun(9);
   world.setObject("a", 2);
   await world.advance(300);
@@ -266,7 +266,7 @@ test("a render's life is one line of the log, with the id that the events carry"
   await world.close();
 });
 
-test("metrics count renders, deployments, applies and refusals", async () => {
+test("metrics count renders, pods, applies and validation errors", async () => {
   const world = await begun(10);
   world.setObject("b", "poison");
   await world.advance(2_000);
@@ -288,7 +288,7 @@ test("metrics count renders, deployments, applies and refusals", async () => {
   await world.close();
 });
 
-test("whoever inspects disturbs nothing: actors come while Stately's tool listens, or while a listener fails", async () => {
+test("an attached inspector, or a listener that throws, does not disturb a deployment", async () => {
   const world = await begun(77);
   const { feed } = world.controller.observation;
   const messages: string[] = [];

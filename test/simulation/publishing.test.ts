@@ -31,7 +31,7 @@ const WELL = {
   Ready: "True OnEveryPod",
 };
 
-test("what is in force is published, with the pods that run it, and nothing more is written", async () => {
+test("the deployed files and their pods are published, and nothing is written afterwards", async () => {
   const world = await startWorld(1, (empty) => {
     empty.addPod("one");
     empty.addPod("two");
@@ -50,7 +50,7 @@ test("what is in force is published, with the pods that run it, and nothing more
   await world.close();
 });
 
-test("nothing is published in the first second after a change, and many changes are one publication", async () => {
+test("a burst of changes is published once, after it ends", async () => {
   const world = await startWorld(2, (empty) => {
     empty.addPod("one");
     empty.setObject("a", 1);
@@ -68,7 +68,7 @@ test("nothing is published in the first second after a change, and many changes 
   await world.close();
 });
 
-test("the interval of the configuration is kept between two publications", async () => {
+test("publications are at least configPublishInterval apart", async () => {
   const world = await startWorld(3);
   world.addPod("one");
   const stored = world.api.at("haproxytemplateconfigs", "main") as unknown as { spec: { dataplane: object } };
@@ -87,7 +87,7 @@ test("the interval of the configuration is kept between two publications", async
   await world.close();
 });
 
-test("a refused render leaves what is published, says so, and the next good one heals it", async () => {
+test("a rejected render keeps the published files, and is reported in conditions until a valid render", async () => {
   const world = await startWorld(4);
   // No single object causes the failure, so leaving objects out (`isolate`) cannot repair the render.
   const failure = { reason: "HAProxyValidationFailed", message: "poison" };
@@ -114,7 +114,7 @@ test("a refused render leaves what is published, says so, and the next good one 
   await world.close();
 });
 
-test("a failing pod is told with its failure, and without it when it is well again", async () => {
+test("a failing pod's error appears in deployedToPods until the pod recovers", async () => {
   const world = await startWorld(5);
   const agent = world.addPod("one");
   world.addPod("two");
@@ -141,7 +141,7 @@ const events = (world: World): string[] =>
   (world.api.all("events") as unknown as { type: string; reason: string; message: string }[])
     .filter(({ reason }) => reason.startsWith("Publish") || reason === "Unpublishable")
     .map(({ type, reason, message }) => `${type} ${reason} ${message}`);
-test("a right that lacks is named, in an Event too, and answered when it is given; what passes by itself is no Event", async () => {
+test("a failed publication is a fault until it succeeds, with an Event for 403 but none for 503", async () => {
   const world = await startWorld(7);
   world.addPod("one");
   world.setObject("a", 1);
@@ -172,7 +172,7 @@ test("a right that lacks is named, in an Event too, and answered when it is give
   await world.close();
 });
 
-test("another leader that finds the same writes nothing, and goes on where the former one was", async () => {
+test("a new leader does not rewrite an up-to-date HAProxyCfg, and publishes later changes", async () => {
   const world = await startWorld(6);
   world.addPod("one");
   world.setObject("a", 1);
@@ -188,7 +188,7 @@ test("another leader that finds the same writes nothing, and goes on where the f
 });
 
 for (let seed = 201; seed <= 208; seed += 1) {
-  test(`whatever fails on the way, in the end what is in force is published, and no more (seed ${seed})`, async () => {
+  test(`after random API errors, the published files converge on the deployed ones (seed ${seed})`, async () => {
     const world = await startWorld(seed, (empty) => {
       empty.addPod("one");
     });

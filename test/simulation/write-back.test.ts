@@ -131,7 +131,7 @@ for (const [how, move] of [
   });
 }
 
-test("a dispute with another writer backs off", async () => {
+test("status writes back off when another writer keeps overwriting them", async () => {
   const { world } = await setUp();
   for (let round = 0; round < 100; round++) {
     world.setObject("a", 1);

@@ -21,7 +21,7 @@ test.before(async () => {
 test.after(() => cluster.plane?.close());
 
 for (const [title, program] of HELMS) {
-  test(`${title}: extraObjects of other namespaces need no controller, but their neighbours do`, () => {
+  test(`${title}: extraObjects in other namespaces bypass the webhook, but copies of them do not`, () => {
     const release = cluster.release(program, "extra");
     const templated = `${JSON.stringify(gateway("{{ .Release.Name }}"))}\n---\n${JSON.stringify(gateway("third"))}`;
     try {

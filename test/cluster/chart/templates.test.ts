@@ -95,7 +95,7 @@ test("the HTTP allow-list reaches the controller", async () => {
   assert.equal(variable.value, "*.a.example,10.0.0.0/8");
 });
 
-test("OpenShift assigns the ids of every pod, and the configuration check gets HAProxy's variables", async () => {
+test("pods set no user IDs on OpenShift, and the controller and preflight get HAProxy's variables", async () => {
   const extraEnv = [
     { name: "A", value: "1" },
     { name: "B", value: "$(A)0" },

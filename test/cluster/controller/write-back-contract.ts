@@ -194,7 +194,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     assert.is((await spec()).replicas, 5);
   });
 
-  test("a shared status list keeps other controllers' entries, and loses ours with the patch", async () => {
+  test("a shared status list keeps other controllers' entries, and drops ours once it is not rendered", async () => {
     await putRoute("b", 80);
     await isDeployed("b");
     await cluster.patch("Route", "b", { status: { parents: [FOREIGN] } }, "status");

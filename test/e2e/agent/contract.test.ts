@@ -235,7 +235,7 @@ check34(
   },
 );
 
-check34("the agent detects operations that HAProxy accepted but does not hold, and reloads", async () => {
+check34("the agent reloads if HAProxy accepted an operation that had no effect", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.16.1");
   // HAProxy uses the first of two entries with the same key, so adding the correct entry succeeds but has no effect.
   await pod.runtime("add map maps/host.map two.example nobody");

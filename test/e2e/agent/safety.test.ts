@@ -126,7 +126,7 @@ check("a controller with an older epoch is rejected as stale and changes nothing
   assert.is(conflictOf(await pod.client.apply(late.manifest, late.parts)).reason, "stale_epoch");
 });
 
-check("the refusal of a large apply reaches the sender, and nothing of it is left on disk", async () => {
+check("a large apply with a stale epoch gets its conflict response and leaves no staged files", async () => {
   const { pod, controller } = await start();
   controller.epoch = 5;
   await controller.load(one);
@@ -232,7 +232,7 @@ check("a part that does not match its digest is rejected and changes nothing", a
 });
 
 check(
-  "the same apply twice is a noop; with validated_plan_id it promotes; revert returns to what was promoted",
+  "a repeated apply is a noop, validated_plan_id marks the last known good plan, and a revert restores it",
   async () => {
     const { pod, controller } = await start();
     const first = await controller.load(one);

@@ -221,7 +221,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     },
   );
 
-  check(`a CA file of sixty authorities goes to HAProxy ${version} in parts`, async () => {
+  check(`a file with 60 CA certificates is sent to HAProxy ${version} in several payloads`, async () => {
     const site = await Site.start(version, `127.107.2.${i + 1}`);
     const others = await Promise.all(Array.from({ length: 60 }, (_, n) => createAuthority(`number ${n}`, new Date())));
     site.files["ca/many.pem"] = [...others, authority].map(({ certificate }) => certificate).join("\n");

@@ -71,7 +71,7 @@ test("Ingresses of every dialect are converted, and no request shows a differenc
   assert.ok(result.requests > 10 * CONVERTIBLE.length, `only ${result.requests} requests`);
 });
 
-test("settings become policy fields and standard filters, and annotations only where those cannot do", () => {
+test("settings become policy fields and standard filters, with annotations only as a fallback", () => {
   assert.deepEqual(find("HAProxyRoutePolicy", "shop").spec.rateLimit, { requests: 5, period: "5s", statusCode: 503 });
   assert.deepEqual(find("HAProxyRoutePolicy", "shop-api").spec.sourceAddress, { allow: ["10.0.0.0/8"] });
   assert.equal(find("HAProxyRoutePolicy", "frozen").spec.authentication.basic.secretRef.name, "frozen-users");
@@ -90,7 +90,7 @@ test("settings become policy fields and standard filters, and annotations only w
   );
 });
 
-test("the random choice of a canary is no difference for another path of its host", () => {
+test("a weighted canary does not block the conversion of another path of its host", () => {
   assert.deepEqual(find("HAProxyRoutePolicy", "beside-canary").spec.sourceAddress, { allow: ["10.0.0.0/8"] });
 });
 

@@ -105,7 +105,7 @@ test("diff without changes exits with 0", async () => {
   assert.equal([code, out], [0, "HAProxy 3.4, 3.2, 3.0: nothing changes\n"]);
 });
 
-test("a setting changes by one operation on every version", async () => {
+test("diff shows a new server timeout as one map operation on every HAProxy version", async () => {
   const answer = told(await folder.haptic(["diff", "-f", "config.yaml", "old", "timed", "--json"]));
   assert.equal(verdicts(answer), ["3.4 runtime", "3.2 runtime", "3.0 runtime"]);
   for (const { operations } of answer.versions)

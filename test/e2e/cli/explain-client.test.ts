@@ -261,7 +261,7 @@ test("the fix for an allow list fits the headers", async () => {
   await assertFixed(url, twoProxies);
 });
 
-test("an ignored header is a warning, and a required PROXY header a condition", async () => {
+test("explain warns about an ignored forwarding header, and notes a required PROXY protocol header", async () => {
   const { outcome, findings, conditions } = await broken("http://plain.test/", FORWARDED);
   assert.equal(
     [outcome, findings[0].code, findings[0].severity, conditions],

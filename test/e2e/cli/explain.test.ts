@@ -228,13 +228,13 @@ test("each failure has its cause, a fix and the Events behind it", async () => {
   }
 });
 
-test("the steps include the guards of a path's other reading", async () => {
+test("the steps for a path with an encoded slash include the guards of the decoded path", async () => {
   const { status, rule: chosen, steps } = await ask("http://npm.test/@acme%2flib");
   const answering = steps.find(({ answered }) => answered === 403);
   assert.equal([status, chosen.object, answering.name], [403, "Ingress default/registry", "allow"]);
 });
 
-test("the client's address and headers decide", async () => {
+test("allow lists and basic auth are evaluated with the given client address and headers", async () => {
   for (const client of ["10.1.2.3", "2001:db8::1"])
     assert.is((await ask("https://shop.test/office", { client })).outcome, "forwarded");
   const header = [["authorization", `Basic ${btoa("ann:hunter2")}`]];
@@ -247,7 +247,7 @@ test("a misspelled --gateway lists only the ports of Gateways", async () => {
   assert.not.match(hint, "(status)");
 });
 
-test("a Gateway's rule that lost names the condition", async () => {
+test("a Gateway rule that did not match is listed with the failed header match", async () => {
   const { rule: chosen, lostRules } = await ask("https://shop.test/app", { gateway: "edge" });
   assert.equal(
     [chosen.object, lostRules[0].reason],
@@ -288,7 +288,7 @@ test("a step names the annotation that adds it, and those that adjust it", async
     );
 });
 
-test("a shared limit that fails closed is a condition, and needs neither limiter nor store", async () => {
+test("a shared rate limit that fails closed is noted as not evaluated, and its store is not needed", async () => {
   for (let i = 0; i < 2; i++) {
     const { outcome, conditions } = await ask("https://shop.test/limited");
     assert.is(outcome, "forwarded");
@@ -353,7 +353,7 @@ test("files without EndpointSlices get a note about their 503", async () => {
   assert.match(err, "only from the EndpointSlices in the files");
 });
 
-test("auth services and WAFs are conditions, and nothing reaches a real address", async () => {
+test("auth services and WAFs are noted as not evaluated, and no real address is contacted", async () => {
   for (const [path, condition] of Object.entries({
     sso: /auth service was not asked/,
     auth: /auth service/,

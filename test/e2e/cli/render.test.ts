@@ -103,7 +103,7 @@ spec:
 });
 base.after(() => folder.remove());
 
-test("all files are printed, libraries, selectors and post-processing included; what was left out is noted", async () => {
+test("render prints all files with libraries, selectors and post-processing applied, and notes omissions", async () => {
   const { code, out, err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "resources"]);
   assert.is(
     out,

@@ -29,7 +29,7 @@ test("the merged configuration renders from a pipe, and a closed pipe ends the c
   assert.equal([status, stdout, stderr], [0, "==> haproxy.cfg <==\n", ""]);
 });
 
-test("a full disk gives one line", () => {
+test("a write to a full disk exits with 1 and a one-line error", () => {
   const { status, stderr } = bash("haptic render -f c.yaml > /dev/full");
   assert.is(status, 1);
   assert.match(stderr, /^haptic: cannot write to standard output: ENOSPC.*\n$/);

@@ -59,7 +59,7 @@ test("bad responses keep the list, and a good one replaces it without a reload",
   assert.equal([stage.counters().reloads, variable("inputRejections")], [1, []]);
 });
 
-test("while one source hangs, an object waits for its own and gets the exact bytes", async () => {
+test("a hanging HTTP source does not block another, whose binary content reaches the pod unchanged", async () => {
   let held;
   source.routes["/list"] = (response) => (held ??= response);
   await until("a refresh hangs", () => held !== undefined);

@@ -173,7 +173,7 @@ for (const [what, marked, message] of RUNAWAYS) {
 
 const WORK = 'toint(item | dig_string("0", "metadata", "annotations", "work"))';
 
-test("an object that makes its snippet run away harms itself only, and is named", async () => {
+test("an object whose snippet exceeds the fuel limit is reported and affects no other object", async () => {
   const [name, snippet] = Object.entries(good.templateSnippets).find(
     ([, { incremental, template }]) => incremental !== undefined && template.includes("planRegistry.Backend("),
   )!;

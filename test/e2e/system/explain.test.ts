@@ -133,7 +133,7 @@ function explanationOf({ namespace }) {
   return { ...explained[namespace], text: formatExplanation(explained[namespace]) };
 }
 
-test("the system starts, and the incidents happen", async () => {
+test("the system starts, and the broken objects cause quarantines and failing backends", async () => {
   const existing = [HEALTHY, ...INCIDENTS].flatMap(existingFor);
   const [ingressClass] = await clusterObjects();
   await system.start([ingressClass, defaultSecret, haproxyService(POD_LABELS), ...existing], snippets);
@@ -184,7 +184,7 @@ const readView = async (view: string, query = {}) =>
   (await routes.read(parseViewQuery(view, new URLSearchParams(query)))).body;
 const askBox = async (url: string) => (await routes.explain({ url, method: "GET" }, new AbortController().signal)).body;
 
-test("the Routes view counts failing servers as problems, and its box agrees", async () => {
+test("the Routes view and its explain form both report failing servers", async () => {
   const { rows } = await readView("routes");
   const rowOf = (name: string) => rows.find(({ host }) => host === `${name}.test`);
   assert.equal(
@@ -203,7 +203,7 @@ test("the Routes view counts failing servers as problems, and its box agrees", a
 const named = (...namespaces: string[]) => INCIDENTS.filter(({ namespace }) => namespaces.includes(namespace));
 
 for (const incident of named("misspelled", "uncovered"))
-  test(`the Routes view finds the object by its host, and its box gives the cause: ${incident.title}`, async () => {
+  test(`the Routes view finds the object by its host and explains the cause: ${incident.title}`, async () => {
     const { rows } = await readView("routes", { search: `${incident.namespace}.test`, health: "failing" });
     assert.match(JSON.stringify(rows), `${incident.namespace}/site`);
     assert.match((await askBox(urlOf(incident))).cause.message, incident.cause);

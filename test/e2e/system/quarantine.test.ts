@@ -91,7 +91,7 @@ test("a new Ingress that is rejected answers 503 instead of leaving its paths to
   await settleOn({ "added.test/private/x": "blue", "added.test/moved": 503 });
 });
 
-test("so does a new HTTPRoute", async () => {
+test("a new HTTPRoute that is rejected answers 503 instead of leaving its paths to a shorter route", async () => {
   const port = await system.gatewayPort();
   system.put(httpRoute("private", "/private", { broken: "yes" }));
   await settleOn({ [`any.test:${port}/private`]: 503, [`any.test:${port}/`]: "blue" });

@@ -16,7 +16,7 @@ const { HAPTIC_SCENARIOS = isFullTier ? "1-30" : "1-1", HAPTIC_STEPS, HAPTIC_SHR
 const [first, last = first] = HAPTIC_SCENARIOS.split("-").map(Number);
 
 if (HAPTIC_STEPS !== undefined) {
-  test("the given steps violate nothing", async () =>
+  test("the steps in HAPTIC_STEPS violate no invariant", async () =>
     assert.equal(await runScenario(HAPTIC_STEPS.split(" ")), undefined));
 } else {
   for (let seed = first; seed <= last; seed++) {

@@ -165,7 +165,7 @@ trafficSuite(
     const both = onBothSchemes(test);
     const distinct = async (count, send) => [...new Set(await repeat(count, send))].sort();
 
-    both("timeouts and retries", async (get) => {
+    both("a timeout gives 504, and a failed GET is retried but a POST is not", async (get) => {
       assert.is((await get("timeout/hang")).status, 504);
       assert.equal(await distinct(4, () => get("retry")), ["web"]);
       assert.equal(await distinct(4, () => get("retry", { method: "POST" })), ["sick", "web"]);

@@ -110,7 +110,7 @@ trafficSuite(
       assert.equal([await outcome("127.0.1.1"), await outcome("127.0.1.2")], ["solver", 403]);
     });
 
-    test("the folder of challenges needs no credentials, unless a rewrite or an expression leaves it", ({ proxy }) =>
+    test("the ACME challenge path needs no credentials, unless a rewrite or regex reaches other paths", ({ proxy }) =>
       assertRoutes(proxy, {
         [`folder.test${TOKEN}`]: "solver",
         [`moved.test${TOKEN}`]: 503,
@@ -148,7 +148,7 @@ const admit = (libraries, object, alias) =>
       ({ message }) => /Rule \w+|is reserved/.exec(message)?.[0] ?? message,
     );
 
-plain("governance demands nothing of a solver, but checks its hosts and the values that it has", async () => {
+plain("governance exempts ACME solvers from required fields, but checks their hosts and values", async () => {
   const ruleFor = (resource, fields) => ({ enabled: true, resource, ...fields });
   const owner = { path: "metadata.annotations.owner", required: true, pattern: "^team-" };
   const rules = {

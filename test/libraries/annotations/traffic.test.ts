@@ -171,7 +171,7 @@ trafficSuite(
       assert.equal([echo.url, echo.headers.host], ["/a?b", "paths.test"]);
     });
 
-    both("redirects and HSTS", async (get, { scheme }) => {
+    both("redirect and HSTS annotations set the status and headers", async (get, { scheme }) => {
       const plain = (result) => (scheme === "http" ? result : "web /");
       await assertResults(get, {
         "permanent/a?b": "301 https://new.test/a?b",

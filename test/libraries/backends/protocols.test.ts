@@ -215,7 +215,7 @@ trafficSuite(
       }
     });
 
-    test("a WebSocket also follows HTTP/2 requests", assertWebSockets);
+    test("a WebSocket still works after HTTP/2 requests to the backend", assertWebSockets);
 
     test("a malformed Host cannot change the path that an HTTP/2 pod gets", async ({ proxy }) => {
       for (const host of ["x/admin?", "x?", "x#", "[::1]:8080"]) {

@@ -51,7 +51,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
     assert.is(requestsFor("/hinted").length, 3);
   });
 
-  test("HEAD and conditions for a URL that is not stored reach the pod", async ({ get }) => {
+  test("HEAD and conditional requests for an uncacheable URL reach the pod unchanged", async ({ get }) => {
     const headers = { "if-none-match": '"a"', "cache-control": "no-cache" };
     for (const query of ["cache-control=private", "cache-control=no-store", "set-cookie=a", "status=404"]) {
       const target = `shop/unstored?${query}`;
@@ -72,7 +72,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
       assert.is((await get("shop/guarded", { headers })).status, 412);
   });
 
-  test("a URL with trailers is complete at first, and then has its trailers and interim responses", async (fleet) => {
+  test("a response with trailers has its full body, and later requests also get trailers and 103", async (fleet) => {
     hooks.set("/trailed", (_, response) => {
       response.writeEarlyHints({ link: "</a.css>; rel=preload" });
       response.setHeader("trailer", "x-sum").write("body");

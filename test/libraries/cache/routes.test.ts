@@ -108,7 +108,7 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
     assert.equal([...entries].map((entry) => entry[0]).sort(), ["a", "b"]);
   });
 
-  test("the Date of an auth response does not separate entries", async ({ results }) => {
+  test("the Date header of an auth response is not part of the cache key", async ({ results }) => {
     assert.is(await results("checked", [{ api: "HTTPRoute" }, { api: "HTTPRoute" }]), "MISS HIT");
   });
 

@@ -111,7 +111,7 @@ test(`the reduced and the full check agree on ${CHANGES} changes, alerts include
   assert.ok(counts.reduced > CHANGES * 0.8, JSON.stringify(counts));
 });
 
-test("HAProxy reads as much for a new TLS Ingress among 300 as among 30", async () => {
+test("the reduced check of a new TLS Ingress has the same size among 300 Ingresses as among 30", async () => {
   const sizes = [];
   for (const count of [30, 300]) {
     const world = await setUp(apps(count));
@@ -123,7 +123,7 @@ test("HAProxy reads as much for a new TLS Ingress among 300 as among 30", async 
   assert.is(sizes[1], sizes[0]);
 });
 
-test("only the first plain Ingress or HTTPRoute starts HAProxy", async () => {
+test("only the first plain Ingress or HTTPRoute needs a run of haproxy -c", async () => {
   const world = await setUp([
     ...apps(4),
     gateway("edge", [listener("http", "HTTP", 80)]),

@@ -95,7 +95,7 @@ test("expressions, streams, default backends, closed routes and objects without 
     },
   ));
 
-test("a certificate that clients reject makes its row a problem, and the box names its Secret", async () => {
+test("a certificate that clients reject marks its row as a problem, and explain names its Secret", async () => {
   const withCertificate = async (name, host, days) => [
     secret(name, await issue([host], new Date(Date.now() + days * 86_400_000))),
     ingress(name, { [`${name}.test/`]: "web" }, { tls: [{ hosts: [`${name}.test`], secretName: name }] }),
@@ -145,7 +145,7 @@ test("a missing TLS Secret fails only the hosts that ask for it, and a guard tha
   });
 });
 
-test("the search and the box find an object without a route by its host", () =>
+test("search and explain find an object without a route by its host", () =>
   serving(
     withGatewayClass().put(
       pods("web", 1),
@@ -268,7 +268,7 @@ test("the table is dropped after a minute without requests", () => {
   }).finally(() => mock.timers.reset());
 });
 
-test("one run at a time, within a time limit and a share of the time, and it leaves no files", async () => {
+test("explain runs one request at a time, with a timeout and a time budget, and leaves no files", async () => {
   const [before, folder] = [tmpdir(), mkdtempSync(join(tmpdir(), "routes-"))];
   let [time, step] = [Date.now(), 0];
   process.env["TMPDIR"] = folder;

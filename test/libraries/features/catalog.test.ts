@@ -186,14 +186,14 @@ trafficSuite("the catalog of route features", build, (suite) => {
     }
   });
 
-  both("an option of an authentication that is off closes the route", async (get, { rendered, api }) => {
+  both("an auth option without its authentication closes the route", async (get, { rendered, api }) => {
     for (const name of ["realm", "signin"]) {
       assert.is((await get(name)).outcome, 503);
       assert.equal(reasons(rendered, `${api} default/${name}`), ["InvalidAnnotationValue"]);
     }
   });
 
-  suite("such an option leaves a route open that another layer protects", async (context) => {
+  suite("an auth option keeps the route open if its authentication is inherited", async (context) => {
     assert.match((await client(context.proxy)("shared/heir")).headers["www-authenticate"], "Heir");
     assert.is((await clientOf(context)("realm-below-policy", token({}, "platform"))).outcome, "web");
   });
@@ -262,7 +262,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
   });
 });
 
-test("admission denies an option without its authentication, and admits a limit for a later consumer", async () => {
+test("admission denies auth options without authentication, but admits an unused per-consumer limit", async () => {
   const live = build().put(policy("unused", byConsumer));
   const verdict = (alias, name) => live.render({ alias, id: `default/${name}` }).then(() => "admitted", String);
   assert.match(await verdict("ingresses", "realm"), "auth-realm: it needs a valid annotation for auth-secret");

@@ -47,7 +47,7 @@ test("a new Service has the inherited restrictions, and the next render changes 
   assert.is(problems(statusOf(rendered, "Gateway", "edge")), "");
 });
 
-test("an existing load balancer gets the restrictions that do not replace it, and the others are reported", async () => {
+test("an existing load balancer gets restrictions in place, and those that need recreation are reported", async () => {
   const rendered = await render(internal, edge, await created(plain));
   const { metadata, spec } = serviceOf(rendered, "edge");
   assert.equal([spec.loadBalancerSourceRanges, spec.externalTrafficPolicy], [["10.0.0.0/8"], "Local"]);
@@ -71,7 +71,7 @@ test("an internal load balancer stays internal when the inherited settings are r
   }
 });
 
-test("an inherited annotation is restored, and what other controllers set is no difference", async () => {
+test("a removed inherited annotation is restored, and other controllers' fields do not count as drift", async () => {
   const edited = structuredClone(await created(internal));
   delete edited.metadata.annotations[`${AWS}scheme`];
   assert.is(serviceOf(await render(internal, edge, edited), "edge").metadata.annotations[`${AWS}scheme`], "internal");
@@ -81,7 +81,7 @@ test("an inherited annotation is restored, and what other controllers set is no 
   assert.not(outdated(await render(plain, edge, mutated)));
 });
 
-test("a Gateway's own annotations apply to an existing load balancer, but cannot forge the record", async () => {
+test("a Gateway's annotations apply to an existing load balancer, except HAPTIC's tracking annotation", async () => {
   const own = withAnnotations({ [`${AWS}scheme`]: "internet-facing", [RECORD]: "x" });
   const rendered = await render(internal, own, await created(internal));
   const { annotations } = serviceOf(rendered, "edge").metadata;
@@ -89,7 +89,7 @@ test("a Gateway's own annotations apply to an existing load balancer, but cannot
   assert.not(outdated(rendered));
 });
 
-test("an inherited type spares an existing load balancer, and inherited settings lift no restriction", async () => {
+test("inherited settings neither change an existing load balancer's type nor lift its restrictions", async () => {
   const libraries = withService({
     inherited: {
       annotations: { [`${AWS}scheme`]: "internet-facing" },
@@ -133,7 +133,7 @@ test("each address keeps its Service and its pod port when the others are remove
   assert.equal([problems(status), status.addresses[0].value], ["", b]);
 });
 
-test("beside the pods, a selector replaces the EndpointSlices once Kubernetes lists endpoints for it", async () => {
+test("a Service in the pods' namespace drops HAPTIC's EndpointSlices once its selector has endpoints", async () => {
   const service = await created(internal);
   assert.equal(service.spec.selector, podSelector);
   assert.not((await created(internal, gateway("other/edge", [http]))).spec.selector);

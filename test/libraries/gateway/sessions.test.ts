@@ -168,7 +168,7 @@ trafficSuite(
       assert.ok(renewed.headers["x-session"]);
     });
 
-    test("another HAProxy pod gives the same answer", async (get, { rendered }) => {
+    test("a session keeps its backend pod on another HAProxy pod", async (get, { rendered }) => {
       const other = await serve(rendered);
       try {
         for (let i = 0; i < 4; i++) {

@@ -131,7 +131,7 @@ podSuite("a pending reload", { agent }, (test) => {
     );
   });
 
-  test("the reload brings everything that waited", async (pod) => {
+  test("the pending reload activates all deferred changes", async (pod) => {
     await pod.agent().close();
     await pod.startAgent();
     await until("the reload", async () => (await pod.outcome("moved.test")) === "app-2");

@@ -85,7 +85,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.is(response.resume().statusCode, 200);
   });
 
-  test("a deadline for all attempts comes, changes and goes without a reload on HAProxy 3.4", async (pod, version) => {
+  test("timeouts.request with retries changes without a reload on HAProxy 3.4", async (pod, version) => {
     if (version !== "3.4") return;
     const get = (path) => pod.get("deadline.gateway.test", { path, headers: { "x-haptic-next": "internal_error" } });
     for (const [timeout, outcome] of [
@@ -115,7 +115,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.equal(await answers(pod, rsa, third), ["web", 401]);
   });
 
-  test("a deadline waits for its backend, whose retries are not preloaded", async (pod) => {
+  test("a route serves while a timeout with a non-preloaded retry count waits for a reload", async (pod) => {
     await pod.deploy(httpRoute("waiting", "web"));
     const rule = { retry: { attempts: 9 }, timeouts: { request: "1s" } };
     assert.is(await pod.deploy(httpRoute("waiting", "web", rule)), "scheduled");
@@ -136,7 +136,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
   });
 });
 
-plain("an agent that cannot add a server on a socket reloads for a deadline", async () => {
+plain("timeouts.request with retries needs a reload if the agent cannot add socket servers", async () => {
   const live = withGatewayClass({}).put(gateway("edge", [listener("http", "HTTP", 80)]), service("web"));
   const planOf = async (rule) => (await live.put(httpRoute("app", "web", rule)).render()).result.plan;
   const [before, after] = [await planOf({}), await planOf({ retry: {}, timeouts: { request: "1s" } })];

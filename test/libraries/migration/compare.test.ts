@@ -71,7 +71,7 @@ trafficSuite(
       }
     });
 
-    test("requests that are no longer refused come first", async ({ proxy }) => {
+    test("the report lists newly exposed requests before blocked and different ones", async ({ proxy }) => {
       const { code, out } = await compare(oldAddress, `http://${proxy.address}:8080`, "-f", "changed.json");
       assert.equal(code, 1);
       const [exposed, blocked, different] = out.split("\n\n");

@@ -102,7 +102,7 @@ trafficSuite(
   (test) => {
     const outcome = async (proxy, target, options = {}) => (await client(proxy, false)(target, options)).outcome;
 
-    test("names that ingress-nginx lacks change nothing", async ({ proxy }) => {
+    test("annotations that ingress-nginx does not know have no effect", async ({ proxy }) => {
       for (const { metadata } of lacking) {
         const { outcome, echo, headers } = await client(proxy, false)(`${metadata.name}/a`);
         assert.deepEqual([outcome, echo?.url, headers["x-extra"]], ["web", "/a", undefined], JSON.stringify(metadata));
@@ -121,7 +121,7 @@ trafficSuite(
       assert.deepEqual([others, eventsFor("websocket-services")], [[], []]);
     });
 
-    test("its own annotations, HAPTIC's and those of another class still guard", async ({ proxy }) => {
+    test("access annotations of ingress-nginx, HAPTIC and another class are still enforced", async ({ proxy }) => {
       for (const name of ["office", "native", "other"]) assert.equal(await outcome(proxy, name), 403, name);
     });
 
@@ -160,7 +160,7 @@ trafficSuite(
   },
 );
 
-plainTest("no name that ingress-nginx lacks fails the check or enables a library", () => {
+plainTest("annotations that ingress-nginx does not know neither fail the check nor enable a library", () => {
   for (const { name } of lacking.map(({ metadata }) => metadata)) {
     const [finding, ...rest] = findingsOf(report, name);
     assert.deepEqual([finding?.ignored, finding?.impact, rest], [true, undefined, []], name);
@@ -170,7 +170,7 @@ plainTest("no name that ingress-nginx lacks fails the check or enables a library
   assert.deepEqual(Object.keys(report.helmValues.controller.templateLibraries), ["hapticAnnotations", "nginxIngress"]);
 });
 
-plainTest("a failed attempt at protection gets a suggestion", () => {
+plainTest("a security setting that ingress-nginx ignores gets a suggested fix", () => {
   const message = (key) =>
     report.objects.flatMap(({ findings }) => findings).find((each) => each.key.endsWith(key)).message;
   assert.match(message("/rate-limit"), /protects nothing.*limit-rps/);
@@ -230,7 +230,7 @@ trafficSuite(
   "the values for --annotations-prefix",
   (version) => allDialects({ version, extraContext: contextOf(prefixReport) }).put(prefixed, classes),
   (test) => {
-    test("only that prefix is read", async ({ proxy }) => {
+    test("only annotations with the custom prefix take effect", async ({ proxy }) => {
       const outcomes = [];
       for (const name of ["custom", "custom-snippet", "standard"])
         outcomes.push((await client(proxy, false)(name)).outcome);

@@ -59,7 +59,7 @@ needing(test, missingPrograms("helm"))("an internal load balancer stays internal
   assert.equal(report.summary.exposed, 0);
 });
 
-test("values without the Service's restrictions are exposed", async () => {
+test("a Service's restrictions are reported as exposed if the Helm values omit them", async () => {
   const found = verdicts(
     await check(internal, { settings: { libraries: ["nginx-ingress"], extraContext: {} } }),
     "edge",
@@ -67,7 +67,7 @@ test("values without the Service's restrictions are exposed", async () => {
   assert.deepEqual([found["metadata.annotations"], found["spec.loadBalancerSourceRanges"]], ["exposed", "exposed"]);
 });
 
-test("a Service that only its address keeps private is exposed, even without the Deployment", async () => {
+test("a Service that is private only by its fixed IP is reported as exposed, even without the Deployment", async () => {
   const report = await check([shop, published("edge", {}, { "metallb.io/loadBalancerIPs": "192.168.1.9" })]);
   assert.deepEqual(verdicts(report, "edge"), { "metallb.io/loadBalancerIPs": "exposed" });
 });

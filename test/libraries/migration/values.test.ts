@@ -186,7 +186,7 @@ plainTest("migrate-check carries over every setting that these tests use", () =>
   assert.equal(extraContext.timeouts.server, "120s");
 });
 
-plainTest("values that drop a translated setting lose it", async () => {
+plainTest("a translated setting that the Helm values omit is reported as lost or exposed", async () => {
   const { routeDefaults: _, ...rest } = extraContext;
   const found = verdicts(
     await check([...cluster, ...controller], { settings: { libraries: ["nginx-ingress"], extraContext: rest } }),
@@ -235,7 +235,7 @@ plainTest("--class selects the controller, and what cannot be translated is name
   assert.deepEqual(verdicts(await check(objects)), { controller: "exposed" });
 });
 
-plainTest("a lost request header is exposed, unless it only tells the time", async () => {
+plainTest("an untranslated request header is reported as exposed, but a timestamp header only as lost", async () => {
   const { objects } = await check([
     site("plain", {}),
     settings("main", { "proxy-set-headers": "nginx/request-headers" }),

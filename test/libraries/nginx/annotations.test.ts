@@ -68,7 +68,7 @@ const objects = [
 ];
 
 oracleSuite("annotations against NGINX", objects, (test) => {
-  test("redirects", async ({ same }) => {
+  test("redirect annotations give the same responses as NGINX", async ({ same }) => {
     for (const [name, status] of Object.entries({ permanent: 308, temporal: 307, forced: 308, "www.apex": 308 }))
       assert.is((await same(`${name}.test/a%20b?c=d`)).status, status);
   });
@@ -85,7 +85,7 @@ oracleSuite("annotations against NGINX", objects, (test) => {
     assert.is((await same("headers.test/", { headers, include })).headers["x-team"], "blue");
   });
 
-  test("CORS", async ({ same }) => {
+  test("CORS responses are the same as with NGINX, except for Vary", async ({ same }) => {
     const origins = ["https://app.test", "https://APP.test", "https://app.test:443", "https://a.shop.test:8443"];
     for (const name of ["any", "listed"])
       for (const method of ["GET", "OPTIONS"])
@@ -113,7 +113,7 @@ oracleSuite("annotations against NGINX", objects, (test) => {
     assert.equal(actual, expected);
   });
 
-  test("body sizes", async ({ same }) => {
+  test("the body size limit applies as in NGINX, also to chunked requests", async ({ same }) => {
     for (const headers of [{}, { "transfer-encoding": "chunked" }])
       for (const size of [1024, 1025]) await same("limited.test/", { method: "POST", headers, body: "b".repeat(size) });
   });

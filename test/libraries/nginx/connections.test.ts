@@ -92,7 +92,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     );
   const release = () => held.splice(0).forEach((resolve) => resolve());
 
-  both("ciphers", ["web", "refused"], async (server) => {
+  both("only the configured ciphers are accepted", ["web", "refused"], async (server) => {
     const offering = (ciphers) =>
       server.request({ host: "ciphers.test", tls: { maxVersion: "TLSv1.2", ciphers } }).then(
         ({ outcome }) => outcome,
@@ -111,7 +111,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
       assert.is((await same("help.test/a", { tls })).headers.location, "https://docs.test/help");
   });
 
-  test("TLS to pods", async ({ same, nginx: oracle, proxy }) => {
+  test("TLS to pods uses NGINX's SNI, client certificate and ciphers", async ({ same, nginx: oracle, proxy }) => {
     assert.match((await same("sni.test/")).headers["x-tls"], /^pod.test, billing, .*CHACHA20/);
     assert.match((await same("no-sni.test/")).headers["x-tls"], /^false, billing, .*AES256/);
     const request = { host: "wrong-name.test" };
@@ -119,7 +119,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
   });
 
   for (const host of ["counted.test", "counted-old.test"])
-    both(`concurrent requests to ${host}`, [503, 200, 200], async (server) => {
+    both(`concurrent requests to ${host} are limited per client`, [503, 200, 200], async (server) => {
       const waiting: Promise<unknown>[] = [];
       for (const from of ["127.0.2.1", "127.0.1.1"]) {
         waiting.push(server.request({ host, path: "/held", from }));
@@ -141,7 +141,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     return Promise.race([server.request({ host: "throttled.test", path: "/large" }).catch(() => "failed"), others()]);
   });
 
-  test("timeouts", async ({ nginx: oracle, proxy }) => {
+  test("a read timeout gives 504 as in NGINX, but a connect timeout 503", async ({ nginx: oracle, proxy }) => {
     const statuses = ["reading.test", "connecting.test"].flatMap((host) =>
       [oracle, proxy].map(async (server) => (await server.request({ host, path: "/held" })).status),
     );
@@ -149,7 +149,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     release();
   });
 
-  both("mirrors", ["POST", "/a?b", "copy.test", "body"], async (server) => {
+  both("a mirror gets the method, URL and body", ["POST", "/a?b", "copy.test", "body"], async (server) => {
     const copied = new Promise((resolve) =>
       copies.server.on("copy", (echo) => echo.method === "POST" && resolve(echo)),
     );
@@ -158,7 +158,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     return [method, url, headers.host, body];
   });
 
-  both("error pages", [500, "/failing failed".padEnd(100_000, ".")], async (server) => {
+  both("a large error page replaces the body", [500, "/failing failed".padEnd(100_000, ".")], async (server) => {
     const { status, body } = await server.request({ host: "errors.test", path: "/failing" });
     return [status, body];
   });

@@ -81,7 +81,7 @@ trafficSuite(
         }
     });
 
-    test("the pod's response may be empty, large or endless, and the request large", async (get) => {
+    test("an error page replaces an empty, large or endless response, also for a large request", async (get) => {
       for (const mode of ["empty", "large", "stream"])
         assertPage(await get("web/90000", failing(500, mode)), 500, 90_000);
       release();
@@ -159,7 +159,7 @@ trafficSuite(
       socket.destroy();
     });
 
-    test("only routes with a page Service take the hop, and the log names their pod", async (get, proxy) => {
+    test("only routes with an error page Service take the extra hop, and log their pod", async (get, proxy) => {
       const logged = async (name) => {
         await get(`${name}/logged-${name}`);
         return JSON.parse(await proxy.logLine(`/logged-${name}`));

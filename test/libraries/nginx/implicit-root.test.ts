@@ -40,19 +40,19 @@ trafficSuite(
     const test = (name, expected) =>
       suite(name, async ({ proxy }) => assert.equal(await outcomes(client(proxy), expected), expected));
 
-    test("it leads to the default backend, and only for this dialect", { plain: "system/missing", native: "web" });
-    test("its guards cover aliases", { aliased: 403, alias: 403 });
-    test("it yields to a younger Ingress that serves the whole host", {
+    test("only ingress-nginx hosts get an implicit root", { plain: "system/missing", native: "web" });
+    test("the implicit root's guards cover server aliases", { aliased: 403, alias: 403 });
+    test("the implicit root yields to a newer Ingress that serves the whole host", {
       rule: "tenant/web",
       default: "tenant/web",
       redirect: 302,
       start: 302,
       "snippet/c": 410,
     });
-    test("it adds no guard to an ambiguous path", { "anchored/projects/a%2Fb": "web" });
+    test("the implicit root adds no guard to a path with an encoded slash", { "anchored/projects/a%2Fb": "web" });
     test("another namespace does not get a request by its decoded path", { "shared/%40open": 403 });
 
-    suite("losing it is no conflict", ({ rendered }) => {
+    suite("an overridden implicit root causes no conflict Event", ({ rendered }) => {
       for (const name of ["rule", "default", "start"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
     });
   },

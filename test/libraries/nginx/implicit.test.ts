@@ -143,7 +143,7 @@ oracleSuite(
         assert.is((await same(`api.test${path}`)).outcome, "web");
     });
 
-    test("a rewrite of the decoded path cannot climb", async ({ proxy }) => {
+    test("path traversal with encoded slashes gets 400 on a route with a rewrite", async ({ proxy }) => {
       assert.is((await proxy.request({ host: "api.test", path: "/api/a%2F..%2F..%2Fb" })).status, 400);
     });
 
@@ -193,13 +193,13 @@ oracleSuite(
       for (const name of ["tuned", "hashed", "mesh"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
     });
 
-    test("X-Accel-* headers stay from clients, and internal is reported", async ({ same, rendered }) => {
+    test("X-Accel-* headers are hidden from clients, and `internal` gets an Event", async ({ same, rendered }) => {
       assert.is((await same("mesh.test/")).headers["x-accel-buffering"], undefined);
       assert.is((await same("files.test/a")).status, 404);
       assert.equal(reasons(rendered, "Ingress default/files"), ["UnsupportedDirective"]);
     });
 
-    test("a default backend that stands in gets the headers of an error page", async ({ same }) => {
+    test("the default backend gets X-Code and X-Service-Name for a Service without endpoints", async ({ same }) => {
       const { headers } = (await same("down.test/app?a", { headers: { accept: "text/html", "x-code": "200" } })).echo;
       assert.equal([headers["x-code"], headers["x-service-name"]], ["503", "empty"]);
     });
@@ -222,7 +222,7 @@ oracleSuite(
       assert.is(echo.headers["ssl-client-verify"], "SUCCESS");
     });
 
-    test("set keeps a forwarding header of the client", async ({ same }) => {
+    test("the set directive can read the client's original X-Forwarded-Host", async ({ same }) => {
       const { echo } = await same("kept.test/", { headers: { "x-forwarded-host": "sent.test" } });
       assert.is(echo.headers["x-sent"], "sent.test");
     });

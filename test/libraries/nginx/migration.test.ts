@@ -132,7 +132,7 @@ trafficSuite(
         "rewrite/other": "web",
       }));
 
-    test("one rewrite makes the host's paths in its namespace expressions", (get) =>
+    test("one rewrite turns the host's paths in the same namespace into regular expressions", (get) =>
       expect(get, {
         "regex/home": "other",
         "regex/exact": "web",

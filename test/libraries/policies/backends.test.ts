@@ -185,7 +185,7 @@ trafficSuite(
         });
     });
 
-    both("timeouts.server", async ({ outcome }) => assert.is(await outcome("slow/slow"), 504));
+    both("timeouts.server gives 504 for a slow pod", async ({ outcome }) => assert.is(await outcome("slow/slow"), 504));
 
     http("a rule's own timeouts and retry take precedence", async ({ get, outcome }) => {
       assert.is(await outcome("patient/slow"), "web");
@@ -193,7 +193,7 @@ trafficSuite(
       assert.is(attempts.get("/flaky-once"), 2);
     });
 
-    both("retry", async ({ get, kind }) => {
+    both("retry repeats a failed request until it succeeds", async ({ get, kind }) => {
       assert.is((await get(`sticky/flaky-${kind}`, { method: "GET" })).status, 200);
       assert.is(attempts.get(`/flaky-${kind}`), 3);
     });
@@ -203,7 +203,7 @@ trafficSuite(
       assert.match(await text(socket), /^HTTP\/1.1 101/);
     });
 
-    both("proxyProtocol", async ({ get }) => {
+    both("proxyProtocol sends a v1 or v2 header to the pod", async ({ get }) => {
       await get("v1", { from: "127.0.1.1" });
       assert.match(received.at(-1), /^PROXY TCP4 127\.0\.1\.1 /);
       await get("v2");
@@ -238,12 +238,12 @@ trafficSuite(
       }
     });
 
-    both("compression", async ({ get }) => {
+    both("compression encodes the response with deflate", async ({ get }) => {
       const { headers } = await get("tuned", { headers: { "accept-encoding": "deflate", "x-pad": "a".repeat(2000) } });
       assert.is(headers["content-encoding"], "deflate");
     });
 
-    both("bandwidth", async ({ get, kind }) => {
+    both("bandwidth throttles downloads and uploads", async ({ get, kind }) => {
       // These requests would take minutes. They end when HAProxy stops.
       const slow = [get("throttled/bytes/200000"), get("throttled", { method: "POST", body: "x".repeat(200_000) })];
       const first = Promise.race([...slow.map((each) => each.catch(() => "failed")), setTimeout(500, "pending")]);
@@ -252,7 +252,7 @@ trafficSuite(
       if (kind === "HTTPRoute") assert.is((await get("throttled/bytes/100000")).body.length, 100_000);
     });
 
-    both("affinity", async ({ get }) => {
+    both("affinity sets a cookie with the configured attributes that keeps its pod", async ({ get }) => {
       const { outcome, headers } = await get("sticky");
       const [cookie, ...attributes] = headers["set-cookie"][0].split("; ");
       assert.match(cookie, /^pod=\w{16}$/);

@@ -58,7 +58,7 @@ if (address === undefined) {
         await untilEqual(() => outcome(name), "web");
       });
 
-      both("the agent at its own address takes the pod down", async ({ outcome }) => {
+      both("an agent check on another address marks the pod down", async ({ outcome }) => {
         await untilEqual(() => outcome("agent"), 503);
         assert.ok(agentChecks > 0);
       });

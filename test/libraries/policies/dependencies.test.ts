@@ -157,7 +157,7 @@ test("admission denies a broken policy, the routes that name it, and a policy th
   assert.match(await denial(live, "routePolicies", "twice"), "already limit the rule's concurrent requests");
 });
 
-test("a disabled service closes the rule", async () => {
+test("a WAF policy is rejected without the spoa-hub library or allowCatalogs", async () => {
   const waf = { waf: { policy: "strict", catalogRef: { name: "rules" } } };
   for (const [libraries, spec, message] of [
     [[], waf, "needs the library spoa-hub"],

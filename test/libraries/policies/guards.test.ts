@@ -127,7 +127,7 @@ trafficSuite(
       assert.is(await outcome("cors", { headers, from: "127.0.1.1" }), 401);
     });
 
-    both("request and rewrites", async ({ get, outcome }) => {
+    both("request restrictions are enforced, and the path is rewritten", async ({ get, outcome }) => {
       const post = (type, body, more = { "x-tenant": "a" }) => ({
         method: "POST",
         body,
@@ -140,7 +140,7 @@ trafficSuite(
       assert.is(await outcome("orders", post("application/json", " ".repeat(1025))), 413);
     });
 
-    both("basic authentication", async ({ get, outcome }) => {
+    both("basic authentication names its realm and accepts only the right password", async ({ get, outcome }) => {
       assert.match((await get("staff")).headers["www-authenticate"], 'realm="Staff"');
       for (const name of ["staff", "map"]) {
         assert.is(await outcome(name, basic("ann", "wrong")), 401);
@@ -158,7 +158,7 @@ trafficSuite(
         assert.is(await outcome("partners", sent(claims)), 401);
     });
 
-    both("an API key in the query", async ({ outcome }) => {
+    both("an API key is read from a query parameter", async ({ outcome }) => {
       assert.equal([await outcome("query/?key=key"), await outcome("query/?key=wrong")], ["web", 401]);
     });
 
@@ -178,7 +178,7 @@ trafficSuite(
       assert.is(await outcome("tools/mcp", token({ groups: ["operators"] })), 403);
     });
 
-    both("the challenge names the resource metadata", async ({ get, kind }) => {
+    both("WWW-Authenticate links to the OAuth protected resource metadata", async ({ get, kind }) => {
       const host = kind === "HTTPRoute" ? "tools.test" : "tools.rpc.test";
       const link = `resource_metadata="http://${host}/.well-known/oauth-protected-resource/mcp"`;
       const challenge = async (options) => (await get("tools/mcp", options)).headers["www-authenticate"];
@@ -208,7 +208,7 @@ trafficSuite(
       assert.is(await outcome("limited-too", { from }), 429);
     });
 
-    both("the consumer is the subject, or else that of the key", async ({ get, kind }) => {
+    both("a per-consumer limit counts by JWT subject, or else by the API key's consumer", async ({ get, kind }) => {
       const [first, second] = kind === "HTTPRoute" ? ["key", "second"] : ["bare", "bare"];
       const keys = ["wrong", "wrong", first, second];
       const keyed = await repeat(4, (i) =>
@@ -231,7 +231,7 @@ trafficSuite(
       assert.equal(await repeat(4, (i) => get("annotated", token(claims[i]))), [403, "web", 429, "web"]);
     });
 
-    both("concurrent requests", async ({ outcome, kind }) => {
+    both("a client over its limit of concurrent requests gets 429, and others pass", async ({ outcome, kind }) => {
       const from = kind === "HTTPRoute" ? "127.0.1.1" : "127.0.1.2";
       const arrived = once(held, "arrived");
       const first = outcome("concurrent/hold", { from });

@@ -126,7 +126,7 @@ trafficSuite(
     };
 
     for (const tls of Object.keys(VALIDATIONS)) {
-      both(`${tls}: balancing`, async ({ get }) => {
+      both(`${tls}: each hash algorithm keeps a key on its pod`, async ({ get }) => {
         for (const name of ["header", "parameter", "path", "key", "source"]) await assertHashes(get, `${tls}-${name}`);
       });
 

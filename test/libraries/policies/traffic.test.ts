@@ -63,7 +63,7 @@ trafficSuite(
   (suite) => {
     const [both, http] = [onKinds(suite), onKinds(suite, ["HTTPRoute"])];
 
-    both("responseRewrites", async ({ get }) => {
+    both("responseRewrites changes Location and a cookie's domain and path", async ({ get }) => {
       const { headers } = await get("legacy");
       assert.equal(headers["set-cookie"], ["a=1; Domain=shop.test; Path=/cart"]);
       assert.is(headers.location, "https://shop.test/next");
@@ -76,13 +76,13 @@ trafficSuite(
       assert.match((await get("legacy")).echo.headers["x-trace"], /^[\da-f]{32}$/);
     });
 
-    both("hsts", async ({ get }) => {
+    both("hsts sets Strict-Transport-Security on HTTPS responses", async ({ get }) => {
       const { headers } = await get("secure", { via: "tls", listenerPort: 443, tls: true });
       assert.is(headers["strict-transport-security"], "max-age=600; includeSubDomains; preload");
       assert.is((await get("legacy")).headers["strict-transport-security"], undefined);
     });
 
-    both("accessLog", async ({ get, proxy, kind }) => {
+    both("accessLog disables logging, or captures a truncated header", async ({ get, proxy, kind }) => {
       await get(`quiet/unlogged-${kind}`);
       await get(`legacy/logged-${kind}`, { headers: { "x-tenant": "0123456789" } });
       const { path, capture } = JSON.parse(await proxy.logLine(`logged-${kind}`));
@@ -109,7 +109,7 @@ trafficSuite(
       assert.equal(reasons(rendered, "HTTPRoute default/unresolved"), ["AnnotationReferenceUnresolved"]);
     });
 
-    http("the Service takes over from a backend without pods", async ({ outcome }) => {
+    http("the error page Service serves requests for a backend without pods", async ({ outcome }) => {
       assert.is(await outcome("down"), "errors");
       const seen = new Set();
       for (let i = 0; i < 40; i++) seen.add(await outcome("split"));

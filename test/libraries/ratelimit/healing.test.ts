@@ -166,7 +166,7 @@ test("scaling down may remove the primary together with most Sentinels", async (
   assert.equal(await fleet.count("small", 2, { client: "early" }), { 429: 2 });
 });
 
-test("all pods restart at once", async () => {
+test("the store recovers after all its pods restart at once", async () => {
   await stop(0, 1, 2);
   start(0, 1, 2);
   await untilHealed();

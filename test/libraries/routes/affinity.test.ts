@@ -172,7 +172,7 @@ podSuite("cookie affinity", {}, (test) => {
     }
   });
 
-  both("keywords replace the defaults", async (pod, hostOf) => {
+  both("custom cookie keywords replace the default ones", async (pod, hostOf) => {
     assert.is((await pod.get(hostOf("post"))).headers["set-cookie"], undefined);
     const { headers } = await pod.get(hostOf("post"), { method: "POST" });
     assert.match(headers["set-cookie"]!.join(), /^pod=\w{16}; Path=\/$/);

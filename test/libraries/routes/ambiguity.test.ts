@@ -82,13 +82,13 @@ trafficSuite(
   (test) => {
     const both = onBothApis(test);
 
-    both("the guard of the other reading decides, and the pod gets the client's spelling", async (get) => {
+    both("an encoded path must pass the decoded path's guard, and reaches the pod unchanged", async (get) => {
       assert.match((await get("npm/@acme%2flib")).headers["www-authenticate"], /^Basic/);
       await expect(get, { "npm/@acme%2flib": "/@acme%2flib", "npm/%40acme;v=1/lib": "/%40acme;v=1/lib" }, basic("ann"));
       await expect(get, { "npm/@acme%2flib": 401, "npm/@open%2flib": "/@open%2flib" }, basic("ann", "wrong"));
     });
 
-    both("the guards of all readings must pass", async (get) => {
+    both("an ambiguous path must pass the guards of every route that it can match", async (get) => {
       await expect(get, { "both/@acme%2flib": 403, "either/@acme%2flib": 403 }, basic("ann"));
       await expect(get, { "both/@acme%2flib": 401, "either/@acme%2flib": 401 }, office);
       const passes = { ...office, ...basic("ann") };
@@ -112,7 +112,7 @@ trafficSuite(
       assert.equal([(await get("single/@acme%2fhold")).status, second.status], [200, 429]);
     });
 
-    both("an auth service decides, and only it names the user", async (get) => {
+    both("external auth covers an encoded path, and replaces the client's identity header", async (get) => {
       assert.is((await get("external/@acme%2flib")).status, 401);
       const { echo } = await get("external/@acme%2flib", {
         headers: { authorization: "Bearer good", "x-user": "root" },
@@ -124,12 +124,12 @@ trafficSuite(
       expect(get, { "waf/a%2fb": "/a%2fb", "waf/@acme%2flib": 503, "detect/@acme%2flib": 400 }),
     );
 
-    both("a reading without a route, with a closed one or in another namespace gets 400", async (get, { proxy }) => {
+    both("a path that decodes to no route, a closed one or another namespace gets 400", async (get, { proxy }) => {
       await expect(get, { "lonely/@acme%2flib": 400, "closed/@acme%2flib": 400, "foreign/@acme%2fx": 400 }, office);
       assert.is(JSON.parse(await proxy.logLine("/@acme%2fx")).reason, "ambiguous_path");
     });
 
-    both("a path with too many readings gets 400", (get) =>
+    both("a path with too many possible decodings gets 400", (get) =>
       expect(get, { "s3/a;b\\c%3Bd%5Ce%253Bf%255Cg/h;i%3Fj/k%253Fl": 400 }),
     );
 
@@ -137,7 +137,7 @@ trafficSuite(
       expect(get, { "header/@acme%2flib": 400 }, { headers: { "x-client": "127.0.0.9" } }),
     );
 
-    test("the own route's filters do not satisfy another's guard, and a redirect to HTTPS applies", (context) =>
+    test("one route's filters cannot satisfy another's guard, and HTTPS redirects still apply", (context) =>
       expect(clientOf(context, "Ingress"), { "injects/@acme%2flib": 400, "insecure/@acme%2flib": 308 }));
 
     both("dot segments reach the pod if all readings select one route", async (get) => {
@@ -165,7 +165,7 @@ trafficSuite(
       expect(get, { "rewritten/a/b": "/static/a/b", "rewritten/a/../b": 400, "rewritten/a/%2e/b": 400 }),
     );
 
-    test("dot segments avoid no snippet's rule and no redirect to HTTPS", (context) =>
+    test("dot segments bypass neither a snippet's rule nor the redirect to HTTPS", (context) =>
       expect(clientOf(context, "Ingress"), {
         "location/admin": 403,
         "location/a/../admin": 400,

@@ -193,7 +193,7 @@ trafficSuite(
       assert.equal([status, headers["content-encoding"], bytes], [401, "gzip", REJECTION]);
     });
 
-    both("a client cannot describe itself or its certificate", async (get) => {
+    both("forged client address and certificate headers are removed", async (get) => {
       const names = [
         "X-SSL-Client-CN",
         "ssl-client-verify",
@@ -209,7 +209,7 @@ trafficSuite(
       );
     });
 
-    test("an error page may end with its connection", async (context) => {
+    test("an error page whose body is delimited by connection close is served whole", async (context) => {
       const { status, body } = await clientOf(context, "Ingress")("errors/missing");
       assert.equal([status, body], [404, "<p>Not here</p>"]);
     });

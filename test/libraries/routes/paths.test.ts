@@ -84,7 +84,7 @@ explainedSuite(
     const assertIngress = async (context, expected, read) =>
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected, {}, read), expected);
 
-    both("a path that could be read as a guarded one meets that guard", async (get, { proxy }) => {
+    both("alternative spellings of a guarded path do not bypass its guard", async (get, { proxy }) => {
       const expected = {
         "shop/admin/users": 403,
         "shop/admin%2Fusers": 403,
@@ -185,7 +185,7 @@ explainedSuite(
     test("an expression that HAProxy would read differently is reported", ({ rendered }) =>
       assert.is(routeProblems(rendered, "pcre"), "Accepted=False/UnsupportedValue"));
 
-    test("an HTTPRoute and a GRPCRoute share a host, and a content type avoids no guard", async (context) => {
+    test("an HTTPRoute and a GRPCRoute share a host, and a gRPC content type bypasses no guard", async (context) => {
       const session = connect(`http://${context.proxy.address}:${podPort(context.rendered)}`);
       const call = (path) =>
         session.request({ ":authority": "mixed.test", ":path": path, "content-type": "application/grpc" });

@@ -142,7 +142,7 @@ function define(test) {
     assert.is((await get("app/app", withCookie(`${name}=${encode(bytes)}`))).outcome, 401, "known from its own host");
   });
 
-  test("over HTTPS, only a cookie that no other host can set counts", async ({ proxy }) => {
+  test("over HTTPS, only the __Host- session cookie is accepted", async ({ proxy }) => {
     const send = (tls) => proxy.request({ host: "twin.test", tls: true, ...signedIn("twin", { tls }) });
     assert.equal([(await send(true)).outcome, (await send(false)).outcome], ["web", 401]);
   });

@@ -129,7 +129,7 @@ trafficSuite(
         assert.equal(reasons(rendered, `${api} default/${name}`), ["TooManyJWTKeys"]);
     });
 
-    both("without keys the check answers 503, and another way in stays open", async (get, { rendered, api }) => {
+    both("without JWT keys a route answers 503, except to an allowed address", async (get, { rendered, api }) => {
       for (const name of ["down", "empty", "down-or-office"]) {
         assert.equal(await statuses(get, name, [{}, bearer()]), [503, 503]);
         assert.equal(reasons(rendered, `${api} default/${name}`), ["JWTKeysUnavailable"]);

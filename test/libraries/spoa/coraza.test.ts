@@ -153,7 +153,7 @@ for (const version of haproxyVersions) {
 
   test("ordinary large bodies pass", () => assertPasses("default", LARGE, "truncated"));
 
-  test("an upload passes wherever it is cut", async () => {
+  test("a multipart upload passes wherever the inspected body is truncated", async () => {
     const { headers, body } = upload("Icons", ...Array(300).fill(10));
     for (let shift = 0; shift < 120; shift += 7) {
       const { status } = await send("default", { body, headers: { ...headers, cookie: `a=${"c".repeat(shift)}` } });

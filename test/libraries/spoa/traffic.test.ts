@@ -104,7 +104,7 @@ for (const version of haproxyVersions) {
     for (const tls of [false, true]) await assertRoutes(proxy, expected, tls);
   });
 
-  test("with spoaHub.routes, a path must have no dot segments and no reading of another route", () =>
+  test("with spoaHub.routes, a path gets 400 if it has dot segments or decodes to another route", () =>
     assertRoutes(proxy, { "closed.test/public%2Fa": 400, "plain.test/a/../b": 400, "plain.test/a%2Fb": "web" }));
 
   test("Gateway routes are selected by the longest key", async () => {

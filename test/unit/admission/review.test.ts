@@ -161,7 +161,7 @@ test("any mix of requests gets the verdicts that each would get alone", async ()
   await fc.assert(property, { numRuns: 10 });
 });
 
-test("of two writes that fail only together one is denied, but a dry run displaces nothing", async () => {
+test("one of two conflicting writes is denied, but dry runs conflict with nothing", async () => {
   const [a, b, c] = ["a", "b", "c"].map((name) => route(name, { backend: "same" }));
   assert.equal(results(await setUp().review(a, b)), ["allowed", "denied"]);
   assert.equal(
@@ -170,7 +170,7 @@ test("of two writes that fail only together one is denied, but a dry run displac
   );
 });
 
-test("unchanged output, housekeeping and unwatched resources need no check", async () => {
+test("unchanged output, finalizer edits, terminating objects and unwatched resources need no check", async () => {
   const world = setUp([route("a")]);
   const bad = (metadata) => route("bad", { line: "nonsense" }, metadata);
   const decisions = await world.review(
@@ -191,7 +191,7 @@ test("stored objects are not held to admission's rules, and invalid ones are qua
   );
 });
 
-test("output that stays invalid denies only requests with faults of their own", async () => {
+test("while the existing output is invalid, only requests that add an error are denied", async () => {
   const world = setUp([route("broken", { line: "nonsense" })], { isolate: async () => {} });
   const [a, b, c] = await world.review(route("a"), route("b", { silent: "1" }), route("c", { line: "rubbish" }));
   assert.equal(results([a, b, c]), ["allowed", "allowed", "denied"]);
@@ -211,7 +211,7 @@ test("a root template sees each request of a group as admissionSubject", async (
   assert.equal([a.result, reserved.message], ["allowed", "the name is reserved"]);
 });
 
-test("effects on another namespace reach only their cause, without that namespace's data", async () => {
+test("a problem in another namespace is reported only to the request that caused it, with names masked", async () => {
   const victim = route("private", { breaksOn: "a", warnsOn: "b" }, { namespace: "private" });
   const world = setUp([
     victim,
@@ -227,7 +227,7 @@ test("effects on another namespace reach only their cause, without that namespac
   assert.match(d.detail, "unable to find required default_backend");
 });
 
-test("masking keeps the object's own words and drops other data", () => {
+test("a denial keeps words from the submitted object and masks other names and addresses", () => {
   const text =
     "[ALERT] config : 'nonsense' isn't valid for 'umbra' at 10.1.2.3, <umbra> or umbra_web_80\n  acme secret";
   assert.is(

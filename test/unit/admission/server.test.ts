@@ -148,7 +148,7 @@ test("with a client CA only its certificates connect, also after a rotation", as
   assert.equal(await connects(), [false, false, true]);
 });
 
-test("closing answers the request under review", async () => {
+test("a request in progress still gets its response when the server closes", async () => {
   await start();
   const response = call();
   const { decide } = await new Promise((resolve) => (server.handler = resolve));

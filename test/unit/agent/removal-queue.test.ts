@@ -13,14 +13,14 @@ function attempts(graceMs: number | undefined, untilMs: number) {
   return made;
 }
 
-test("without a grace period, a stream is never cut, and a day costs about two attempts a minute", () => {
+test("without a grace period, a removal never cuts streams and is retried about twice a minute", () => {
   const made = attempts(undefined, 86_400_000);
   assert.is(made[0].at, 100);
   assert.not.ok(made.some(({ cut }) => cut));
   assert.ok(made.length > 2_880 && made.length < 2_920, String(made.length));
 });
 
-test("an explicit grace period cuts when it is over, however slow the polling has become", () => {
+test("streams are cut exactly when the grace period ends, regardless of the retry interval", () => {
   assert.is(Math.round(attempts(600_000, 700_000).find(({ cut }) => cut)!.at), 600_000);
 });
 

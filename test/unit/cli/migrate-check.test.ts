@@ -98,7 +98,7 @@ for (const [verdict, objects] of Object.entries(cases))
     test(`${name} is ${verdict}`, () =>
       assert.equal(find(report, name).verdict, verdict, JSON.stringify(find(report, name))));
 
-test("it suggests the libraries in use, and opt-ins separately", () => {
+test("the report suggests Helm values for the libraries in use, and lists opt-in values separately", () => {
   const { templateLibraries, config } = report.helmValues.controller;
   assert.deepEqual(Object.keys(templateLibraries), ["haproxytech", "nginxIngress"]);
   assert.deepEqual(config.templatingSettings.extraContext.sslRedirect, { enabled: true, code: 308 });

@@ -142,7 +142,7 @@ const WRONG: readonly [string, object, string][] = [
 ];
 
 for (const [what, overrides, field] of WRONG) {
-  test(`${what} is refused by name`, () => {
+  test(`${what} is rejected with the field's path`, () => {
     const found =
       "libraryRefs" in overrides
         ? fields(overrides, [
@@ -179,7 +179,7 @@ test("the defaults that the API server fills in are accepted", () => {
   assert.equal(fields(filled), []);
 });
 
-test("a rule about a library's template names the library", () => {
+test("a problem in a library's snippet is reported on that HAProxyTemplateLibrary", () => {
   const library: HAProxyTemplateLibrary = {
     apiVersion: "haproxy-haptic.org/v1alpha1",
     kind: "HAProxyTemplateLibrary",

@@ -72,7 +72,7 @@ test("the order of the paths in an Ingress does not matter: prefixes are found b
   assert.match(rendered.cfg, /concat\(\/\),map_beg\(maps\/path-prefix\.map\)/);
 });
 
-test("without a host, an exact / and a prefix / are kept apart and both found last", async () => {
+test("Exact and Prefix rules for / without a host go into separate maps", async () => {
   const rendered = await example()
     .put(
       ingress("a", "", [
@@ -251,7 +251,7 @@ test("a backend's record matches its text", async () => {
   assert.match(rendered.cfg, new RegExp(`^defaults ${record.profile}$`, "m"));
 });
 
-test("two Ingresses may use one Service: one backend, which stays when the first of them goes", async () => {
+test("two Ingresses with one Service share a backend, which survives the deletion of the first", async () => {
   const [one, two] = [ingress("one", "a.example", [{}]), ingress("two", "b.example", [{}])];
   const live = example().put(service("web"), one, two);
   assert.is((await live.render()).cfg.match(/^backend default_web_80 /gm)?.length, 1);
@@ -288,7 +288,7 @@ test("a renewed certificate changes its own file alone", async () => {
   assert.equal(changed, ["certs/default_demo-tls.pem"]);
 });
 
-test("a broken certificate is named on its Secret and the others are served", async () => {
+test("an invalid certificate gets an Event on its Secret, and the others are served", async () => {
   const rendered = await example()
     .put(standard(), withTls("a", "good"), tlsSecret("good", ...demo))
     .put(withTls("b", "broken", "b.example"), tlsSecret("broken", demo[0], pair("default-certificate")[1]))
@@ -489,7 +489,7 @@ const BROKEN: Readonly<Record<string, readonly [crt: string, key: string]>> = {
   "a key where the certificate should be": [`${key}${crt}`, key],
 };
 
-test("HAProxy accepts the configuration whatever Secrets hold, and each that is left out is named", async () => {
+test("each invalid TLS Secret is skipped with an Event, and HAProxy accepts the configuration", async () => {
   const live = example().put(standard());
   const names = Object.keys(BROKEN).map((what) => what.replaceAll(" ", "-").toLowerCase());
   for (const [index, [badCrt, badKey]] of Object.values(BROKEN).entries()) {

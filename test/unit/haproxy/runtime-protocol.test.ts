@@ -59,7 +59,7 @@ test("an argument with a separator or a payload marker is rejected", () => {
   for (const word of ["be1", "*.example.com/path", "a<b", "näme"]) assert.is(safeWord("name", word), word);
 });
 
-test("a key of a payload may hold what would end a command line, but no blank", () => {
+test("a payload key may contain command separators, but no whitespace", () => {
   for (const key of ["^.*\\.example$", "a;b", "a<<b", '"q"']) assert.is(safePayloadKey(key), key);
   for (const key of ["", "a b", "a\tb", "a\nb", "a\u0000", undefined])
     assert.throws(() => safePayloadKey(key), /cannot be written/);

@@ -83,7 +83,7 @@ test("the allow-list covers addresses, resolved names and redirects", async () =
   assert.is(other.requests.length, 0);
 });
 
-test("commands fetch only when asked, and name what is missing", async () => {
+test("CLI commands download only with --fetch, and report each URL without content", async () => {
   const notes = [];
   const load = (list, path) =>
     directSources(list, (note) => notes.push(note)).http.load([{ request: request(path) }], signal);

@@ -79,7 +79,7 @@ test("Each verb sends the method, path, query and content type that the API want
   });
 });
 
-test("Names from outside cannot leave their place in the path", async () => {
+test("names and namespaces are percent-encoded in the request path", async () => {
   await withServer(echo, async (client, server) => {
     await client.get({ ...TARGET, namespace: "../x" }, "a/../b?watch=1#c");
     assert.is(server.seen[0]!.request.url, "/apis/demo.io/v1/namespaces/..%2Fx/things/a%2F..%2Fb%3Fwatch%3D1%23c");
@@ -159,7 +159,7 @@ test("a missing, a truncated and a non-JSON response give different errors", asy
   );
 });
 
-test("A read on a kept connection that the server closed meanwhile is sent again, a write is not", async () => {
+test("a read is retried if the server closes the connection, but a write is not", async () => {
   await withServer(
     (exchange, index) => (index === 0 || index === 2 ? exchange.request.socket.destroy() : exchange.json(200, thing)),
     async (client, server) => {

@@ -225,7 +225,7 @@ test("a list restarts if a later page has expired", async () => {
   await bench.close();
 });
 
-test("A server that answers every watch with 410 is not asked in a loop", async () => {
+test("relists back off if every watch gets 410", async () => {
   const server = await scriptedServer((exchange) => {
     if (isList(exchange)) exchange.json(200, listOf("10", []));
     else {

@@ -29,7 +29,7 @@ test("the first list ends when every namespace is listed, and includes the chang
   assert.equal(send("b", "SYNCED"), ["PAGE y z w", "SYNCED"]);
 });
 
-test("a later list changes only its own namespace, and a fault outlasts the signals of others", () => {
+test("a relist affects only its own namespace, and events of other namespaces do not clear a fault", () => {
   const send = start();
   send("a", "RELIST", "PAGE x y", "SYNCED");
   send("b", "RELIST", "PAGE w", "SYNCED");

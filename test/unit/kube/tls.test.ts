@@ -82,7 +82,7 @@ test("A rotated client certificate serves new connections while open watches go 
   rmSync(directory, { recursive: true });
 });
 
-test("A server that another authority signed is refused with a hint, unless checking is switched off", async () => {
+test("a server certificate of an unknown CA is rejected with a hint, unless verification is off", async () => {
   const [authority, other] = await Promise.all([
     createAuthority("one", new Date()),
     createAuthority("two", new Date()),

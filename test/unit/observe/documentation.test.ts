@@ -41,7 +41,7 @@ const agentMetrics = (): AgentMetrics =>
     oldWorkers: async () => ({ count: 3, bytes: 4_096 }),
   });
 
-test("docs/reference/metrics.md names every metric with its type and labels, and none that is not there", () => {
+test("docs/reference/metrics.md lists exactly the registered metrics, with their types and labels", () => {
   const page = readFileSync(join(root, "docs/reference/metrics.md"), "utf8");
   const documented = [...page.matchAll(/^\| `(haptic_[a-z_]+)` \| (\w+) \| ([^|]*) \|/gm)].map(
     ([, name, type, labels]) =>

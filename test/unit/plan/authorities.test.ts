@@ -36,7 +36,7 @@ for (const [line, isDeaf] of [
   });
 }
 
-test("the line is found wherever it stands in a long configuration", () => {
+test("a server line that references a CA file is found in the middle of a long configuration", () => {
   const filler = Array.from({ length: 5_000 }, (_, i) => `    # filler ${i}\n`).join("");
   const line = "    server s 10.0.0.1:443 ssl ca-file ssl/ca.pem\n";
   assert.is(findStaleReference("ssl/ca.pem", planOf(filler + line + filler, "1\n")), line.trim());

@@ -96,7 +96,7 @@ test("a backend's source and a crt-list's missing default are read back, and the
   assert.is(read.files.get("l")?.defaultFirst, false);
 });
 
-test("a plan that a controller without declarations stored opens with the same id", async () => {
+test("a plan stored by an earlier release is decoded with the same id", async () => {
   const blob = Buffer.from(readFileSync(new URL("released-plan.txt", import.meta.url), "utf8"), "base64");
   const stored = await decodePlan(blob, pause);
   assert.is(stored.id, "dbc9f5bdc8eceb621e526ae9352aa8bd49b11e63cd945a891278ea9998a2b59b");

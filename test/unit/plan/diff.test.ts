@@ -16,7 +16,7 @@ import {
 import { blockOf } from "../../../src/plan/tree/chunks.ts";
 import { ALL_OPS, diff, kinds, OPTIONS, plan, PROFILE, server, type World } from "./worlds.ts";
 
-test("equal plans need nothing, an unknown baseline needs everything and a reload", () => {
+test("equal plans are a noop, and an unknown baseline needs all files and a reload", () => {
   const world: World = { backends: { a: { servers: [server("s1")] } } };
   assert.is(diff(world, world).verdict, "noop");
   const unknown = diffPlans(plan(world), undefined, OPTIONS);
@@ -282,7 +282,7 @@ test("a crt-list whose order or default certificate would differ needs a reload"
   assert.is(diff({}, before).verdict, "reload");
 });
 
-test("names that an entry of a crt-list gains are added at run time", () => {
+test("new SNI filters of a crt-list entry are added at run time", () => {
   const list = (crtList: string): World => ({ crtList });
   const before = list("d.pem *\na.pem [alpn h2] a.example\nb.pem b.example\n");
   assert.equal(diff(list("d.pem *\na.pem [alpn h2] a.example c.example\nb.pem b.example\n"), before).ops, [
@@ -332,7 +332,7 @@ test("a server that was added disabled gets its health checks when it is enabled
   ]);
 });
 
-test("a backend that leaves needs a reload where HAProxy cannot delete it", () => {
+test("removing a backend needs a reload before HAProxy 3.4, or if it is structural", () => {
   assert.equal(diff({}, { backends: { a: {} } }, { haproxyVersion: "3.2.1" }).reasons, [
     "backend a is gone, which requires a reload before HAProxy 3.4",
   ]);
@@ -353,7 +353,7 @@ test("a server's own keywords stand in for those of default-server", () => {
   ]);
 });
 
-test("the check of a new server uses TLS and PROXY where that of a server in the file would", () => {
+test("a server added at run time gets check-ssl and check-send-proxy where haproxy.cfg would imply them", () => {
   const names = (extra: string): string[] | undefined =>
     diff(
       { backends: { a: { servers: [server("s", "10.0.0.1", { extra })] } } },
@@ -494,7 +494,7 @@ function run(model: Model, op: Op, next: World): void {
   }
 }
 
-test("running the operations on a model of the baseline gives the model of the next plan, with no entry ever dangling", () => {
+test("a diff's operations turn the baseline into the next plan, and no map entry ever lacks its backend", () => {
   const record = fc.uniqueArray(
     fc.record({
       name: fc.constantFrom("s1", "s2", "s3", "s4"),

@@ -17,13 +17,13 @@ test("text is cut at section headers, which are lines without indentation", () =
   assert.is(structurePieces("frontend web\n", PREAMBLE).header, "frontend web");
 });
 
-test("blank lines, comments and trailing blanks do not count, indentation and words do", () => {
+test("the digest ignores blank lines, comments and trailing spaces, but not a changed directive", () => {
   const base = "frontend web\n    bind :80\n";
   assert.is(digests("# words\n\nfrontend web\n    bind :80   \n    # more\n"), digests(base));
   assert.is.not(digests("frontend web\n    bind :81\n"), digests(base));
 });
 
-test("a line that begins with # but continues the line before it counts", () => {
+test("a continuation line that begins with # is part of the digest", () => {
   assert.is.not(
     digests("frontend web\n    log-format a\\\n  #b\n"),
     digests("frontend web\n    log-format a\\\n  #c\n"),
@@ -51,7 +51,7 @@ test("a marked header covers its section up to the next header, even an indented
     assert.is.not(guards(`${users("a")}${header}\n`), guards(`${users("a")}${header}\n    http-request deny\n`));
 });
 
-test("a deferred line does not count", () => {
+test("a line marked haptic:deferred does not change the digest", () => {
   assert.is(digests("peers all\n    table a size 1 # haptic:deferred\n"), digests("peers all\n"));
 });
 

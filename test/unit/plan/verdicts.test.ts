@@ -111,7 +111,7 @@ test("a new server's certificate and CA file are loaded first if the plan has th
   assert.is(elsewhere("ssl ca-file @system-ca").verdict, "runtime");
 });
 
-test("a server that waits for its CA file does not run in place while a reload is awaited", () => {
+test("while a reload is pending, a server whose CA file is not loaded is not added", () => {
   const before: World = { backends: { a: {} }, structure: { "frontend f": "1" } };
   const servers = [server("s", "10.0.0.1", { extra: "ssl ca-file ssl/ca.pem" }), server("t")];
   const next: World = {
@@ -287,7 +287,7 @@ test("certificates and CA files are created, updated and unloaded at run time", 
   assert.is(diff({}, cas("1"), { loaded: loadedWith({}) }).verdict, "file_only", "nothing to unload");
 });
 
-test("a CA file that a server names stays in the worker, and an agent without CA operations is not asked what it holds", () => {
+test("a CA file in use is not unloaded, and a changed one needs a reload if the agent lacks ca_set", () => {
   const withCa = withServer({ extra: "ssl ca-file ssl/ca.pem" });
   const loaded = loadedWith({ caFiles: ["ssl/ca.pem"] });
   const gone = diff(withCa, { ...withCa, caFiles: { "ssl/ca.pem": "1" } }, { loaded });
@@ -328,7 +328,7 @@ test("entries of a loaded crt-list change at run time, but adding, removing or r
   reloads(diff({}, before), "crt-list general/list.txt is gone");
 });
 
-test("a crt-list entry has its certificate loaded first, where nothing named it before; one that is nowhere needs a reload", () => {
+test("a new crt-list entry's certificate is loaded first, and one that the plan lacks needs a reload", () => {
   const certs = { "a.pem": "a", "d.pem": "d" };
   const [before, after] = [list("d.pem\n"), list("d.pem\na.pem a.example\n")];
   const options = { loaded: loadedWith({ crtLists: ["general/list.txt"], certs: ["d.pem"] }) };

@@ -91,7 +91,7 @@ test("a file beyond 64 MiB is refused before any work is put into it", async () 
   assert.match((await refused(storedBytes(file, 1))).message, /at most 64 MiB/);
 });
 
-test("a Secret's bytes are kept as they are up to the threshold, and compressed above it without base64 of their own", async () => {
+test("Secret data is stored unchanged up to the threshold, and as raw zstd above it", async () => {
   const pem = Buffer.from(lines(100));
   assert.equal(await storedBytes(bytes(pem), pem.length), { bytes: pem, compressed: false });
   const packed = await storedBytes(bytes(pem), 10);

@@ -56,7 +56,7 @@ test("a pod has a file if its plan has the same content at that path", () => {
   assert.is(ready(status), "True OnEveryPod 2 of 2 HAProxy pods run it");
 });
 
-test("a pod's differing content is named only if it is known", () => {
+test("a pod with another version of a file is listed with its checksum, if that is known", () => {
   const status = lacking(file(), [pod("a", "other"), pod("b", "none"), pod("c", ""), pod("d", "now")]);
   assert.equal(had(status), ["a sha256:other", "b -", "c -", `d ${OWN}`]);
   assert.is(ready(status), "False NotOnEveryPod 1 of 4 HAProxy pods run it");

@@ -94,7 +94,7 @@ test("failures in a row are counted, the first one's time is kept, and a success
   assert.equal([well?.consecutiveErrors, well?.lastError, well?.lastErrorAt], [0, undefined, undefined]);
 });
 
-test("a pod that is gone has no entry; one that is there but does not answer keeps its own", () => {
+test("a deleted pod loses its status entry, and an unreachable pod keeps it", () => {
   const former = book("a", "b");
   former.applied(pod("a").id, "p1", "runtime");
   former.applied(pod("b").id, "p1", "runtime");

@@ -133,7 +133,7 @@ test("a new object reruns the templates that looked for it before", async () => 
   assert.match(text(next.result?.plan as RenderPlan, "haproxy.cfg") as string, "balance leastconn");
 });
 
-test("of two routes that declare one backend the first counts, and the next takes its place", async () => {
+test("the first of two routes that declare a backend emits it, and the second does after its deletion", async () => {
   const on = filled();
   const rendering = service();
   on.put("routes", route("ns", "z", "z.example", "web"));
@@ -147,7 +147,7 @@ test("of two routes that declare one backend the first counts, and the next take
   assert.ok(after.indexOf("# route z") < after.indexOf("backend ns_web"));
 });
 
-test("an object that writes nothing leaves the file as it was, when it comes and when it goes", async () => {
+test("adding or deleting an object without output leaves haproxy.cfg unchanged", async () => {
   // Make the snippet output only the backend, so that a route whose backend is already declared outputs nothing.
   const backends = (TEMPLATES["backends"] as string)
     .replace(/\n# route .*\n/, "\n")
@@ -169,7 +169,7 @@ test("an object that writes nothing leaves the file as it was, when it comes and
   assert.not.match(text(await planOf(rendering, on), "haproxy.cfg") as string, "backend ns_web");
 });
 
-test("a broken object keeps its last good output, is named, and harms nobody else", async () => {
+test("an object that fails to render keeps its last good output, is reported and affects no other", async () => {
   const on = filled();
   const rendering = service();
   await render(rendering, on);
@@ -267,7 +267,7 @@ test("registered files are in the plan, and a conflict with a template's own fil
   assert.match(problems[0]?.message as string, "general/error.http is registered, but file:error.http also renders it");
 });
 
-test("a root that reads snippets as strings follows changes of their instances and of a backend's winner", async () => {
+test("a root that captures snippet output as a string equals a fresh render after each change", async () => {
   const config = (TEMPLATES["haproxy.cfg"] as string).replace(
     `{{ render "backends" }}`,
     `{% var text = render "backends" %}{{ text }}\n{{ render "aaa" }}`,
@@ -305,7 +305,7 @@ test("a root that starts to share values reruns the roots that already share", a
   assert.equal([text(plan, "general/a"), text(plan, "general/b")], ["a true\n", "a false\n"]);
 });
 
-test("what a component writes outside backends belongs to the section of its mount", async () => {
+test("a reload reason names the section in which the changed incremental snippet is rendered", async () => {
   const templates = (first: string, second: string): Record<string, string> => ({
     ...TEMPLATES,
     "haproxy.cfg": `frontend one\n    bind 127.0.0.1:1\n{{ render "${first}" }}\nfrontend two\n    bind 127.0.0.1:2\n{{ render "${second}" }}\n`,
@@ -373,7 +373,7 @@ test("a backend's settings are added before it and removed after it", async () =
   assert.is(steps(before, after).at(-1), `map_del ${SETTING}`);
 });
 
-test("two routes that declare one backend with different settings: the first one's count", async () => {
+test("if two routes declare one backend with different settings, the first route's settings win", async () => {
   const on = filled();
   const perRoute = {
     ...SETTINGS,
@@ -495,7 +495,7 @@ test("roots and components see the pods' capabilities, and a change of them rend
   assert.match(text(second.result?.plan as RenderPlan, "maps/host.map") as string, "a.example false\n");
 });
 
-test("the HAProxy pods are a store whose change runs its readers", async () => {
+test("a change of controller.haproxy_pods reruns only the templates that read it", async () => {
   const templates = {
     ...TEMPLATES,
     "file:pods": `{% for _, pod := range controller.haproxy_pods.List() %}{{ pod.metadata.name }} {% end %}`,

@@ -30,7 +30,7 @@ test("Every documented form of an expression reads its value", () => {
   assert.is(read("metadata.labels.*"), "q");
 });
 
-test("What is not there reads as undefined, and prototypes are out of reach", () => {
+test("missing paths and prototype properties read as undefined", () => {
   for (const path of [
     "a.b",
     "spec.rules[7].host",
@@ -107,7 +107,7 @@ test("A field selector compares any selected value as text", () => {
   );
 });
 
-test("All values come in document order", () => {
+test("a wildcard path returns its values in document order", () => {
   assert.equal(allValues(parseJsonPath("spec.rules[*].host"), object), ["one", "two"]);
   assert.equal(allValues(parseJsonPath("spec.rules[5]"), object), []);
 });

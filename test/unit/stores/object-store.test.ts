@@ -229,7 +229,7 @@ test("An identical relist changes nothing, whatever the resource versions say", 
   assert.is(store.version(), before);
 });
 
-test("During a relist nothing disappears before its end", () => {
+test("a relist removes missing objects only when it completes", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   const make = (name: string): KubeObject => objectOf("n", name, { key: "k", on: "yes", value: 1 });
   store.page([make("a"), make("b")]);
@@ -246,7 +246,7 @@ test("During a relist nothing disappears before its end", () => {
   );
 });
 
-test("An object that loses an indexed field leaves the store, is named, and comes back with the field", () => {
+test("an object that loses an indexed field is removed and listed as unindexed until the field returns", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   assert.ok(store.upsert(objectOf("n", "a", { key: "k", on: "yes", value: 1 })));
   assert.ok(store.upsert(objectOf("n", "a", { on: "yes", value: 1 })));

@@ -32,7 +32,7 @@ test("stubs are indexed but hold no content; loading trims and caches it", async
   assert.is(loader.peek(object), object);
 });
 
-test("only a change of content replaces a stub, and both revisions stay readable without a request", async () => {
+test("an update counts as a change only if the content differs, and old and new content stay cached", async () => {
   const { store, loader, stubs } = setUp();
   await loader.load(stubs);
   assert.equal([store.upsert(secret("a", "hidden", "2")), store.upsert(secret("a", "new", "3"))], [false, true]);

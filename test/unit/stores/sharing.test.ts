@@ -15,7 +15,7 @@ test("watches that request different objects use different streams", () => {
   }
 });
 
-test("Stores of one stream differ in index, trimming or field selector; the order of trimming does not matter", () => {
+test("a store's key depends on indexBy, ignoreFields and fieldSelector, but not on the order of ignoreFields", () => {
   const base = { indexBy: ["a", "b"], ignoreFields: ["x", "y"], fieldSelector: "" };
   assert.is(storeKey(base), storeKey({ ...base, ignoreFields: ["y", "x", "x"] }));
   for (const other of [

@@ -231,7 +231,7 @@ test("even raw JavaScript in the realm finds no globals and cannot make code", (
   );
 });
 
-test("text of a template never becomes source", () => {
+test("template text is never evaluated as JavaScript", () => {
   for (const text of [
     "`${process}`",
     '"); process.exit(1); ("',

@@ -275,7 +275,7 @@ test("endless recursion and endless loops end at a limit", () => {
   assert.is(callback.code, "HAPTIC_E_TEMPLATE_LIMIT");
 });
 
-test("too much text ends at a limit before it is made", () => {
+test("oversized strings, output and sequences fail with a limit error", () => {
   const limits = { outputBytes: 100_000 };
   assert.is(
     failure('{% s := "aaaaaaaaaaaaaaaa" %}{% for %}{% s = s + s %}{% end %}', { environment: { limits } }).code,

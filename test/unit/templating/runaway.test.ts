@@ -65,7 +65,7 @@ test("straight-line code counts against the budget by its length, wherever it is
   }
 });
 
-test("looking through a long text or at a large map is charged for its size", () => {
+test("operations on a long string or a large map consume fuel by its size", () => {
   const text = '{% s := "aaaaaaaé" %}{% for i in seq(10) %}{% s = s + s %}{% end %}';
   const map = '{% m := map[string]any{} %}{% for i in seq(2000) %}{% m["k" + i] = 1 %}{% end %}{% var v any = m %}';
   const limited = { environment: { limits: { fuel: 20_000 } } };
@@ -81,7 +81,7 @@ test("looking through a long text or at a large map is charged for its size", ()
   }
 });
 
-test("a callback may do what fits into a slice", async () => {
+test("a callback with a short loop completes under time slicing", async () => {
   const set = compile("{{ len(map(seq(2000), func(x any) any { n := 0; for i in seq(50) { n += i }; return n })) }}");
   let out = "";
   const sink = { text: (chunk: string) => void (out += chunk), mount: () => undefined };

@@ -298,7 +298,7 @@ cases([
   ["a snippet that no entry point reaches may be broken", "ok", "ok", { files: { broken: "{% if %}" } }],
 ]);
 
-test("statements that templates have no use for are refused by name", () => {
+test("unsupported Go constructs are rejected with an error that names them", () => {
   assert.equal(problems("{% goto x %}"), ["1:4: goto is not supported"]);
   assert.equal(problems("{% defer f() %}"), ["1:4: defer is not supported"]);
   assert.equal(problems("{%% select { } %%}"), ["1:5: select is not supported"]);

@@ -81,7 +81,7 @@ function start(
   return { run, out: () => chunks.join(""), asked, chunks };
 }
 
-test("a loop ends its slice when it is due and goes on where it was", () => {
+test("a loop yields when its time slice ends and resumes at the same iteration", () => {
   let slices = 0;
   const { run, out } = start("{% for i in seq(4000) %}{{ i }},{% end %}", { due: () => true });
   for (let step = run.next(); step.done !== true; step = run.next()) {
@@ -119,7 +119,7 @@ test("store reads happen in template order, including in macros and snippets", (
   assert.equal(asked, ["a", "b", "c", "d"]);
 });
 
-test("a suspendable host method lets the function it is given read and loop", () => {
+test("the callback of a suspendable host method can loop and read stores", () => {
   const text =
     '{% var v, fresh = shared.ComputeIfAbsent("k", func() any {\n  var l []any\n  for i in seq(100) { l = append(l, resources.things.Get("x")) }\n  return l\n}) %}{{ len(v) }}{{ fresh }}{% var w, again = shared.ComputeIfAbsent("k", func() any { return nil }) %}{{ len(w) }}{{ again }}';
   const { run, out, asked } = start(text);
@@ -146,7 +146,7 @@ test("an incremental snippet is mounted at the top level of a root and is text e
   assert.is(out(), "1<inc-a>2<inc-a><inc-b>3<inc-a>4(inc-a)(inc-b)(inc-a)");
 });
 
-test("a set knows what an entry point can mount", () => {
+test("mounts() lists the incremental snippets that an entry point renders, directly or indirectly", () => {
   const set = createEngine({
     sources: [
       { name: "main", text: '{{ render "inc-b" }}{{ render "x" }}' },

@@ -51,7 +51,7 @@ test("strings are unquoted, bytes are joined to characters", () => {
   assert.equal(tokens('"a\\tb\\"\\u00e9\\xc3\\xa9\\U0001F600"', "}}"), ['s:a\tb"éé😀']);
 });
 
-test("a show tag ends at the first braces that are not open", () => {
+test("a show tag does not end at nested closing braces", () => {
   const text = "{{ m{{}}.x }} }}";
   const [show, rest] = lexTemplate(text);
   assert.is(show!.end, text.indexOf(" }}", 12));

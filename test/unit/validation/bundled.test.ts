@@ -23,13 +23,13 @@ const overriding = load({
   ),
 });
 
-test("own tests see own settings; bundled tests keep their defaults and need no mock for own URLs", async () => {
+test("user tests see the user's settings, while bundled tests keep their defaults and need no new mocks", async () => {
   const result = await runTests(overriding);
   assert.equal(Object.keys(failures(result)), ["own-tls"]);
   assert.ok(result.passedTests > 2);
 });
 
-test("the merged configuration gives the same results", async () => {
+test("an exported merged configuration gives the same test results as its sources", async () => {
   const merged = loadText(toYaml(toMergedConfig(overriding.config, overriding.merged)));
   assert.equal(Object.keys(failures(await runTests(merged, { patterns: ["own-*", "ingress-*"] }))), ["own-tls"]);
 });

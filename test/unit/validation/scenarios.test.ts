@@ -130,7 +130,7 @@ test("a rendering error fails a test unless the test asserts on it", async () =>
   assert.match(failures(result).unexpected, /boom[^]*c\.yaml:\d+/);
 });
 
-test("a malformed test fails alone", async () => {
+test("a malformed test fails without affecting the other tests", async () => {
   const result = await run({
     validationTests: {
       alias: { ...valid, fixtures: { servcies: [] } },

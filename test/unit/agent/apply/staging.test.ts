@@ -103,7 +103,7 @@ test("a patch onto another base asks for the content instead of guessing", async
   assert.equal(outcome, { ok: false, missing: ["haproxy.cfg"] });
 });
 
-test("a wrong block, a wrong root, a short and a long part are refused", async () => {
+test("a patch with wrong content, length, digest or file size is rejected", async () => {
   const files = new Map([["haproxy.cfg", held(["a", "b"])]]);
   const { file, part } = patchTo(["a", "b"], ["a", "c"]);
   assert.ok("bytes" in part);

@@ -9,7 +9,7 @@ import { requestAgent, LocalLock } from "../../../../src/agent/http/control-sock
 const dir = mkdtempSync(join(tmpdir(), "haptic-local-"));
 test.after(() => rmSync(dir, { recursive: true, force: true }));
 
-test("An agent that starts while a start wrapper prepares waits until that is done", async () => {
+test("a starting agent waits until the start wrapper releases the lock", async () => {
   const path = join(dir, "wrapper.sock");
   const wrapper = (await LocalLock.tryTake(path))!;
   let taken = false;
@@ -23,7 +23,7 @@ test("An agent that starts while a start wrapper prepares waits until that is do
   await (await agent).release();
 });
 
-test("An agent that starts beside a living agent is refused", async () => {
+test("a second agent fails to start while the first holds the lock", async () => {
   const path = join(dir, "agent.sock");
   const living = (await LocalLock.tryTake(path))!;
   living.serve(async () => ({ status: 200, body: {} }));

@@ -12,7 +12,7 @@ const pod = (name: string, status: object, more: object = {}): KubeObject => ({
 });
 const running = { name: "agent", containerID: "c1", state: { running: {} } };
 
-test("a pod that runs and has an address is a candidate, by name, with its agent's address", () => {
+test("running pods with an IP are candidates, sorted by name and with their agent's address", () => {
   const found = candidatesOf(
     [pod("b", { phase: "Running", podIP: "10.0.0.2", containerStatuses: [running] }), pod("a", { podIP: "fd00::1" })],
     5555,

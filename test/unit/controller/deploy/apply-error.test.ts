@@ -25,7 +25,7 @@ test("a rejected reload is reported by its alerts only, with quoted passwords ma
   assert.is(describeRejection({ ...refused(true), error }), `reload: ${WORDS}`);
 });
 
-test("a cached rejection is reported with the same message, after its time", () => {
+test("a cached rejection is reported with its time and HAProxy's original message", () => {
   const error = { stage: "known_bad", message: `HAProxy rejected these files at noon: ${OUTPUT}` } as const;
   assert.is(
     describeRejection({ ...refused(false), error }),

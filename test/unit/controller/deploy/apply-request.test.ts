@@ -214,7 +214,7 @@ test("an agent of another version is detected", () => {
   assert.match(podStateOf({ ...state, features: [] }).skew!, "the worker's runtime state");
 });
 
-test("a promotion changes nothing, a reversion asks for the last good set", () => {
+test("a promotion request has no files or operations, and a revert request names the last known good plan", () => {
   const plan = planWith({});
   const promote = promotion(plan.id, podAt(plan), token);
   assert.equal([promote.mode, promote.validated_plan_id, promote.changed, promote.ops], ["auto", plan.id, [], []]);

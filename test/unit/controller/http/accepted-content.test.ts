@@ -97,13 +97,13 @@ async function start(objects, responses, root = '{{ render "backend" }}') {
   return { ...world, first: first.message ?? textOf(first.plan) };
 }
 
-test("a cold start tells good content from bad content and from bad objects", async () => {
+test("a cold start accepts valid HTTP content, and rejects invalid content and objects separately", async () => {
   const objects = { a: { path: "/a" }, b: { path: "/b" }, c: { line: "BAD" }, d: { path: "/d", critical: "y" } };
   const world = await start(objects, { "/a": "a", "/b": "BAD", "/d": "d" });
   assert.equal([world.first, world.problems()], ["a;;d;", ["HAProxyValidationFailed", "HTTPContentRejected"]]);
 });
 
-test("a bad response holds up no other source and blames no object", async () => {
+test("invalid content from one HTTP source blocks no other source and quarantines no object", async () => {
   const world = await start({ a: { path: "/a" }, b: { path: "/b" } }, { "/a": "a1", "/b": "b1" });
   assert.equal([await world.serve({ "/a": "BAD", "/b": "b2" }), world.problems()], ["a1;b2;", ["HTTPContentRejected"]]);
   assert.not(world.http.isPromotionDue);
@@ -123,7 +123,7 @@ test("content that names another critical source is accepted together with it", 
   assert.equal([world.first, await world.serve({ "/a": "/v2" }), await world.serve()], ["1;", "1;", "2;"]);
 });
 
-test("content that fails together with a concurrent change is revoked, and returns when it fits", async () => {
+test("new HTTP content that conflicts with a concurrent change is revoked until the conflict ends", async () => {
   const world = await start({ a: { path: "/a" } }, { "/a": "a" });
   await world.refresh({ "/a": "ONCE" });
   world.put("b", { line: "ONCE" });
@@ -132,7 +132,7 @@ test("content that fails together with a concurrent change is revoked, and retur
   assert.is(await world.serve(), "ONCE;");
 });
 
-test("rotated credentials keep the content, and other readers do not get it", async () => {
+test("HTTP content survives a credential rotation, and is not shared with other credentials", async () => {
   const world = await start(
     { a: { path: "/a", token: "1" } },
     { "/a": (response, { headers }) => response.end(headers.authorization) },

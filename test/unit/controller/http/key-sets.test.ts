@@ -48,7 +48,7 @@ test("a key set keeps only public keys, in a stable order", async () => {
   assert.is(await replica().refresh(JSON.stringify({ keys, generated: 1 })), keySet("a", "b"));
 });
 
-test("no other document replaces the keys, but an empty key set does", async () => {
+test("an invalid or oversized response keeps the current keys, but an empty key set clears them", async () => {
   const own = replica();
   await own.refresh(keySet("a"));
   for (const text of ["", "<html>", "null", "{}", '{"keys": [1]}'])
@@ -84,7 +84,7 @@ test("a new leader keeps the newer of its own and the stored keys", async () => 
   ]);
 });
 
-test("unused key sets are stored only until a render has shown that", async () => {
+test("a key set stays stored until a render confirms that it is unused", async () => {
   const own = replica();
   await own.refresh(keySet("a"));
   own.store.used.clear();

@@ -251,7 +251,7 @@ test("a change that breaks another object's snippet is held back, also across co
   assert.equal(world.rejected(), ["late-1 TemplateFailed"]);
 });
 
-test("a cold start that fails on most objects names them and does not condemn the configuration", async () => {
+test("a cold start that fails on most objects names them, and its rejection is not final at first", async () => {
   const world = cluster(4);
   for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
   const { message } = await world.load();
@@ -328,7 +328,7 @@ test("stored records give a restart the same revisions without a search, unless 
   assert.equal((await world.settle()).match(/retries \d+/g), ["retries 20", "retries 11", "retries 13"]);
 });
 
-test("a generation that was served starts however many objects fail", async () => {
+test("a previously validated configuration loads even if most objects are invalid", async () => {
   const world = cluster(4);
   for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
   assert.ok("plan" in (await world.load(undefined, true, { wasValidated: true })));

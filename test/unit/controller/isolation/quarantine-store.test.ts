@@ -33,7 +33,7 @@ const open = (configName: string, haproxyVersion = "3.4.0") =>
 const record = (id: string, bytes = 0) => ({ at: { alias: "a", id }, message: randomBytes(bytes).toString("base64") });
 const writes = () => Object.values(kube.counters.writes).reduce((sum, count) => sum + count, 0);
 
-test("another process reads what was written, and does not write it again", async () => {
+test("a second process reads the stored quarantine records and does not rewrite them", async () => {
   const stored = { validated: "mark", records: [record("one")] };
   assert.equal(await open("config").read(signal), { validated: "", records: [] });
   await open("config").write(stored, uid, signal);
@@ -50,7 +50,7 @@ test("an alert that an earlier release stored is read without the input that it 
   assert.equal((await open("config").read(signal)).records, [{ ...records[0], message: alert("***") }]);
 });
 
-test("a record that does not fit displaces no smaller one", async () => {
+test("an oversized record is skipped, and a smaller one is still stored", async () => {
   const records = [record("huge", 1_100_000), record("small")];
   assert.is(await open("config").write({ validated: "", records }, uid, signal), 1);
   assert.equal((await open("config").read(signal)).records, [records[1]]);

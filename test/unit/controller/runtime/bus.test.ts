@@ -14,7 +14,7 @@ const make = (now: () => number = () => 0) => {
   return { bus, failures };
 };
 
-test("every subscriber sees one order, also when one answers an event with another", () => {
+test("all subscribers get events in the same order, even if one publishes during a delivery", () => {
   const { bus } = make();
   const seen: string[] = [];
   bus.subscribe("first", ["TERM.BEGAN", "TERM.ENDED"], (event) => {

@@ -53,7 +53,7 @@ test("a flood of Normal Events is cut off in its own namespace only", () => {
   assert.is(drain(ledger).length, 1_001);
 });
 
-test("namespaces and objects take turns, and no standing warning is dropped", () => {
+test("Events are written round-robin by namespace and object, and no active warning is dropped", () => {
   const ledger = new EventQueue();
   const warnings = (namespace, name, length) =>
     Array.from({ length }, (_, i) => ({ ...bad, object: { ...object, namespace, name }, message: `${name}${i}` }));

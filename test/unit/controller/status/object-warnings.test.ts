@@ -8,7 +8,7 @@ function warning(name, reason = "CertificateExpiring") {
   return [`${name} ${reason}`, { object, reason, message: "soon" }];
 }
 
-test("a render restates only the objects whose warnings changed, however many others stand", () => {
+test("a render reports only the objects whose warnings changed, even among 10,000 warnings", () => {
   const stated = [];
   const recorder = { state: (source, list) => stated.push(`${source} ${list.length}`) };
   const warnings = new ObjectWarnings(recorder, recorder);

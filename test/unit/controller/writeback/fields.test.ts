@@ -51,7 +51,7 @@ test("transition times follow their list entry despite reordering and defaults",
   );
 });
 
-test("an ownership that cannot identify the entries is rejected", () => {
+test("a status patch's ownership selector is rejected if it is empty or does not match the entries", () => {
   const variants = { rendered: { parents: [{ controllerName: "a" }] } };
   assert.throws(() => checkOwnership({ variants, ownership: { parents: {} } }), /must be a map/);
   assert.throws(

@@ -10,7 +10,7 @@ import { createAuthority, writeIdentity } from "../../../../src/devcluster/host/
 
 const now = new Date("2030-05-05T00:00:00Z");
 
-test("a certificate is signed by its authority, carries its names, and belongs to its key", async () => {
+test("a certificate is signed by its CA, has the requested SANs and matches its key", async () => {
   const authority = await createAuthority("dev", now);
   const issued = await authority.issue(["agent.example.svc", "127.0.0.1"], "server");
   const [root, leaf] = [new X509Certificate(authority.certificate), new X509Certificate(issued.certificate)];
@@ -22,7 +22,7 @@ test("a certificate is signed by its authority, carries its names, and belongs t
   assert.equal(leaf.keyUsage, ["1.3.6.1.5.5.7.3.1"]);
 });
 
-test("two sides with identities of one authority trust each other over TLS 1.3, and no other authority's", async () => {
+test("mutual TLS 1.3 succeeds with certificates of one CA, and fails for a client of another CA", async () => {
   const [authority, other] = [await createAuthority("dev", new Date()), await createAuthority("other", new Date())];
   const server = await authority.issue(["agent.example.svc"], "server");
   const listener = createServer(
@@ -52,7 +52,7 @@ test("two sides with identities of one authority trust each other over TLS 1.3, 
   listener.close();
 });
 
-test("an identity is written as a mounted Secret looks, the key for the owner alone", async () => {
+test("TLS files are written like a mounted Secret, with the key readable only by its owner", async () => {
   const folder = mkdtempSync(join(tmpdir(), "haptic-identity-"));
   const authority = await createAuthority("dev", now);
   writeIdentity(join(folder, "tls"), await authority.issue(["a"], "client"), authority);

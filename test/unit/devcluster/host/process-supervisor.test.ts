@@ -54,7 +54,7 @@ test("a process that does not exit is killed together with its children", async 
   await supervisor.clear(100);
 });
 
-test("killed in the middle, the supervisor leaves neither processes nor the folder", async () => {
+test("after SIGKILL, the supervisor leaves no child process or folder behind", async () => {
   const own = join(folder, "c");
   mkdirSync(own);
   const script = join(folder, "supervisor.ts");

@@ -15,7 +15,7 @@ test("an event published during another's delivery inherits its id, and any othe
   assert.is(correlator.note(changed(), undefined), "t-2");
 });
 
-test("a render has the id of the trigger that it answers, also when others came while it ran", () => {
+test("a render keeps its trigger's correlation id when other triggers arrive while it runs", () => {
   const correlator = new Correlator("t");
   const [first, second] = [changed(), changed()];
   correlator.note(first, undefined);
@@ -42,7 +42,7 @@ test("later events of pods, the gate and deployments get the id of the render th
   assert.is(correlator.note({ type: "PLAN.PASSED", planId: "p" }, undefined), "t-1");
 });
 
-test("a pod's answer belongs to the deployed render, not to a later render of the same plan", () => {
+test("an apply result gets the id of the deployed render, not of a later render of the same plan", () => {
   const correlator = new Correlator("t");
   const { id } = correlator.renderStarted();
   correlator.note(rendered("p", 1), undefined);

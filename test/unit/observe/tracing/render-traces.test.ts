@@ -118,7 +118,7 @@ test("superseded, unchanged and rejected renders each end their trace once, with
   );
 });
 
-test("pods that answer after the deployment stopped waiting complete each render of their plan", () => {
+test("apply results that arrive after a deployment timed out still complete the render's trace", () => {
   const { ended, at, render, schedule, trace } = begin();
   const timedOut = {
     type: "DEPLOYMENT.COMPLETED",

@@ -32,7 +32,7 @@ async function outputs(entries, ...changes) {
 const put = (name, fields) => (on) => on.put("routes", route("ns", name, "h", "s", fields));
 const drop = (name) => (on) => on.drop("routes", "ns", name);
 
-test("a long instance pauses between slices, and its text and effects count once", async () => {
+test("a long-running snippet yields between time slices without repeating its output or effects", async () => {
   const long = `{{ recordEvent(item, "Seen", "once") }}a{% n := 0 %}{% for i in seq(300000) %}{% n++ %}{% end %}{{ n }}`;
   const entries = { "haproxy.cfg": ALL, "c-a": [long, { effects: ["recordEvent"] }] };
   let pauses = 0;
@@ -52,7 +52,7 @@ test("an Event carries the severity error, and another severity fails the render
   assert.match((await renderWith("fatal")).problems[0].message, 'invalid severity "fatal"');
 });
 
-test("winners follow snippet, source, name and call order, and the next is promoted", async () => {
+test("shared.Unique picks the first by snippet, source, name and call, or the next after a deletion", async () => {
   const unique =
     '{{ shared.Unique("c", "k", source + " " + tostring(item.metadata.name)) }}{{ shared.Unique("c", "k", "late") }}';
   const entries = {
@@ -117,7 +117,7 @@ test("a preview shows one member of a group, with the values it consumes", async
   assert.equal(await outputs({ ...entries, "haproxy.cfg": previewTemplate({ templateSnippets }, "a") }), ["22"]);
 });
 
-test("a projection follows its object", async () => {
+test("a projected value appears and disappears with its object", async () => {
   const entries = {
     "haproxy.cfg": `${ALL}{% for r in incremental_values("g", "c") %}{{ r.kind }}{% end %}`,
     "c-a": projection({ keys: ["ns", "x"] }),
@@ -125,7 +125,7 @@ test("a projection follows its object", async () => {
   assert.equal(await outputs(entries, put("x", {}), drop("x")), ["", "Route", ""]);
 });
 
-test("a sequence can be repeated, and an optional producer can be stripped", async () => {
+test("snippets rendered twice run once, and only optionalConsumes tolerates a stripped producer", async () => {
   const strippedSnippets = { gone: { incremental: { source: "other", ...PUBLISH } } };
   const entries = (field) => ({
     "haproxy.cfg": ALL + ALL,
@@ -136,7 +136,7 @@ test("a sequence can be repeated, and an optional producer can be stripped", asy
   assert.match(compile(entries("consumes"), { strippedSnippets }).problems[0].text, "list it in optionalConsumes");
 });
 
-test("a fragment's lines are structure of haproxy.cfg, but their owner is not", async () => {
+test("the structure digest depends on a fragment's lines, not on the object that emits them", async () => {
   const on = cluster(0);
   const service = serviceOf(LIBRARY);
   const structure = async (change) => (change(on), (await planOf(service, on)).structure.digest);

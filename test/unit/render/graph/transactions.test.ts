@@ -115,7 +115,7 @@ test("a dry run reports the failed step and commits nothing", async () => {
 const ids = (keys) => keys.map(({ id }) => id);
 
 for (const postProcessing of [[], [{ type: "template", params: { source: "# section\n{{ input }}" } }]]) {
-  test(`output lines lead to their objects (${postProcessing.length} post-processors)`, async () => {
+  test(`output lines are traced to their source objects (${postProcessing.length} post-processors)`, async () => {
     const { propose } = await warm(50, LIBRARY, { spec: { haproxyConfig: { postProcessing } } });
     const trial = await propose(route("ns", "r7", "h7", "s7", { rule: "bad rule", balance: "first" }));
     const locate = (path, needle) => {

@@ -69,7 +69,7 @@ test("replacements are expanded as Go expands them", () => {
   assert.is(one("a", "$0$0", "a"), "aa");
 });
 
-test("all matches of a line are replaced, and an empty one beside another does not count", () => {
+test("all matches in a line are replaced, except an empty match directly after another match", () => {
   assert.is(one("a*", "-", "baac"), "-b-c-");
   assert.is(one("a|b", "x", "abc"), "xxc");
   assert.is(one("", "-", "ab"), "-a-b-");

@@ -150,11 +150,11 @@ test("contains converts a struct literal to the element type", () => {
   assert.is(render(types + tests.map((x) => `{{ ${x} }}`).join(" ")), "true false true");
 });
 
-test("iota counts as declared for default", () => {
+test("the default operator treats iota as defined only inside a const declaration", () => {
   assert.is(render("{%% const (a = iota; b = iota default 9) %%}{{ b }} {{ iota default 9 }}"), "1 9");
 });
 
-test("text that a stage discards gets a warning at its line", () => {
+test("text in a snippet whose output is discarded gets a warning at its line", () => {
   const warnings = (snippet) =>
     compile('{% _ = render_glob "s-*" %}', { files: { "s-a": snippet } }).warnings.map(
       ({ template, line, message }) => `${template}:${line}: ${message}`,

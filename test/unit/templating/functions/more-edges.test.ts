@@ -261,7 +261,7 @@ test("now() returns the time of each run without recompiling the set", () => {
   assert.is(run(set, { environment: { now: 5000 } }) + run(set, { environment: { now: 9000 } }), "0509");
 });
 
-test("queryEscape gives a part of a character as its byte", () => {
+test("queryEscape encodes a truncated UTF-8 character byte by byte", () => {
   assert.is(
     render('{{ queryEscape("h\u00e9llo"[:2]) }} {{ queryEscape("\u00e9 \u{1F600}") }}'),
     "h%c3 %c3%a9%20%f0%9f%98%80",

@@ -22,7 +22,7 @@ test("errors have their line, and size and nesting are bounded", () => {
   assert.throws(() => parseNginx(" ".repeat(65_537)), /longer than/);
 });
 
-test("quoted words survive", () => {
+test("quoted arguments parse back to their original text", () => {
   const quote = (word) => `"${word.replaceAll(/["\\]/g, "\\$&")}"`;
   const lists = fc.array(fc.string({ unit: "binary-ascii" }), { minLength: 1 });
   fc.assert(

@@ -34,7 +34,7 @@ test("generated programs call every function that the oracle models", () => {
   assert.equal(uncalled, []);
 });
 
-test("the edges of all operators, conversions and guards give what the oracle gives", () => {
+test("edge cases of all operators, conversions and guards match the oracle", () => {
   assert.is(brokenCorner(isFullTier ? 1 : 7), undefined);
 });
 
@@ -42,7 +42,7 @@ test("features outside the oracle give their known results", () => {
   assert.is(wrongKnownResult(), undefined);
 });
 
-test("runs are stopped and interrupted where they must be", () => {
+test("runs stop at their limits, yield between time slices and emit bounded chunks", () => {
   assert.is(brokenBound(), undefined);
 });
 

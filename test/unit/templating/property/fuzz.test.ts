@@ -23,7 +23,7 @@ test("every input of the fuzzing corpus still passes", () => {
   assert.is(fingerprint(), intact);
 });
 
-test("generated programs on hostile inputs give output or an error of their own, and change nothing around them", () => {
+test("generated programs on hostile inputs give output or a template error, and modify no global state", () => {
   const seed = testSeed(1);
   const tally = fuzz({ programs: isFullTier ? 10_000 : 100, inputs: 5, seed: seed * 100_000, seconds: SECONDS });
   const [first] = tally.failures;
@@ -32,7 +32,7 @@ test("generated programs on hostile inputs give output or an error of their own,
   assert.ok(tally.compiled > tally.programs / 2 && tally.ran > tally.programs / 2, JSON.stringify(tally));
 });
 
-test("the fingerprint sees a changed prototype, a new global and another method", () => {
+test("the global state fingerprint detects a changed prototype, a new global and a replaced method", () => {
   const intact = fingerprint();
   const changes: readonly (readonly [change: () => void, undo: () => void])[] = [
     [() => Object.assign(Array.prototype, { x: 1 }), () => Reflect.deleteProperty(Array.prototype, "x")],

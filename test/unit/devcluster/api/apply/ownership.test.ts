@@ -61,7 +61,7 @@ const setOf = (managers: Managers, name: string): unknown => {
   return found === undefined ? undefined : toFieldsV1(found.set);
 };
 
-test("an apply owns what it names, keyed lists item by item with defaulted keys", () => {
+test("a manager owns the fields that it applies, and keyed list items by their defaulted keys", () => {
   const { managers } = apply({}, { color: "red", plain: ["x"], tags: ["a"], ports: [{ port: 80 }] }, "one", none);
   assert.equal(setOf(managers, "one"), {
     "f:spec": {
@@ -73,7 +73,7 @@ test("an apply owns what it names, keyed lists item by item with defaulted keys"
   });
 });
 
-test("equal values are shared, different ones are a conflict that force decides", () => {
+test("managers share a field with equal values, and a different value conflicts unless it is forced", () => {
   const one = apply({}, { color: "red" }, "one", none);
   const two = apply(one.object, { color: "red" }, "two", one.managers);
   assert.is(two.managers.size, 2);

@@ -56,7 +56,7 @@ test("an object that leaves a selector is deleted with its old state and the new
   open.close();
 });
 
-test("initial events end with a bookmark that says so", async ({ api }) => {
+test("initial events end with an initial-events-end bookmark", async ({ api }) => {
   api.objects.create(map("a"));
   api.objects.create(map("b"));
   const open = await watch(
@@ -72,12 +72,12 @@ test("initial events end with a bookmark that says so", async ({ api }) => {
   open.close();
 });
 
-test("sendInitialEvents without its match is refused", async ({ api }) => {
+test("sendInitialEvents without resourceVersionMatch gets 422", async ({ api }) => {
   const answer = await call(api, "GET", `${maps}?watch=true&sendInitialEvents=true`);
   assert.is(answer.status, 422);
 });
 
-test("a revision that is too old gets one ERROR with 410 and the end", async ({ api }) => {
+test("a watch from an expired resourceVersion gets one ERROR event with 410 and is closed", async ({ api }) => {
   const from = await revision(api);
   for (let i = 0; i < 60; i++) api.objects.create(map(`m${i}`));
   const open = await watch(api, `${maps}?watch=true&resourceVersion=${from}`);
@@ -103,7 +103,7 @@ test("expired history refuses old watches and old pages with 410", async ({ api 
   );
 });
 
-test("dropped watches end, stalled ones keep their events until they go on", async ({ api }) => {
+test("a dropped watch ends, and a stalled watch delivers its events when it resumes", async ({ api }) => {
   const dropped = await watch(api, `${maps}?watch=true`);
   api.faults.dropWatches();
   await dropped.ended;

@@ -75,7 +75,7 @@ test("later pages of a list come from the first page's snapshot", async ({ api }
   assert.is(rest.body.metadata["resourceVersion"], first.body.metadata["resourceVersion"]);
 });
 
-test("dependents follow their owner, and finalizers are waited for", async ({ api }) => {
+test("finalizers delay a deletion, and dependents are deleted with their owner", async ({ api }) => {
   const owner = api.objects.create(map("owner", { finalizers: ["demo.io/hold"] }));
   const ownerReferences = [{ apiVersion: "v1", kind: "ConfigMap", name: "owner", uid: owner.metadata.uid }];
   api.objects.create(map("child", { ownerReferences }));

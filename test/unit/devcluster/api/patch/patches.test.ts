@@ -85,7 +85,7 @@ test("a strategic merge patch deletes, replaces and orders on demand", () => {
   assert.throws(() => run({ ports: [{ name: "x" }] }), /map: map\[name:x\] does not contain declared merge key: port/);
 });
 
-test("a strategic merge patch removes from a list of texts", () => {
+test("a strategic merge patch supports $deleteFromPrimitiveList", () => {
   const target = { metadata: { finalizers: ["a/b", "c/d"] } };
   const patch = { metadata: { "$deleteFromPrimitiveList/finalizers": ["a/b"] } };
   assert.equal(strategicMerge(target, patch, service), { metadata: { finalizers: ["c/d"] } });

@@ -64,7 +64,7 @@ test("keep-alive workers use one connection each, one-shot requests one each", a
   server.close();
 });
 
-test("an announced closing of the connection is no failure", async () => {
+test("a response with Connection: close does not count as a failure", async () => {
   const closing = plain.replace("OK\r\n", "OK\r\nConnection: close\r\n");
   const server = await bareServer((n) => (n % 3 === 0 ? closing : plain));
   const report = await startLane(plan(server.port, {})).done;
