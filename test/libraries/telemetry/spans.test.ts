@@ -122,6 +122,7 @@ const relayed = { retry: { attempts: 1 }, timeouts: { request: "500ms" } };
 const hops = [
   workload(await startBackend("pages")),
   site("plain", { "timeout-server": "500ms" }),
+  site("abandoned", { "abort-on-close": "true" }),
   site("paged", paged),
   site("denied", { ...paged, "allowlist-source-range": "10.0.0.0/8" }),
   site("cached", cache),
@@ -166,9 +167,10 @@ cacheSuite("span outcomes", hops, { shards: 1, extraContext }, (base) => {
     }
     assert.match(origin.requests.at(-1).headers.traceparent, /-03$/);
 
+    // HAProxy 3.2 and 3.0 notice that a waiting client has left only with abort-on-close.
     const socket = connect(8080, proxies[0].address);
     socket.write(
-      `GET /hang HTTP/1.1\r\nhost: plain.test\r\ntraceparent: 00-${traceOf(cases.length)}-${PARENT}-01\r\n\r\n`,
+      `GET /hang HTTP/1.1\r\nhost: abandoned.test\r\ntraceparent: 00-${traceOf(cases.length)}-${PARENT}-01\r\n\r\n`,
     );
     await until("the pod has the request", () => origin.requests.at(-1).url === "/hang");
     socket.resetAndDestroy();
