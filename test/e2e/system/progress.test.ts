@@ -170,7 +170,9 @@ test("an edit that adds a guard, and breaks when its certificate arrives before 
 
 test("endpoints change while a root template fails", async () => {
   await system.withChecksHeld(async () => {
-    system.put(service("many", "breaks-root"), endpoints("other", "green"), ingress("other", "new", ["/new"]));
+    // The search would need no HAProxy for a plain route, and could not be held.
+    const sticky = ingress("other", "new", ["/new"], { affinity: "cookie" });
+    system.put(service("many", "breaks-root"), endpoints("other", "green"), sticky);
     await awaitAnswers(system, { "other.test/": "green" });
     assert.equal(await system.quarantined(), []);
   });
