@@ -28,10 +28,7 @@ export interface MountBlocks {
   readonly whole: boolean;
 }
 
-/**
- * Builds a tree's blocks. `before` is the previous result; the blocks of unchanged leading and trailing chunks are
- * reused.
- */
+/** Builds a tree's blocks. `before` is the previous result; the blocks of its unchanged chunks are reused. */
 export async function mountBlocks(
   tree: MountTree,
   before: MountBlocks | undefined,
@@ -41,9 +38,10 @@ export async function mountBlocks(
   const starts = before?.starts.slice(0, head) ?? [];
   let blocks = before?.blocks.slice(0, before.starts[head]) ?? [];
   let whole = before?.whole !== false;
-  for (let i = head; i < tree.chunks.length - tail; i++) {
+  const known = before && blocksByChunk(before, head, tail);
+  for (const chunk of tree.chunks.slice(head, tree.chunks.length - tail)) {
     starts.push(blocks.length);
-    for (const block of chunkBlocks(tree.chunks[i] as TreeChunk<string>)) {
+    for (const block of known?.get(chunk) ?? chunkBlocks(chunk)) {
       blocks.push(block);
       whole &&= endsLine(block);
     }
@@ -59,6 +57,16 @@ export async function mountBlocks(
   starts.push(blocks.length);
   // Check again if an earlier block lacked its newline, because that block may have been replaced.
   return { tree, blocks, starts, whole: before?.whole === false ? blocks.every(endsLine) : whole };
+}
+
+/** The blocks of the chunks between the first and the last change. Most of these chunks are unchanged too. */
+function blocksByChunk(
+  { tree, blocks, starts }: MountBlocks,
+  head: number,
+  tail: number,
+): Map<TreeChunk<string>, readonly Block[]> {
+  const between = tree.chunks.slice(head, tree.chunks.length - tail);
+  return new Map(between.map((chunk, i) => [chunk, blocks.slice(starts[head + i], starts[head + i + 1])]));
 }
 
 /** The blocks of a chunk: one, unless its text is long. */

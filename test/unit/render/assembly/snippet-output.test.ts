@@ -7,6 +7,8 @@ import { Slices } from "../../../../src/render/graph/time-slicer.ts";
 const text = (blocks: MountBlocks): string =>
   blocks.blocks.map((block) => Buffer.from(block.bytes).toString("utf8")).join("");
 
+const slices = new Slices({ sliceMs: 1, now: () => 0, pause: () => Promise.resolve() }, new AbortController().signal);
+
 const key = fc.nat(300).map((i) => `ns/name-${i}`);
 /** Several lines, no output, or a line without a newline. */
 const value = fc.oneof(
@@ -19,10 +21,6 @@ const step = fc.array(fc.tuple(key, value), { minLength: 1, maxLength: 80 });
 test("blocks derived from a previous tree equal those built from scratch", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 8 }), async (steps) => {
-      const slices = new Slices(
-        { sliceMs: 1, now: () => 0, pause: () => Promise.resolve() },
-        new AbortController().signal,
-      );
       let tree = emptyMount();
       let blocks: MountBlocks | undefined;
       for (const changes of steps) {
@@ -40,6 +38,16 @@ test("blocks derived from a previous tree equal those built from scratch", async
     }),
     { numRuns: 60 },
   );
+});
+
+test("changes at both ends of a large output rebuild two blocks, and none between them", async () => {
+  const keys = Array.from({ length: 5_000 }, (_, i) => `ns/name-${1_000 + i}`);
+  const tree = emptyMount().update(new Map(keys.map((each) => [each, `${each}\n`])));
+  const before = await mountBlocks(tree, undefined, slices);
+  const changed = tree.update(new Map([keys[0], keys.at(-1)].map((each) => [each, "changed\n"])));
+  const after = await mountBlocks(changed, before, slices);
+  assert.ok(before.blocks.length > 10);
+  assert.is(new Set(after.blocks).difference(new Set(before.blocks)).size, 2);
 });
 
 test.run();
