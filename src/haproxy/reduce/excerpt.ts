@@ -34,9 +34,9 @@ export function padded({ file, pieces }: Excerpt): PlanFile {
 const lineCount = cached((block: Block): number => countLines(textOf(block)));
 
 const entriesOf = (block: Block): Piece[] =>
-  textOf(block)
-    .split(/(?<=\n)/)
-    .flatMap((text, line) => (/^[ \t]*(?:#|\r?\n?$)/.test(text) ? [] : { line, text }));
+  (textOf(block).match(/[^\n]*\n|[^\n]+/g) ?? []).flatMap((text, line) =>
+    /^[ \t]*(?:#|\r?\n?$)/.test(text) ? [] : { line, text },
+  );
 
 /** The entries of a map or crt-list that `isWanted` accepts. Reads only the blocks that `mayHold` accepts. */
 export function selectEntries(

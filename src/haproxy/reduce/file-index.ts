@@ -12,8 +12,18 @@ export const isNameable = ({ path }: PlanFile): boolean => isWord(baseName(path)
 const isPem = (file: PlanFile): boolean =>
   (file.kind === "cert" || file.kind === "ca") && isNameable(file) && !isCompanion(file);
 
+const extensionOf = (name: string): string => name.slice(name.lastIndexOf("."));
+
+const groupByExtension = cached((words: ReadonlySet<string>) =>
+  Map.groupBy(
+    words.values().filter((word) => word.includes(".")),
+    extensionOf,
+  ),
+);
+
 const summarize = cached(({ keys, values }: TreeChunk<PlanFile>) => ({
   others: values.filter((file) => !isPem(file)),
+  extensions: [...new Set(keys.map(extensionOf))],
   directories: [...new Set(keys.map((path) => path.slice(0, path.lastIndexOf("/") + 1)))],
 }));
 
@@ -22,19 +32,23 @@ export class FileIndex {
   readonly others: PlanFile[] = [];
   readonly #files: RenderPlan["files"];
   readonly #directories = new Set<string>();
+  readonly #extensions = new Set<string>();
 
   constructor({ files }: RenderPlan) {
     this.#files = files;
-    for (const { others, directories } of files.chunks.map(summarize)) {
+    for (const { others, directories, extensions } of files.chunks.map(summarize)) {
       this.others.push(...others);
+      for (const extension of extensions) this.#extensions.add(extension);
       for (const directory of directories) this.#directories.add(directory);
     }
   }
 
-  named(words: Iterable<string>): PlanFile[] {
+  /** `words` must not change afterwards, because its grouping is cached. */
+  named(words: ReadonlySet<string>): PlanFile[] {
     const found: PlanFile[] = [];
-    for (const word of words) {
-      if (!word.includes(".")) continue;
+    const candidates: string[][] = [];
+    groupByExtension(words).forEach((group, extension) => this.#extensions.has(extension) && candidates.push(group));
+    for (const word of candidates.flat()) {
       for (const directory of this.#directories) {
         const file = this.#files.get(directory + word);
         if (file !== undefined) found.push(file);

@@ -38,11 +38,11 @@ const shapeOf = cached((section: Section): string | undefined => {
 /** Maps each plain backend to its shape. `wordsInFiles` returns the words of the files that some words name. */
 export function findPlainBackends(
   sections: ReadonlySet<Section>,
-  wordsInFiles: (words: ReadonlySet<string>) => readonly string[],
+  wordsInFiles: (words: ReadonlySet<string>) => ReadonlySet<string>,
 ): Map<Section, string> {
   const candidates = [...sections].filter((section) => shapeOf(section) !== undefined);
   const others = [...sections].filter((section) => shapeOf(section) === undefined).map(referencesOf);
-  others.push(new Set(others.flatMap((words) => wordsInFiles(words))));
+  others.push(...others.map(wordsInFiles));
   const identifiersOf = (section: Section): string[] => [section.name, ...findClaims(section)];
   const uses = Map.groupBy(candidates.flatMap(identifiersOf), (identifier) => identifier);
   const isUnique = (identifier: string): boolean =>

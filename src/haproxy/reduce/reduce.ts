@@ -13,7 +13,7 @@ import { omitKnownHashes } from "./passwords.ts";
 import { findPlainBackends } from "./plain-backends.ts";
 import { indexSections, linesOf, referencesOf, type Section, sectionsNotIn, type Span } from "./sections.ts";
 import { selectSections } from "./select-sections.ts";
-import { countLines, wordsOf, wordsOfBlock } from "./words.ts";
+import { countLines, wordsInFiles, wordsOf } from "./words.ts";
 
 export interface Comparison {
   /** Only the difference from this plan is validated. Without one, everything is. */
@@ -78,8 +78,11 @@ export async function reducePlan(
     (words) => wordsInFiles(index.named(words)),
   );
 
-  const words = new Set([...sections].flatMap((section) => [...referencesOf(section)]));
-  for (const word of wordsInFiles(index.named(words))) words.add(word);
+  await pause();
+  const referenced = [...sections].flatMap((section) => {
+    const direct = index.named(referencesOf(section));
+    return [...direct, ...index.named(wordsInFiles(direct))];
+  });
   const newlyNamed = new Set([...wordsOfNewLines(added, [...removed, ...sections]), ...wordsInFiles(changed)]);
   const [sharedBefore, sharedAfter] = [sharedSections(before), sharedSections(after)];
   const textOf = omitKnownHashes(sharedBefore);
@@ -102,10 +105,10 @@ export async function reducePlan(
     const { pieces, digests } = selectCertificates(change, index, hasPassed);
     excerpts.push({ file, pieces });
     for (const digest of digests) certificates.push(digest);
-    for (const { text } of pieces) for (const word of wordsOf(text)) words.add(word);
+    for (const { text } of pieces) referenced.push(...index.named(wordsOf(text)));
   }
 
-  const whole = loadsDirectory(sections, index) ? [...plan.files.values()] : [...index.others, ...index.named(words)];
+  const whole = loadsDirectory(sections, index) ? [...plan.files.values()] : [...index.others, ...referenced];
   const files = new Map(whole.map((file) => [file.path, file]));
   const withExcerpts = (reduced: readonly PlanFile[]): PlanFile[] => [
     ...new Map([...files, ...reduced.map((file) => [file.path, file] as const)]).values(),
@@ -144,9 +147,6 @@ const baseNames = (files: readonly PlanFile[]): Set<string> => new Set(files.map
 const sharedSections = (index: readonly Span[]): Section[] =>
   index.flatMap(({ required }) => required).filter(({ isDeclared }) => !isDeclared);
 
-const wordsInFiles = (files: readonly PlanFile[]): string[] =>
-  files.flatMap(({ kind, blocks }) => (kind === "general" ? blocks.flatMap((block) => [...wordsOfBlock(block)]) : []));
-
 /** The words of the entries that only one of two versions of a map has. A value may join several fields. */
 function wordsOfChangedEntries(before: PlanFile | undefined, after: PlanFile | undefined): string[] {
   const onlyIn = (file?: PlanFile, other?: PlanFile): Piece[] => (file?.kind === "map" ? newEntries(file, other) : []);
@@ -172,7 +172,7 @@ function loadsDirectory(sections: ReadonlySet<Section>, index: FileIndex): boole
   return [...sections]
     .filter((section) => referencesOf(section).has("crt"))
     .flatMap(({ text }) => [...text.matchAll(/\scrt[ \t]+["']?([^\s"']+)/g)])
-    .some(([, path]) => !path!.startsWith("@") && index.named([baseName(path!)]).length === 0);
+    .some(([, path]) => !path!.startsWith("@") && index.named(new Set([baseName(path!)])).length === 0);
 }
 
 function toPieces(

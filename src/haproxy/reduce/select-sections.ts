@@ -29,7 +29,7 @@ const INDEPENDENT = /^(?:set-var|set-var-fmt|maxconn|fd-hard-limit)\s/;
 export function selectSections(
   index: readonly Span[],
   changes: SectionChanges,
-  wordsInFiles: (words: ReadonlySet<string>) => readonly string[],
+  wordsInFiles: (words: ReadonlySet<string>) => ReadonlySet<string>,
 ): Set<Section> {
   const required = index.flatMap((span) => span.required);
   if (affectsAll(changes, required)) return new Set(index.flatMap(({ sections }) => sections));
@@ -41,13 +41,13 @@ export function selectSections(
   // count too, so that the reverse comparison shows that the baseline has the same fault.
   for (const section of findNamed(index, changes.mapWords)) selected.add(section);
 
-  const seen = new Set<string>();
   for (let pending = [...selected]; pending.length > 0;) {
+    const references = pending.map(referencesOf);
     const names = new Set<string>();
-    for (const section of pending) for (const word of referencesOf(section)) if (!seen.has(word)) names.add(word);
-    for (const word of wordsInFiles(names)) names.add(word);
-    for (const name of names) seen.add(name);
-    pending = findNamed(index, names).filter((section) => !selected.has(section));
+    for (const words of references) for (const word of words) names.add(word);
+    const inFiles = new Set(references.map(wordsInFiles).filter(({ size }) => size > 0));
+    const named = new Set([names, ...inFiles].flatMap((words) => findNamed(index, words)));
+    pending = [...named.difference(selected)];
     for (const section of pending) selected.add(section);
   }
   return selected;

@@ -2,7 +2,7 @@
  * Finds the names that a configuration text may refer to. A false match is harmless: it only makes `haproxy -c` read
  * more than it needs to.
  */
-import type { Block } from "../../plan/types.ts";
+import type { Block, PlanFile } from "../../plan/types.ts";
 
 const WORD = /[^\s"'(),/[\]{}\\=%#<>]+/g;
 
@@ -33,3 +33,16 @@ export function cached<K extends object, V>(compute: (key: K) => V): (key: K) =>
 }
 
 export const wordsOfBlock = cached((block: Block): ReadonlySet<string> => wordsOf(textOf(block)));
+
+/** The last union that started with each block. */
+const unions = new WeakMap<Block, { readonly key: string; readonly words: ReadonlySet<string> }>();
+
+/** The words of the general files among these. They are mostly the same Lua files, so the result is cached. */
+export function wordsInFiles(files: readonly PlanFile[]): ReadonlySet<string> {
+  const blocks = files.flatMap((file) => (file.kind === "general" ? file.blocks : []));
+  const [first, key] = [blocks[0], blocks.map(({ digest }) => digest).join()];
+  if (first === undefined) return new Set();
+  if (unions.get(first)?.key !== key)
+    unions.set(first, { key, words: new Set(blocks.flatMap((block) => [...wordsOfBlock(block)])) });
+  return unions.get(first)!.words;
+}
