@@ -5,7 +5,7 @@ import type { Release, Verdict } from "../events.ts";
 /** The part of a render that is too large or too sensitive for a bus event. */
 export interface RenderDetails {
   readonly effects: RenderEffects;
-  /** False if a quarantined object was left out, so that its status patches and resources may be missing. */
+  /** False if a quarantined object was closed or left out, so that its status patches and resources may be missing. */
   readonly isComplete: boolean;
   /** Dropped when the plan leaves the cache. */
   readonly inputs: RenderContext | undefined;

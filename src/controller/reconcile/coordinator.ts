@@ -9,6 +9,7 @@ import type { ActorRegistry } from "../runtime/component.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
 import type { HttpSources } from "../http/sources.ts";
 import { restoreKeySets } from "../http/stored-key-sets.ts";
+import { isRetained } from "../isolation/inputs.ts";
 import type { QuarantineStore } from "../isolation/quarantine-store.ts";
 import type { PlanCache } from "./plan-cache.ts";
 import type { ControllerObserver } from "../telemetry/observer.ts";
@@ -77,7 +78,8 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
     faultReporter.warnOnConfig("validatorWarnings", "ValidatorWarning", warnings.slice(0, 10).join("\n") || undefined);
   }
   signal.throwIfAborted();
-  const seq = term.addRender({ inputs, effects: result.effects, isComplete: serving.inputs.quarantine.size === 0 });
+  const isComplete = serving.inputs.quarantine.list().every(({ input }) => isRetained(input));
+  const seq = term.addRender({ inputs, effects: result.effects, isComplete });
   plans.put(plan);
   faultReporter.objects.setEvents(result.effects.events);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });

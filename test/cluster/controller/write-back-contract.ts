@@ -349,4 +349,25 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasPorts("derived", "1");
     await hasAddress("web-2", "192.0.2.1");
   });
+
+  test("a quarantined edit does not keep a new leader from deleting other objects", async () => {
+    const failing =
+      '{% for _, route := range resources.routes.List() %}{% if dig(route, "spec", "port") == 13 %}{{ fail("bad port") }}{% end %}{% end %}';
+    await configure({ services: { template: failing + services.template }, cache: cache("cache:1") });
+    await cluster.until("the configuration is active", () => cluster.get("Deployment", "cache"));
+    await Promise.all([putRoute("edited", 80), putRoute("removed", 80)]);
+    await Promise.all([hasPorts("edited", "80"), hasPorts("removed", "80")]);
+    const stored = async () => (await cluster.get("Secret", "main-quarantine"))?.metadata.resourceVersion;
+    const before = await stored();
+    await putRoute("edited", 13);
+    await cluster.until(
+      "the quarantine is stored",
+      async () => replica.variables["inputRejections"]().length === 1 && (await stored()) !== before,
+    );
+    await replica.close();
+    await cluster.remove("Route", "removed");
+    replica = await cluster.startReplica("four");
+    await hasPorts("removed", undefined);
+    await hasPorts("edited", "80");
+  });
 }

@@ -16,6 +16,8 @@ import { Features, settles } from "./features.ts";
 
 const PREVIOUS = "dc5e03d0";
 const VALUES = `--values=${join(import.meta.dirname, "values.yaml")}`;
+/** The chart's default. The shorter one of the other tests is too little for a node with this many pods. */
+const QUIET_PERIOD = "--set=haproxy.drain.quietPeriod=5s";
 const RELEASED_FEATURES = ["ingress", "gateway", "cache", "rateLimit", "waf", "telemetry"];
 const NEW_FEATURES = {
   signIn: { enabled: true, allowedIssuers: ["http://provider.default.svc"] },
@@ -35,7 +37,7 @@ const folder = mkdtempSync(join(tmpdir(), "haptic-lifecycle-"));
 const release = new Release();
 const features = new Features(release);
 const { kubectl, get, helm } = release;
-const upgrade = (values) => release.upgrade(values, chart, VALUES);
+const upgrade = (values) => release.upgrade(values, chart, VALUES, QUIET_PERIOD);
 /** The statuses that each route of the Service may answer with. */
 const expected = { cached: [200], limited: [200], inspected: [200], edited: [200], intranet: [503] };
 let node, previous, gateways, installed;
@@ -141,7 +143,7 @@ test.after(async () => {
 });
 
 test(`the release of ${PREVIOUS} installs, and each of its features works`, async () => {
-  await release.upgrade({}, previous.chart, VALUES, `--set-string=image.tag=${PREVIOUS}`);
+  await release.upgrade({}, previous.chart, VALUES, QUIET_PERIOD, `--set-string=image.tag=${PREVIOUS}`);
   await settles("the policy is admitted", () => node.exec(["kubectl", "apply", "-f-"], JSON.stringify(POLICY)));
   await rolledOut();
   await features.assertWorking(RELEASED_FEATURES);
