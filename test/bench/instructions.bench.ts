@@ -20,7 +20,7 @@ import { guardRules, GUARDS, handWrittenHaproxy } from "./hand-written.ts";
 
 const [WARM_UP, REQUESTS] = [50, 200];
 /** The ratios that a change to the libraries must not exceed. Lower them when they improve. */
-const BUDGETS = { plain: 2.05, guarded: 2.4 };
+const BUDGETS = { plain: 2, guarded: 2.35 };
 const ONE_THREAD = "    nbthread 1\n";
 
 /** Instructions per request for each host, on one connection. */

@@ -67,22 +67,23 @@ templateSnippets:
           http-request deny deny_status 400 if path_is_unusual path_has_readings
 
   # The host's own paths come first, then those of its wildcard, then rules without a host. Where a host has expression
-  # paths, route-match.lua takes over.
+  # paths, route-match.lua takes over. Each lookup is a line of one ACL, because HAProxy stops at the first line that
+  # matches, but would evaluate the conditions of all rules.
   frontend-routing:
     template: |
       {% import "util-optional-maps" for HasSnippets, MapPath %}
       {% const needsLua = "BACKEND:internal_error:unmatched" -%}
       {% macro Match(sample string) %}
-          http-request set-var(txn.path_match) {{ sample }} unless routed
+          acl finds_route {{ sample }},set-var(txn.path_match) -m found
       {%- end -%}
       {% macro MatchPath(host string) %}
           {% key := host + ",concat(,txn.path)" %}
-          {% hasExpressions := "{ " + host + ",concat(~),map_str(" + MapPath("candidate-lists") + ") -m found }" %}
+          {% expressions := host + ",concat(~),map_str(" + MapPath("candidate-lists") + ")" %}
       {{ Match(key + ",map_str(" + MapPath("path-exact") + ")") }}
           {% if HasSnippets("map-path-regex-*") %}
       {{ Match(key + ",map_reg(" + MapPath("path-regex") + ")") }}
           {% end %}
-          http-request set-var(txn.path_match) str({{ needsLua }}) if !routed {{ hasExpressions }}
+      {{ Match(expressions + ",regsub(.*," + needsLua + ")") }}
           {% if HasSnippets("map-pfxexact-*") %}
       {{ Match(key + ",map_str(" + MapPath("path-prefix-exact") + ")") }}
           {% end %}
@@ -103,9 +104,10 @@ templateSnippets:
           {% if HasSnippets("map-hostaliasregex-*") %}
       {{ MatchHost("var(txn.host),map_reg(" + MapPath("host-alias-regex") + ")") }}
           {% end %}
+          acl finds_route var(txn.path_match) -m found
       {{ MatchPath("var(txn.host_match)") }}
       {{ MatchPath(wildcard) }}
       {{ MatchPath("str()") }}
-          http-request lua.route_match if { var(txn.path_match) -m str {{ needsLua }} }
+          http-request lua.route_match if finds_route { var(txn.path_match) -m str {{ needsLua }} }
       {{- on_own_lines(render_glob "frontend-matchers-advanced-*") }}
       {{ render "frontend-weighted-backends" }}
