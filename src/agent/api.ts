@@ -42,6 +42,12 @@ export interface Token {
   render_seq: number;
 }
 
+/** The token of a pod that no leader has written to, and of a preload. Leaders' epochs start at 1. */
+export const NO_TOKEN: Token = { leader_epoch: 0, render_seq: 0 };
+
+/** The agent keeps its pod unready until a leader has confirmed the files, so they may be sent before their check. */
+export const PRELOAD_FEATURE = "preload";
+
 export interface BlockRef {
   digest: string;
   size: number;

@@ -27,6 +27,7 @@ import { createAgentServer, EarlyResponse } from "./http/server.ts";
 import { linkState } from "./state/state-link.ts";
 import { PrepareHandler } from "./lifecycle/prepare-handler.ts";
 import { stateOf, type AgentResponse } from "./apply/context.ts";
+import { Confirmation } from "./lifecycle/confirmation.ts";
 import { wireAgent } from "./wiring.ts";
 import { AgentMonitor } from "./telemetry/monitor.ts";
 import type { ApplyResult } from "./api.ts";
@@ -46,6 +47,8 @@ export interface AgentSettings extends PathFlags {
   readonly reloadTimeoutMs?: number;
   /** How long a removed server's streams may continue before they are closed. Default: until they end. */
   readonly removalGraceMs?: number | undefined;
+  /** Lets a starting controller send files before their check. `/readyz` then also waits for a leader. */
+  readonly allowsPreload?: boolean;
   /** Timeouts for request bodies. Default: `BODY_TIMES`. */
   readonly bodyTimes?: BodyTimeouts;
   /** Drain settings. Default: `drainDefaults`. */
@@ -84,7 +87,7 @@ export interface RunningAgent {
 export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
   const paths = agentPaths(options);
   const log = options.log ?? pino({ level: process.env["LOG_LEVEL"]?.toLowerCase() ?? "info" });
-  const { now, monotonic } = options;
+  const { now, monotonic, allowsPreload = false } = options;
   const rules = { ...pacingDefaults, ...options.pacing };
   const reloadIntervalMs = options.reloadIntervalMs ?? rules.leastMs;
   const memory = new Memory({ collect: globalThis.gc, resident: () => process.memoryUsage.rss(), monotonic });
@@ -125,6 +128,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     const plans = new PlanStore(store.tree);
     await plans.load();
     const starts = new PrepareHandler(store);
+    const confirmation = new Confirmation(store);
     let ready = false;
     let timings: ReloadTimings = {};
     const handler: ApplyHandler = new ApplyHandler({
@@ -154,12 +158,14 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         if (!ready)
           log.info({ event: "agent.ready", worker: store.session?.info.pid, plan: store.model.planId }, "ready");
         ready = true;
+        confirmation.update();
         onWorkerReplaced();
       },
       onFailure: (what, error) => log.error({ event: "agent.step_failed", err: error, what }, "step failed"),
       onHandover: () => log.debug({ event: "agent.worker_replaced" }, "the old worker closed its connection"),
       onReloadStarted: () => pacer.reloadBegins(),
       onReloaded: onWorkerReplaced,
+      onAdopted: () => confirmation.update(),
       collectGarbage: () => memory.collectIfNeeded(),
       weigh: async () => {
         if (pacer.minIntervalMs === 0) return 0;
@@ -198,6 +204,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       const appliedPlan = query.plan ? await plans.read(planId) : undefined;
       const extras = {
         agentVersion: manifest.version,
+        allowsPreload,
         appliedPlan,
         planStored: plans.holds(planId),
         violation: monitor.broken,
@@ -222,7 +229,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
           "Failed to load new certificates; keeping the previous ones",
         ),
       handlers: {
-        isReady: () => ready,
+        isReady: () => ready && (!allowsPreload || confirmation.update()),
         state: readState,
         failingServers: () => failingServers.list(),
         preview: (candidate) => {

@@ -21,6 +21,8 @@ export interface AgentDeps {
   readonly onFailure: (what: string, error: unknown) => void;
   readonly onReloadStarted: () => void;
   readonly onReloaded: () => void;
+  /** The state now says which files the new worker has loaded. */
+  readonly onAdopted: () => void;
   /** The old worker's connection ended during a reload. */
   readonly onHandover: () => void;
   /** Milliseconds that the next reload has to wait for old workers. */
@@ -70,7 +72,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         if (ok) deps.onReloaded();
         return ok;
       }),
-      adopt: fromPromise(() => handler.adopt()),
+      adopt: fromPromise(() => handler.adopt().then(deps.onAdopted)),
       restore: fromPromise(async ({ input }: { input: ByReload }) => {
         // The master re-executes itself even for a rejected reload. That ends a runtime API connection that goes
         // through the master socket, so reconnect.
@@ -92,7 +94,11 @@ export function wireAgent(deps: AgentDeps): AgentActor {
     },
   });
   const machine = agentMachine.provide({
-    delays: { reloadInterval: deps.reloadIntervalMs },
+    delays: {
+      reloadInterval: deps.reloadIntervalMs,
+      // A checkpoint takes time for each file, changed or not, and delays the applies that arrive meanwhile.
+      foldDelay: () => Math.min(2_000, Math.max(200, store.model.files.size)),
+    },
     actors: {
       recover: fromPromise(async () => {
         await store.recover();

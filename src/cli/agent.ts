@@ -72,6 +72,9 @@ const flagSpecs = {
     parse: milliseconds,
     help: "Cut the streams of a removed server after this time (default: never)",
   },
+  "allow-preload": {
+    help: "Load the first configuration during its check; the pod's readiness probe must use /readyz",
+  },
   haproxy: { value: "path", default: "haproxy", help: "prepare: HAProxy binary" },
   verify: { help: "state: hash the files and query the worker again" },
   plan: { help: "state: include the stored plan, for `haptic diff --state`" },
@@ -169,6 +172,7 @@ Socket and state file paths are relative to the base directory.`,
       reloadIntervalMs: flags["reload-interval-min"],
       pacing: { mostMs: flags["reload-interval-max"], memoryBytes: flags["old-workers-memory"] },
       reloadTimeoutMs: flags["reload-timeout"],
+      allowsPreload: flags["allow-preload"],
       removalGraceMs: flags["removal-grace"],
     });
     await stopSignal();

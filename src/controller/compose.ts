@@ -83,6 +83,7 @@ export function createController(ports: ControllerPorts): ControllerCore {
       root.stop();
       for (const feature of enabled) await feature.close?.();
       iterations.close();
+      services.preloader.close();
       await sessions.close();
     },
   };

@@ -33,4 +33,5 @@ export const features: readonly ((services: ControllerServices) => Feature)[] = 
   rolloutMonitorFeature,
   serverMonitorFeature,
   writeBackFeature,
+  ({ background }) => background.feature,
 ];

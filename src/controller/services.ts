@@ -7,6 +7,7 @@ import { capabilitiesOf, lowestVersion } from "../haproxy/index.ts";
 import { FaultRegistry } from "../observe/index.ts";
 import type { HAProxyTemplateConfigSpec } from "../config/index.ts";
 import { withTimings } from "./agents/timings.ts";
+import { type BackgroundGate, createBackgroundGate } from "./runtime/background-gate.ts";
 import { Bus } from "./runtime/bus.ts";
 import { ApiResolver } from "./config/api-resolver.ts";
 import { ConfigWarnings } from "./config/warnings.ts";
@@ -21,6 +22,7 @@ import { ControllerObserver } from "./telemetry/observer.ts";
 import { PlanCache } from "./reconcile/plan-cache.ts";
 import { PodSessions } from "./deploy/pod-sessions.ts";
 import type { ApplyRecord } from "./deploy/pod-sessions.ts";
+import { Preloader } from "./deploy/preloader.ts";
 import { API_VERSION } from "./ports.ts";
 import type { ControllerPorts, Log } from "./ports.ts";
 import { createPublisher } from "./status/publication.ts";
@@ -38,6 +40,7 @@ export interface ControllerServices {
   readonly ports: ControllerPorts;
   readonly bus: Bus;
   readonly actors: RunningActors;
+  readonly background: BackgroundGate;
   readonly faults: FaultRegistry;
   readonly faultReporter: FaultReporter;
   readonly configWarnings: ConfigWarnings;
@@ -54,6 +57,7 @@ export interface ControllerServices {
   readonly term: Term;
   readonly lease: LeaseLock;
   readonly sessions: PodSessions;
+  readonly preloader: Preloader;
   readonly serverStates: ServerStates;
   readonly publishing: Publisher;
   readonly observation: ControllerObserver;
@@ -134,6 +138,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const quarantineStore = new QuarantineStore(ports);
   const term = new Term();
   const lease: LeaseLock = new LeaseLock(ports, term, () => iterations.serving !== undefined);
+  const preloader = new Preloader(ports);
   const sessions = new PodSessions({
     connect: withTimings(
       ports.connect,
@@ -145,6 +150,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     seq: () => term.seq,
     now: () => clock.now(),
     pause: ports.pause,
+    preloadAt: (address) => preloader.runningAt(address),
     onApply: (record) => {
       faultReporter.noteApply(record);
       publishing.noteApply(record);
@@ -177,12 +183,14 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       planChecker,
       plans,
       quarantineStore,
+      preload: (plan, iteration, checkEnded) => preloader.preload(plan, iteration, checkEnded),
     },
     ports.agentPort,
   );
   const serverStates = new ServerStates(ports.connect);
+  const background = createBackgroundGate(ports.pause, bus, actors);
   const publishing = createPublisher(
-    { ports, source, iterations, sessions, serverStates, faults, plans, planState },
+    { ports, source, iterations, sessions, serverStates, faults, plans, planState, pause: background.pause },
     bus,
   );
   const listPods = (): void => {
@@ -237,6 +245,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     ports,
     bus,
     actors,
+    background,
     faults,
     faultReporter,
     configWarnings,
@@ -252,6 +261,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     term,
     lease,
     sessions,
+    preloader,
     serverStates,
     publishing,
     observation,

@@ -222,7 +222,7 @@ export class Publisher {
       wroteCfg = true;
       set = await this.#describe(found, set.planId, signal);
     }
-    const created = await this.#objects.createFiles(found, set, threshold, signal);
+    const created = await this.#objects.createFiles(found, set, threshold, this.#deps.pause, signal);
     if (!wroteCfg && !this.#objects.holds(found, set, owner)) {
       await this.#objects.writeCfg(found, set, owner, threshold, signal);
       wroteCfg = true;

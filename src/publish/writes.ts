@@ -211,11 +211,18 @@ export class PublishedObjects {
   }
 
   /** Creates missing file objects and replaces modified ones. Returns their number. */
-  async createFiles(found: Found, set: PublishedSet, threshold: number, signal: AbortSignal): Promise<number> {
+  async createFiles(
+    found: Found,
+    set: PublishedSet,
+    threshold: number,
+    pause: () => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<number> {
     const missing = set.files.filter(
       ({ carrier, name }) => found.files.get(keyOf(carrier.resource, name))?.intact !== true,
     );
     await mapConcurrently(missing, CONCURRENCY, async (file) => {
+      await pause();
       signal.throwIfAborted();
       await this.#createFile(found, file, threshold, signal);
     });

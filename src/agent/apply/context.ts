@@ -5,7 +5,7 @@
 import type { OpOutcome, ReloadVerdict, WorkerInfo } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { AgentState, AppliedMode, ApplyResult, HaproxyIdentity, Manifest, OwnReload } from "../api.ts";
-import { API_VERSION, PLAN_SCHEMA_VERSION } from "../api.ts";
+import { API_VERSION, PLAN_SCHEMA_VERSION, PRELOAD_FEATURE } from "../api.ts";
 import type { ApplyAction } from "./fencing.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { inventoryView } from "../worker/inventory.ts";
@@ -114,6 +114,7 @@ export function resultOf(
 
 export interface StateExtras {
   readonly agentVersion: string;
+  readonly allowsPreload: boolean;
   readonly appliedPlan: Buffer | undefined;
   readonly planStored: boolean;
   readonly violation: string | undefined;
@@ -131,7 +132,7 @@ export function stateOf(store: StateStore, extras: StateExtras): AgentState {
     agent_version: extras.agentVersion,
     plan_schema_version: PLAN_SCHEMA_VERSION,
     agent_ops: [...(info === undefined ? AGENT_OPS_30 : agentOpsForVersion(info.version))],
-    features: [...FEATURES],
+    features: [...FEATURES, ...(extras.allowsPreload ? [PRELOAD_FEATURE] : [])],
     haproxy: info === undefined ? null : haproxyIdentity(info),
     generation: model.generation,
     ...identitiesOf(model, store.tree),

@@ -472,7 +472,14 @@ function describeSet(
 /** First components of paths. */
 function topLevel(paths: Iterable<string>): ReadonlySet<string> {
   const names = new Set<string>();
-  for (const path of paths) names.add(path.split("/", 1)[0]!);
+  let prefix = "/";
+  for (const path of paths) {
+    // Thousands of certificates share one directory.
+    if (path.startsWith(prefix)) continue;
+    const name = path.split("/", 1)[0]!;
+    names.add(name);
+    prefix = `${name}/`;
+  }
   return names;
 }
 

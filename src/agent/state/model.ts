@@ -5,7 +5,7 @@
  */
 import type { WorkerIdentity } from "../../haproxy/index.ts";
 import type { FileKind } from "../../plan/types.ts";
-import type { BlockRef, Token } from "../api.ts";
+import { type BlockRef, NO_TOKEN, type Token } from "../api.ts";
 import type { JournalFile, JournalRecord, ReadRecord } from "./journal.ts";
 import { notePending } from "../worker/removal-queue.ts";
 import { changeFiles, copyFiles } from "./file-index.ts";
@@ -55,8 +55,6 @@ export interface Model {
   pendingServers: Set<string>;
   pendingBackends: Set<string>;
 }
-
-export const NO_TOKEN: Token = { leader_epoch: 0, render_seq: 0 };
 
 export function emptyModel(): Model {
   return {

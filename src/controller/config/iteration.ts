@@ -1,6 +1,7 @@
 /** One configuration, active or being tested, with its watches, stores and render cache. */
 import { dataplaneOf, dataplaneTimings } from "../../config/index.ts";
 import type { Assembled } from "../../config/index.ts";
+import type { RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import type { RenderContext, RenderOutcome, RenderProfile, RenderService } from "../../render/types.ts";
 import { createStoreSet } from "../../stores/index.ts";
@@ -59,6 +60,8 @@ export interface IterationDeps {
   readonly planChecker: PlanChecker;
   readonly plans: PlanCache;
   readonly quarantineStore: QuarantineStore;
+  /** Sends the plan that is being checked to empty pods. Never rejects. */
+  readonly preload: (plan: RenderPlan, iteration: Iteration, checkEnded: AbortSignal) => Promise<void>;
 }
 
 export class Iteration {

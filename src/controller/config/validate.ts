@@ -1,6 +1,8 @@
 /** Validates a new configuration while the active one keeps serving. */
 import type { TrialReply } from "../../../machines/controller/controller.ts";
 import type { RejectionReason } from "../../../machines/controller/events.ts";
+import type { RenderPlan } from "../../plan/types.ts";
+import type { CheckPlan } from "../../render/index.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
 import { type AcceptedContent, mentionsFetch } from "../http/accepted-content.ts";
 import { restoreKeySets } from "../http/stored-key-sets.ts";
@@ -67,7 +69,8 @@ export async function validateConfig(
   const iteration = new Iteration(config, service, watches, deps);
   const tryOnCluster = async (): Promise<TrialReply> => {
     await waitForSync(watches, object, stepSignal);
-    return renderAndCheck(iteration, deps, history, stepSignal);
+    const check = isStartup ? checkWithPreload(iteration, deps, tests) : iteration.check;
+    return renderAndCheck(iteration, check, deps, history, stepSignal);
   };
   // The watches sync while the tests run. The render waits for them only if it would compete with an active
   // configuration for CPU and memory.
@@ -89,8 +92,22 @@ export async function validateConfig(
   }
 }
 
+/** Like the iteration's own check. Once the validators and the tests have passed, empty pods load the plan meanwhile. */
+function checkWithPreload(iteration: Iteration, deps: IterationDeps, tests: CompiledConfig["tests"]): CheckPlan {
+  const preload = async (plan: RenderPlan, checkEnded: AbortSignal): Promise<void> => {
+    const [outcome] = await Promise.allSettled([tests]);
+    if (outcome.status === "fulfilled" && outcome.value === undefined) await deps.preload(plan, iteration, checkEnded);
+  };
+  return iteration.validators.before((plan, signal) => {
+    const ended = new AbortController();
+    void preload(plan, ended.signal);
+    return deps.planChecker.checkPlan(plan, signal).finally(() => ended.abort());
+  });
+}
+
 async function renderAndCheck(
   iteration: Iteration,
+  check: CheckPlan,
   deps: IterationDeps,
   history: History,
   signal: AbortSignal,
@@ -106,7 +123,7 @@ async function renderAndCheck(
   restoreKeySets(deps.http, keySets);
   const wasValidated = validated === quarantineStore.markOf(iteration.config.version);
   const render = (): Promise<FirstRender> =>
-    renderFirst({ ...history, wasValidated, records, inputs: iteration.inputs, check: iteration.check }, signal);
+    renderFirst({ ...history, wasValidated, records, inputs: iteration.inputs, check }, signal);
   const outcome = await (mentionsFetch(iteration.config.assembled.spec)
     ? iteration.http.load(render, signal)
     : render());

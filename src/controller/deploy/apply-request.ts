@@ -2,7 +2,14 @@
  * Builds the apply request, which tells a pod's agent how to get from its known state to a plan. A plan is the output
  * of one render: haproxy.cfg, its other files and a description of its backends. This module does no I/O.
  */
-import { API_VERSION, IDENTITY_VERSION, LIMITS, PLAN_SCHEMA_VERSION, SMALL_SET_LIMITS } from "../../agent/api.ts";
+import {
+  API_VERSION,
+  IDENTITY_VERSION,
+  LIMITS,
+  NO_TOKEN,
+  PLAN_SCHEMA_VERSION,
+  SMALL_SET_LIMITS,
+} from "../../agent/api.ts";
 import type { AgentState, ApplyResult, Manifest, ManifestFile, Token } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
 import { diffPlans, planChecksum, splices, WORKER_BEHIND } from "../../plan/index.ts";
@@ -94,6 +101,10 @@ export function podStateOf(state: AgentState): PodState {
     loaded: inventory === undefined ? undefined : loadedFiles(inventory),
   };
 }
+
+/** Whether the pod has a plan from a leader, as opposed to none or a preloaded one. */
+export const isConfigured = ({ applied, token }: PodState): boolean =>
+  applied !== "" && token.leader_epoch > NO_TOKEN.leader_epoch;
 
 const describe = (file: PlanFile): ManifestFile => ({
   path: file.path,

@@ -22,6 +22,7 @@ import {
   assertWithinLimits,
   deltaDelivery,
   fullDelivery,
+  isConfigured,
   podStateOf,
   promotion,
   checksumsOf,
@@ -59,6 +60,8 @@ export interface PodSessionsDeps {
   readonly now: () => number;
   /** Called for every apply response, including promotions and reverts. */
   readonly onApply: (record: ApplyRecord) => void;
+  /** Returns the running preload of the pod at this address, if any. */
+  readonly preloadAt?: (address: string) => Promise<unknown> | undefined;
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 }
@@ -157,6 +160,9 @@ export class PodSessions {
 
   async readState(podId: string, verify: boolean, signal: AbortSignal): Promise<KnownState> {
     const session = this.#session(podId);
+    // Otherwise the pod would look empty, and get all files a second time.
+    const preload = this.#deps.preloadAt?.(session.pod.address);
+    if (preload !== undefined) await preload;
     const state = await this.#read(session, verify, signal);
     return known(state, verify && this.#drifted(state));
   }
@@ -432,7 +438,8 @@ export class PodSessions {
 }
 
 const known = (state: PodState, drifted: boolean): KnownState => ({
-  applied: state.applied,
+  // A preloaded plan needs an apply even if it is the desired one, because that makes the pod ready.
+  applied: isConfigured(state) ? state.applied : "",
   isLoaded: state.running === state.applied && state.workerOps === state.applied,
   lastGood: state.lastGood,
   blobStored: state.blobStored,

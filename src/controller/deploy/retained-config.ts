@@ -15,7 +15,7 @@ import { component } from "../runtime/feature.ts";
 import type { Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
 import { describeRejection } from "./apply-error.ts";
-import { fullDelivery, podStateOf } from "./apply-request.ts";
+import { fullDelivery, isConfigured, podStateOf } from "./apply-request.ts";
 
 /**
  * Builds a plan from the files of the published HAProxyCfg. It has no description of its backends, so the first regular
@@ -54,15 +54,10 @@ async function restorePod(
   const agent = ports.connect(address);
   try {
     const state = await agent.state({ verify: false, plan: false }, signal).catch(() => undefined);
-    if (state?.applied_plan_id !== "" || (state.haproxy?.version ?? "") === "") return false;
+    const pod = state && podStateOf(state);
+    if (pod === undefined || isConfigured(pod) || pod.haproxyVersion === "") return false;
     const plan = await load();
-    const { manifest, parts } = fullDelivery(
-      plan,
-      podStateOf(state),
-      { leader_epoch: term.epoch, render_seq: 0 },
-      [],
-      true,
-    );
+    const { manifest, parts } = fullDelivery(plan, pod, { leader_epoch: term.epoch, render_seq: 0 }, [], true);
     sessions.noteEpochUsed();
     const response = await agent.apply(manifest, parts, signal);
     if (response.kind !== "result") return false;

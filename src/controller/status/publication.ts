@@ -23,6 +23,7 @@ export interface PublisherDeps {
   readonly faults: FaultRegistry;
   readonly plans: PlanCache;
   readonly planState: () => PlanState;
+  readonly pause: () => Promise<void>;
 }
 
 export function validationOf(state: PlanState): Validation {
@@ -52,7 +53,7 @@ export function createPublisher(deps: PublisherDeps, bus: Bus): Publisher {
     faults: createFaultSummary(deps.faults),
     wallClock: ports.wallClock,
     now: () => ports.clock.now(),
-    pause: ports.pause,
+    pause: deps.pause,
   });
   bus.observe("publishing", (event) => publisher.note(event as PublishUpdate));
   return publisher;

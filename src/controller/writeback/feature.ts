@@ -47,7 +47,7 @@ interface WriterDefinition {
 
 export function writeBackFeature(services: ControllerServices): Feature {
   const { ports, bus, actors, source, iterations, pool, planState, faultReporter, backoffMs } = services;
-  const { kube, namespace, log, wallClock, pause } = ports;
+  const { kube, namespace, log, wallClock } = ports;
   const instance = instanceName(namespace, ports.configName);
   const now = (): number => ports.clock.now();
   const statistics = new Map<string, () => object>();
@@ -155,6 +155,8 @@ export function writeBackFeature(services: ControllerServices): Feature {
     const failures = new WriteFailures(services, ownerConditions, name, faultReason);
     const counts = { applied: 0, removed: 0 };
     const onError: WriterContext["onError"] = (key, error) => failures.set(key, error, writer.objectOf?.(key));
+    // Resources and endpoints carry traffic, so only statuses wait for changes.
+    const { pause } = topic === "statuses" ? services.background : ports;
     const queue = new WorkQueue({ concurrency: CONCURRENCY, now, backoffMs, pause, onError });
     const writer = create({
       queue,

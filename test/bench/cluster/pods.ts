@@ -1,6 +1,8 @@
 /** The chart's containers as processes: the image's launcher and environment, the chart's arguments, and one address per pod. */
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, mkdirSync } from "node:fs";
+import { get } from "node:https";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import { create, patch, remove } from "./api.ts";
@@ -135,6 +137,13 @@ export class HaproxyPod {
     const config = join(this.volume, "current/haproxy.cfg");
     this.#startHaproxy(`${this.name}-alone`, [haproxy, "-C", this.volume, "-W", "-db", "-f", config]);
   }
+
+  /** The agent's readiness probe. Like a kubelet, it does not verify the certificate. */
+  isReady = async (): Promise<boolean> => {
+    const url = `https://${this.address}:${portOf(this.agentContainer, "agent")}/readyz`;
+    const [response] = await once(get(url, { rejectUnauthorized: false }), "response");
+    return response.resume().statusCode === 200;
+  };
 
   create = () => create(this.object);
 

@@ -47,6 +47,7 @@ export function comparisons({ kind, size, haptic, traefik }, smallest): Comparis
       count(`${signal}: reloads`, 0),
     ]),
     { ...ratio("endpoint change", "API write to watch", undefined, "write to watch"), within: 12 },
+    ratio("starting: endpoint change", "starting: API write to watch", 2.5, "write to watch"),
     ratio("busy: endpoint change", "busy: API write to watch", 2.5, "write to watch"),
     ...["leader", "standby"].map((role) => count(`memory: ${role} RSS, MiB`, bySize({ 1000: 140, 10_000: 330 }))),
     toTraefik("memory: total PSS, MiB"),

@@ -32,6 +32,10 @@ export const EQUIVALENTS = [
 
 /** `note` quotes the upgrade guide or the changelog. */
 export const CHANGES = [
+  {
+    note: "The agent's container is unready until a leader has configured its pod",
+    facts: [/\[agent\]\.(args\[\] = "--allow-preload"|readinessProbe\.(periodSeconds|failureThreshold) )/],
+  },
   { note: "Its Service gains a UDP port", facts: [/^NetworkPolicy\/.*\.ports\[20000\/UDP\]/] },
   {
     note: "The shared cache starts empty",

@@ -65,6 +65,7 @@ export interface PodOptions {
   /** The agent's clock for intervals. */
   readonly monotonic?: () => number;
   readonly removalGraceMs?: number;
+  readonly allowsPreload?: boolean;
   readonly pacing?: AgentOptions["pacing"];
   readonly bodyTimes?: AgentOptions["bodyTimes"];
   readonly stateFile?: string;
@@ -132,6 +133,7 @@ export async function startPod(options: PodOptions): Promise<Pod> {
         ...(options.bodyTimes !== undefined && { bodyTimes: options.bodyTimes }),
         ...(options.stateFile !== undefined && { stateFile: options.stateFile }),
         reloadIntervalMs: options.reloadIntervalMs ?? 0,
+        allowsPreload: options.allowsPreload,
         ...(options.removalGraceMs !== undefined && { removalGraceMs: options.removalGraceMs }),
         ...(options.pacing !== undefined && { pacing: options.pacing }),
         ...(options.metricsPort !== undefined && { metricsListen: `${options.address}:${options.metricsPort}` }),

@@ -72,6 +72,7 @@ spec:
             - --reload-interval-min={{ eq (dig "dataplane" "minDeploymentInterval" "" .haptic.spec) "2s" | ternary "2s" $agent.reloadInterval }}
             - --reload-interval-max={{ $agent.reloadIntervalMax }}
             - --old-workers-memory={{ $agent.oldWorkersMemory }}
+            - --allow-preload
             - --drain-quiet-period={{ $values.drain.quietPeriod }}
             - --drain-max-wait={{ $values.drain.maxWait }}
             {{- range $values.drain.ignoreFrontends }}
@@ -88,7 +89,7 @@ spec:
             - {name: agent-metrics, containerPort: {{ $agent.metricsPort }}}
           {{- include "haptic.probe" (list $agent "startupProbe" `{httpGet: {scheme: HTTPS, path: /healthz, port: agent}, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 60}`) | nindent 10 }}
           {{- include "haptic.probe" (list $agent "livenessProbe" `{httpGet: {scheme: HTTPS, path: /healthz, port: agent}, periodSeconds: 10, timeoutSeconds: 10}`) | nindent 10 }}
-          {{- include "haptic.probe" (list $agent "readinessProbe" `{httpGet: {scheme: HTTPS, path: /readyz, port: agent}, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 2}`) | nindent 10 }}
+          {{- include "haptic.probe" (list $agent "readinessProbe" `{httpGet: {scheme: HTTPS, path: /readyz, port: agent}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5}`) | nindent 10 }}
           resources:
             {{- toYaml $agent.resources | nindent 12 }}
           securityContext:

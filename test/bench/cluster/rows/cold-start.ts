@@ -1,9 +1,11 @@
 /** From the start of the first controller to the first response for the last route, and to the status of all routes. */
 import { nameOf, range, route, SIZE } from "../objects.ts";
+import { isSelected } from "../options.ts";
 import { watchStatuses } from "../probes.ts";
 import { readLog } from "../processes.ts";
 import { timeUntil } from "../timing.ts";
 import { isLastRouteServed } from "../traffic.ts";
+import { measureFirstChanges } from "./endpoints.ts";
 
 /** The time at which each phase ended, from the leader's log. */
 async function readPhases(leader) {
@@ -13,7 +15,8 @@ async function readPhases(leader) {
     lines = readLog(leader.name);
     return first("pod.applied").time && first("check.completed").time;
   });
-  const [gate, check, apply] = ["validation.completed", "check.completed", "pod.applied"].map(first);
+  const [gate, check] = ["validation.completed", "check.completed"].map(first);
+  const apply = first(first("pod.preloaded").time ? "pod.preloaded" : "pod.applied");
   const lists = lines.filter(({ event, time }) => event === "watch.synced" && time <= check.time);
   return {
     started: first("controller.started").time,
@@ -37,14 +40,17 @@ export async function measureColdStart(haptic) {
   await haptic.addController();
   const { startedAt } = haptic.leader;
   await timeUntil("the cold start", () => isLastRouteServed());
+  // A preloaded pod responds before the check has passed, but gets no traffic until then.
+  await timeUntil("the pod's readiness", haptic.pod.isReady);
   const servedAt = Date.now();
   await haptic.pod.report(true);
   const phases = await readPhases(haptic.leader);
   await haptic.addStandbys();
+  const firstChanges = isSelected("endpoints") && (await measureFirstChanges());
   const statusAt = await statuses.untilWritten(range(SIZE).map(nameOf));
   statuses.stop();
   const timeline = Object.entries({ ...phases, "first response": servedAt, "all statuses": statusAt })
     .sort(([, a], [, b]) => a - b)
     .map(([phase, at]) => [`cold start: ${phase}`, at - startedAt]);
-  return { "cold start": servedAt - startedAt, ...Object.fromEntries(timeline) };
+  return { "cold start": servedAt - startedAt, ...Object.fromEntries(timeline), ...firstChanges };
 }

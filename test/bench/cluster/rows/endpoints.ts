@@ -61,6 +61,12 @@ async function measureWhileBusy(haptic) {
   };
 }
 
+/** Runs right after the first response, while the leader writes statuses and publishes, and the standby starts. */
+export async function measureFirstChanges() {
+  const { served, watched } = await timeEndpointChanges(PAUSE_MS, hasRoundsLeft);
+  return { "starting: endpoint change": median(served), "starting: API write to watch": median(watched) };
+}
+
 export async function measureEndpoints(haptic) {
   const { served } = await timeEndpointChanges(PAUSE_MS, hasRoundsLeft);
   return {

@@ -41,6 +41,7 @@ export const nodes = [
   { id: "writeBack", label: "writeBack", wide: [6, 0], tall: [0, 10] },
   { id: "rolloutMonitor", label: "rolloutMonitor", wide: [5, 2], tall: [1, 13] },
   { id: "serverMonitor", label: "serverMonitor", wide: [6, 2], tall: [0, 15] },
+  { id: "backgroundGate", label: "backgroundGate", wide: [7, 2], tall: [1, 15] },
   { id: "podApply", label: "podApply", wide: [6, 1], tall: [0, 7] },
   { id: "pods", label: "HAProxy pods", wide: [7, 1], tall: [0, 8], outside: "agents and HAProxy" },
 ];
@@ -147,6 +148,8 @@ export const edges = [
   { from: "planStore", to: "publisher", types: ["PLAN.PASSED", "PLAN.REJECTED", "GATE.PINNED"] },
   { from: "renderGate", to: "publisher", types: ["CHECK.ERRORED"] },
   { from: "deployer", to: "publisher", types: ["POD.APPLIED", "POD.FAILED", "POD.REVERTED"] },
+  { from: "reconciler", to: "backgroundGate", types: ["RECONCILE.TRIGGERED"] },
+  { from: "deployer", to: "backgroundGate", types: ["DEPLOYMENT.COMPLETED"] },
   { from: "serverMonitor", to: "publisher", types: ["SERVERS.CHANGED"] },
   { from: "writeBack", to: "publisher", types: ["FAULTS.CHANGED"], source: "" },
   { from: "discovery", to: "publisher", types: ["PODS.CHANGED"] },

@@ -1,0 +1,107 @@
+/**
+ * Lets empty pods load the first plan of a starting controller while `haproxy -c` checks it. The request has epoch 0,
+ * which an agent accepts only before it has heard from a leader, and which does not make its pod ready.
+ * See docs/adr/0047-load-empty-pods-during-the-first-check.md.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { NO_TOKEN, PRELOAD_FEATURE } from "../../agent/api.ts";
+import { ControllerError } from "../../common/errors.ts";
+import { leaseNameOf } from "../../config/index.ts";
+import { capabilitiesOf } from "../../haproxy/index.ts";
+import { readLease } from "../../kube/index.ts";
+import type { RenderPlan } from "../../plan/types.ts";
+import { candidatesOf } from "../agents/pod-candidates.ts";
+import type { AgentConnect } from "../agents/port.ts";
+import { withTimings } from "../agents/timings.ts";
+import type { Iteration } from "../config/iteration.ts";
+import { UnclosedQuotes } from "../gate/unclosed-quotes.ts";
+import type { ControllerPorts } from "../ports.ts";
+import { describeRejection } from "./apply-error.ts";
+import { fullDelivery, podStateOf } from "./apply-request.ts";
+
+export class Preloader {
+  readonly #ports: ControllerPorts;
+  /** The running applies, by the agent's address. */
+  readonly #applies = new Map<string, Promise<unknown>>();
+  readonly #closing = new AbortController();
+  #hasStarted = false;
+
+  constructor(ports: ControllerPorts) {
+    this.#ports = ports;
+  }
+
+  /**
+   * Sends the first plan that it is given, and ignores later ones. No apply starts after `checkEnded`. Never rejects,
+   * because the leader deploys to these pods anyway.
+   */
+  async preload(plan: RenderPlan, iteration: Iteration, checkEnded: AbortSignal): Promise<void> {
+    if (this.#hasStarted) return;
+    this.#hasStarted = true;
+    const { agentPort = iteration.agentPort, connect, clock, log } = this.#ports;
+    const { spec } = iteration.config.assembled;
+    const pods = candidatesOf(iteration.pods()?.list() ?? [], agentPort);
+    if (pods.length === 0 || (await this.#mayHaveLeader(leaseNameOf(spec), checkEnded))) return;
+    if (new UnclosedQuotes().of(plan)) return;
+    const connectWithTimings = withTimings(connect, () => spec, clock);
+    await Promise.all(
+      pods.map(async ({ id, address }) => {
+        const [fields, startedAt] = [{ pod: id, plan: plan.id.slice(0, 12) }, clock.now()];
+        try {
+          if (await this.#send(plan, connectWithTimings, address, checkEnded))
+            log.info({ event: "pod.preloaded", ...fields, ms: Math.round(clock.now() - startedAt) }, "Preloaded");
+        } catch (error) {
+          log.debug({ event: "pod.preload_failed", ...fields, err: error }, "Failed to preload");
+        }
+      }),
+    );
+  }
+
+  /** The pod's running preload, if any. It never rejects. */
+  runningAt(address: string): Promise<unknown> | undefined {
+    return this.#applies.get(address);
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+
+  /** A leader configures new pods itself, and a preload would only delay it. */
+  async #mayHaveLeader(name: string, signal: AbortSignal): Promise<boolean> {
+    const { kube, namespace, wallClock } = this.#ports;
+    try {
+      const lease = await readLease(kube, { namespace, name }, signal);
+      if (lease === undefined || lease.holder === "") return false;
+      return (lease.renewTimeMs ?? 0) + lease.durationSeconds * 1_000 > wallClock();
+    } catch {
+      return true;
+    }
+  }
+
+  /** Returns whether the pod loaded the plan. */
+  async #send(plan: RenderPlan, connect: AgentConnect, address: string, checkEnded: AbortSignal): Promise<boolean> {
+    const agent = connect(address);
+    try {
+      const pod = podStateOf(await agent.state({ verify: false, plan: false }, checkEnded));
+      const isEmpty = pod.applied === "" && pod.token.leader_epoch === NO_TOKEN.leader_epoch;
+      if (!isEmpty || !pod.features.includes(PRELOAD_FEATURE) || !this.#rendersFor(pod.haproxyVersion)) return false;
+      checkEnded.throwIfAborted();
+      const { manifest, parts } = fullDelivery(plan, pod, NO_TOKEN, []);
+      const apply = agent.apply(manifest, parts, this.#closing.signal);
+      this.#applies.set(address, Promise.allSettled([apply]));
+      const response = await apply;
+      if (response.kind !== "result") return false;
+      if (!response.result.ok) throw new ControllerError(describeRejection(response.result, [...plan.files.values()]));
+      return true;
+    } finally {
+      this.#applies.delete(address);
+      await agent.close();
+    }
+  }
+
+  /** The first plan is rendered for the controller's own HAProxy, because no pod is known by then. */
+  #rendersFor(version: string): boolean {
+    const { haproxyVersion, haproxyFeatures } = this.#ports;
+    const own = capabilitiesOf(haproxyVersion, haproxyFeatures);
+    return version !== "" && isDeepStrictEqual(capabilitiesOf(version, haproxyFeatures), own);
+  }
+}

@@ -1,0 +1,128 @@
+// runner: tier ci
+/** A starting controller lets empty pods load its first plan while HAProxy checks it. The tests hold that check. */
+import { once } from "node:events";
+import { existsSync, writeFileSync } from "node:fs";
+import { get as getTls } from "node:https";
+import { join } from "node:path";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { testHaproxy } from "../../support/parts.ts";
+import { eventually, until } from "../../support/poll.ts";
+import { route, spec } from "../../unit/controller/isolation/config.ts";
+import { get } from "../agent/harness.ts";
+import { CONFIG } from "../harness/configuration.ts";
+import { InProcessCluster } from "../harness/in-process.ts";
+
+const answering = (name, comment = "") => route(name, { line: `http-request return status 200 # ${comment}` });
+const statusOf = async (pod, host) => (await get(pod.address, host)).status;
+const stateOf = (pod) => pod.client.state();
+
+async function isReady({ address }) {
+  const [response] = await once(getTls(`https://${address}:5555/readyz`, { rejectUnauthorized: false }), "response");
+  return response.resume().statusCode === 200;
+}
+
+/** The controller's HAProxy waits for `release`, and rejects the word "unwanted", which the pods' HAProxy loads. */
+function testStart(title, run) {
+  test(title, async () => {
+    const block = await takeAddresses();
+    const cluster = await new InProcessCluster().open(block.pod(9));
+    const [haproxyBinary, started, released] = ["haproxy", "started", "released"].map((name) =>
+      join(cluster.root, name),
+    );
+    const script = `#!/bin/sh
+case " $* " in *" -c "*)
+  touch ${started}
+  until [ -e ${released} ]; do sleep 0.05; done
+  if grep -Rqs unwanted .; then echo "[ALERT] (1) : unwanted" >&2; exit 1; fi
+esac
+exec ${testHaproxy("3.4")} "$@"
+`;
+    writeFileSync(haproxyBinary, script, { mode: 0o755 });
+    const release = () => writeFileSync(released, "");
+    const startPod = (index, options) =>
+      cluster.startPod(`pod-${index}`, block.pod(index), { allowsPreload: true, ...options });
+    const startController = async (...objects) => {
+      await cluster.apply(
+        { apiVersion: CONFIG.target.apiVersion, kind: "HAProxyTemplateConfig", metadata: { name: CONFIG.name }, spec },
+        ...objects,
+      );
+      await cluster.startReplica({ haproxyBinary });
+      await until("the check starts", () => existsSync(started));
+    };
+    try {
+      await run({ startPod, startController, release });
+    } finally {
+      release();
+      await cluster.close();
+      block.release();
+    }
+  });
+}
+
+const untilPreloaded = (pod) => until("the pod is preloaded", async () => (await stateOf(pod)).running_plan_id !== "");
+
+testStart("a preloaded pod is unready until the check passes, and does not reload again", async (stage) => {
+  const pod = await stage.startPod(0);
+  assert.is(await isReady(pod), false);
+  await stage.startController(answering("shop"));
+  await untilPreloaded(pod);
+  assert.equal([await statusOf(pod, "shop"), await isReady(pod)], [200, false]);
+  const { haproxy } = await stateOf(pod);
+  stage.release();
+  await until("the pod is ready", () => isReady(pod));
+  assert.equal((await stateOf(pod)).haproxy, haproxy);
+});
+
+testStart("a restarted agent keeps its pod unready before the check passes, and ready after it", async (stage) => {
+  const pod = await stage.startPod(0);
+  const restart = async () => {
+    await pod.agent().close();
+    await pod.startAgent();
+    await until("the agent has found HAProxy", () => pod.agent().isReady());
+  };
+  await stage.startController(answering("shop"));
+  await untilPreloaded(pod);
+  await restart();
+  assert.is(await isReady(pod), false);
+  stage.release();
+  await until("the pod is ready", () => isReady(pod));
+  await restart();
+  assert.is(await isReady(pod), true);
+});
+
+testStart("a pod whose preloaded plan fails the check is unready until it has reloaded a valid one", async (stage) => {
+  let now = 0;
+  const pod = await stage.startPod(0, { reloadIntervalMs: 500, monotonic: () => now });
+  await stage.startController(answering("shop"), answering("bad", "unwanted"));
+  await untilPreloaded(pod);
+  stage.release();
+  await until("the reload is pending", async () => (await stateOf(pod)).reload_pending_at !== undefined);
+  assert.is(await isReady(pod), false);
+  now = 3_600_000;
+  await until("the pod is ready", () => isReady(pod));
+  assert.is(await statusOf(pod, "shop"), 200);
+  await eventually("the old worker has stopped", async () => (await statusOf(pod, "bad")) === 503);
+});
+
+testStart("a pod that rejects the preloaded plan gets the valid one", async (stage) => {
+  const pod = await stage.startPod(0);
+  await stage.startController(answering("shop"), route("bad", { line: "no-such-keyword" }));
+  await until("the pod rejects the plan", async () => (await stateOf(pod)).last_apply?.ok === false);
+  assert.is(await isReady(pod), false);
+  stage.release();
+  await until("the pod is ready", () => isReady(pod));
+  assert.is(await statusOf(pod, "shop"), 200);
+});
+
+testStart("an agent without --allow-preload gets no plan before the check passes", async (stage) => {
+  const [other, pod] = [await stage.startPod(0, { allowsPreload: false }), await stage.startPod(1)];
+  await stage.startController(answering("shop"));
+  await untilPreloaded(pod);
+  assert.is((await stateOf(other)).applied_plan_id, "");
+  stage.release();
+  await eventually("it serves", async () => (await statusOf(other, "shop")) === 200);
+});
+
+test.run();

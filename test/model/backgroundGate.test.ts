@@ -1,0 +1,33 @@
+import { backgroundGateMachine } from "../../machines/controller/leader/backgroundGate.ts";
+import { exactlyWhen, failed, modelTests } from "./harness.ts";
+
+const [triggered, deployed] = [{ type: "RECONCILE.TRIGGERED" }, { type: "DEPLOYMENT.COMPLETED" }];
+
+modelTests({
+  machine: backgroundGateMachine,
+  events: [
+    triggered,
+    deployed,
+    failed("hold"),
+    { type: "xstate.after.maxClosed.backgroundGate.closed" },
+    { type: "xstate.after.minOpen.backgroundGate.keptOpen" },
+  ],
+  invariants: {
+    "background work is held only when the open gate closes": exactlyWhen("starts hold", ["from open", "in closed"]),
+  },
+  scenarios: {
+    "the gate opens when the change is deployed": [
+      [triggered, "closed", "starts hold"],
+      [deployed, "keptOpen"],
+    ],
+    "constant changes leave background work half of the time": [
+      [triggered, "closed", "starts hold"],
+      [49, "closed"],
+      [triggered, "closed"],
+      [1, "keptOpen"],
+      [49, "keptOpen"],
+      [triggered, "keptOpen"],
+      [1, "open"],
+    ],
+  },
+});
