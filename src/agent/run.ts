@@ -27,7 +27,7 @@ import { createAgentServer, EarlyResponse } from "./http/server.ts";
 import { linkState } from "./state/state-link.ts";
 import { PrepareHandler } from "./lifecycle/prepare-handler.ts";
 import { stateOf, type AgentResponse } from "./apply/context.ts";
-import { Confirmation } from "./lifecycle/confirmation.ts";
+import { trackConfirmation } from "./lifecycle/confirmation.ts";
 import { wireAgent } from "./wiring.ts";
 import { AgentMonitor } from "./telemetry/monitor.ts";
 import type { ApplyResult } from "./api.ts";
@@ -128,7 +128,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     const plans = new PlanStore(store.tree);
     await plans.load();
     const starts = new PrepareHandler(store);
-    const confirmation = new Confirmation(store);
+    const isConfirmed = trackConfirmation(store);
     let ready = false;
     let timings: ReloadTimings = {};
     const handler: ApplyHandler = new ApplyHandler({
@@ -158,14 +158,12 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         if (!ready)
           log.info({ event: "agent.ready", worker: store.session?.info.pid, plan: store.model.planId }, "ready");
         ready = true;
-        confirmation.update();
         onWorkerReplaced();
       },
       onFailure: (what, error) => log.error({ event: "agent.step_failed", err: error, what }, "step failed"),
       onHandover: () => log.debug({ event: "agent.worker_replaced" }, "the old worker closed its connection"),
       onReloadStarted: () => pacer.reloadBegins(),
       onReloaded: onWorkerReplaced,
-      onAdopted: () => confirmation.update(),
       collectGarbage: () => memory.collectIfNeeded(),
       weigh: async () => {
         if (pacer.minIntervalMs === 0) return 0;
@@ -229,7 +227,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
           "Failed to load new certificates; keeping the previous ones",
         ),
       handlers: {
-        isReady: () => ready && (!allowsPreload || confirmation.update()),
+        isReady: () => ready && (!allowsPreload || isConfirmed()),
         state: readState,
         failingServers: () => failingServers.list(),
         preview: (candidate) => {

@@ -21,8 +21,6 @@ export interface AgentDeps {
   readonly onFailure: (what: string, error: unknown) => void;
   readonly onReloadStarted: () => void;
   readonly onReloaded: () => void;
-  /** The state now says which files the new worker has loaded. */
-  readonly onAdopted: () => void;
   /** The old worker's connection ended during a reload. */
   readonly onHandover: () => void;
   /** Milliseconds that the next reload has to wait for old workers. */
@@ -72,7 +70,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         if (ok) deps.onReloaded();
         return ok;
       }),
-      adopt: fromPromise(() => handler.adopt().then(deps.onAdopted)),
+      adopt: fromPromise(() => handler.adopt()),
       restore: fromPromise(async ({ input }: { input: ByReload }) => {
         // The master re-executes itself even for a rejected reload. That ends a runtime API connection that goes
         // through the master socket, so reconnect.

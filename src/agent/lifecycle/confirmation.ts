@@ -2,24 +2,22 @@
  * Tells whether HAProxy runs files that a leader has sent or confirmed. Before that, it can only run the bootstrap
  * configuration or a preloaded one that may still fail its check, so the pod must not become ready.
  */
-import { NO_TOKEN } from "../api.ts";
+import { NO_TOKEN, type Token } from "../api.ts";
 import type { StateStore } from "../state/state-store.ts";
 
-export class Confirmation {
-  readonly #store: StateStore;
-  /** Undefined until the first update. */
-  #isConfirmed: boolean | undefined;
-
-  constructor(store: StateStore) {
-    this.#store = store;
+/** While a reload is pending, the worker still runs the set that a rollback would restore. */
+function runningToken({ model, tree }: StateStore): Token {
+  if (model.pendingReload === null || model.rollbackSet === null) return model.token;
+  try {
+    return tree.readSet(model.rollbackSet).model.token;
+  } catch {
+    // The set is damaged, so only the pending reload can confirm the pod.
+    return NO_TOKEN;
   }
+}
 
-  /** Call this once the state is recovered, and after each reload. The result never returns to false. */
-  update(): boolean {
-    const { token, pendingReload } = this.#store.model;
-    // An agent that restarts while a reload is pending must not take a serving pod out of use.
-    const runsLeadersFiles = pendingReload === null || this.#isConfirmed === undefined;
-    this.#isConfirmed ||= token.leader_epoch > NO_TOKEN.leader_epoch && runsLeadersFiles;
-    return this.#isConfirmed;
-  }
+/** The returned function stays true once it is, so a serving pod's probes read no files. */
+export function trackConfirmation(store: StateStore): () => boolean {
+  let isConfirmed = false;
+  return () => (isConfirmed ||= runningToken(store).leader_epoch > NO_TOKEN.leader_epoch);
 }

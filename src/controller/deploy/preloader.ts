@@ -6,7 +6,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { NO_TOKEN, PRELOAD_FEATURE } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
-import { leaseNameOf } from "../../config/index.ts";
 import { capabilitiesOf } from "../../haproxy/index.ts";
 import { readLease } from "../../kube/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
@@ -15,6 +14,7 @@ import type { AgentConnect } from "../agents/port.ts";
 import { withTimings } from "../agents/timings.ts";
 import type { Iteration } from "../config/iteration.ts";
 import { UnclosedQuotes } from "../gate/unclosed-quotes.ts";
+import { electionSettings } from "../leader/election.ts";
 import type { ControllerPorts } from "../ports.ts";
 import { describeRejection } from "./apply-error.ts";
 import { fullDelivery, podStateOf } from "./apply-request.ts";
@@ -37,10 +37,11 @@ export class Preloader {
   async preload(plan: RenderPlan, iteration: Iteration, checkEnded: AbortSignal): Promise<void> {
     if (this.#hasStarted) return;
     this.#hasStarted = true;
-    const { agentPort = iteration.agentPort, connect, clock, log } = this.#ports;
+    const { agentPort = iteration.agentPort, connect, clock, log, leaseTimes } = this.#ports;
     const { spec } = iteration.config.assembled;
     const pods = candidatesOf(iteration.pods()?.list() ?? [], agentPort);
-    if (pods.length === 0 || (await this.#mayHaveLeader(leaseNameOf(spec), checkEnded))) return;
+    const { enabled: isElected, leaseName } = electionSettings(spec, leaseTimes);
+    if (pods.length === 0 || (isElected && (await this.#mayHaveLeader(leaseName, checkEnded)))) return;
     if (new UnclosedQuotes().of(plan)) return;
     const connectWithTimings = withTimings(connect, () => spec, clock);
     await Promise.all(
@@ -65,12 +66,12 @@ export class Preloader {
     this.#closing.abort();
   }
 
-  /** A leader configures new pods itself, and a preload would only delay it. */
+  /** A leader with an active configuration configures new pods itself, and a preload would only delay it. */
   async #mayHaveLeader(name: string, signal: AbortSignal): Promise<boolean> {
     const { kube, namespace, wallClock } = this.#ports;
     try {
       const lease = await readLease(kube, { namespace, name }, signal);
-      if (lease === undefined || lease.holder === "") return false;
+      if (lease === undefined || lease.holder === "" || lease.isYielding) return false;
       return (lease.renewTimeMs ?? 0) + lease.durationSeconds * 1_000 > wallClock();
     } catch {
       return true;

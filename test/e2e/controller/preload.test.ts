@@ -52,7 +52,7 @@ exec ${testHaproxy("3.4")} "$@"
       await until("the check starts", () => existsSync(started));
     };
     try {
-      await run({ startPod, startController, release });
+      await run({ startPod, startController, release, cluster });
     } finally {
       release();
       await cluster.close();
@@ -60,6 +60,14 @@ exec ${testHaproxy("3.4")} "$@"
     }
   });
 }
+
+async function restartAgent(pod) {
+  await pod.agent().close();
+  await pod.startAgent();
+}
+
+const untilReloadIsPending = (pod) =>
+  until("a reload is pending", async () => (await stateOf(pod)).reload_pending_at !== undefined);
 
 const untilPreloaded = (pod) => until("the pod is preloaded", async () => (await stateOf(pod)).running_plan_id !== "");
 
@@ -77,18 +85,13 @@ testStart("a preloaded pod is unready until the check passes, and does not reloa
 
 testStart("a restarted agent keeps its pod unready before the check passes, and ready after it", async (stage) => {
   const pod = await stage.startPod(0);
-  const restart = async () => {
-    await pod.agent().close();
-    await pod.startAgent();
-    await until("the agent has found HAProxy", () => pod.agent().isReady());
-  };
   await stage.startController(answering("shop"));
   await untilPreloaded(pod);
-  await restart();
+  await restartAgent(pod);
   assert.is(await isReady(pod), false);
   stage.release();
   await until("the pod is ready", () => isReady(pod));
-  await restart();
+  await restartAgent(pod);
   assert.is(await isReady(pod), true);
 });
 
@@ -98,12 +101,36 @@ testStart("a pod whose preloaded plan fails the check is unready until it has re
   await stage.startController(answering("shop"), answering("bad", "unwanted"));
   await untilPreloaded(pod);
   stage.release();
-  await until("the reload is pending", async () => (await stateOf(pod)).reload_pending_at !== undefined);
+  await untilReloadIsPending(pod);
   assert.is(await isReady(pod), false);
   now = 3_600_000;
   await until("the pod is ready", () => isReady(pod));
   assert.is(await statusOf(pod, "shop"), 200);
   await eventually("the old worker has stopped", async () => (await statusOf(pod, "bad")) === 503);
+});
+
+testStart("an agent restart during a pending reload does not confirm a rejected preload", async (stage) => {
+  const pod = await stage.startPod(0, { reloadIntervalMs: 60_000 });
+  await stage.startController(answering("shop"), answering("bad", "unwanted"));
+  await untilPreloaded(pod);
+  const preloaded = (await stateOf(pod)).running_plan_id;
+  stage.release();
+  await untilReloadIsPending(pod);
+  await restartAgent(pod);
+  await until("the pod is ready", () => isReady(pod));
+  assert.is.not((await stateOf(pod)).running_plan_id, preloaded);
+});
+
+testStart("an agent restart during a pending reload keeps a confirmed pod ready", async (stage) => {
+  const pod = await stage.startPod(0, { reloadIntervalMs: 60_000 });
+  await stage.startController(answering("shop"));
+  await untilPreloaded(pod);
+  stage.release();
+  await until("the pod is ready", () => isReady(pod));
+  await stage.cluster.apply(answering("blog"));
+  await untilReloadIsPending(pod);
+  await restartAgent(pod);
+  assert.is(await isReady(pod), true);
 });
 
 testStart("a pod that rejects the preloaded plan gets the valid one", async (stage) => {
