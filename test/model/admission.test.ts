@@ -41,7 +41,7 @@ modelTests({
     "a failed review is answered": exactlyWhen("failed review", "does failBatch"),
   },
   scenarios: {
-    "requests that arrive during a review form the next batches": [
+    "admission requests that arrive during a review are batched, and rejected once the queue is full": [
       [received(1), "serving.queue.reviewing", "starts review"],
       [received(2), "serving.queue.reviewing"],
       [received(3), "serving.queue.reviewing"],
@@ -51,20 +51,20 @@ modelTests({
       [done("review"), "serving.queue.reviewing", "starts review"],
       [done("review"), "serving.queue.idle"],
     ],
-    "a request that closes in the queue is not reviewed": [
+    "an admission request whose connection closes while it is queued is not reviewed": [
       [received(1), "serving.queue.reviewing", "starts review"],
       [received(2), "serving.queue.reviewing"],
       [closed(2), "serving.queue.reviewing"],
       [failed("review"), "serving.queue.idle", "does failBatch"],
     ],
-    "a search that takes over a second continues without the review": [
+    "an admission review waits at most a second for the search for invalid objects, which then continues": [
       [isolationRequested, "serving.isolation.searching.awaited", "starts isolate"],
       [999, "serving.isolation.searching.awaited"],
       [1, "serving.isolation.searching.background", "does resumeReview"],
       [isolationRequested, "serving.isolation.searching.background", "does resumeReview"],
       [done("isolate"), "serving.isolation.idle"],
     ],
-    "the server is attached again after a failure": [
+    "the admission request listener restarts one second after it fails": [
       [failed("requests"), "detached"],
       [1_000, "serving.queue.idle", "starts requests"],
     ],

@@ -124,7 +124,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "startup retries recovery and the connection to HAProxy": [
+    "a starting agent retries state recovery and the connection to HAProxy until it is ready": [
       [failed("recover"), "broken", "does logFailure"],
       [1_000, "recovering", "starts recover"],
       [done("recover"), "detached.attaching", "does rejectAsUnavailable", "starts attach"],
@@ -136,7 +136,7 @@ modelTests({
       [done("attach"), "reconciling", "starts reconcile"],
       [done("reconcile", true), "ready.work.reloading", "does markReady", "starts removals", "starts reload"],
     ],
-    "a runtime change is checkpointed later, and a failed checkpoint ends in a reload": [
+    "the agent writes runtime changes to its files after 200 ms; after a failure it retries and reloads": [
       ...begun,
       [apply, "ready.work.applying", "starts apply id=1"],
       [done("apply", { next: "done" }), "ready.files.dirty"],
@@ -145,7 +145,7 @@ modelTests({
       [2_000, "ready.files.refolding", "starts fold"],
       [done("fold", "whole"), "ready.files.clean", "starts reload"],
     ],
-    "a second reload waits for the interval": [
+    "the agent delays a second HAProxy reload until the minimum reload interval has passed": [
       ...begun,
       apply,
       [done("apply", { next: "reload" }), "ready.work.reloading", "starts reload id=1", "waits 5000"],
@@ -189,7 +189,7 @@ test("a request is rejected at once if the agent is busy or HAProxy is unavailab
   assert.equal(afterBeginning(apply, lost), ['rejectAsUnavailable {"ids":[1]}']);
 });
 
-test("a request gets an error response if one of its steps fails", () => {
+test("the agent responds with an error if preparing a start, applying or scheduling a reload fails", () => {
   const told = (id: number): string[] => [`respondWithError {"id":${id},"error":"defect"}`];
   assert.equal(heard(done("recover"), start, failed("prepareStart")).slice(1), told(2));
   assert.equal(afterBeginning(start, failed("prepareStart")), told(2));
@@ -201,7 +201,7 @@ test("a request gets an error response if one of its steps fails", () => {
   );
 });
 
-test("a checkpoint that finds a pending reload schedules it again, unless a reload is in progress", () => {
+test("the agent reschedules a pending reload that it finds while saving its files, unless one is running", () => {
   const pacing = (...events: { readonly type: string }[]): unknown =>
     (stateAfter(agentMachine, input, [...begun, ...events]) as { ready: { pacing: unknown } }).ready.pacing;
   const folding = [
@@ -221,7 +221,7 @@ test("a checkpoint that finds a pending reload schedules it again, unless a relo
   assert.equal(pacing(...folding, ...reload, done("fold", "reloadPending")), content);
 });
 
-test("a failed background step is logged with its name", () => {
+test("the agent logs a failed background step, such as recovery or a reload, with the step's name", () => {
   const logged = (what: string): string => `logFailure {"what":"${what}","error":"defect"}`;
   assert.equal(heard(failed("recover")), [logged("recover")]);
   assert.equal(heard(done("recover"), done("attach"), failed("reconcile")).slice(1, 2), [logged("reconcile")]);

@@ -42,7 +42,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "a runtime change is journaled, applied and committed": [
+    "the agent stages a runtime change, writes it to disk, applies it to HAProxy and then commits it": [
       [done("stage", "operate"), "writing", "starts write id=7"],
       done("write"),
       done("operate", true),

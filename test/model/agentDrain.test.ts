@@ -42,21 +42,21 @@ modelTests({
     "a failed reading does not end the drain": whenever("failed look", "in draining.counting.pausing"),
   },
   scenarios: {
-    "new connections restart the quiet period": [
+    "a draining pod stops only after five seconds without a new connection": [
       [reading("1", 0), "draining.counting.pausing"],
       [4_000, "draining.counting.looking", "starts look"],
       reading("1", 2),
       [4_999, "draining"],
       [1, "stopping", "does reportDrainResult end=quiet came=2", "starts watch"],
     ],
-    "idle connections are awaited after the quiet period": [
+    "after new connections cease, a draining pod waits for idle connections to close before it stops": [
       reading("1", 0, true),
       [5_000, "draining.closing.inspecting", "starts look", "starts countIdle"],
       [done("countIdle", 2), "draining.closing.pausing"],
       [1_000, "draining.closing.inspecting", "starts countIdle"],
       [done("countIdle", 0), "stopping", "does reportDrainResult end=quiet came=0", "starts watch"],
     ],
-    "the drain ends if HAProxy is never stopped": [
+    "after a drain, the agent waits at most 60 s for HAProxy to stop": [
       5_000,
       [done("watch"), "stopping.waiting"],
       [250, "stopping.watching", "starts watch"],

@@ -19,7 +19,7 @@ modelTests({
     "a reload leads to an inspection": whenever(["on WORKER.REPLACED", "from none"], "in waiting"),
   },
   scenarios: {
-    "a worker is stopped when it is idle twice in a row": [
+    "an old HAProxy worker is stopped when two consecutive checks find it idle": [
       [3_999, "waiting"],
       [1, "inspecting", "starts inspect"],
       [found(2, 7), "waiting", "does stopIdleWorkers pids=[]"],
@@ -32,7 +32,7 @@ modelTests({
       4_000,
       [found(0), "none"],
     ],
-    "a reload during an inspection is not missed": [
+    "a reload during a check for old HAProxy workers causes another check": [
       4_000,
       "WORKER.REPLACED",
       [found(0), "waiting", "does stopIdleWorkers pids=[]"],

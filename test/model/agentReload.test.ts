@@ -44,7 +44,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "loading and finding the worker are each retried": [
+    "the agent retries a failed reload command, and a failed lookup of the new worker, after 20 ms": [
       [done("take", true), "loading", "starts load"],
       [failed("load"), "loadPausing"],
       [20, "loading", "starts load"],
@@ -53,14 +53,14 @@ modelTests({
       [20, "adopting", "starts adopt"],
       [done("adopt"), "answering", "starts answer end=loaded"],
     ],
-    "a rejected configuration is rolled back in a worker that already took part of it": [
+    "if HAProxy rejects a partly applied configuration, the agent restores the old one and reloads": [
       done("take", true),
       [done("load", false), "restoring", "starts restore"],
       [done("restore", true), "loading", "starts load"],
       done("load", true),
       [done("adopt"), "answering", "starts answer end=refused"],
     ],
-    "an unreachable master is reported as lost": [
+    "a reload ends with the result `lost` if HAProxy's master process stays unreachable": [
       done("take", true),
       failed("load"),
       20,
@@ -69,7 +69,7 @@ modelTests({
   },
 });
 
-test("a reload request gets an error response if its `take` or `answer` step fails", () => {
+test("a reload request gets an error response if preparing the reload or building its response fails", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
     recordedActions(agentReloadMachine, { id: 7, attempts: 1 }, ["respondWithError"], events);
   const answered = ['respondWithError {"id":7,"error":"ECONNREFUSED"}'];

@@ -17,7 +17,7 @@ modelTests({
     "failures are retried": whenever("failed", "in draining"),
   },
   scenarios: {
-    "a busy server is retried when it is due, until it is gone": [
+    "deleting a backend server that is still in use is retried after a delay until it succeeds": [
       "REMOVALS.QUEUED",
       [100, "removing", "starts remove"],
       [done("remove", 500), "draining"],
@@ -25,7 +25,7 @@ modelTests({
       [1, "removing", "starts remove"],
       [done("remove"), "idle"],
     ],
-    "a failed attempt is repeated after two seconds": [
+    "a failed deletion of a backend server is retried after two seconds": [
       failed("remove"),
       [1_999, "draining"],
       [1, "removing", "starts remove"],

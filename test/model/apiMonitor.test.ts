@@ -19,7 +19,7 @@ modelTests({
     "every failure is reported": exactlyWhen(anyOf("failed check", "failed crds"), "does reportFailure"),
   },
   scenarios: {
-    "checks repeat until discovery has caught up with a CRD event": [
+    "after a CRD event, API discovery is polled until it changes, and then the configuration is reloaded": [
       [changed, "waiting"],
       [250, "checking", "starts check"],
       [done("check", false), "waiting"],
@@ -27,7 +27,7 @@ modelTests({
       [1, "checking", "starts check"],
       [done("check", true), "waiting", "does reloadConfig"],
     ],
-    "it polls without events, and an event during a check is not lost": [
+    "API discovery is polled after 30 s without events, and again if a CRD event arrives during a poll": [
       [29_999, "waiting"],
       [1, "checking", "starts check"],
       [changed, "checking"],

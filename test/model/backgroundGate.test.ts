@@ -16,11 +16,11 @@ modelTests({
     "background work is held only when the open gate closes": exactlyWhen("starts hold", ["from open", "in closed"]),
   },
   scenarios: {
-    "the gate opens when the change is deployed": [
+    "background work pauses when a change arrives, and resumes when the change is deployed": [
       [triggered, "closed", "starts hold"],
       [deployed, "keptOpen"],
     ],
-    "constant changes leave background work half of the time": [
+    "under constant changes, background work pauses for 50 ms and then runs for at least 50 ms": [
       [triggered, "closed", "starts hold"],
       [49, "closed"],
       [triggered, "closed"],

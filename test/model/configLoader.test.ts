@@ -25,17 +25,17 @@ modelTests({
     ]),
   },
   scenarios: {
-    "a library at another revision holds the configuration until it is updated": [
+    "a configuration is not loaded until its template library has the referenced revision": [
       "SOURCE.CHANGED",
       [done("assemble", { kind: "held", generation: 2 }), "following.holding", "emits CONFIG.HELD generation=2"],
       "SOURCE.CHANGED",
       [done("assemble", { kind: "assembled" }), "following.current", "emits CONFIG.LOADED"],
     ],
-    "deleting the configuration cancels assembly": [
+    "deleting the configuration while it is being loaded cancels the load and emits CONFIG.MISSING": [
       "SOURCE.CHANGED",
       ["SOURCE.GONE", "following.missing", "stops assemble", "emits CONFIG.MISSING"],
     ],
-    "a crashed watch restarts": [
+    "a crashed watch of the configuration restarts after five seconds": [
       [failed("source"), "broken"],
       [5_000, "following.waiting", "starts source"],
     ],

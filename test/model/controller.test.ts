@@ -108,7 +108,7 @@ modelTests({
     "a crashed component restarts": whenever(anyOf("after componentRestart", "after trialRetry"), "starts"),
   },
   scenarios: {
-    "a rejection that depends on watched objects is retried when they change": [
+    "a configuration that was rejected because of watched objects is validated again when they change": [
       [loaded, "configuration.trying", "starts trial version=v2"],
       rejected(true),
       ["RESOURCES.CHANGED", "configuration.stale"],

@@ -28,13 +28,13 @@ modelTests({
     "a settled discovery stays settled": whenever(anyOf("from following", "after settleLimit"), "in following"),
   },
   scenarios: {
-    "it settles when every pod has responded or failed": [
+    "pod discovery completes once every HAProxy pod has responded or been found unreachable": [
       [{ type: "PODS.LISTED", candidates: [pod("a"), pod("b")] }, "meeting", "starts podProbe:a", "starts podProbe:b"],
       [failed("podProbe:a"), "meeting", "starts podProbe:a"],
       [{ type: "POD.ADMITTED", pod: "a", version: "3.4.7" }, "meeting", "emits PODS.CHANGED"],
       [{ type: "POD.REJECTED", pod: "b" }, "following", "emits POD.UNREACHABLE pod=b", "emits PODS.SETTLED"],
     ],
-    "a pod with a new address is withdrawn and probed again": [
+    "a pod whose address changes is removed from the deployment targets and probed again": [
       { type: "PODS.LISTED", candidates: [pod("a")] },
       { type: "POD.ADMITTED", pod: "a", version: "3.4.7" },
       [

@@ -31,7 +31,7 @@ modelTests({
     "every failure is reported": exactlyWhen(anyOf("failed record", "failed queue"), "emits EVENTS.FAILED"),
   },
   scenarios: {
-    "the backoff grows with failures and resets after a success": [
+    "the retry delay for Event writes doubles after each failure and resets after a success": [
       [failed("record"), "writer.backingOff", "emits EVENTS.FAILED", "waits 100"],
       [100, "writer.recording", "starts record"],
       [failed("record"), "writer.backingOff", "emits EVENTS.FAILED", "waits 200"],
@@ -41,7 +41,7 @@ modelTests({
       [1, "writer.recording", "starts record"],
       [failed("record"), "writer.backingOff", "emits EVENTS.FAILED", "waits 100"],
     ],
-    "warnings are repeated every five minutes": [
+    "Warning Events for unresolved problems are queued again every five minutes": [
       [299_999, "repeater.waiting"],
       [1, "repeater.waiting", "does requeueActiveWarnings"],
       [300_000, "repeater.waiting", "does requeueActiveWarnings"],

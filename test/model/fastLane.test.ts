@@ -33,18 +33,18 @@ modelTests({
     "errors are logged": exactlyWhen("failed expedite", "does logError"),
   },
   scenarios: {
-    "an open gate leaves nothing to do": [
+    "no separate server and map update is built if the full render is released for deployment at once": [
       [rendered, "waiting"],
       ["PLAN.RELEASED", "idle"],
       [60_000, "idle"],
     ],
-    "a plan that the gate holds is expedited under its sequence number": [
+    "a render that awaits validation for 5 ms gets a server and map update with the same sequence number": [
       rendered,
       [5, "expediting", "starts expedite"],
       [expedited("partial"), "idle", "emits PLAN.EXPEDITED planId=partial seq=7"],
     ],
-    "a render during a pass brings another": [rendered, 5, [rendered, "expediting"], [expedited(""), "waiting"]],
-    "a failed render, a rejection and a revert each start a pass": [
+    "a render that arrives while a server and map update is being built schedules another": [rendered, 5, [rendered, "expediting"], [expedited(""), "waiting"]],
+    "a failed render, a rejected configuration and a pod's rollback each trigger a server and map update": [
       [podFailed("other"), "idle"],
       ...[podFailed("configRejected"), "RENDER.FAILED", "PLAN.REJECTED", "POD.REVERTED"].flatMap((event) => [
         [event, "waiting"],

@@ -24,13 +24,13 @@ modelTests({
     ),
   },
   scenarios: {
-    "downloads start when they are due": [
+    "HTTP content downloads are scheduled when the next one is due, and not earlier": [
       [done("schedule", 1_000), "downloads.waiting"],
       [999, "downloads.waiting"],
       [1, "downloads.scheduling", "starts schedule"],
       [done("schedule", Infinity), "downloads.idle"],
     ],
-    "a flapping source is validated a quarter of the time": [
+    "after validating downloaded HTTP content for 1 s, the controller waits 3 s before validating more": [
       ["PLAN.RENDERED", "content.validating", "starts promote"],
       [done("promote", 1_000), "content.resting"],
       ["SOURCES.CHANGED", "content.resting", "starts schedule"],

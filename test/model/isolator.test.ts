@@ -43,21 +43,21 @@ modelTests({
     "only a search reverts a plan": whenever("emits PLAN.ABANDONED", "from work.searching"),
   },
   scenarios: {
-    "a successful search rolls forward": [
+    "a rejected configuration is not rolled back if excluding the invalid objects makes it valid": [
       [rejected, "work.searching", "starts isolate"],
       [done("isolate", valid), "work.background.retrying", "starts retry all=false"],
     ],
-    "a failed search reverts the plan and is not repeated": [
+    "a rejected configuration is rolled back, without a retry, if excluding objects cannot make it valid": [
       rejected,
       [done("isolate", invalid), "work.backingOff", "emits PLAN.ABANDONED planId=p", "emits ISOLATION.FAILED"],
       [2_000, "work.background.idle"],
     ],
-    "a search that could not run is repeated": [
+    "a search for invalid objects that throws is logged and retried after two seconds": [
       "RENDER.FAILED",
       [failed("isolate"), "work.backingOff", "does logError", "emits PLAN.ABANDONED"],
       [2_000, "work.searching", "starts isolate"],
     ],
-    "a change brings one sweep": [
+    "a resource change causes one recheck of all quarantined objects, 15 seconds later": [
       "RESOURCES.CHANGED",
       [15_000, "work.background.sweeping", "starts sweep all=true"],
       [done("sweep", valid), "work.background.resting"],

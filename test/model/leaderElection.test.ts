@@ -185,19 +185,19 @@ modelTests({
     ),
   },
   scenarios: {
-    "only a replica that serves takes the Lease from a leader that cannot": [
+    "a Lease that an unready leader offers is claimed only by a replica with a valid configuration": [
       joined,
       held("3", "other"),
       [offered, "electing.following.waiting", "waits 40000"],
       accepted,
       [offered, "electing.following.claiming", "starts claim version=6"],
     ],
-    "a leader that begins to serve withdraws its offer at once": [
+    "an unready leader renews its Lease at once when it gets a valid configuration": [
       joined,
       takenUnready,
       [accepted, "electing.leading.held.renewing", "starts renew"],
     ],
-    "a replica without a validated configuration waits before it competes": [
+    "a replica without a validated configuration waits 30 s before it tries to acquire the Lease": [
       [configured, "joining"],
       [29_999, "joining"],
       [1, "electing.following.claiming", "starts watchLease", "starts claim first=true"],
@@ -218,7 +218,7 @@ modelTests({
         "starts claim version=4",
       ],
     ],
-    "the leader steps down one deadline after sending its last successful renewal": [
+    "the leader steps down when the renew deadline has passed since it sent its last successful renewal": [
       joined,
       taken("7"),
       [5_001, "electing.leading.held.renewing", "starts renew"],
@@ -232,7 +232,7 @@ modelTests({
       [19_969, "electing.leading", "starts renew"],
       [1, "electing.following", "emits TERM.ENDED epoch=7"],
     ],
-    "a deposed leader claims an epoch above the agent's": [
+    "a leader steps down if a pod has seen a higher leader epoch, then claims the Lease above that epoch": [
       joined,
       taken("7"),
       [{ type: "TERM.DEPOSED", epoch: 7 }, "electing.leading"],

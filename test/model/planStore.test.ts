@@ -107,20 +107,20 @@ modelTests({
     "a check that could not run is no verdict": whenever("on CHECK.ERRORED", not("emits")),
   },
   scenarios: {
-    "the first plan is checked before its release, later ones concurrently": [
+    "the first render is validated before it is deployed, and later ones while they are deployed": [
       [rendered("p1"), "checkFirst", selects("p1", true)],
       [checked("p1", true), "open", "emits PLAN.RELEASED planId=p1", "emits PLAN.PASSED", selects("", false)],
       [rendered("p2", 2), "open", "emits PLAN.RELEASED planId=p2", selects("p2", false)],
       rendered("p3", 3),
       [checked("p2", true), "open", "emits PLAN.PASSED planId=p2", selects("p3", false)],
     ],
-    "the result of an older check does not replace a newer validated plan": [
+    "a late validation result for an older render does not replace a newer validated render": [
       rendered("good"),
       rendered("p2", 2),
       [rendered("good", 3), "open", "emits PLAN.RELEASED", "emits PLAN.PASSED planId=good", selects("", false)],
       [checked("p2", true), "open", selects("", false)],
     ],
-    "after a pod's HAProxy rejected a plan, later plans are checked first": [
+    "after a pod's HAProxy rejects a configuration, later ones are validated before they are deployed": [
       rendered("good"),
       [podFailed("configRejected"), "open"],
       rendered("p1"),
@@ -128,7 +128,7 @@ modelTests({
       [podFailed("configRejected"), "checkFirst", selects("p1", true)],
       [rendered("p2"), "checkFirst", selects("p2", true)],
     ],
-    "the second different rejection pins the gate until a plan passes": [
+    "two different rejected renders mark the configuration as pinned until a render passes validation": [
       [rendered("bad"), "checkFirst", "emits PLAN.REJECTED", "emits GATE.HELD", selects("", true)],
       [rendered("bad"), "checkFirst", selects("", true)],
       [rendered("worse"), "checkFirst", "emits PLAN.REJECTED", "emits GATE.PINNED", selects("", true)],
@@ -143,13 +143,13 @@ modelTests({
         selects("", false),
       ],
     ],
-    "the rejection of an older plan holds the candidate": [
+    "when an older render fails validation, the newest must pass before it is deployed any further": [
       rendered("good"),
       rendered("p1"),
       rendered("p2"),
       [checked("p1", false), "checkFirst", "emits PLAN.REJECTED planId=p1", "emits GATE.HELD", selects("p2", true)],
     ],
-    "an older plan that passes opens the gate for the candidate": [
+    "when an older render passes validation, the newest is deployed without waiting for its own check": [
       rendered("p1"),
       rendered("p2"),
       [checked("p1", true), "open", "emits PLAN.RELEASED planId=p2", selects("p2", false)],

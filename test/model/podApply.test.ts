@@ -157,13 +157,13 @@ modelTests({
     ),
   },
   scenarios: {
-    "a change does not wait for a drift check": [
+    "a new configuration is sent to a pod without waiting for a running drift check": [
       apply("p1"),
       done("readState", known("p1")),
       [{ ...apply("p1"), verify: true }, "work.reading", "starts readState verify=true"],
       [apply("p2"), "work.sending", "starts send planId=p2"],
     ],
-    "a new pod is read once, and later changes take one request": [
+    "a new pod's state is read once, and a later change is sent as one delta request": [
       [apply("p1"), "work.reading", "starts readState"],
       [done("readState", known("p1")), "work.idle", "sends POD.SETTLED outcome=applied mode=noop isLoaded=true"],
       [apply("p2"), "work.sending", "starts send planId=p2 form=delta"],
@@ -173,7 +173,7 @@ modelTests({
         "sends POD.SETTLED outcome=applied planId=p2",
       ],
     ],
-    "a plan whose reload is pending is not reported as loaded, even when it is unchanged": [
+    "a configuration whose reload is pending is not reported as loaded, even if it is applied again": [
       apply("p1"),
       done("readState", known("p0")),
       [
@@ -183,7 +183,7 @@ modelTests({
       ],
       [apply("p1"), "work.idle", "sends POD.SETTLED mode=noop isLoaded=false"],
     ],
-    "a failure is reported with its cause, whatever its message says": [
+    "a failed pod update is classified by the cause that the agent returns, not by its error text": [
       apply("p1"),
       done("readState", known("p0")),
       [
@@ -194,20 +194,20 @@ modelTests({
       apply("p2"),
       [failed("readState", "[ALERT]"), "work.backingOff", "sends POD.SETTLED cause=other"],
     ],
-    "an unknown baseline leads to a full upload": [
+    "a pod that lacks the configuration that a delta is based on gets a full upload": [
       apply("p1"),
       done("readState", known("p0")),
       [done("send", { kind: "baseline_unknown" }), "work.reading", "starts readState"],
       [done("readState", known("p0")), "work.sending", "starts send form=full"],
     ],
-    "an unreachable pod is retried after the backoff, or with the next plan": [
+    "an unreachable pod is retried after the backoff, or at once when a new configuration arrives": [
       apply("p1"),
       [failed("readState"), "work.backingOff", "sends POD.SETTLED", "waits 100"],
       [100, "work.reading", "starts readState"],
       failed("readState"),
       [apply("p2"), "work.reading", "starts readState"],
     ],
-    "a validated plan is promoted and its blob is stored": [
+    "a validated configuration is marked as last good and stored on the pod; a failed upload is retried": [
       apply("p1"),
       done("readState", known("p1", { blobStored: false })),
       [{ type: "POD.PROMOTE", planId: "p1" }, "promotion.settling"],
@@ -218,7 +218,7 @@ modelTests({
       [5_000, "blob.storing", "starts storeBlob"],
       [done("storeBlob", { tookMs: 1 }), "blob.stored"],
     ],
-    "a rejected plan is reverted and not sent again": [
+    "a rejected configuration is rolled back on the pod and not sent again": [
       apply("p1"),
       done("readState", known("p1")),
       [{ type: "POD.REVERT", planId: "p1" }, "work.reverting", "starts revert planId=p1"],
@@ -228,7 +228,7 @@ modelTests({
 });
 
 const test = suite("podApply with real actors");
-test("a plan that passes while an older one is being promoted is promoted next", async () => {
+test("marking a configuration as last good on a pod does not wait for a hanging request for an older one", async () => {
   const clock = new SimulatedClock();
   const asked: string[] = [];
   const machine = podApplyMachine.provide({

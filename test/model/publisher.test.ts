@@ -52,7 +52,7 @@ modelTests({
     "audits and retries read the objects again": whenever(anyOf("after audit", "after backoff"), "starts read"),
   },
   scenarios: {
-    "a change during the interval is published after it": [
+    "a change during the minimum publish interval waits until the interval has ended": [
       [done("read"), "waiting"],
       [1_000, "publishing", "starts publish"],
       [done("publish", report), "resting", "emits PUBLICATION.WRITTEN planId=p1"],
@@ -94,7 +94,7 @@ function scene(differs: () => boolean) {
   return { actor, advance, published, reads: () => reads };
 }
 
-test("a burst of events is published once, after one quiet second", async () => {
+test("the publisher writes once for a burst of changes, after one second without a change", async () => {
   let differs = false;
   const { actor, advance, published } = scene(() => differs);
   await advance(2_000);

@@ -21,11 +21,11 @@ modelTests({
     "no render interrupts a write": whenever(["on", "from writing"], not("stops write")),
   },
   scenarios: {
-    "nothing is written before the term's first render": [
+    "a new leader does not save the list of quarantined objects before its first render": [
       [60_000, "idle"],
       ["PLAN.RENDERED", "writing", "starts write"],
     ],
-    "failed writes back off until one succeeds": [
+    "failed writes of the quarantine list are retried with a doubling delay, which a success resets": [
       "PLAN.RENDERED",
       [failed("write"), "backingOff", "does reportFailure", "waits 1000"],
       1_000,

@@ -29,19 +29,19 @@ modelTests({
     "a new connection is probed before it is used": whenever("done connect", "in probing"),
   },
   scenarios: {
-    "one slow response keeps the connection": [
+    "after a failed command, the rate limit store's connection is kept if a probe succeeds": [
       done("connect"),
       done("probe"),
       [commandFailed, "probing", "starts probe"],
       [done("probe"), "ready.connected", "does reportReady"],
     ],
-    "the store stays in use while the primary changes": [
+    "the rate limit store stays ready while the client switches to a new primary": [
       done("connect"),
       done("probe"),
       [primaryChanged, "ready.switching", "starts switchPrimary"],
       [done("switchPrimary"), "ready.connected"],
     ],
-    "the backoff grows until the store is ready": [
+    "the delay between connection attempts to the rate limit store doubles, and resets once it is ready": [
       failed("connect"),
       [250, "connecting", "starts connect"],
       failed("connect"),

@@ -24,7 +24,7 @@ modelTests({
     "other configurations' watches are ignored": whenever("on watch=other", not("emits")),
   },
   scenarios: {
-    "each cause triggers a render with its reason": [
+    "resource, pod, HTTP content, leadership and drift events each trigger a render that names its reason": [
       [{ type: "RESOURCES.CHANGED", watch: "w1" }, "watching", "emits RECONCILE.TRIGGERED reason=resource_change"],
       [{ type: "WATCH.SYNCED", watch: "w1" }, "watching", "emits RECONCILE.TRIGGERED reason=resync"],
       ["PODS.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=pods_changed"],

@@ -19,7 +19,7 @@ modelTests({
     "every failure is reported": exactlyWhen("failed restore", "emits RETAINED.CHANGED state=unavailable"),
   },
   scenarios: {
-    "it polls, and becomes active with the first restored pod": [
+    "restoring the saved configuration to pods is tried every 2 s, and reported once a pod has received it": [
       [2_000, "restoring", "starts restore"],
       [done("restore", 0), "waiting"],
       [2_000, "restoring", "starts restore"],

@@ -33,7 +33,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "a silent agent is reported as lagging, and probed less often": [
+    "a pod that does not respond for 5 s during a rollout is reported as lagging, and polled less often": [
       [199, "rollingOut"],
       [1, "probing", "starts probe"],
       [4_999, "probing"],

@@ -53,7 +53,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "another plan does not wait for a drift check": [
+    "a new configuration is deployed without waiting for a running drift check": [
       [released("drift_prevention"), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=1 verify=true"],
       [released(), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=2 verify=false"],
     ],

@@ -11,7 +11,7 @@ modelTests({
   ],
   invariants: { "only a change is announced": exactlyWhen("emits SERVERS.CHANGED", "done poll value=true") },
   scenarios: {
-    "a poll starts five seconds after the previous one has ended, also after an error": [
+    "backend server states are polled five seconds after the previous poll ends, even if it failed": [
       [4_999, "idle"],
       [1, "polling", "starts poll"],
       [failed("poll"), "idle"],

@@ -29,7 +29,7 @@ modelTests({
     "requests do not shorten the backoff": whenever(["from unavailable", "on PROVIDER.NEEDED"], "in unavailable"),
   },
   scenarios: {
-    "an old document is updated when a request needs it": [
+    "an OIDC discovery document older than ten minutes is refreshed when a request needs it": [
       needed,
       [discovered, "ready.fresh", "does reportReady"],
       [599_999, "ready.fresh"],
@@ -37,7 +37,7 @@ modelTests({
       [needed, "ready.updating", "starts update"],
       [updated, "ready.fresh"],
     ],
-    "the backoff grows until the provider is ready": [
+    "the retry delay for OIDC discovery doubles after each failure and resets after a success": [
       [needed, "discovering", "starts discover"],
       failed("discover"),
       [500, "idle"],

@@ -27,7 +27,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "the backoff grows with failures and resets after a success": [
+    "the retry delay for status writes doubles after each failure and resets after a success": [
       [failed("write"), "backingOff", "emits STATUS.FAILED", "waits 100"],
       [100, "writing", "starts write"],
       [failed("write"), "backingOff", "emits STATUS.FAILED", "waits 200"],

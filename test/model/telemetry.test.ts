@@ -18,7 +18,7 @@ modelTests({
     "a failed flush is reported": whenever("failed flush", ["does reportFailure", "in stopped"]),
   },
   scenarios: {
-    "it retries until it listens, then sweeps every minute": [
+    "the telemetry sidecar retries a failed listen after 5 s, cleans up after a minute and flushes on stop": [
       failed("listen"),
       [4_999, "active.waitingToRetry"],
       [1, "active.starting", "starts listen"],
@@ -29,6 +29,6 @@ modelTests({
       [stop, "flushing", "starts flush"],
       [done("flush"), "stopped", "finishes"],
     ],
-    "a collector that hangs delays the exit by five seconds": [stop, [4_999, "flushing"], [1, "stopped", "finishes"]],
+    "the telemetry sidecar exits after five seconds if its final flush to the collector hangs": [stop, [4_999, "flushing"], [1, "stopped", "finishes"]],
   },
 });

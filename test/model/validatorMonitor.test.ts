@@ -20,7 +20,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "a render that an outage stopped is repeated once": [
+    "a render that failed during a validator outage is retried once when the validator is back": [
       [done("probe", "reachable"), "healthy"],
       ["RENDER.FAILED", "unhealthy"],
       [1_000, "probing", "starts probe"],
@@ -30,12 +30,12 @@ modelTests({
       [5_000, "probing", "starts probe"],
       [done("probe", "reachable"), "healthy"],
     ],
-    "a later render makes the repetition unnecessary": [
+    "a validator's recovery triggers no new render if one has succeeded since the failure": [
       "RENDER.FAILED",
       "PLAN.RENDERED",
       [done("probe", "reachable"), "healthy"],
     ],
-    "without validators, only a new configuration causes a probe": [
+    "with no external validators, health probing stays off until a new configuration is accepted": [
       [done("probe", "none"), "off"],
       [60_000, "off"],
       ["ITERATION.ACCEPTED", "probing", "starts probe"],

@@ -16,7 +16,7 @@ modelTests({
     "every failed render is reported": exactlyWhen("emits GRAPH.FAILED", anyOf("failed render", "done render planId=")),
   },
   scenarios: {
-    "changes during a render cause one more render": [
+    "several changes during a cache-warming render cause only one more render": [
       ["RECONCILE.TRIGGERED", "rendering", "starts render"],
       ["RECONCILE.TRIGGERED", "rendering"],
       ["RECONCILE.TRIGGERED", "rendering"],

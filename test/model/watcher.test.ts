@@ -36,14 +36,14 @@ modelTests({
     ]),
   },
   scenarios: {
-    "a burst is reported once per window": [
+    "a burst of watch events emits RESOURCES.CHANGED once per debounce interval": [
       ["STREAM.SYNCED", "live.quiet", "emits WATCH.SYNCED"],
       ["STREAM.DIRTY", "live.refractory", "emits RESOURCES.CHANGED count=2 revision=7"],
       ["STREAM.DIRTY", "live.refractory.dirty"],
       [100, "live.refractory.clean", "emits RESOURCES.CHANGED"],
       [100, "live.quiet"],
     ],
-    "a crashed stream restarts and recovers once": [
+    "a crashed watch restarts after five seconds and reports its recovery only once": [
       [failed("stream"), "broken", "emits WATCH.FAULTED"],
       [5_000, "live.syncing", "starts stream"],
       ["STREAM.RECOVERED", "live.syncing", "emits WATCH.RECOVERED"],

@@ -28,7 +28,7 @@ modelTests({
     "every crash is reported": exactlyWhen(anyOf("failed write", "failed watches"), "does reportFailure"),
   },
   scenarios: {
-    "a delayed write runs when it is due": [
+    "a postponed write to the Kubernetes API starts when its delay ends, and not earlier": [
       [done("write"), "running.waiting"],
       [499, "running.waiting"],
       [1, "running.writing", "starts write"],

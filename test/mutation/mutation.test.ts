@@ -11,10 +11,10 @@ function mutate(script: string, ...flags: string[]) {
   console.log(`\n  note: ${stdout.trim().split("\n").at(-1)}`);
 }
 
-test("the model tests kill a sample of state machine mutants", () =>
+test("the state machine tests detect a random sample of mutations injected into the machines", () =>
   mutate("mutate", "--bounded=500", `--seed=${testSeed(1)}`));
 
-test("the template tests kill a sample of engine mutants", () =>
+test("the template tests detect a sample of mutations injected into the template engine", () =>
   mutate("mutate:templates", "--programs", "2000", "--faults", "50", "--seed", "1"));
 
 test.run();

@@ -25,7 +25,7 @@ test("the first configuration is checked once and deployed to every pod", async 
   await world.close();
 });
 
-test("an ordinary change is one POST to each pod, and no reload", async () => {
+test("a change to a watched object reaches a pod in one POST, without a reload", async () => {
   const world = await startWorld(2);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -96,7 +96,7 @@ test("relists, managedFields updates and drift checks cause no apply, check, rel
   await world.close();
 });
 
-test("a restarted controller applies and reloads nothing", async () => {
+test("a restarted controller sends no update to an up-to-date pod and causes no reload", async () => {
   const world = await startWorld(5);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -138,7 +138,7 @@ for (const [kind, template, reason] of [
   ["does not render", "two fails", "ConfigInvalid"],
   ["is refused by HAProxy", "two poison", "HAProxyValidationFailed"],
 ] as const) {
-  test(`a configuration that ${kind} changes nothing, and other changes are served`, async () => {
+  test(`a configuration that ${kind} is not deployed, while changes to watched objects still are`, async () => {
     const world = await startWorld(7);
     const agent = world.addPod("one");
     world.setObject("a", 1);
@@ -160,7 +160,7 @@ for (const [kind, template, reason] of [
   });
 }
 
-test("a configuration rejected for most objects is tried again when they change", async () => {
+test("a controller that starts with only invalid objects is unready, and deploys once they are fixed", async () => {
   const world = await startWorld(8, (empty) => {
     empty.addPod("one");
     for (const name of "abc") empty.setObject(name, "poison");
@@ -179,7 +179,7 @@ for (const [status, what] of [
   [403, "may not list and watch"],
   [400, "rejected the request"],
 ] as const) {
-  test(`status ${status} for a new watch rejects the configuration until fixed, and the old one serves`, async () => {
+  test(`a configuration whose new watch gets HTTP ${status} is rejected, and the previous one stays active`, async () => {
     const world = await startWorld(11);
     const agent = world.addPod("one");
     await world.advance(2_000);
@@ -209,7 +209,7 @@ for (const [status, what] of [
   });
 }
 
-test("after an agent rejects a stale epoch, the leader starts a term with a higher one", async () => {
+test("after a pod rejects the leader's epoch as stale, the leader takes a higher one and deploys the change", async () => {
   const world = await startWorld(9);
   const agent = world.addPod("one");
   world.setObject("a", 1);

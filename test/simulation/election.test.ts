@@ -213,7 +213,7 @@ test("the leader recreates a deleted Lease at once, with the same epoch", async 
   await replicas.close();
 });
 
-test("an overwritten Lease ends the term at once, and is reacquired with a higher epoch after it expires", async () => {
+test("the leader steps down when its Lease is overwritten, and no replica leads until that Lease expires", async () => {
   const replicas = await begin(10);
   const { world } = replicas;
   const { epoch } = lease(world);
@@ -239,7 +239,7 @@ test("an overwritten Lease ends the term at once, and is reacquired with a highe
   await replicas.close();
 });
 
-test("after an etcd restore to an older epoch, one new term passes the agent's epoch and stays stable", async () => {
+test("if an etcd restore leaves the Lease's epoch below a pod's, the leader raises it and deploys again", async () => {
   const replicas = await begin(11);
   const { world } = replicas;
   const agent = replicas.agent();
@@ -311,7 +311,7 @@ test("changing leaseName moves the election to the new Lease at once, without a 
 });
 
 for (const seed of [201, 202, 203, 204]) {
-  test(`under random faults, agents fence off former leaders and one leader remains (seed ${seed})`, async () => {
+  test(`under random faults, pods accept no update from a superseded leader, and one leader remains (seed ${seed})`, async () => {
     const replicas = await begin(seed, 3);
     const { world, all } = replicas;
     world.addPod("two");

@@ -19,7 +19,7 @@ const release = fc.record({
   gapMs: fc.constantFrom(0, 20, 300),
 });
 
-test("no interleaving of library and configuration writes serves a mixed set", async () => {
+test("pods never get templates of mixed revisions, in whatever order libraries and config are updated", async () => {
   const property = fc.asyncProperty(fc.array(release, { minLength: 2, maxLength: 6 }), async (releases) => {
     const world = makeWorld(1);
     const agent = world.addPod("one");

@@ -100,7 +100,7 @@ test("the correlation id of a coalesced trigger finds the render that handled it
   await world.close();
 });
 
-test("the live page gets a full snapshot, then updates of states, events, traces and panels", async () => {
+test("the live debug page gets a full snapshot, then updates of states, events, traces and panels", async () => {
   const world = await begun(3);
   const page = attach(world);
   const [full] = page.of("full") as [Record<string, never>];
@@ -137,7 +137,7 @@ test("the live page gets a full snapshot, then updates of states, events, traces
   await world.close();
 });
 
-test("the live page's feed contains neither object content nor HAProxy's alerts", async () => {
+test("the live debug page's feed contains neither object content nor HAProxy's alerts", async () => {
   const world = await begun(4);
   const page = attach(world);
   world.setObject("b", `${SECRET} poison`);
@@ -156,7 +156,7 @@ test("the live page's feed contains neither object content nor HAProxy's alerts"
   await world.close();
 });
 
-test("actors are inspected only while a live page is connected", async () => {
+test("the controller's state machines are inspected only while a live debug page is connected", async () => {
   const world = await begun(5);
   const { feed } = world.controller.observation;
   assert.is(feed.pages, 0);
@@ -176,7 +176,7 @@ test("actors are inspected only while a live page is connected", async () => {
   await world.close();
 });
 
-test("1,000 events a second reach the live page in few small frames, with exact totals", async () => {
+test("1,000 events a second reach the live debug page in about 10 frames a second, with exact totals", async () => {
   const world = await begun(6);
   const page = attach(world);
   await looked();
@@ -217,7 +217,7 @@ test("1,000 events a second reach the live page in few small frames, with exact 
   await world.close();
 });
 
-test("a stalled live page gets no frames, and a full snapshot when it reads again", async () => {
+test("a live debug page that stops reading gets no updates, then a full snapshot when it resumes", async () => {
   const world = await begun(7);
   const page = attach(world);
   page.stall(2 << 20);
@@ -238,7 +238,7 @@ test("a stalled live page gets no frames, and a full snapshot when it reads agai
   await world.close();
 });
 
-test("every published event that has a subscriber has an edge on the component map", async () => {
+test("the debug page's component diagram has an edge for every published event that has a subscriber", async () => {
   const world = await begun(8);
   world.setObject("b", "poison");
   await world.advance(2_000);

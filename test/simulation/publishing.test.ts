@@ -31,7 +31,7 @@ const WELL = {
   Ready: "True OnEveryPod",
 };
 
-test("the deployed files and their pods are published, and nothing is written afterwards", async () => {
+test("the HAProxyCfg lists the deployed files and pods, and is not rewritten while nothing changes", async () => {
   const world = await startWorld(1, (empty) => {
     empty.addPod("one");
     empty.addPod("two");
@@ -50,7 +50,7 @@ test("the deployed files and their pods are published, and nothing is written af
   await world.close();
 });
 
-test("a burst of changes is published once, after it ends", async () => {
+test("a burst of changes causes one HAProxyCfg write, after the burst ends", async () => {
   const world = await startWorld(2, (empty) => {
     empty.addPod("one");
     empty.setObject("a", 1);
@@ -68,7 +68,7 @@ test("a burst of changes is published once, after it ends", async () => {
   await world.close();
 });
 
-test("publications are at least configPublishInterval apart", async () => {
+test("HAProxyCfg writes are at least configPublishInterval apart", async () => {
   const world = await startWorld(3);
   world.addPod("one");
   const stored = world.api.at("haproxytemplateconfigs", "main") as unknown as { spec: { dataplane: object } };
@@ -87,7 +87,7 @@ test("publications are at least configPublishInterval apart", async () => {
   await world.close();
 });
 
-test("a rejected render keeps the published files, and is reported in conditions until a valid render", async () => {
+test("while HAProxy rejects new renders, the HAProxyCfg keeps the last good files and reports the failure", async () => {
   const world = await startWorld(4);
   // No single object causes the failure, so leaving objects out (`isolate`) cannot repair the render.
   const failure = { reason: "HAProxyValidationFailed", message: "poison" };
@@ -141,7 +141,7 @@ const events = (world: World): string[] =>
   (world.api.all("events") as unknown as { type: string; reason: string; message: string }[])
     .filter(({ reason }) => reason.startsWith("Publish") || reason === "Unpublishable")
     .map(({ type, reason, message }) => `${type} ${reason} ${message}`);
-test("a failed publication is a fault until it succeeds, with an Event for 403 but none for 503", async () => {
+test("a failed write of a file object reports PublishFailed until it succeeds, with an Event for 403, not 503", async () => {
   const world = await startWorld(7);
   world.addPod("one");
   world.setObject("a", 1);

@@ -30,7 +30,7 @@ async function setUp() {
   return { world, status: (name: string) => world.api.at("things", name).status };
 }
 
-test("status follows the phases, and fields that only `deployed` sets survive a failure", async () => {
+test("an object's status goes from rendered to deployed, and keeps its address when a deployment fails", async () => {
   const { world, status } = await setUp();
   assert.equal(status("a"), { phase: "rendered", value: "1" });
   const agent = world.addPod("one");
@@ -68,7 +68,7 @@ test("status follows the phases, and fields that only `deployed` sets survive a 
   await world.close();
 });
 
-test("`deployed` applies with the first pod and `enforced` with the last, and a later call still wins", async () => {
+test("statusPatch writes its `deployed` status once one pod has the change, and `enforced` once all have it", async () => {
   const { world, status } = await setUp();
   world.setConfig(`global
 {% for _, thing := range resources.things.List() %}

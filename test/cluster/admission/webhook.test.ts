@@ -64,14 +64,14 @@ test.after(async () => {
   await cluster?.close();
 });
 
-test("valid creates, updates and applies are allowed without warnings", async () => {
+test("the webhook admits a create, update or apply of a valid Ingress, the create without warnings", async () => {
   assert.is((await expectCode(201, "create", ingress("shop"))).warnings, "");
   await expectCode(200, "update", ingress("shop", { annotations: { raw: "retries 2" } }));
   await expectCode(200, "apply", ingress("shop", { annotations: { raw: "retries 3" } }));
   await expectCode(201, "create", ingress(undefined, { generateName: "generated-" }));
 });
 
-test("every kind of write is denied with HAProxy's reason, and nothing is stored", async () => {
+test("a create, update or apply of an invalid Ingress is denied with HAProxy's error and not stored", async () => {
   for (const [verb, name, query] of [
     ["create", "new"],
     ["create", "new", "dryRun=All"],
@@ -92,7 +92,7 @@ test("a denial names a misspelled action and its correction, without HAProxy's l
   assert.match(message, "expects a known keyword, but got 'set-heder'. Did you mean 'set-header'");
 });
 
-test("a template's denial names the field", async () => {
+test("an Ingress path with a query string is denied with a message that names the field", async () => {
   const object = ingress("query");
   object.spec.rules[0].http.paths[0].path = "/search?q";
   assert.match(
@@ -101,19 +101,19 @@ test("a template's denial names the field", async () => {
   );
 });
 
-test("a dry run claims no host", async () => {
+test("a dry-run Ingress causes no conflict warning for a later Ingress with the same host", async () => {
   await expectCode(201, "create", ingress("dry"), "dryRun=All");
   assert.is((await expectCode(201, "create", ingress("wet", { hosts: ["dry.test"] }))).warnings, "");
 });
 
-test("a missing Service is a warning", async () => {
+test("an Ingress whose Service is missing is admitted with a ServiceNotFound warning", async () => {
   assert.match(
     (await expectCode(201, "create", ingress("early", { service: "later" }))).warnings,
     /ServiceNotFound.*later/,
   );
 });
 
-test("a conflict in any rule is a warning that names no object of another namespace", async () => {
+test("a host conflict in any Ingress rule gets a warning that does not name the other namespace's Ingress", async () => {
   await expectCode(201, "create", ingress("confidential", { namespace: "a", hosts: ["taken.test"] }));
   for (const hosts of [
     ["taken.test", "free.test"],
@@ -125,7 +125,7 @@ test("a conflict in any rule is a warning that names no object of another namesp
   }
 });
 
-test("a release neither checks nor denies another class's objects", async () => {
+test("the webhook admits an invalid Ingress of another IngressClass without running an HAProxy check", async () => {
   const checks = await a.metric("haptic_webhook_haproxy_checks_total");
   const { warnings } = await expectCode(
     201,
@@ -136,7 +136,7 @@ test("a release neither checks nor denies another class's objects", async () => 
   assert.is(await a.metric("haptic_webhook_haproxy_checks_total"), checks);
 });
 
-test("of 150 parallel creates only the invalid ones are denied", async () => {
+test("of 150 Ingresses created in parallel, the webhook denies only the invalid ones", async () => {
   const objects = Array.from({ length: 150 }, (_, index) => ingress(`burst-${index}`, index % 70 === 9 ? BAD : {}));
   const replies = await Promise.all(objects.map((object) => cluster.send("create", object)));
   assert.equal(
@@ -145,7 +145,7 @@ test("of 150 parallel creates only the invalid ones are denied", async () => {
   );
 });
 
-test("a stored invalid object denies no other, and can be repaired", async () => {
+test("an invalid Ingress that bypassed the webhook blocks neither other Ingresses nor its own fix", async () => {
   await expectCode(201, "create", ingress("stored", { ...BAD, ...UNCHECKED }));
   await expectCode(201, "create", ingress("before-quarantine"));
   await until("it is quarantined", () => quarantined(a).length === 1);
@@ -154,7 +154,7 @@ test("a stored invalid object denies no other, and can be repaired", async () =>
   await expectCode(200, "update", ingress("stored"));
 });
 
-test("certificates that HAProxy cannot load deny only the writes that add them", async () => {
+test("a certificate that HAProxy cannot load blocks admission only for a new Ingress that uses it", async () => {
   const identity = await issue(["renewed.test", "healthy.test"]);
   const badChain = `${identity.certificate}\n${weakAuthority}`;
   const withTls = (name) => {
@@ -173,7 +173,7 @@ test("certificates that HAProxy cannot load deny only the writes that add them",
   await Promise.all(names.map((name) => expectCode(200, "delete", withTls(name))));
 });
 
-test("a Secret with 60 bcrypt users of cost 12 does not keep another tenant's write out", async () => {
+test("a Secret with 60 bcrypt users of cost 12 does not block admission of another tenant's Ingress", async () => {
   const users = (count) => ({ ...passwords("users", count, "12"), metadata: { name: "users", namespace: "a" } });
   const guarded = ingress("guarded", { namespace: "a", annotations: { "haproxy-haptic.org/auth-secret": "users" } });
   await cluster.put(users(1));
@@ -186,7 +186,7 @@ test("a Secret with 60 bcrypt users of cost 12 does not keep another tenant's wr
   await expectCode(200, "delete", guarded);
 });
 
-test("a validator denies at admission, and quarantines what skipped admission", async () => {
+test("an Ingress that an external validator rejects is denied, or quarantined if it bypassed the webhook", async () => {
   const foreign = { className: "b", hosts: ["shop.example"] };
   const { message } = await expectCode(403, "create", ingress("foreign", foreign));
   assert.match(message, /validator domains: maps\/host.map:\d+:1: host "shop.example" is outside/);
@@ -197,7 +197,7 @@ test("a validator denies at admission, and quarantines what skipped admission", 
   await until("it is released", () => quarantined(b).length === 0);
 });
 
-test("a dead validator fails closed, is reported and quarantines nothing; changes resume with it", async () => {
+test("while an external validator is down, admission returns 503 and rendering waits until it is back", async () => {
   const health = async () => (await fetch(`http://127.0.0.1:${b.debugPort}/healthz`)).status;
   sidecar.kill();
   await once(sidecar, "exit");
@@ -218,7 +218,7 @@ test("a dead validator fails closed, is reported and quarantines nothing; change
   assert.equal([quarantined(b), await health()], [[], 200]);
 });
 
-test("with failurePolicy Ignore, a dead validator admits with a warning", async () => {
+test("with failurePolicy Ignore, an Ingress is admitted with a warning while an external validator is down", async () => {
   await b.close();
   await expectCode(200, "delete", {
     apiVersion: "admissionregistration.k8s.io/v1",
@@ -234,7 +234,7 @@ test("with failurePolicy Ignore, a dead validator admits with a warning", async 
   assert.match(warnings, "Not validated: Validator domains is unavailable.");
 });
 
-test("without a controller, writes fail and deletions succeed", async () => {
+test("while the webhook's controller is down, creating an Ingress fails but deleting one succeeds", async () => {
   await a.close();
   await expectCode(500, "create", ingress("late"));
   await expectCode(200, "delete", ingress("shop"));

@@ -11,13 +11,13 @@ const tokenOf = ({ containers }) =>
   containers[0].env.find(({ name }) => name === "HAPTIC_CACHE_TOKEN")?.valueFrom.secretKeyRef.name;
 const settingsOf = (release) => release.get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.sharedCache;
 
-test("the cache is off by default", async () => {
+test("by default the chart renders no Service, token or settings for the Varnish cache", async () => {
   const release = await renderChart({});
   assert.deepEqual([tokenOf(release.pod("haproxy")), settingsOf(release)], [undefined, undefined]);
   assert.equal(release.get("Service", "haptic-cache"), undefined);
 });
 
-test("an existing Secret, another port and a Deployment reach every object", async () => {
+test("Varnish's existingSecret, loopbackPort and workload apply to the pods, Service and NetworkPolicy", async () => {
   const varnish = { existingSecret: "own", loopbackPort: 8099, workload: "deployment" };
   const release = await render(varnish, { networkPolicy: { enabled: true } });
   assert.deepEqual([release.pod("haproxy"), release.pod("cache")].map(tokenOf), ["own", "own"]);
@@ -29,11 +29,11 @@ test("an existing Secret, another port and a Deployment reach every object", asy
   assert.deepEqual(from, [{ podSelector: release.get("Deployment", "haptic-cache").spec.selector }]);
 });
 
-test("the origin port cannot be one that clients reach", async () => {
+test("the chart rejects a cache.varnish.loopbackPort that the HAProxy pods already use", async () => {
   await assert.rejects(render({ loopbackPort: 8080 }), /already a port of the HAProxy pods/);
 });
 
-test("a cache that does not fit its memory limit gets a warning", async () => {
+test("the Helm notes warn if cache.varnish.malloc exceeds the container's memory limit", async () => {
   const notes = (varnish) => notesOf({ cache: { varnish: { enabled: true, ...varnish } } });
   assert.match(await notes({ malloc: "2g" }), /WARNING: cache.varnish.malloc is 2g, .* limit is 640Mi/);
   assert.doesNotMatch(await notes({ malloc: "2G", resources: { limits: { memory: "4.5Gi" } } }), /WARNING/);

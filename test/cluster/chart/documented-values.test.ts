@@ -33,16 +33,16 @@ async function preflight(values) {
   passed.add(JSON.stringify(config));
 }
 
-test("the install guide's examples are found", () => {
+test("the Helm values extracted from the guides include the cert-manager and no-Gateway examples", () => {
   assert.ok(examples.some(({ values }) => values.controller?.templateLibraries?.gateway?.enabled === false));
   assert.ok(examples.some(({ values }) => values.tls?.source === "certManager"));
 });
 
 for (const { name, values } of [...examples, ...switches, ...combinations, ...(isFullTier ? rareCombinations : [])])
-  test(`${name} passes preflight`, () => preflight(values));
+  test(`the Helm values (${name}) pass preflight validation`, () => preflight(values));
 
 for (const { valuesKey, dependents } of switches.filter((each) => each.dependents.length > 0))
-  test(`${valuesKey} off alone is rejected, with the switches that it needs`, async () => {
+  test(`disabling only the ${valuesKey} library fails with an error that names the libraries that need it`, async () => {
     const { stderr } = await render(switched({ [valuesKey]: false }).values).catch((error) => error);
     for (const key of dependents) assert.match(stderr, new RegExp(`Disable .*\\b${key}\\b`));
   });

@@ -50,7 +50,7 @@ const SINGLE = [
   "lbipam.cilium.io/ips",
 ];
 
-test("Gateways inherit the restrictions of haproxy.service, but nothing that names an address or a port", async () => {
+test("Gateway Services inherit the access restrictions of haproxy.service, but not its addresses or ports", async () => {
   const spec = {
     type: "LoadBalancer",
     loadBalancerClass: "example.com/internal",
@@ -67,7 +67,7 @@ test("Gateways inherit the restrictions of haproxy.service, but nothing that nam
   assert.deepEqual(inherited, { spec, annotations: annotate(RESTRICTIONS), labels: { pool: "office" } });
 });
 
-test("Gateways inherit a restriction that the Service gets from commonAnnotations or commonLabels", async () => {
+test("Gateway Services inherit load balancer restrictions from commonAnnotations and commonLabels", async () => {
   const commonAnnotations = { [`${AWS}scheme`]: "internal", [`${AWS}subnets`]: "all", [`${AWS}name`]: "edge" };
   const service = { annotations: { [`${AWS}subnets`]: "own" } };
   const inherited = await inheritedFrom(service, {}, { commonAnnotations, commonLabels: { pool: "office" } });
@@ -75,7 +75,7 @@ test("Gateways inherit a restriction that the Service gets from commonAnnotation
   assert.deepEqual(inherited.labels, { pool: "office" });
 });
 
-test("the free-form spec wins, and the PROXY protocol is inherited if listeners expect it", async () => {
+test("Gateway Services inherit haproxy.service.spec overrides, and the PROXY protocol annotation if enabled", async () => {
   const annotations = annotate([`${AWS}proxy-protocol`]);
   const spec = { loadBalancerSourceRanges: ["10.1.0.0/16"], allocateLoadBalancerNodePorts: false };
   const service = { annotations, loadBalancerSourceRanges: ["10.0.0.0/8"], spec: { ...spec, clusterIP: "10.96.0.9" } };
@@ -85,13 +85,13 @@ test("the free-form spec wins, and the PROXY protocol is inherited if listeners 
   });
 });
 
-test("the internal Service is inherited from only if it is the release's only one", async () => {
+test("Gateway Services inherit the internal Service's annotations only if the main Service is disabled", async () => {
   const internal = { enabled: true, annotations: annotate([`${AWS}scheme`]) };
   assert.equal((await inheritedFrom({ internal })).annotations, undefined);
   assert.deepEqual((await inheritedFrom({ enabled: false, internal })).annotations, internal.annotations);
 });
 
-test("a disabled feature leaves the permissions to clean up, in the watched namespaces, and none to create", async () => {
+test("with the gateway library off, RBAC allows deleting its leftover objects but not creating any", async () => {
   const templateLibraries = { gateway: { enabled: false } };
   const { all, get } = await renderChart({ controller: { templateLibraries, watchNamespaces: ["shop"] } });
   const [cluster, shop] = [get("ClusterRole", "edge-haptic"), all("Role").find((r) => r.metadata.namespace === "shop")];

@@ -9,7 +9,7 @@ import { chart, everything, helm } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 
-test("with the install guide's settings for Argo CD, every feature renders the same twice, and no Secret", async () => {
+test("with the documented Argo CD values, helm template gives the same output twice and no Secret", async () => {
   const [row] = /^\| Argo CD.*/m.exec(readFileSync(join(chart, "../../docs/guides/install.md"), "utf8"));
   const settings = row
     .match(/(?<=`)[a-z][\w.]+=\w+(?=`)/g)

@@ -12,7 +12,7 @@ import { chart, renderChart } from "./render.ts";
 const test = needing(base, missingPrograms("helm"));
 const page = readFileSync(`${chart}/../../docs/guides/migrate-from-go-haptic.md`, "utf8");
 
-test("every replacement in the table is a value of the chart", () => {
+test("every Helm value that the Go HAPTIC migration guide gives as a replacement exists in values.yaml", () => {
   const values = parse(readFileSync(`${chart}/values.yaml`, "utf8"));
   const rows = [.../^## Helm values\n.*?(?=^## )/ms.exec(page)[0].matchAll(/^\| (`.*?) \| (.*) \|$/gm)];
   for (const name of [
@@ -35,7 +35,7 @@ test("every replacement in the table is a value of the chart", () => {
     );
 });
 
-test("PROXY protocol ports are published, and tests know the release's IngressClass", async () => {
+test("the Service exposes the PROXY protocol ports, and validation test fixtures use ingressClass.name", async () => {
   const config = { templatingSettings: { extraContext: { proxyProtocol: { enabled: true, httpPort: 9081 } } } };
   const { all, get } = await renderChart({
     controller: { config },

@@ -96,7 +96,7 @@ test.before(async () => {
   }));
 });
 
-test("a healthy release fires nothing, and each fault fires exactly its alert", () => {
+test("no Prometheus alert fires on healthy metrics, and each simulated fault fires only its own alert", () => {
   const { groups } = get("PrometheusRule").spec;
   assert.deepEqual(
     groups[0].rules.map(({ alert }) => alert),
@@ -105,7 +105,7 @@ test("a healthy release fires nothing, and each fault fires exactly its alert", 
   promtool(groups, [scenario({}, []), ...Object.entries(FAULTS).map(([name, fault]) => scenario(fault, [name]))]);
 });
 
-test("a failover of the rate limit store fires nothing", () => {
+test("a brief failover of the rate limit store fires no Prometheus alert", () => {
   const failovers = [17, 18, 19, 20, 21].map((minute) => degraded("rate-limit", "open", `0x${minute} 500x10`));
   promtool(
     get("PrometheusRule").spec.groups,

@@ -35,7 +35,7 @@ for (const [title, program] of HELMS) {
     }
   });
 
-  test(`${title}: a second release needs its own controller names, unless it shares them on purpose`, () => {
+  test(`${title}: a second release with the same controller name is rejected unless it is marked as shared`, () => {
     const [first, second] = ["public", "internal"].map((name) => cluster.release(program, name));
     const internal = (ingressClass, more) => ({ ingressClass: { name: "internal", ...ingressClass }, ...more });
     const own = { controller: "example.com/internal" };

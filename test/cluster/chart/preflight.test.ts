@@ -32,7 +32,7 @@ function expectPreflight(values, code, pattern, ...args) {
 
 const contains = (pattern, target = "haproxy.cfg") => ({ type: "contains", target, pattern });
 
-test("the bundled tests pass with other ports, classes and settings", () => {
+test("preflight validation passes with a custom HTTP port, controller name and SSL redirect", () => {
   const config = { templatingSettings: { extraContext: { sslRedirect: { enabled: true } } } };
   expectPreflight(
     { haproxy: { ports: { http: 8000 } }, ingressClass: { controller: "example.com/b" }, controller: { config } },
@@ -41,7 +41,7 @@ test("the bundled tests pass with other ports, classes and settings", () => {
   );
 });
 
-test("a failing test, a template error, a bad value and another chart version each fail", () => {
+test("preflight exits 1 on a failing validation test, template error, unknown value or wrong chart version", () => {
   const validationTests = { mine: { fixtures: {}, assertions: [contains("absent text")] } };
   expectPreflight({ config: { spec: { validationTests } } }, 1, /mine[^]*absent text/);
   expectPreflight(
@@ -53,7 +53,7 @@ test("a failing test, a template error, a bad value and another chart version ea
   expectPreflight({}, 1, /not version 99\.0\.0/, "--expect-chart-version=99.0.0");
 });
 
-test("the config.spec example follows ports and maxconn, and leaves classless Ingresses to another default class", () => {
+test("the single-file config uses the chart's port, and skips classless Ingresses if another class is default", () => {
   const backend = { service: { name: "web", port: { number: 80 } } };
   const rules = [{ host: "classless.example", http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }];
   const ingresses = [{ metadata: { name: "web", namespace: "default" }, spec: { rules } }];

@@ -10,13 +10,13 @@ const render = (shared) => renderChart({ rateLimit: { shared: { enabled: true, .
 const sidecar = ({ pod }) => pod("haproxy").initContainers.find(({ name }) => name === "rate-limiter");
 const passwordOf = ({ env }) => env.find(({ name }) => name.endsWith("PASSWORD")).valueFrom.secretKeyRef.name;
 
-test("shared limits are off by default", async () => {
+test("by default the chart renders no sidecar and no store for shared rate limits", async () => {
   const release = await renderChart({});
   assert.equal(sidecar(release), undefined);
   assert.equal(storeOf(release.get("HAProxyTemplateConfig")), undefined);
 });
 
-test("the sidecar and the managed store share a generated password", async () => {
+test("the rate limit sidecar and the bundled Valkey store use the same generated password", async () => {
   const release = await render({ failClosed: true });
   const { containers } = storeOf(release.get("HAProxyTemplateConfig")).spec.template.spec;
   assert.deepEqual([sidecar(release), ...containers].map(passwordOf), Array(3).fill("haptic-valkey"));
@@ -26,14 +26,14 @@ test("the sidecar and the managed store share a generated password", async () =>
   assert.deepEqual(sharedRateLimit, { enabled: true, failClosed: true, timeoutMs: 50 });
 });
 
-test("an external store replaces the managed one", async () => {
+test("with externalStore, the rate limit sidecar uses that URL and no Valkey store is rendered", async () => {
   const release = await render({ existingSecret: "own", externalStore: { urls: ["rediss://edge@store:6380/2"] } });
   assert.ok(sidecar(release).args.includes("--store=rediss://edge@store:6380/2"));
   assert.equal(passwordOf(sidecar(release)), "own");
   assert.equal(storeOf(release.get("HAProxyTemplateConfig")), undefined);
 });
 
-test("the controller applies the store and keeps its replicas, unless the chart creates no configuration", async () => {
+test("the controller creates the Valkey StatefulSet, but Helm does if config.create is false", async () => {
   const release = await render({});
   const { k8sResources } = release.get("HAProxyTemplateConfig").spec;
   assert.deepEqual(k8sResources["rate-limit-store"].createOnlyFields, ["spec.replicas"]);
@@ -43,7 +43,7 @@ test("the controller applies the store and keeps its replicas, unless the chart 
   assert.deepEqual(bare.get("StatefulSet"), storeOf(release.get("HAProxyTemplateConfig")));
 });
 
-test("the sidecar mounts the store's CA from a Secret or a ConfigMap, and only for TLS", async () => {
+test("the rate limit sidecar mounts the store's CA from a Secret or ConfigMap; a CA without TLS is rejected", async () => {
   const urls = ["rediss://store"];
   const items = [{ key: "roots.pem", path: "ca.crt" }];
   for (const [ca, source] of [
@@ -59,23 +59,23 @@ test("the sidecar mounts the store's CA from a Secret or a ConfigMap, and only f
   await assert.rejects(render({ externalStore: { ca: { secretName: "roots" } } }), /needs a store with TLS/);
 });
 
-test("Sentinel has resources of its own", async () => {
+test("sentinel.resources sets the memory limit of the Sentinel container, not of the Valkey server", async () => {
   const release = await render({ managedStore: { sentinel: { resources: { limits: { memory: "100Mi" } } } } });
   const { containers } = storeOf(release.get("HAProxyTemplateConfig")).spec.template.spec;
   const limits = containers.map(({ name, resources }) => `${name} ${resources.limits.memory}`);
   assert.deepEqual(limits, ["sentinel 100Mi", "server 256Mi"]);
 });
 
-test("a password in the URL is rejected", async () => {
+test("the chart rejects a rate limit store URL that contains a password", async () => {
   await assert.rejects(render({ externalStore: { urls: ["redis://:secret@store"] } }), /Put a password in/);
 });
 
-test("ports that cannot work are rejected", async () => {
+test("the chart rejects a rate limit store port that is out of range or equals Sentinel's port", async () => {
   await assert.rejects(render({ externalStore: { urls: ["redis://store:99999/0"] } }), /has the port 99999/);
   await assert.rejects(render({ managedStore: { port: 26_379 } }), /is also sentinel.port/);
 });
 
-test("a store that does not fit its memory limit gets a warning", async () => {
+test("the Helm notes warn if the rate limit store's maxMemory exceeds its memory limit", async () => {
   const notes = (managedStore) => notesOf({ rateLimit: { shared: { enabled: true, managedStore } } });
   assert.match(await notes({ maxMemory: "1gb" }), /WARNING: .*maxMemory is 1gb, .* limit is 256Mi/);
   assert.doesNotMatch(await notes({}), /WARNING/);

@@ -86,11 +86,11 @@ for (const { sets, says } of cases) {
   });
 }
 
-test("durations at their limits are accepted", async () => {
+test("the chart accepts a reloadInterval and a drain.maxWait exactly at their limits", async () => {
   assert.is(await refusal(["haproxy.agent.reloadInterval=0.5m30s", "haproxy.drain.maxWait=1m60000ms"]), "");
 });
 
-test("the webhook's default port yields to the metrics and health ports", async () => {
+test("the webhook moves to the next free port if the metrics and health ports take 9443 and 9444", async () => {
   const values = { controller: { metricsPort: 9443, healthPort: 9444 }, networkPolicy: { enabled: true } };
   const { pod, get } = await renderChart(values);
   const [{ args, ports }] = pod("controller").containers;
@@ -100,7 +100,7 @@ test("the webhook's default port yields to the metrics and health ports", async 
   assert.match(JSON.stringify(get("NetworkPolicy", "haptic-controller").spec.ingress), '{"port":9445}');
 });
 
-test("one port of two may be disabled", async () => {
+test("the chart accepts a Service with its HTTP port disabled while HTTPS stays enabled", async () => {
   assert.is(await refusal(["haproxy.service.http.enabled=false"]), "");
 });
 

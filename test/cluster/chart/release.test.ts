@@ -55,7 +55,7 @@ test.before(async () => {
 });
 test.after(() => plane?.close());
 
-test("the cache's objects are accepted, and its credential is kept and is in no other object", async () => {
+test("the Varnish cache installs, and its token survives an upgrade and appears only in its Secret", async () => {
   await upgrade(everything);
   const { token } = secret("haptic-cache");
   assert.match(atob(token), /^\w{40}$/);
@@ -79,7 +79,7 @@ test("the API server accepts the rate limit store, and an upgrade keeps its pass
   assert.equal(secret("haptic-valkey").password, password);
 });
 
-test("certificates are kept until their names or lifetime change", async () => {
+test("helm upgrade regenerates certificates only if their DNS names or validity period change", async () => {
   const first = certificates();
   await upgrade({});
   assert.deepEqual(certificates(), first);
@@ -119,7 +119,7 @@ test("after kubectl changes a field that Helm owns, an upgrade needs --force-con
   assert.equal(kubectl("get htplcfg haptic -o jsonpath={.spec.dataplane.port}"), "5555");
 });
 
-test("with all controllers down, writes fail but other classes, deletion, rollback and uninstall succeed", async () => {
+test("with the webhook down, Ingress creates fail, but other classes, deletes, rollback and uninstall work", async () => {
   const controller = {
     config: {
       watchedResources: {

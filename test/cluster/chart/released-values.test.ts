@@ -98,7 +98,7 @@ function isListed(fact, patterns) {
 const changed = [...EQUIVALENTS, ...CHANGES.flatMap(({ facts }) => facts)];
 
 for (const each of CASES)
-  test(`the objects differ only as listed: ${each.name}`, async () => {
+  test(`the chart renders the last release's objects, apart from known differences: ${each.name}`, async () => {
     const [before, after] = await Promise.all(
       [join(source, "charts/haptic"), chart].map((at) => renderFacts(at, each)),
     );
@@ -108,13 +108,13 @@ for (const each of CASES)
     assert.ok(lines.length === 0, `Unlisted differences:\n${lines.map((line) => line.slice(0, 240)).join("\n")}`);
   });
 
-test("each listed difference occurs", () =>
+test("every known difference from the last released chart shows up in at least one render", () =>
   assert.deepEqual(
     [...ADDITIONS, ...changed].filter((pattern) => !usedEntries.has(pattern)),
     [],
   ));
 
-test("the upgrade notes name each change", () => {
+test("the upgrade guide or changelog mentions every known change from the last released chart", () => {
   const notes = read(root, "docs/guides/upgrade.md") + read(root, "CHANGELOG.md");
   assert.deepEqual(
     CHANGES.map(({ note }) => note).filter((note) => !notes.includes(note)),

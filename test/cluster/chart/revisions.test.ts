@@ -92,7 +92,7 @@ for (const [title, program] of HELMS) {
     }
   });
 
-  scenario("a certificate that replaced the released chart's Secret leaves the manifest and is kept", (release) => {
+  scenario("a user's certificate in the old chart's default Secret survives upgrades, rollback and uninstall", (release) => {
     const { upgrade, helm, kubectl, certificate } = release;
     upgrade({}, [], released);
     kubectl("replace -f -", {
@@ -108,7 +108,7 @@ for (const [title, program] of HELMS) {
     }
   });
 
-  scenario("a rollback to a manifest with the generated certificate fails instead of restoring it", (release) => {
+  scenario("a rollback fails rather than overwrite a user's default certificate with the generated one", (release) => {
     const { upgrade, helm, certificate, putCertificate } = release;
     upgrade({}, [], released);
     upgrade();
@@ -143,7 +143,7 @@ for (const [title, program] of HELMS) {
   });
 
   scenario(
-    "a release that was always autoscaled leaves its replicas to the autoscaler",
+    "with autoscaling on since the install, upgrade and rollback keep the autoscaler's replica count",
     ({ upgrade, helm, kubectl }) => {
       const scaled = { haproxy: { autoscaling: { enabled: true } } };
       upgrade(scaled, [], released);

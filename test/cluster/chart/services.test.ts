@@ -13,7 +13,7 @@ const withContext = (extraContext) => ({ config: { templatingSettings: { extraCo
 const contextOf = ({ get }) => get("HAProxyTemplateConfig").spec.templatingSettings.extraContext;
 const targets = ({ spec }) => spec.ports.map(({ port, targetPort }) => `${port}:${targetPort}`);
 
-test("each Service has its own fields and ports, and the network policy admits their targets", async () => {
+test("the main and internal Services get separate settings, and the NetworkPolicy allows their target ports", async () => {
   const service = {
     annotations: { first: "a" },
     spec: { type: "NodePort", sessionAffinity: "ClientIP", allocateLoadBalancerNodePorts: false },
@@ -40,17 +40,17 @@ test("each Service has its own fields and ports, and the network policy admits t
   assert.partialDeepStrictEqual(ingress[2].ports, [{ port: 8480 }, { port: 9000 }]);
 });
 
-test("without the first Service, Ingresses report the internal one", async () => {
+test("with the main Service disabled, the internal Service becomes the publishService for Ingress status", async () => {
   const internal = { enabled: true, type: "ClusterIP", https: { port: 4443 } };
   const chart = await render({ haproxy: { service: { enabled: false, internal } } });
   assert.equal(chart.get("Service", "haptic"), undefined);
   assert.partialDeepStrictEqual(contextOf(chart), { publishService: "haptic-internal", publicPorts: { https: 4443 } });
 });
 
-test("without a Service, the notes point to the pods", async () =>
+test("with the HAProxy Service disabled, the Helm notes show how to list the pods", async () =>
   assert.match(await notesOf({ haproxy: { service: { enabled: false } } }), /no Service.*\n.* get pods/));
 
-test("without a Service, the notes warn if Gateways still get load balancers", async () => {
+test("with the HAProxy Service disabled, the Helm notes warn if Gateways still get load balancers", async () => {
   const warns = async (service, controller = {}) =>
     (await notesOf({ haproxy: { service }, controller })).includes("Gateway still gets a load balancer");
   assert.ok(await warns({ enabled: false }));
@@ -60,7 +60,7 @@ test("without a Service, the notes warn if Gateways still get load balancers", a
   assert.ok(!(await warns({ enabled: false }, { templateLibraries: { gateway: { enabled: false } } })));
 });
 
-test("either port can target offload or a sidecar's port", async () => {
+test("a Service targetPort can name HAProxy's TLS offload port or a sidecar's port", async () => {
   const sidecars = [{ name: "tls", image: "tls", ports: [{ name: "tls", containerPort: 9443 }] }];
   const service = { http: { targetPort: "offload" }, https: { targetPort: "tls" } };
   const chart = await render({ haproxy: { sidecars, service } });
@@ -68,12 +68,12 @@ test("either port can target offload or a sidecar's port", async () => {
   assert.equal(contextOf(chart).ports.offload, 8480);
 });
 
-test("an annotation with a fixed address is enough for the internal Service", async () => {
+test("the chart accepts an internal Service whose only annotation is a fixed MetalLB address", async () => {
   const internal = { enabled: true, annotations: { "metallb.io/loadBalancerIPs": "10.0.0.9" } };
   assert.ok((await render({ haproxy: { service: { internal } } })).get("Service", "haptic-internal"));
 });
 
-test("on the host's network, only HAProxy gets the capability, and only for a port below 1024", async () => {
+test("with hostNetwork, only the HAProxy container gets NET_BIND_SERVICE, and only for a port below 1024", async () => {
   const summarize = async (ports, controller = {}) => {
     const haproxy = { podSpec: { hostNetwork: true }, ports, service: { enabled: false } };
     const chart = await render({ haproxy, controller });
@@ -92,13 +92,13 @@ test("on the host's network, only HAProxy gets the capability, and only for a po
   assert.deepEqual(await summarize({}, withContext({ gateway: { podPorts: { first: 80 } } })), [...capable, 8443]);
 });
 
-test("node addresses need Nodes, and pods only in the release's namespace", async () => {
+test("with the nodeAddresses library, the ClusterRole covers Nodes but not Pods", async () => {
   const { get } = await render({ controller: { templateLibraries: { nodeAddresses: { enabled: true } } } });
   const watched = new Set(get("ClusterRole").rules.flatMap(({ resources }) => resources));
   assert.deepEqual([watched.has("nodes"), watched.has("pods")], [true, false]);
 });
 
-test("probe timings, annotations and hooks reach only their workload", async () => {
+test("probe, annotation and lifecycle values apply only to the workload that they are set for", async () => {
   const postStart = { exec: { command: ["true"] } };
   const preStop = { exec: { command: ["sh", "-c", 'echo "$0"; exit 1', "a b; $HOME"] } };
   const { get, pod } = await render({
@@ -124,7 +124,7 @@ test("probe timings, annotations and hooks reach only their workload", async () 
   assert.equal(spawnSync(program, args, { encoding: "utf8" }).stdout, "a b; $HOME\nagent drain\n");
 });
 
-test("the HTTP port may be the target of HTTPS behind a trusted proxy", async () => {
+test("with trustedProxies set, the Service's port 443 may target HAProxy's HTTP port", async () => {
   const controller = withContext({ trustedProxies: ["10.0.0.0/8"] });
   const { get } = await render({ controller, haproxy: { service: { https: { targetPort: "http" } } } });
   assert.deepEqual(targets(get("Service", "haptic")), ["80:http", "443:http"]);

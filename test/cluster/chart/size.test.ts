@@ -80,15 +80,15 @@ test.after(async () => {
 });
 
 for (const [title, program] of HELMS)
-  test(`${title}: every library and feature leaves a third of the Secret free, and the estimate is close`, () => {
+  test(`${title}: with every feature on, the release Secret is under 700 kB and within 8% of the estimate`, () => {
     assert.ok(measure(program, all, 0.08) < 700_000);
   });
 
-test("the estimate is close for the default values", () => {
+test("with default values, the chart's estimate of the Helm release size is at most 10% too high", () => {
   measure("helm", withPreflight, 0.1);
 });
 
-test("every feature and four further libraries of the size of the bundled ones fit", () => {
+test("a Helm release with every feature and four extra template libraries still fits in its Secret", () => {
   const extraObjects = withBundledLibraries(["nginx-ingress", "haproxytech", "governance"])
     .libraries.filter(({ object }) => /nginx|haproxytech|governance|gateway/.test(object.metadata.name))
     .map(({ object }, index) => library(`mine-${index}`, object.spec));
@@ -96,7 +96,7 @@ test("every feature and four further libraries of the size of the bundled ones f
   measure("helm", { ...all, extraObjects }, 0.15);
 });
 
-test("the estimate covers keys and address lists, which hardly compress", () => {
+test("the Helm release size is not underestimated for poorly compressible keys and address lists", () => {
   const keys = digests(1_500).map((bytes) => bytes.toString("base64"));
   const addresses = digests(8_000).map((bytes) => `${bytes.subarray(0, 4).join(".")}/32`);
   for (const mine of [keys, addresses])
@@ -104,7 +104,7 @@ test("the estimate covers keys and address lists, which hardly compress", () => 
 });
 
 for (const [title, program] of HELMS)
-  test(`${title}: the preflight Job checks the stored revision, with the libraries in extraObjects`, () => {
+  test(`${title}: the preflight Job validates the stored Helm release, including libraries in extraObjects`, () => {
     const release = cluster.release(program, "stored");
     const valuesWith = (template) => ({
       ...withPreflight,
@@ -125,7 +125,7 @@ for (const [title, program] of HELMS)
     release.uninstall();
   });
 
-test("a release that is stored elsewhere skips the first preflight, and its upgrades get copies", () => {
+test("with HELM_DRIVER=configmap, preflight is skipped on install and reads a manifest copy on upgrade", () => {
   const release = cluster.release("helm", "elsewhere");
   const values = { ...withPreflight, config: { spec: { dataplane: { port: 5555 } } } };
   process.env.HELM_DRIVER = "configmap";

@@ -18,7 +18,7 @@ const values = (spoaHub, files = {}) => ({
   },
 });
 
-test("an agent without files is a native sidecar", async () => {
+test("an SPOE agent without configuration files is rendered as a native sidecar", async () => {
   const { initContainers, containers } = (await renderChart(values({ agent: container }))).pod("haproxy");
   assert.partialDeepStrictEqual(initContainers.at(-1), {
     ...container,
@@ -28,7 +28,7 @@ test("an agent without files is a native sidecar", async () => {
   assert.equal(containers.length, 1);
 });
 
-test("an agent with files reads them, outlives the drain and has them validated", async () => {
+test("an SPOE agent with configuration files gets a read-only mount, a preStop sleep and a validator", async () => {
   const { pod, get } = await renderChart(
     values({ agent: container, validator: container }, { "config.yaml": "a", "rules.conf": "b" }),
   );
@@ -48,7 +48,7 @@ test("an agent with files reads them, outlives the drain and has them validated"
   ]);
 });
 
-test("the Coraza recipe gives the agent its configuration and a writable /tmp, and excludes catalogs", async () => {
+test("the Coraza example values mount the agent's config and a writable /tmp, and reject allowCatalogs", async () => {
   const { pod, get } = await renderChart(recipeValues);
   const { initContainers, volumes } = pod("haproxy");
   const { volumeMounts, command } = initContainers.find(({ name }) => name === "spoa-hub");
@@ -62,13 +62,13 @@ test("the Coraza recipe gives the agent its configuration and a writable /tmp, a
   await assert.rejects(renderChart(withCatalogs), /loads no catalogs/);
 });
 
-test("sidecars that would do nothing are rejected", async () => {
+test("the chart rejects an SPOE agent without its library or image, and a validator without files", async () => {
   await assert.rejects(renderChart({ spoaHub: { agent: container } }), /needs its library/);
   await assert.rejects(renderChart(values({ validator: container })), /nothing to check/);
   await assert.rejects(renderChart(values({ agent: { args: [] } })), /image/);
 });
 
-test("routes that nothing would inspect are rejected", async () => {
+test("the chart rejects spoaHub.routes while the SPOA template library is disabled", async () => {
   const extraContext = { spoaHub: { address: "10.0.0.9:9000", routes: { "*": "default" } } };
   const controller = { config: { templatingSettings: { extraContext } } };
   await assert.rejects(renderChart({ controller }), /needs its library/);

@@ -11,13 +11,13 @@ const on = { enabled: true };
 const monitored = { monitoring: { podMonitor: on, grafanaDashboard: on }, networkPolicy: on };
 const sidecarOf = ({ pod }) => pod("haproxy").initContainers.find(({ name }) => name === "telemetry");
 
-test("there is no sidecar by default", async () => {
+test("by default the chart renders no telemetry sidecar and no per-route metrics", async () => {
   const chart = await renderChart({ ...monitored, config: { create: false } });
   assert.equal(sidecarOf(chart), undefined);
   assert.doesNotMatch(JSON.stringify([chart.all("ConfigMap"), chart.all("PodMonitor")]), /haptic_route|route-metrics/);
 });
 
-test("one value adds the sidecar, its records, the scrape target and the panels", async () => {
+test("haproxy.telemetry.enabled adds the sidecar, its PodMonitor endpoint and the dashboard panels", async () => {
   const chart = await renderChart({ ...monitored, haproxy: { telemetry: { enabled: true, port: 6000 } } });
   const { get } = chart;
   assert.partialDeepStrictEqual(sidecarOf(chart), {
@@ -33,7 +33,7 @@ test("one value adds the sidecar, its records, the scrape target and the panels"
   assert.match(get("ConfigMap", "haptic-dashboard").data["edge-haptic.json"], /haptic_route_requests_total\{namespace/);
 });
 
-test("the sidecar gets the tracing settings", async () => {
+test("the telemetry sidecar gets the OTLP endpoint and cluster name as arguments", async () => {
   const tracing = { enabled: true, otlp: { endpoint: "http://collector:4318", clusterName: "eu: 1" } };
   const controller = { config: { templatingSettings: { extraContext: { tracing } } } };
   const { args, env } = sidecarOf(await renderChart({ haproxy: { telemetry: on }, controller }));
@@ -45,7 +45,7 @@ test("the sidecar gets the tracing settings", async () => {
   ]);
 });
 
-test("a port that is taken is rejected", () =>
+test("the chart rejects a telemetry metricsPort that the HAProxy pod already uses", () =>
   assert.rejects(renderChart({ haproxy: { telemetry: { enabled: true, metricsPort: 8404 } } }), /are both 8404/));
 
 test.run();

@@ -10,7 +10,7 @@ const test = needing(base, missingPrograms("helm"));
 const grants = ({ rules }, resource) =>
   rules.filter(({ resources }) => resources.includes(resource)).flatMap(({ verbs }) => verbs);
 
-test("Helm builds the same libraries and watches as --library does", async () => {
+test("the chart renders the same template libraries and watchedResources as the CLI's --library flag", async () => {
   const { all, get } = await renderChart({ controller: { templateLibraries: allLibraries } });
   const expected = withBundledLibraries(catalog.map(({ name }) => name));
   const { spec } = get("HAProxyTemplateConfig");
@@ -26,7 +26,7 @@ test("Helm builds the same libraries and watches as --library does", async () =>
   assert.deepEqual(grants(get("ClusterRole", "edge-haptic"), "ingresses/status"), ["patch"]);
 });
 
-test("controller.config overrides, removes and extends, and RBAC, ports and the webhook follow", async () => {
+test("controller.config is merged over the defaults, and RBAC, ports and webhook rules match the result", async () => {
   const routes = { apiVersions: ["example.com/v1"], resources: "routes", enableValidationWebhook: true };
   const config = {
     libraryRefs: [{ name: "mine", revision: "1" }],
@@ -89,7 +89,7 @@ test("config.spec is merged over the single-file example, and null removes a key
   );
 });
 
-test("the HTTP allow-list reaches the controller", async () => {
+test("controller.httpFetch.allow is passed to the controller as HTTP_FETCH_ALLOW", async () => {
   const { pod } = await renderChart({ controller: { httpFetch: { allow: ["*.a.example", "10.0.0.0/8"] } } });
   const variable = pod("controller").containers[0].env.find(({ name }) => name === "HTTP_FETCH_ALLOW");
   assert.equal(variable.value, "*.a.example,10.0.0.0/8");
@@ -115,7 +115,7 @@ test("pods set no user IDs on OpenShift, and the controller and preflight get HA
   );
 });
 
-test("GitOps values render no key, no Lease and a CA name that cert-manager accepts", async () => {
+test("GitOps values render no Secret or Lease, and cut the cert-manager CA's commonName to 64 characters", async () => {
   const namespace = "n".repeat(63);
   const { all, get } = await renderChart(
     {

@@ -76,20 +76,20 @@ const watch = (entry: object): object =>
 
 /** Invalid objects: the mistake, the object and the expected error message. */
 const REFUSED: readonly [string, object, RegExp][] = [
-  ["no spec", object(undefined), /spec: Required value/],
-  ["no podSelector", object(withoutSelector), /podSelector is required/],
-  ["no watchedResources", object(withoutWatches), /watchedResources needs at least one entry/],
+  ["a configuration without spec", object(undefined), /spec: Required value/],
+  ["a configuration without podSelector", object(withoutSelector), /podSelector is required/],
+  ["a configuration without watchedResources", object(withoutWatches), /watchedResources needs at least one entry/],
   ["empty watchedResources", object({ ...BASE, watchedResources: {} }), /watchedResources needs at least one entry/],
-  ["no haproxyConfig", object(withoutMain), /haproxyConfig is required: inline, or through libraryRefs/],
-  ["no haproxyConfig, no reference", object({ ...withoutMain, libraryRefs: [] }), /haproxyConfig is required/],
-  ["no label", object({ ...BASE, podSelector: { matchLabels: {} } }), /matchLabels/],
+  ["a configuration without haproxyConfig", object(withoutMain), /haproxyConfig is required: inline, or through libraryRefs/],
+  ["empty libraryRefs without haproxyConfig", object({ ...withoutMain, libraryRefs: [] }), /haproxyConfig is required/],
+  ["a podSelector without labels", object({ ...BASE, podSelector: { matchLabels: {} } }), /matchLabels/],
   [
     "both apiVersion and apiVersions",
     watch({ apiVersion: "v1", apiVersions: ["v1"] }),
     /exactly one of apiVersion and apiVersions/,
   ],
-  ["neither of them", watch({}), /exactly one of apiVersion and apiVersions/],
-  ["an unknown store", watch({ apiVersion: "v1", store: "half" }), /supported values: "full", "on-demand"/],
+  ["a watched resource without apiVersion or apiVersions", watch({}), /exactly one of apiVersion and apiVersions/],
+  ["a watched resource with an unknown store type", watch({ apiVersion: "v1", store: "half" }), /supported values: "full", "on-demand"/],
   ["a port out of range", object({ ...BASE, dataplane: { port: 70_000 } }), /less than or equal to 65535/],
   [
     "a validator's timeout out of range",
@@ -97,10 +97,10 @@ const REFUSED: readonly [string, object, RegExp][] = [
     /timeoutMs/,
   ],
   ["an unknown log level", object({ ...BASE, logging: { level: "loud" } }), /spec\.logging\.level/],
-  ["another engine", object({ ...BASE, templatingSettings: { engine: "eta" } }), /supported values: "scriggo"/],
+  ["an unsupported template engine", object({ ...BASE, templatingSettings: { engine: "eta" } }), /supported values: "scriggo"/],
   ["an empty template", object({ ...BASE, haproxyConfig: { template: "" } }), /at least 1 chars long/],
   [
-    "an unknown effect",
+    "an unknown value in incremental.effects",
     object({
       ...BASE,
       templateSnippets: { s: { template: "x", incremental: { source: "secrets", effects: ["fly"] } } },
@@ -122,14 +122,14 @@ const PUBLISHED: Readonly<Record<string, object>> = {
 };
 const REFUSED_PUBLISHED: readonly [string, object, RegExp][] = [
   ["a published configuration without content", object({ ...CFG, content: undefined }, "HAProxyCfg"), /spec\.content/],
-  ["a checksum of another form", object({ ...CFG, checksum: "md5:0" }, "HAProxyCfg"), /spec\.checksum/],
+  ["a checksum that is not SHA-256", object({ ...CFG, checksum: "md5:0" }, "HAProxyCfg"), /spec\.checksum/],
   [
-    "content that no object could hold",
+    "HAProxyCfg content over 1.5 MB",
     object({ ...CFG, content: "x".repeat(1_500_001) }, "HAProxyCfg"),
     /Too long|may not be (longer|more) than 1500000/i,
   ],
   [
-    "a map that would not fit into memory",
+    "a map file size over 64 MiB",
     object({ ...PUBLISHED["HAProxyMapFile"], size: 70_000_000 }, "HAProxyMapFile"),
     /67108864/,
   ],
@@ -137,13 +137,13 @@ const REFUSED_PUBLISHED: readonly [string, object, RegExp][] = [
 
 const ACCEPTED: readonly [string, object][] = [
   ...Object.entries(PUBLISHED).map(([kind, spec]): [string, object] => [`a published ${kind}`, object(spec, kind)]),
-  ["a whole one", object(BASE)],
+  ["a minimal HAProxyTemplateConfig", object(BASE)],
   [
-    "one that takes its main template from a library",
+    "a configuration that takes its main template from a library",
     object({ ...withoutMain, libraryRefs: [{ name: "l", revision: "1" }] }),
   ],
   ["a debounceInterval that is no duration", watch({ apiVersion: "v1", debounceInterval: "soon!" })],
-  ["a log level in any case", object({ ...BASE, logging: { level: "Debug" } })],
+  ["a mixed-case log level", object({ ...BASE, logging: { level: "Debug" } })],
 ];
 
 const pathOf = (value: object): string => {
@@ -174,20 +174,20 @@ function contract(test: Test, start: () => Promise<Api>): void {
   test.after(() => api.close());
 
   for (const [what, value, message] of [...REFUSED, ...REFUSED_PUBLISHED]) {
-    test(`${what} is refused with the reason`, async () => {
+    test(`CRD validation rejects ${what} and gives the reason`, async () => {
       const answer = await create(api, value);
       assert.ok(answer.status === 422 || answer.status === 400, `${answer.status}`);
       assert.match(answer.body.message ?? "", message);
     });
   }
   for (const [what, value] of ACCEPTED) {
-    test(`${what} is accepted`, async () => {
+    test(`CRD validation accepts ${what}`, async () => {
       const answer = await create(api, value);
       assert.is(answer.status, 201, answer.body.message);
     });
   }
 
-  test("every example of the reference is accepted", async () => {
+  test("CRD validation accepts every example in the configuration reference", async () => {
     for (const name of readdirSync(EXAMPLES)) {
       const fragment = parse(readFileSync(new URL(name, EXAMPLES), "utf8")) as { kind?: string; status?: object };
       const whole =
@@ -201,7 +201,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     }
   });
 
-  test("the configurations in examples/ are accepted", async () => {
+  test("CRD validation accepts the configurations in examples/", async () => {
     for (const name of ["ingress", "custom-resource"]) {
       const { objects } = loadFiles([new URL(`examples/${name}/config.yaml`, root).pathname]);
       const answer = await create(api, objects[0]!.object);
@@ -221,7 +221,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.equal(spec.files, { f: { template: "x" } });
   });
 
-  test("the status is a subresource with one condition per type", async () => {
+  test("a status update cannot change the spec, and duplicate condition types are rejected", async () => {
     const made = await call(api, "POST", pathOf(object(BASE)), object(BASE));
     assert.is(made.status, 201, made.body.message);
     const condition = {
@@ -250,7 +250,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is(unknown.status, 422);
   });
 
-  test("the content of a published file is immutable", async () => {
+  test("the content of map, general and crt-list file objects is immutable, but an HAProxyCfg's is not", async () => {
     for (const [kind, spec] of Object.entries(PUBLISHED)) {
       const made = await call(api, "POST", pathOf({ kind }), object(spec, kind));
       assert.is(made.status, 201, made.body.message);

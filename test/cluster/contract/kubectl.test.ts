@@ -115,7 +115,7 @@ test.after(async () => {
 });
 
 for (const [i, command] of commands.entries()) {
-  test(`${i + 1}: kubectl ${command.line} gives the same output on both servers`, async () => {
+  test(`${i + 1}: kubectl ${command.line} prints the same on the embedded and a real API server`, async () => {
     assert.ok(pair);
     const { published, until } = command;
     if (published !== undefined) await Promise.all(pair.map(({ target: to }) => untilPublished(to, published)));

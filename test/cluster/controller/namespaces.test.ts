@@ -49,7 +49,7 @@ const statusOf = (namespace) =>
     () => 0,
   );
 
-test("Roles are enough to serve and to report status, and other namespaces are not served", async () => {
+test("with watchNamespaces, namespaced Roles suffice to serve Ingresses, and other namespaces get 404", async () => {
   cluster = await startCluster(await startRealPlane("127.41.9.1"), POD);
   await cluster.patch("Pod", "haproxy", { status: { conditions: [{ type: "Ready", status: "True" }] } }, "status");
   const templateLibraries = Object.fromEntries(catalog.map(({ valuesKey }) => [valuesKey, { tests: false }]));

@@ -45,11 +45,11 @@ async function countCompiled() {
   return { units: cache.misses, parsed: cache.trees.size, hasGateways: "gateways" in assembled.spec.watchedResources };
 }
 
-test("the chart's defaults compile nothing in a cluster without the Gateway API", async () => {
+test("with default Helm values and no Gateway API CRDs, the controller uses only precompiled templates", async () => {
   assert.equal(await countCompiled(), { units: 0, parsed: 0, hasGateways: false });
 });
 
-test("the chart's defaults compile nothing with the official Gateway API CRDs", async () => {
+test("with default Helm values and the Gateway API CRDs, the controller uses only precompiled templates", async () => {
   await cluster.define(...crdFiles().flatMap((file) => readObjects(file)));
   assert.equal(await countCompiled(), { units: 0, parsed: 0, hasGateways: true });
 });

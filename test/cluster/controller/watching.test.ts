@@ -24,7 +24,7 @@ test.before(async () => {
 });
 test.after(() => cluster.close());
 
-test("an optional CRD is installed, upgraded and removed without a restart", async () => {
+test("the controller picks up the install, upgrade and removal of an optional CRD without a restart", async () => {
   const resolution = () => replica.variables["effectiveConfigResolution"]();
   await configure('gadgets:{{ render_glob "feature-*" }}', {
     watchedResources: { gadgets: { ...gadgets, optional: true } },
@@ -55,7 +55,7 @@ test("an optional CRD is installed, upgraded and removed without a restart", asy
   await cluster.until("no fault remains", () => replica.faults().length === 0);
 });
 
-test("a required resource without a served version is named, and the configuration converges when its CRD appears", async () => {
+test("a configuration that watches a missing CRD reports it, and is deployed once the CRD is installed", async () => {
   await configure("required", { watchedResources: { gadgets } });
   await cluster.until("it is reported", async () =>
     (await validation()).includes("does not serve gadgets in example.com/v1 or example.com/v1beta1"),
@@ -65,7 +65,7 @@ test("a required resource without a served version is named, and the configurati
   await cluster.serves("required");
 });
 
-test("an on-demand store serves and follows the objects that templates read, with either kind of field selector", async () => {
+test("templates see updates to objects that match a fieldSelector, also with store: on-demand", async () => {
   const put = (value: string) => cluster.put("Secret", "word", { type: "example.com/word", stringData: { value } });
   await put("first");
   await cluster.put("Secret", "other");
@@ -84,7 +84,7 @@ test("an on-demand store serves and follows the objects that templates read, wit
   await cluster.serves("second 1");
 });
 
-test("a failing validation test blocks a live change", async () => {
+test("a configuration change that fails its validationTests is rejected, and HAProxy keeps the old one", async () => {
   await configure("broken", { validationTests: { greeting: { assertions: contains("hello") } } });
   await cluster.until("it is rejected", async () => (await validation()).includes("greeting"));
   assert.is(await cluster.response(), "second 1");
@@ -110,7 +110,7 @@ test("an API server outage beyond the renew deadline does not disturb traffic", 
   await cluster.serves("reconnected");
 });
 
-test("logging.level and minDeploymentInterval follow live changes", async () => {
+test("changes to logging.level and minDeploymentInterval take effect without a controller restart", async () => {
   await configure("slow", { logging: { level: "DEBUG" }, dataplane: { minDeploymentInterval: "60s" } });
   await cluster.serves("slow");
   assert.is(replica.level(), "debug");

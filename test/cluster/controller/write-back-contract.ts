@@ -117,7 +117,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
   });
   test.after(() => cluster.close());
 
-  test("rendered objects are created, updated, repaired and pruned", async () => {
+  test("a Service rendered from a template is created, updated, recreated if deleted, and pruned", async () => {
     await putRoute("a", 80);
     await hasPorts("a", "80");
     const {
@@ -136,7 +136,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasPorts("a", undefined);
   });
 
-  test("an object that the API server rejects is reported and blocks no other", async () => {
+  test("a rendered Service that the API server rejects is reported, and other Services are still applied", async () => {
     await putRoute("bad", 99_999);
     await putRoute("good", 80);
     await hasPorts("good", "80");
@@ -149,7 +149,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await cluster.until("the fault is cleared", () => replica.faults().length === 0);
   });
 
-  test("an existing object is not taken over, but can be shared", async () => {
+  test("a template can write to someone else's ConfigMap only with the annotation ownership: partial", async () => {
     await cluster.put("ConfigMap", "shared", { data: { theirs: "1" } });
     await configure({ shared: shared() });
     await cluster.until("it is reported", () =>
@@ -184,7 +184,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await settled();
   });
 
-  test("scaling survives later applies with createOnlyFields", async () => {
+  test("with createOnlyFields, a manually scaled Deployment keeps its replicas when its template changes", async () => {
     const spec = async () => (await cluster.get("Deployment", "cache"))?.spec;
     await configure({ cache: cache("v1") });
     await cluster.until("it is created", async () => (await spec())?.replicas === 2);
@@ -194,7 +194,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     assert.is((await spec()).replicas, 5);
   });
 
-  test("a shared status list keeps other controllers' entries, and drops ours once it is not rendered", async () => {
+  test("status.parents keeps other controllers' entries when this controller adds or removes its own", async () => {
     await putRoute("b", 80);
     await isDeployed("b");
     await cluster.patch("Route", "b", { status: { parents: [FOREIGN] } }, "status");
@@ -258,7 +258,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasAddress("web-0", undefined);
   });
 
-  test("a status that an uninstalled release also wrote is removed, and that of an existing release stays", async () => {
+  test("an Ingress that leaves the class loses its address, unless another installed release also wrote it", async () => {
     await cluster.put("HAProxyTemplateConfig", "other", {
       spec: { ...SPEC, podSelector: { matchLabels: { a: "b" } } },
     });
@@ -283,7 +283,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     }
   });
 
-  test("a new leader deletes and rewrites nothing", async () => {
+  test("a new leader neither deletes nor rewrites up-to-date rendered objects and status", async () => {
     const { uid } = (await cluster.get("Service", "good")).metadata;
     const former = replica;
     replica = await cluster.startReplica("two");
@@ -350,7 +350,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasAddress("web-2", "192.0.2.1");
   });
 
-  test("a quarantined edit does not keep a new leader from deleting other objects", async () => {
+  test("a new leader prunes a deleted route's Service, but keeps that of a route with an invalid edit", async () => {
     const failing =
       '{% for _, route := range resources.routes.List() %}{% if dig(route, "spec", "port") == 13 %}{{ fail("bad port") }}{% end %}{% end %}';
     await configure({ services: { template: failing + services.template }, cache: cache("cache:1") });

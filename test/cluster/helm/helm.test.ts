@@ -78,7 +78,7 @@ async function shown(side: Side, command: HelmCommand): Promise<string> {
 }
 
 for (const [i, command] of commands.entries()) {
-  test(`${i + 1}: ${command.program} ${command.line} gives the same output on both servers`, async () => {
+  test(`${i + 1}: ${command.program} ${command.line} prints the same on the embedded and a real API server`, async () => {
     const [embedded, real] = await Promise.all(sides.map((side) => shown(side, command)));
     assert.ok(embedded !== undefined && real !== undefined);
     assert.fixture(embedded, real);

@@ -170,7 +170,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     await plane?.close();
   });
 
-  test("Objects are created, read, replaced, patched and deleted, and every field comes through", async () => {
+  test("the client creates, reads, replaces, patches and deletes a ConfigMap, and reports conflicts", async () => {
     const made = await client.create(CONFIGMAPS, configMap("crud", { v: "1" }));
     assert.ok(made.metadata.uid);
     const read = await client.get(CONFIGMAPS, "crud");
@@ -194,7 +194,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     assert.is((await failure(client.create(CONFIGMAPS, configMap("Not_A_Name")))).code, "HAPTIC_E_KUBE_INVALID");
   });
 
-  test("Server-side apply creates, shares, conflicts with other managers and is forced", async () => {
+  test("a server-side apply to another manager's field fails with 409 unless it is forced", async () => {
     const first = await client.apply(CONFIGMAPS, configMap("ssa", { a: "1", b: "1" }), { fieldManager: "one" });
     assert.is(first.metadata.name, "ssa");
     const conflict = await failure(client.apply(CONFIGMAPS, configMap("ssa", { a: "2" }), { fieldManager: "two" }));
@@ -207,7 +207,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     await client.delete(CONFIGMAPS, "ssa");
   });
 
-  test("A status is applied through its subresource and leaves the rest alone", async () => {
+  test("applying an Ingress's status leaves its spec unchanged, and repeating it is a no-op", async () => {
     const ingresses = { apiVersion: "networking.k8s.io/v1", resource: "ingresses", namespace: NAMESPACE };
     await client.create(ingresses, {
       apiVersion: "networking.k8s.io/v1",
@@ -241,7 +241,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     assert.is(find("coordination.k8s.io", "leases")?.kind, "Lease");
   });
 
-  test("OpenAPI gives a custom kind the field types of its CRD, and built-in kinds their own", async () => {
+  test("schemas read from the OpenAPI endpoint have the right field types for custom and built-in kinds", async () => {
     await client.apply({ apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" }, definition);
     const asked = [GROUP_VERSION, "networking.k8s.io/v1", "v1", "absent.example.org/v1"];
     // A real server publishes a new kind's schema shortly after it starts serving the kind.
@@ -325,7 +325,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     await client.delete(CONFIGMAPS, "resume");
   });
 
-  test("a silent connection is closed after the idle limit", async () => {
+  test("a watch that receives nothing for its idle timeout reconnects and catches up without a relist", async () => {
     await client.create(CONFIGMAPS, configMap("frozen", { v: "0" }));
     const through = await relayed({ requestTimeoutMs: 1_000 });
     const follower = new Follower(through, { idleLimitMs: 1_500 });
@@ -373,7 +373,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     for (const name of ["kept", "comes"]) await client.delete(CONFIGMAPS, name);
   });
 
-  test("concurrent claims of a Lease each get a different epoch", async () => {
+  test("concurrent acquisitions of a Lease each get a different leader epoch", async () => {
     const ref = { namespace: NAMESPACE, name: "haptic-leader" };
     const now = (): number => Date.now();
     assert.is(await readLease(client, ref), undefined);

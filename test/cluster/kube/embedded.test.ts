@@ -35,7 +35,7 @@ kubeContract(test, async () => {
   };
 });
 
-test("a replacement server with an older resourceVersion causes a new list", async () => {
+test("a watch relists when the API server is replaced by one with an older resourceVersion", async () => {
   const target = { apiVersion: "v1", resource: "configmaps", namespace: "default" };
   const object = (name: string): Record<string, unknown> => ({
     apiVersion: "v1",
@@ -68,7 +68,7 @@ test("a replacement server with an older resourceVersion causes a new list", asy
   await second.close();
 });
 
-test("after random faults, the store equals the server's content", async () => {
+test("after random API server faults, the watch cache holds the same objects as the server", async () => {
   const target = { apiVersion: "v1", resource: "configmaps", namespace: "default" };
   const api = await startEmbeddedApi({ host: "127.41.0.4" });
   const client = createKubeClient(directConnection({ server: api.url }), {

@@ -87,19 +87,19 @@ const readingFaults: readonly (readonly [string, Rule, string?])[] = [
     { fault: { type: "status", code: 429, retryAfter: 1 }, verbs: ["watch"], count: 1 },
     "FAULT",
   ],
-  ["500", { fault: { type: "status", code: 500 }, verbs: ["list", "watch"], count: 4 }, "FAULT"],
-  ["503", { fault: { type: "status", code: 503 }, count: 4 }, "FAULT"],
+  ["lists and watches get 500", { fault: { type: "status", code: 500 }, verbs: ["list", "watch"], count: 4 }, "FAULT"],
+  ["requests get 503", { fault: { type: "status", code: 503 }, count: 4 }, "FAULT"],
   ["connections are cut before anything is done", { fault: { type: "cut" }, count: 6 }, "FAULT"],
   ["answers are lost", { fault: { type: "lost" }, verbs: ["list"], count: 3 }, "FAULT"],
   ["answers are slow", { fault: { type: "slow", ms: 120 } }],
   ["lists are stale", { fault: { type: "stale", behind: 5 }, verbs: ["list"] }],
   ["watches are cut in mid-stream", { fault: { type: "drop", afterMs: 25 }, count: 5 }],
-  ["a watch stays open and says nothing", { fault: { type: "stall" }, count: 1 }],
-  ["half of everything fails", { fault: { type: "status", code: 500 }, probability: 0.5 }, "FAULT"],
+  ["a watch stalls", { fault: { type: "stall" }, count: 1 }],
+  ["half of all requests fail", { fault: { type: "status", code: 500 }, probability: 0.5 }, "FAULT"],
 ];
 
 for (const [name, rule, meets] of readingFaults) {
-  test(`when ${name}, the store converges on the server's content`, async ({ api, client }) => {
+  test(`when ${name}, the watch cache converges on the API server's objects`, async ({ api, client }) => {
     api.faults.seed(11);
     await churn(api, 0);
     const id = api.faults.add({ ...rule, resources: ["configmaps"] });
@@ -115,7 +115,7 @@ for (const [name, rule, meets] of readingFaults) {
   });
 }
 
-test("expired history and dropped watches cause a new list", async ({ api, client }) => {
+test("the watch cache converges on the API server's objects after dropped watches and a compaction", async ({ api, client }) => {
   const follower = follow(client);
   await churn(api, 0);
   await untilEqual(follower.held, () => stored(api));
@@ -137,7 +137,7 @@ async function failure(promise: Promise<unknown>): Promise<KubeError> {
   return error as KubeError;
 }
 
-test("failed writes are classified as conflict, overload or failure, and store nothing", async ({ api, client }) => {
+test("the Kubernetes client reports a write's 409 as a conflict, and 429 or 500 as unavailable", async ({ api, client }) => {
   await client.create(maps, map("a", { x: "1" }));
   const refuse = (code: number, more: object = {}): void =>
     void api.faults.add({ fault: { type: "status", code, ...more }, verbs: ["patch", "update"], count: 1 });
@@ -151,7 +151,7 @@ test("failed writes are classified as conflict, overload or failure, and store n
   assert.equal((await client.get(maps, "a"))["data"], { x: "1" });
 });
 
-test("a lost write fails as unreachable and is not sent twice; doing it again is harmless", async ({ api, client }) => {
+test("a write whose response is lost fails as unreachable and is not retried automatically", async ({ api, client }) => {
   await client.create(maps, map("a", { x: "1" }));
   api.counters.reset();
   api.faults.add({ fault: { type: "lost" }, verbs: ["patch"], count: 1 });

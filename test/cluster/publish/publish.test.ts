@@ -136,7 +136,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
   });
   test.after(() => api.close());
 
-  test("a set is published with the documented permissions, read back by a new leader, and updated", async () => {
+  test("rendered files are published as objects with the documented RBAC, and a new leader updates them", async () => {
     const first = whole("global\n", "a b\n");
     await publish(await open(), first);
     assert.is((await published()).length, 5);
@@ -154,7 +154,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     );
   });
 
-  test("publishing keeps other managers' fields and repairs its own", async () => {
+  test("publishing restores an edited HAProxyCfg and a deleted map file, and keeps labels that others added", async () => {
     const desk = await open();
     const map = (await api.admin.list(MAPS)).items[0]!;
     await api.admin.mergePatch(CFGS, "main-haproxycfg", { metadata: { labels: { team: "edge" } } });
@@ -168,7 +168,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is((await published()).length, 5);
   });
 
-  test("a former leader overwrites nothing", async () => {
+  test("a former leader's write to the HAProxyCfg fails with 409 and leaves the new leader's content", async () => {
     const former = await open();
     const leader = await open();
     await publish(leader, whole("leader\n", "c d\n"));
@@ -182,7 +182,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is((await cfg()).spec.content, "leader\n");
   });
 
-  test("the largest allowed set is published with 150 pods in its status, and a larger one is reported", async () => {
+  test("files near the size limit are published with 150 pods in the status; larger ones report TooLarge", async () => {
     pods = 150;
     const desk = await open();
     for (let index = 0; index < pods; index += 1) {

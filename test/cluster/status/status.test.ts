@@ -46,7 +46,7 @@ test("an Ingress and a Gateway report the addresses of their Services", async ()
   assert.is(programmed().status, "True");
 });
 
-test("status waits for the last ready pod, and names it when it lags", async () => {
+test("a route's status waits until every ready pod has loaded the change, and names a pod that lags", async () => {
   const { a, b } = stage.pods;
   const before = (b.heldAt = b.applied);
   stage.put(route("new", [rule("/new", "web")]), route("old", [rule("/edited", "web")]));
@@ -88,7 +88,7 @@ test("status waits for the last ready pod, and names it when it lags", async () 
   assert.not(stage.controller.faults().some(({ reason }) => reason === "PodLagging"));
 });
 
-test("a pod that is not ready holds no status back, and its return clears none", async () => {
+test("an unready pod does not delay a route's status, nor reset it by becoming ready with an old config", async () => {
   const { b } = stage.pods;
   b.heldAt = b.applied;
   stage.setReady("b", false);
@@ -104,7 +104,7 @@ test("a pod that is not ready holds no status back, and its return clears none",
   b.heldAt = undefined;
 });
 
-test("a lost address is kept for five minutes, and a new one replaces it at once", async () => {
+test("Ingress and Gateway status keep a lost Service address for five minutes, unless a new one appears", async () => {
   const services = ["haproxy", serviceOf("edge").metadata.name];
   for (const name of services) setAddress(name, undefined);
   await stage.until("the Gateway reports the loss", () => programmed().reason === "AddressNotAssigned");
@@ -121,7 +121,7 @@ test("a lost address is kept for five minutes, and a new one replaces it at once
   await stage.until("the Ingress's period ends", () => addresses()[0] === undefined, { stepMs: 5_000 });
 });
 
-test("a Gateway keeps its Service without a class or a usable listener, until another controller takes it", async () => {
+test("a Gateway that loses its class or listeners keeps its Service, until another controller takes the class", async () => {
   const gatewayClass = (controllerName) => ({
     apiVersion: "gateway.networking.k8s.io/v1",
     kind: "GatewayClass",
@@ -159,7 +159,7 @@ test("a Gateway keeps its Service without a class or a usable listener, until an
   await stage.until("the Service is released", () => !serviceOf("custom"));
 });
 
-test("a denied Service is reported on its Gateway, and the warning returns after its Event is deleted", async () => {
+test("a Gateway whose Service exceeds a quota gets an Event, which is recreated if it is deleted", async () => {
   const fault = { type: "status", code: 403, reason: "Forbidden", message: "exceeded quota: balancers" };
   const quota = stage.api.faults.add({ fault, verbs: ["patch", "create"], resources: ["services"] });
   stage.put(gateway("denied", [http]));
@@ -198,7 +198,7 @@ test("a Gateway is not programmed while its EndpointSlice or its Service cannot 
   await stage.until("it is programmed again", () => programmed().status === "True", { stepMs: 500 });
 });
 
-test("a Service is adopted once its configuration no longer exists, and not before", async () => {
+test("a Service managed by another HAProxyTemplateConfig is adopted only after that one is deleted", async () => {
   const MANAGED_BY = "haproxy-haptic.org/managed-by";
   const { name, uid, labels } = serviceOf("edge").metadata;
   const ours = labels[MANAGED_BY];
@@ -218,7 +218,7 @@ test("a Service is adopted once its configuration no longer exists, and not befo
   }
 });
 
-test("a load balancer keeps its class until its Service is deleted", async () => {
+test("a new loadBalancerClass reports RecreationRequired, and applies once the Gateway's Service is deleted", async () => {
   const service = { inherited: { spec: { loadBalancerClass: "example.com/internal" } } };
   const spec = { templatingSettings: { extraContext: { gateway: { service } } } };
   stage.patch("HAProxyTemplateConfig", CONFIG.name, { spec });
@@ -231,7 +231,7 @@ test("a load balancer keeps its class until its Service is deleted", async () =>
   await stage.until("the report ends", () => !outdated());
 });
 
-test("EndpointSlices follow the pods while a check hangs", async () => {
+test("a Gateway's EndpointSlice tracks pod readiness even while HAProxy's configuration check hangs", async () => {
   const check = Promise.withResolvers();
   stage.checkDone = check.promise;
   stage.put(route("unchecked", [rule("/unchecked", "web")]));
@@ -242,7 +242,7 @@ test("EndpointSlices follow the pods while a check hangs", async () => {
   check.resolve();
 });
 
-test("after a restart every one of 1,200 warnings is written, and a quiet namespace does not wait for them", async () => {
+test("after a restart, all 1,200 Events of one namespace are written without delaying another namespace's", async () => {
   const paths = (name, length) =>
     Object.fromEntries(Array.from({ length }, (_, i) => [`${name}.test/${i}`, `absent-${i}`]));
   await stage.controller.close();
@@ -257,7 +257,7 @@ test("after a restart every one of 1,200 warnings is written, and a quiet namesp
   assert.is(new Set(written("noisy").map(({ involvedObject }) => involvedObject.name)).size, 30);
 });
 
-test("EndpointSlices follow the pods after a restart with an invalid configuration", async () => {
+test("a Gateway's EndpointSlice tracks the pods even after a controller restart with an invalid config", async () => {
   stage.patch("HAProxyTemplateConfig", CONFIG.name, { spec: { haproxyConfig: { template: "{{ typo }}" } } });
   await stage.restart();
   await stage.until(

@@ -53,7 +53,7 @@ test.after(async () => {
 const validated = () => stage.get("HAProxyTemplateConfig", CONFIG.name).status?.conditions?.[0];
 const site = (name) => ingress(name, { [`${name}.test/`]: "web" }, { ingressClassName: "haptic" });
 
-test("an Ingress that the validator rejects gets the only Warning", async () => {
+test("when an external validator rejects an Ingress, the Ingress gets the Event, not the configuration", async () => {
   await startValidator();
   stage = await startStage("127.41.7.2", { validators: [{ name: "policy", socketPath, files: ["maps/*"] }] });
   const before = await stage.until("the configuration is valid", validated);
@@ -65,7 +65,7 @@ test("an Ingress that the validator rejects gets the only Warning", async () => 
   stage.remove("Ingress", "forbidden");
 });
 
-test("an outage leaves the configuration valid, and its condition names the validator", async () => {
+test("while an external validator is down, the Validated condition stays True and names the validator", async () => {
   stopValidator();
   stage.put(site("waiting"));
   await stage.until("the outage is named", () => /wait for a validator.*policy/.test(validated().message));
@@ -76,7 +76,7 @@ test("an outage leaves the configuration valid, and its condition names the vali
   await stage.until("it has recovered", () => validated().message === "The configuration is valid", { stepMs: 200 });
 });
 
-test("a rejection that no object causes is reported on the configuration", async () => {
+test("if an external validator rejects every render, the configuration gets RenderFailed and ConfigInvalid", async () => {
   rejects = /^/;
   stage.put(site("innocent"));
   await stage.until("the configuration is blamed", () => stage.events(CONFIG.name, "RenderFailed")[0], { stepMs: 100 });
