@@ -150,7 +150,7 @@ trafficSuite(
   (test) => {
     const both = onBothSchemes(test);
 
-    both("address lists cover only their own Ingress", async (get) => {
+    both("IP allow and deny lists return 403 to excluded clients, only on the paths of their own Ingress", async (get) => {
       for (const name of ["lists", "except", "long"])
         assert.equal(
           await repeat(3, (i) => get(name, { from: ["127.0.1.1", "127.0.1.9", "127.0.2.1"][i] })),
@@ -163,7 +163,7 @@ trafficSuite(
       for (const address of ["2001:db8:20::1", "nonsense"]) assert.is((await via(address)).status, 403);
     });
 
-    both("security annotations that cannot be enforced close their routes", async (get, { rendered }) => {
+    both("a route whose security annotation cannot be enforced returns 503, and its Ingress gets an Event", async (get, { rendered }) => {
       for (const name of Object.keys(closed)) {
         assert.is((await get(name, basic("apr1"))).status, 503, name);
         assert.match(rendered.events.join("\n"), new RegExp(`default/${name}: .* return 503`));
@@ -174,7 +174,7 @@ trafficSuite(
       assert.equal(reasons(rendered, "Ingress default/harmless"), ["InvalidAnnotationValue"]);
     });
 
-    both("body size, method, headers and content type are checked", async (get) => {
+    both("a request that breaks a body size, method, header or content type rule gets 413, 405, 400 or 415", async (get) => {
       const valid = {
         method: "POST",
         body: "x".repeat(1024),
@@ -184,7 +184,7 @@ trafficSuite(
       assert.equal(await repeat(5, (i) => get("shape", { ...valid, ...changes[i] })), ["web", 413, 405, 400, 415]);
     });
 
-    both("limits count per client", async (get, { scheme }) => {
+    both("rate and connection limits reject the excess requests of a client, identified by IP or header", async (get, { scheme }) => {
       const from = `127.0.2.${scheme.length}`;
       assert.equal(await repeat(4, () => get("rate", { from })), ["web", "web", "web", 503]);
       assert.equal(await repeat(4, () => get("rate", { from: "127.0.3.1" })), ["web", "web", "web", "web"]);
@@ -219,7 +219,7 @@ trafficSuite(
       });
     });
 
-    both("API keys identify their consumer", async (get) => {
+    both("a valid API key passes its consumer's name to the backend, and a missing or wrong key gets 401", async (get) => {
       const headers = { "x-consumer": "forged" };
       assert.is(
         (await get("key", { headers: { ...headers, "x-api-key": "first-key" } })).echo.headers["x-consumer"],
@@ -229,7 +229,7 @@ trafficSuite(
       for (const path of ["/", "/?key=", "/?key=billing"]) assert.is((await get(`key${path}`)).status, 401);
     });
 
-    both("a JWT needs the signature, lifetime and claims", async (get) => {
+    both("a JWT with a wrong signature, validity period, issuer or audience, or a missing claim, gets 401", async (get) => {
       const { headers } = (await get("jwt", bearer({ sub: "007" }))).echo;
       assert.equal([headers["x-user"], headers["x-role"]], ["007", undefined]);
       assert.is((await get("jwt", bearer({ aud: ["other", "shop"] }))).outcome, "web");
@@ -249,7 +249,7 @@ trafficSuite(
         assert.is((await get("jwt", options)).status, 401);
     });
 
-    both("external auth decides and sets the identity headers", async (get, { scheme }) => {
+    both("the external auth service allows or denies a request, and its identity headers replace the client's", async (get, { scheme }) => {
       const forged = {
         "x-user": "x",
         x_user: "x",
@@ -284,7 +284,7 @@ trafficSuite(
       assert.is((await get("relay", session(200))).echo.headers["x-user"], "u1");
     });
 
-    both("an auth service on the same host redirects to its sign-in page", async (get, { scheme }) => {
+    both("an unauthenticated request is redirected to the sign-in page of an auth service on the same host", async (get, { scheme }) => {
       assert.is(
         (await get("signin/a?b=c")).headers.location,
         `https://signin.test/oauth2/start?rd=${scheme}://signin.test%2Fa%3Fb%3Dc`,
@@ -296,7 +296,7 @@ trafficSuite(
       for (const target of ["itself", "no-oauth/app"]) assert.is((await get(target)).status, 500);
     });
 
-    both("satisfy any accepts an address or a session", async (get) => {
+    both("with `satisfy: any`, either an allowed client IP or successful external auth grants access", async (get) => {
       assert.is(
         (await get("any", { from: "127.0.1.1", headers: { "x-user": "forged" } })).echo.headers["x-user"],
         undefined,
@@ -305,6 +305,6 @@ trafficSuite(
       assert.is((await get("any")).status, 401);
     });
 
-    test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it serves routes with access control annotations", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

@@ -171,18 +171,18 @@ trafficSuite(
       assert.equal(await distinct(4, () => get("retry", { method: "POST" })), ["sick", "web"]);
     });
 
-    both("hashing keeps a key on one pod", async (get) => {
+    both("hash-based load balancing sends requests with the same key or client IP to the same pod", async (get) => {
       assert.is((await distinct(4, (i) => get(`hash/${i}?user=a`))).length, 1);
       assert.is((await distinct(16, (i) => get(`hash/?user=${i}`))).length, 2);
       assert.is((await distinct(4, () => get("source"))).length, 1);
     });
 
-    both("a failing health check takes a pod out", async (get, { proxy }) => {
+    both("a pod that fails its health check gets no requests", async (get, { proxy }) => {
       for (let i = 0; i < 1000 && !proxy.stderr().includes("/sick is DOWN"); i++) await sleep(20);
       assert.equal(await distinct(4, () => get("checked")), ["web"]);
     });
 
-    both("a cookie keeps a client on one pod", async (get) => {
+    both("with cookie affinity, all requests that carry the cookie reach the same pod", async (get) => {
       const { outcome, headers } = await get("sticky");
       const [cookie] = headers["set-cookie"];
       assert.match(cookie, /^pod=\w+; Path=\/; HttpOnly; Secure; Max-Age=60; SameSite=None$/);
@@ -208,7 +208,7 @@ trafficSuite(
       },
     );
 
-    test("passthrough reaches the pod's certificate and keeps access rules", async ({ proxy }) => {
+    test("a TLS passthrough host presents the pod's certificate and still refuses denied client IPs", async ({ proxy }) => {
       const get = client(proxy, true);
       assert.is((await get("through")).certificate, "pod.internal");
       assert.is(await refused(get("through", { from: "127.0.1.9" })), "refused");
@@ -235,7 +235,7 @@ trafficSuite(
       assert.equal([echo.headers["ssl-client-verify"], echo.headers["x-ssl-client-cn"]], ["NONE", undefined]);
     });
 
-    test("a session from a host with another CA is not resumed", async ({ proxy }) => {
+    test("resuming a TLS session from a host with another client CA does not bypass client certificate checks", async ({ proxy }) => {
       for (const maxVersion of ["TLSv1.2", "TLSv1.3"]) {
         let session;
         const socket = connect({
@@ -255,7 +255,7 @@ trafficSuite(
       }
     });
 
-    test("a redirecting host gets the certificate, and ciphers apply per host", async ({ proxy }) => {
+    test("a www redirect host serves its Ingress's certificate, and a cipher list applies only to its own host", async ({ proxy }) => {
       assert.is((await client(proxy, true)("www.named")).certificate, "named.test");
       const get = client(proxy, { maxVersion: "TLSv1.2", ciphers: "ECDHE+CHACHA20" });
       assert.equal([await refused(get("named")), await refused(get("gzip"))], ["refused", "web"]);

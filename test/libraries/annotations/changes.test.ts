@@ -8,7 +8,7 @@ import { allDialects, native, nginx, opaque, site } from "./fixtures.ts";
 
 const pods = (...numbers) => endpointSlice("web", { endpoints: numbers.map((n) => ({ addresses: [`192.0.2.${n}`] })) });
 
-test("admission denies invalid values of the proposed Ingress only, and tolerates missing objects", async () => {
+test("admission denies invalid annotation values, but not a missing Secret or another Ingress's errors", async () => {
   const live = allDialects().put(service("web"), site("stored", nginx({ "limit-rps": "many" })));
   const denial = (annotations) =>
     live
@@ -30,7 +30,7 @@ test("admission denies invalid values of the proposed Ingress only, and tolerate
   assert.match(await denial({ "permanent-redirect": "/$unknown" }), "supported variables");
 });
 
-test("a security annotation with a misspelled name or prefix fails closed, and other products' annotations do not", async () => {
+test("admission denies a misspelled security annotation, and ignores other products' annotations", async () => {
   const live = allDialects().put(service("web"));
   const admit = (key) => live.put(site("new", { [key]: "x" })).render({ alias: "ingresses", id: "default/new" });
   for (const [key, meant] of [
@@ -47,7 +47,7 @@ test("a security annotation with a misspelled name or prefix fails closed, and o
   ]);
 });
 
-test("options allow references, ignore annotations and add a dialect", async () => {
+test("settings can allow cross-namespace Secrets, ignore an annotation and define custom annotations", async () => {
   const company = {
     detect: { annotationPrefixes: ["example.com/"] },
     annotations: { "office-only": { setting: "allowlist-source-range", values: { true: ["10.0.0.0/8"] } } },
@@ -69,7 +69,7 @@ test("options allow references, ignore annotations and add a dialect", async () 
 });
 
 for (const version of ["3.0", "3.4"]) {
-  test(`values and pods change without a reload on HAProxy ${version}`, async () => {
+  test(`annotation, Secret and endpoint changes need no reload on HAProxy ${version}`, async () => {
     const live = allDialects({ version }).put(service("web"), pods(1), site("plain", {}), site("a", {}));
     live.put(service("next"), site("next", {}, "next"));
     live.put(site("tuned", nginx({ "proxy-read-timeout": 5, "limit-rps": 1 })));

@@ -55,13 +55,13 @@ for (const { library, detect, annotations } of loadCoverage()) {
   // The embedded tests of one library cannot rely on another, which nginx-compatible needs.
   const implemented = annotations.filter(({ name, status }) => status !== "unsupported" && name !== "nginx-compatible");
 
-  test(`${library}: every annotation is explained, and every implemented one has an embedded test`, () => {
+  test(`${library}: every annotation is documented, and every implemented one has a validation test`, () => {
     assert.ok(implemented.length >= MINIMUM[library]);
     assert.equal(implemented.filter((each) => !exampleOf(each) || !(each.values ?? each.expected)).map(keyOf), []);
     assert.equal(annotations.filter(({ status, doc, note }) => !(status === "supported" ? doc : note)).map(keyOf), []);
   });
 
-  test(`${library}: no special character in any annotation leaves its token`, async () => {
+  test(`${library}: special characters in annotation values cannot inject HAProxy configuration`, async () => {
     const live = allDialects();
     for (const [alias, objects] of Object.entries(others))
       live.put(objects.map((each) => ({ kind: KINDS[alias], ...each })));

@@ -90,7 +90,7 @@ trafficSuite(
       objects,
     ),
   (test) => {
-    test("an Ingress solver is reached under cluster and host defaults, and opens no other path", ({ proxy }) =>
+    test("an ACME solver Ingress is exempt from default access rules, but only on its challenge path", ({ proxy }) =>
       assertRoutes(proxy, {
         [`shop.test${TOKEN}`]: "solver",
         [`shop.test${TOKEN}/admin`]: 403,
@@ -99,13 +99,13 @@ trafficSuite(
         [`any.test${TOKEN}`]: "solver",
       }));
 
-    test("a challenge that was added to an Ingress skips its annotations", async ({ proxy }) => {
+    test("an ACME challenge path added to an existing Ingress is exempt from that Ingress's annotations", async ({ proxy }) => {
       const { echo } = await proxy.request({ host: "edited.test", path: TOKEN });
       assert.equal([echo.service, echo.url], ["solver", TOKEN]);
       await assertRoutes(proxy, { "edited.test/": 403 }, true);
     });
 
-    test("a solver keeps its own allow list", async ({ proxy }) => {
+    test("an ACME solver Ingress with its own IP allow list returns 403 to other clients", async ({ proxy }) => {
       const outcome = async (from) => (await proxy.request({ host: "private.test", path: TOKEN, from })).outcome;
       assert.equal([await outcome("127.0.1.1"), await outcome("127.0.1.2")], ["solver", 403]);
     });
@@ -117,7 +117,7 @@ trafficSuite(
         "either.test/admin": 503,
       }));
 
-    test("an HTTPRoute solver is reached under a Gateway's guards, and opens no other path", async (site) => {
+    test("an ACME solver HTTPRoute is exempt from its Gateway's access rules, but only on its challenge path", async (site) => {
       const get = async (host, path) => {
         const { echo, status } = await site.proxy.request({ host: `${host}.test`, path, port: podPort(site.rendered) });
         return echo?.url ?? status;
@@ -129,7 +129,7 @@ trafficSuite(
       assert.is(await get("wider", "/admin"), 403);
     });
 
-    test("a canary claims only the paths whose Service it changes", async ({ proxy, rendered }) => {
+    test("a canary Ingress applies only to paths where its Service differs from the main Ingress's", async ({ proxy, rendered }) => {
       await assertRoutes(proxy, { "app.test/a": "next", "app.test/b": "solver", "app.test/c": "web" });
       assert.equal(
         ["a", "b", "late", "same"].map((name) => reasons(rendered, `Ingress default/app-${name}`)),
@@ -183,7 +183,7 @@ plain("governance exempts ACME solvers from required fields, but checks their ho
     assert.is(await admit(live, object, alias), expected, `case ${index}`);
 });
 
-plain("only the listener's namespace solves challenges for a reserved host, without reserving it", async () => {
+plain("an ACME solver route for a reserved host is admitted in the Gateway's namespace, but not in a third one", async () => {
   const live = withGatewayClass({ extraContext: { reserveHosts: true } }).put(edge, solverRoute("first", "shop"));
   assert.is(await admit(live, route("team/shop", [rule("/", "web")], on("edge", "shop")), "httpRoutes"), "admitted");
   assert.is(await admit(live.remove(solverRoute("first", "shop")), solverRoute("b", "shop"), "httpRoutes"), "admitted");

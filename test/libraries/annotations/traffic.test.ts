@@ -141,7 +141,7 @@ trafficSuite(
       assert.equal(actual, expected);
     }
 
-    both("expressions and rewrites leave other Ingresses of the host alone", async (get) => {
+    both("an Ingress's regex paths and rewrites do not affect other Ingresses on the same host", async (get) => {
       await assertResults(get, {
         "paths/rest": "web /",
         "paths/REST/a%20b?c=d": "web /a%20b?c=d",
@@ -163,7 +163,7 @@ trafficSuite(
       assert.is((await get("paths/rest/a")).echo.headers["x-forwarded-prefix"], "/rest/");
     });
 
-    test("rewrites work over HTTP/2", async ({ proxy }) => {
+    test("a path rewrite applies to an HTTP/2 request and keeps its query and host", async ({ proxy }) => {
       const session = connect(`https://${proxy.address}:8443`, { rejectUnauthorized: false, servername: "paths.test" });
       const echo = await json(session.request({ ":authority": "paths.test", ":path": "/rest/a?b" })).finally(() =>
         session.close(),
@@ -194,7 +194,7 @@ trafficSuite(
       );
     });
 
-    both("header values and fixed responses stay literal", async (get, { proxy, scheme }) => {
+    both("special characters in annotated header values and fixed response bodies are sent unchanged", async (get, { proxy, scheme }) => {
       const { echo, headers } = await get("headers", {
         from: "127.0.1.1",
         headers: { "x-forwarded-for": "192.0.2.1", "x-request-id": "own", "x-trace": `${scheme}-trace` },
@@ -209,7 +209,7 @@ trafficSuite(
       assert.equal([fixed.status, fixed.body, fixed.headers["content-type"]], [410, AWKWARD, "text/x"]);
     });
 
-    both("NGINX variables, header snippets and response rewrites take effect", async (get) => {
+    both("NGINX annotations expand variables in request headers, and rewrite Location and Set-Cookie", async (get) => {
       const { echo, headers } = await get("proxy/?q=$host%0a");
       assert.equal(
         [echo.headers.host, echo.headers["x-arg"], echo.headers.connection],
@@ -238,7 +238,7 @@ trafficSuite(
       for (const name of ["cors", "cors-regex"]) assert.equal(await grants(name, "https://a.ok.test.x.test"), []);
     });
 
-    both("aliases keep the access rules and yield to real hosts", async (get) => {
+    both("a host alias has its Ingress's access rules, and loses to an Ingress rule for the same host", async (get) => {
       await assertResults(get, { second: "web /", "pr-7": "web /", "pr-x": "404", taken: "other /" });
       for (const name of ["second", "pr-7"]) assert.is((await get(name, { from: "127.0.1.9" })).status, 403);
     });
@@ -263,14 +263,14 @@ trafficSuite(
       assert.equal(reasons(rendered, "Ingress default/split-canary"), []);
     });
 
-    both("a mirror gets a copy", async (get) => {
+    both("a mirror target receives a copy of the request while the main backend answers the client", async (get) => {
       const copied = once(shadow.server, "request", { signal: AbortSignal.timeout(20_000) });
       assert.is((await get("mirror/a?b", { method: "POST", body: "x" })).outcome, "web");
       const [{ url, headers }] = await copied;
       assert.equal([url, headers.host, headers["content-length"]], ["/copy/a?b", "copy.test", "1"]);
     });
 
-    both("the default backend provides error pages and covers outages", async (get) => {
+    both("an Ingress's default backend serves custom error pages, and answers when the Service is unavailable", async (get) => {
       const page = async (...request) => {
         const { status, outcome, echo, headers } = await get(...request);
         assert.is(headers["content-type"], "application/json");
@@ -283,6 +283,6 @@ trafficSuite(
       assert.equal(await page("fallback"), [200, "other", "503"]);
     });
 
-    test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it serves routes with rewrite, header, CORS and canary annotations", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

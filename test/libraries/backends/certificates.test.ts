@@ -90,7 +90,7 @@ trafficSuite(
   "certificate selection",
   (version) => withGatewayClass({ version }).put(...objects),
   (test) => {
-    test("a host that spec.tls leaves out gets a certificate that covers it", async ({ proxy, rendered }) => {
+    test("a rule's host that spec.tls omits is served with the Ingress's certificate if that covers the host", async ({ proxy, rendered }) => {
       await assertServed(proxy, {
         "app.shop.test": "shop",
         "listed.shop.test": "listed",
@@ -101,7 +101,7 @@ trafficSuite(
       assert.equal([reasons(rendered, "Ingress default/shop"), reasons(rendered, "Ingress default/newer")], [[], []]);
     });
 
-    test("each client gets the key algorithm that it supports", async ({ proxy, rendered }) => {
+    test("a host with RSA and ECDSA certificates serves each client the one that it supports", async ({ proxy, rendered }) => {
       for (const [tls, name] of [
         [ONLY_RSA, "dual-rsa"],
         [ONLY_ECDSA, "dual-ecdsa"],
@@ -113,7 +113,7 @@ trafficSuite(
       assert.equal(reasons(rendered, "Ingress default/dual"), []);
     });
 
-    test("neither a mismatching entry nor a newer Ingress adds a certificate to a host", async ({
+    test("a host's second certificate gets CertificateConflict if it is for another name or from a newer Ingress", async ({
       proxy,
       rendered,
     }) => {
@@ -127,7 +127,7 @@ trafficSuite(
       await assertServed(proxy, { "blog.a.test": "wild-a" }, { port: podPort(rendered, 444) });
     });
 
-    test("a listener's first certificate does not hide a matching one with another key algorithm", async ({
+    test("a listener serves the certificate matching the SNI name, even if its first one has another key type", async ({
       proxy,
       rendered,
     }) => {

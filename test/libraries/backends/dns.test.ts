@@ -87,7 +87,7 @@ for (const version of haproxyVersions) {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test("a name that resolves to the pod itself or to a link-local address gets no traffic", async () => {
+  test("an ExternalName that resolves to a loopback or link-local address gets no traffic", async () => {
     // No request goes to these three.
     const others = {
       "169.254.7.7": "169.254.7.7",
@@ -112,7 +112,7 @@ for (const version of haproxyVersions) {
     }
   });
 
-  test("an address outlives a silent DNS server and a reload, but not a negative answer", async () => {
+  test("an ExternalName keeps its IP through DNS timeouts and reloads, but loses it on a negative answer", async () => {
     await start(true);
     await until("the address is saved", () => saved().includes("app.example.test 127.0.0.1"));
     assert.equal(await outcomes(), REACHED);
@@ -136,7 +136,7 @@ for (const version of haproxyVersions) {
     await until("the name is back", async () => JSON.stringify(await outcomes()) === JSON.stringify(REACHED));
   });
 
-  test("a saved address is checked like a resolved one", async () => {
+  test("a loopback address restored from saved DNS results gets no traffic once loopback is disallowed", async () => {
     await start(true);
     await until("the address is saved", () => saved() !== "");
     dns.silent = true;

@@ -165,7 +165,7 @@ trafficSuite(
   "backend protocols",
   (version) => withGatewayClass({ version, libraries, extraContext }).put(...objects),
   (test) => {
-    test("a silent two-way stream lasts as long as its route allows", async ({ proxy, rendered }) => {
+    test("an idle bidirectional HTTP/2 stream outlasts the client timeout if its route has a longer timeout", async ({ proxy, rendered }) => {
       const patient = [...DIALECTS, "gw-http", "gw-retry", "gw-grpc"];
       const received = await byName([...patient, "app-protocol"], (name) =>
         callH2(`http://${proxy.address}:${portOf(rendered, name)}`, name, "/stream", async (stream) => {
@@ -191,7 +191,7 @@ trafficSuite(
     };
     test("a WebSocket reaches an HTTP/2 backend", assertWebSockets);
 
-    test(":scheme names the connection to the pod, and X-Forwarded-Proto the client's", async ({ proxy, rendered }) => {
+    test("an HTTP/2 pod gets the backend connection's scheme in :scheme, and the client's in X-Forwarded-Proto", async ({ proxy, rendered }) => {
       const describe = ({ headers, url }) => [
         headers[":scheme"],
         headers["x-forwarded-proto"],
@@ -224,7 +224,7 @@ trafficSuite(
       }
     });
 
-    test("a health check connects with the TLS settings of a request", async ({ proxy }) => {
+    test("health checks connect to a TLS backend with the same TLS settings as proxied requests", async ({ proxy }) => {
       const names = Object.keys(checked);
       const isDone = () => names.every((name) => checks.has(`/up/${name}`)) && proxy.stderr().includes(" is DOWN");
       checks.clear();
@@ -241,13 +241,13 @@ trafficSuite(
       assert.not(checks.has("/up/wrong"));
     });
 
-    test("a quarantined BackendTLSPolicy does not let requests out as plain text", async ({ proxy, rendered }) => {
+    test("a route whose BackendTLSPolicy was excluded as invalid returns 500 instead of using plain text", async ({ proxy, rendered }) => {
       assert.is((await proxy.request({ host: "gw-quarantined.test", port: podPort(rendered) })).status, 500);
     });
   },
 );
 
-plain("HTTP/2 backends and their timeouts come without a reload", () =>
+plain("adding HTTP/2 backends and changing their timeouts needs no reload", () =>
   assertNoReload(
     withGatewayClass().put(
       objects[0],

@@ -39,7 +39,7 @@ for (const version of haproxyVersions) {
     await cluster.settled();
   };
 
-  test("the cluster starts", async () => {
+  test("setup: the controller and one HAProxy pod start with a test DNS server", async () => {
     dns = await startDnsServer({});
     cluster = new Cluster({
       api: apiServers.embedded,
@@ -53,7 +53,7 @@ for (const version of haproxyVersions) {
   });
   test.after(() => cluster?.close());
 
-  test("a reload moves no hashed key after pods were added or moved at runtime", async () => {
+  test("consistent hashing maps each key to the same pod after a reload that follows runtime endpoint changes", async () => {
     const assignment = async () => {
       const pods = [];
       for (let key = 0; key < 100; key++) {
@@ -82,7 +82,7 @@ for (const version of haproxyVersions) {
     }
   });
 
-  test("an ExternalName survives a reload while DNS is silent, and never leads to loopback", async () => {
+  test("an ExternalName is served after a reload during a DNS outage, and returns 503 if it resolves to loopback", async () => {
     const [outside] = await cluster.newEndpoints("outside", 1);
     dns.records["outside.example.test"] = outside.address;
     const ports = [{ port: 80, targetPort: BACKEND_PORT }];

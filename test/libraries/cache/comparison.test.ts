@@ -87,7 +87,7 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
     await times(8, fetchMany);
   }
 
-  test("small entries make room for a large one", async (fleet) => {
+  test("a full cache evicts old small entries and can still store a large response", async (fleet) => {
     hooks.set("/resource", respond);
     const oldest = `cached${define({ size: 12_000 })}`;
     await fleet.get(oldest);
@@ -100,7 +100,7 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
     }
   });
 
-  test("a response larger than the shard arrives whole, with one request to the pod", async ({ get }) => {
+  test("a response larger than Varnish's memory arrives complete, with one backend request per download", async ({ get }) => {
     for (const [name, isChunked] of Object.entries({ roomy: false, cached: true })) {
       const [target, before] = [`${name}${define({ size: CONTENT.length, isChunked })}`, web.requests.length];
       for (const expected of ["MISS", "BYPASS"]) {
@@ -111,14 +111,14 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
     }
   });
 
-  test("a response of unknown length is stored if it fits HAProxy's buffer", async ({ results, version }) => {
+  test("a small chunked response is cached, and a larger one only on HAProxy 3.4", async ({ results, version }) => {
     const target = (size) => `cached${define({ size, isChunked: true, delay: 30 })}`;
     assert.is(await results(target(12_000)), "MISS HIT");
     for (const size of [40_000, 400_000])
       assert.is(await results(target(size)), version === "3.4" ? "MISS HIT" : "MISS BYPASS");
   });
 
-  test("downloads are complete while unfinished ones hold all of the shard's memory", async ({ proxies }) => {
+  test("concurrent downloads that together exceed Varnish's memory all arrive complete", async ({ proxies }) => {
     const size = SHARD_SIZE / 16;
     const responses = await times(24, async () => {
       const options = { port: 8080, path: define({ size, delay: 300 }), headers: { host: "cached.test" } };
@@ -128,7 +128,7 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
   });
 
   const seed = testSeed(1);
-  test(`random requests get the same responses, and the pod no more requests (seed ${seed})`, async (fleet) => {
+  test(`caching changes no response to random requests and adds no backend requests (seed ${seed})`, async (fleet) => {
     const random = generator(seed);
     let hits = 0;
     async function compare(scenario) {

@@ -56,7 +56,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
   for (const api of APIS) {
     const on = (...requests) => requests.map((options) => ({ api, ...options }));
 
-    test(`the second request is a hit, on either pod (${api})`, async ({ get }) => {
+    test(`a repeated request is a cache hit through either HAProxy pod (${api})`, async ({ get }) => {
       for (let page = 0; page < 8; page++) {
         const responses = [];
         for (const _ of [0, 1, 2]) responses.push(await get(`open/${page}`, { api }));
@@ -67,7 +67,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
       }
     });
 
-    test(`a client that fails a guard gets no cached body (${api})`, async ({ get, results }) => {
+    test(`a client that fails authentication or an IP allow list gets no cached response (${api})`, async ({ get, results }) => {
       const guards = [
         ["listed", { from: "127.0.0.2" }, { from: "127.0.0.3" }, 403],
         ["basic", basic("ann"), basic("ann", "wrong"), 401],
@@ -82,7 +82,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
       }
     });
 
-    test(`consumers never share an entry (${api})`, async ({ results }) => {
+    test(`different authenticated users never share a cache entry (${api})`, async ({ results }) => {
       const consumers = {
         basic,
         key: (name) => headers({ "x-api-key": `key-${name[0]}` }),
@@ -100,11 +100,11 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
       assert.is(await results("consumer/cookie/me", on({})), "MISS");
     });
 
-    test(`a sign-in cookie does not reach the cache, so it splits no public entry (${api})`, async ({ results }) => {
+    test(`signed-in and anonymous clients share the cache entry of a public route (${api})`, async ({ results }) => {
       assert.is(await results("open/signed-in", on(signedIn("ann"), signedIn("bob"), {})), "MISS HIT HIT");
     });
 
-    test(`routes, hosts and tenants never share an entry (${api})`, async ({ get }) => {
+    test(`different routes, hosts and namespaces never share a cache entry (${api})`, async ({ get }) => {
       const targets = ["open/same", "team/same", "a.wild/same", "b.wild/same", "paths/first", "paths/second"];
       const serials = new Set();
       for (const expected of ["MISS", "HIT"]) {
@@ -118,7 +118,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     });
   }
 
-  test("client certificates never share an entry, even with the same subject", async ({ results }) => {
+  test("clients with different certificates never share a cache entry, even with the same subject", async ({ results }) => {
     const requests = [{ tls: true, port: 8443 }];
     for (const name of ["ann", "ann", "bob"]) {
       const { certificate, key } = await authority.issue([name], "client");
@@ -128,22 +128,22 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     assert.is(await results("mutual", requests), "HIT HIT HIT HIT");
   });
 
-  test("a hit counts against the rate limit", async ({ get }) => {
+  test("a cache hit counts against the route's rate limit", async ({ get }) => {
     const outcomes = [];
     for (const _ of [0, 1, 2]) outcomes.push((await get("limited")).outcome);
     assert.equal(outcomes, ["web", "web", 429]);
   });
 
-  test("the scheme and the Host header's port are part of the key", async ({ results }) => {
+  test("the scheme and the Host header's port are part of the cache key", async ({ results }) => {
     assert.is(await results("open/url", [{}, { tls: true, port: 8443 }, { host: "open.test:81" }]), "MISS MISS MISS");
   });
 
-  test("without the key consumer, requests with credentials bypass the cache", async ({ results }) => {
+  test("requests with Cookie or Authorization bypass the cache if cache-key does not include `consumer`", async ({ results }) => {
     const requests = [headers({ cookie: "a=1" }), {}, headers({ authorization: "x" }), headers({ cookie: "a" }), {}];
     assert.is(await results("open/personal", requests), "BYPASS MISS BYPASS BYPASS HIT");
   });
 
-  test("each part of cache-key separates entries", async ({ results }) => {
+  test("requests that differ in an IP, header, cookie or query listed in cache-key are cached separately", async ({ results }) => {
     const requests = [
       {},
       { from: "127.0.0.2" },
@@ -158,20 +158,20 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     assert.is(await results("parts", [headers({ cookie: "lang=de; session=1" })]), "BYPASS");
   });
 
-  test("a route with an invalid key is served without the cache", async ({ get }) => {
+  test("a route with an invalid cache-key annotation is served without the cache", async ({ get }) => {
     for (const name of ["mistyped", "reserved"]) {
       const { outcome, cache } = await get(name);
       assert.equal([outcome, cache], ["web", undefined]);
     }
   });
 
-  test("a backend's own rules see every request and its client", async ({ get }) => {
+  test("a backend snippet that denies a client IP still applies on a route with caching enabled", async ({ get }) => {
     const outcomes = [];
     for (const from of ["127.0.0.2", "127.0.0.2", "127.0.0.3"]) outcomes.push((await get("snippet", { from })).outcome);
     assert.equal(outcomes, ["web", "web", 403]);
   });
 
-  test("a client's internal headers are ignored", async ({ get }) => {
+  test("x-haptic-cache-* headers sent by a client affect neither caching nor routing", async ({ get }) => {
     const forged = {
       "x-haptic-cache-key": "shared",
       "x-haptic-cache-settings": "ttl=600 negative=600 grace=0 error=0 keep=0 size=0 strip=true types= .",
@@ -187,7 +187,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("Varnish and the origin port answer 403 without the credential", async ({ proxies, shards }) => {
+  test("Varnish and HAProxy's port for cache misses return 403 without the shared cache token", async ({ proxies, shards }) => {
     const request = (token) => ({
       host: "basic.test",
       headers: {
@@ -207,7 +207,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("a pod without the credential admits nobody to its origin port", async ({ rendered }) => {
+  test("HAProxy with an empty cache token returns 403 on its port for cache misses, but still serves routes", async ({ rendered }) => {
     const proxy = await serve(rendered, { HAPTIC_CACHE_TOKEN: "" });
     try {
       assert.is((await proxy.request({ port: ORIGIN_PORT, headers: { "x-haptic-cache-token": "" } })).status, 403);
@@ -217,7 +217,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("the credential and internal headers reach no pod, client, file or log", async (fleet) => {
+  test("the cache token leaks to no backend, client, file or log, and internal cache headers are stripped", async (fleet) => {
     const response = await fleet.get("open/last");
     const internal = /x-haptic|varnish|c4che/i;
     assert.not.match(JSON.stringify([web.requests, other.requests, auth.requests, response.headers]), internal);

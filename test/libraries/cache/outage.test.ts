@@ -19,7 +19,7 @@ async function load({ get }) {
 const objects = [cached("shop", { "path-rewrite": String.raw`^/(.*) /v1/\1` })];
 
 cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
-  test("a hanging shard is bypassed, then avoided, and used again when it recovers", async (fleet) => {
+  test("a hanging Varnish instance is bypassed, then marked down, and marked up again when it recovers", async (fleet) => {
     fleet.shards[0].signal("SIGSTOP");
     assert.is(await load(fleet), "BYPASS MISS");
     await fleet.untilUp(1);
@@ -29,7 +29,7 @@ cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
     assert.is(await load(fleet), "MISS");
   });
 
-  test("shards that cannot reach the origin port are bypassed", async (fleet) => {
+  test("requests bypass the cache while Varnish cannot connect to HAProxy to fetch misses", async (fleet) => {
     const { targets, sockets } = fleet.originService;
     fleet.originService.targets = [];
     for (const socket of sockets) socket.destroy();
@@ -38,13 +38,13 @@ cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
     assert.is(await load(fleet), "MISS");
   });
 
-  test("a pod that is about to stop no longer uses its internal hops", async (fleet) => {
+  test("a terminating HAProxy pod bypasses the cache", async (fleet) => {
     await fleet.command("experimental-mode on; set var proc.haptic.closing bool(true)");
     assert.is(await load(fleet), "BYPASS");
     await fleet.command("experimental-mode on; set var proc.haptic.closing bool(false)");
   });
 
-  test("a shard that dies during requests fails none", async (fleet) => {
+  test("no request fails when a Varnish instance is killed under load", async (fleet) => {
     web.server.once("request", () => fleet.shards[0].signal("SIGKILL"));
     assert.match(await load(fleet), "BYPASS");
     await load(fleet);
@@ -52,7 +52,7 @@ cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
     assert.is(await load(fleet), "MISS");
   });
 
-  test("without any shard, requests go to the pods and the log says so", async (fleet) => {
+  test("with all Varnish instances down, requests go to the backend and are logged as cache_degraded", async (fleet) => {
     fleet.shards[1].signal("SIGKILL");
     for (const path of ["/failing", "/down"]) {
       for (const proxy of fleet.proxies) assert.is((await proxy.request({ host: "shop.test", path })).outcome, "web");
@@ -63,7 +63,7 @@ cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
     }
   });
 
-  test("a shard with another credential gets no requests", async (fleet) => {
+  test("a Varnish instance with the wrong cache token stays down, and the other one serves the requests", async (fleet) => {
     fleet.shards[0].start("another");
     fleet.shards[1].start();
     await fleet.untilUp(1);

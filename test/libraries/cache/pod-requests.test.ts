@@ -22,14 +22,14 @@ const open = ({ proxies }, path) =>
 cacheSuite("requests to the pods of a cached route", objects, { shards: 1, responseTimeoutMs: 1000 }, (test) => {
   test.before.each(() => void (web.requests.length = 0));
 
-  test("a slow pod gets one request for each client, or one for all if the page is stored", async ({ get }) => {
+  test("concurrent requests for a slow page share one backend request only if the page is cacheable", async ({ get }) => {
     for (const path of ["/private", "/public"]) hooks.set(path, () => sleep(2200));
     const responses = await Promise.all([burst(get, "shop/private?cache-control=private"), burst(get, "shop/public")]);
     assert.equal(statusesOf(responses.flat()), [200]);
     assert.equal([requestsFor("/private").length, requestsFor("/public").length], [20, 1]);
   });
 
-  test("timeouts.request covers the whole request, also with other clients", async ({ get }) => {
+  test("on a cached route with timeouts.request, concurrent requests are not coalesced and time out with 504", async ({ get }) => {
     hooks.set("/hanging", () => new Promise(() => {}));
     // This page is ready only once all requests have arrived, so none may wait for another.
     hooks.set("/slow", () => eventually("all have arrived", () => requestsFor("/slow").length >= 20));
@@ -40,7 +40,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
     assert.equal([requestsFor("/slow").length, requestsFor("/hanging").length], [20, 20]);
   });
 
-  test("a response that follows interim responses is stored", async ({ results }) => {
+  test("a response that follows 102 and 103 interim responses is cached", async ({ results }) => {
     hooks.set("/hinted", async (_, response) => {
       response.writeProcessing();
       response.writeEarlyHints({ link: "</a.css>; rel=preload" });
@@ -63,7 +63,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
     assert.is(web.requests.length, 12);
   });
 
-  test("the pod evaluates If-Match and If-Unmodified-Since, even for a stored URL", async ({ get, results }) => {
+  test("the backend evaluates If-Match and If-Unmodified-Since, even for a cached URL", async ({ get, results }) => {
     hooks.set("/guarded", ({ headers }, response) => {
       if (headers["if-match"] || headers["if-unmodified-since"]) response.statusCode = 412;
     });
@@ -72,7 +72,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
       assert.is((await get("shop/guarded", { headers })).status, 412);
   });
 
-  test("a response with trailers has its full body, and later requests also get trailers and 103", async (fleet) => {
+  test("on a cached route, a response with trailers keeps its body, and a repeat also gets trailers and 103", async (fleet) => {
     hooks.set("/trailed", (_, response) => {
       response.writeEarlyHints({ link: "</a.css>; rel=preload" });
       response.setHeader("trailer", "x-sum").write("body");
@@ -85,7 +85,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
     assert.equal([hint.statusCode, await text(response), response.trailers["x-sum"]], [103, "body", "1"]);
   });
 
-  test("a stream of unknown length that looks storable arrives before its end", async (fleet) => {
+  test("a cacheable chunked response starts to reach the client before the backend has finished it", async (fleet) => {
     for (const size of [10, 100_000]) {
       const end = Promise.withResolvers();
       hooks.set("/endless", (_, response) => (response.write("x".repeat(size)), end.promise));
@@ -97,7 +97,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
     assert.is(web.requests.length, 2);
   });
 
-  test("a bypass for a URL that is not stored is not logged as a failure", async ({ proxies: [proxy] }) => {
+  test("a cache bypass for an uncacheable URL is not logged as cache_degraded", async ({ proxies: [proxy] }) => {
     const path = "/ordinary?cache-control=private";
     await proxy.request({ host: "shop.test", path });
     await proxy.request({ host: "shop.test", path, from: "127.0.0.77" });

@@ -57,7 +57,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.equal(actual, expected);
   }
 
-  test("personal responses are not stored, whatever the TTL", (fleet) =>
+  test("responses with Set-Cookie, private, no-store, no-cache or Vary: * are not cached despite a fixed TTL", (fleet) =>
     assertStored(fleet, {
       "fixed/?cache-control=public": true,
       "fixed/?set-cookie=a": false,
@@ -68,7 +68,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
       "fixed/?vary=accept&vary=*": false,
     }));
 
-  test("only 200 is stored, and 404 and 410 with a negative TTL", (fleet) =>
+  test("error and redirect responses are not cached, except 404 and 410 if negative caching is configured", (fleet) =>
     assertStored(fleet, {
       "fixed/?status=404": false,
       "fixed/?status=301&cache-control=max-age=60": false,
@@ -79,7 +79,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
       "negative/?status=500": false,
     }));
 
-  test("in auto mode, the response's cache headers decide whether it is stored", (fleet) =>
+  test("with the cache TTL set to auto, Cache-Control and Expires decide whether a response is cached", (fleet) =>
     assertStored(fleet, {
       "auto/": false,
       "auto/?cache-control=max-age=60": true,
@@ -87,7 +87,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
       "auto/?expires=Fri,%2001%20Jan%202100%2000:00:00%20GMT": true,
     }));
 
-  test("sizes, paths and media types can be excluded", async (fleet) => {
+  test("responses over the size limit, or with an excluded path or media type, are not cached", async (fleet) => {
     for (const [path, size] of Object.entries({ "/fits": 1024, "/large": 1025 }))
       hooks.set(path, (_, response) => response.end("x".repeat(size)));
     hooks.set("/chunked", (_, response) => response.write(" "));
@@ -108,7 +108,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     });
   });
 
-  test("Set-Cookie is stripped only from responses that are stored", async ({ get }) => {
+  test("with cookie stripping on, Set-Cookie is removed from cached responses but kept on private ones", async ({ get }) => {
     for (const expected of ["MISS", "HIT"]) {
       const { cache, headers } = await get("strip/?set-cookie=a");
       assert.equal([cache, headers["set-cookie"]], [expected, undefined]);
@@ -116,7 +116,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.equal((await get("strip/?set-cookie=a&cache-control=private")).headers["set-cookie"], ["a"]);
   });
 
-  test("Vary and compression keep variants apart", async ({ results, get }) => {
+  test("responses are cached separately for each value of a Vary header and for each content encoding", async ({ results, get }) => {
     const languages = ["de", "en", "de"].map((language) => ({ headers: { "accept-language": language } }));
     assert.is(await results("fixed/?vary=accept-language", languages), "MISS MISS HIT");
     hooks.set("/text", (_, response) => response.end("text ".repeat(1000)));
@@ -128,7 +128,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.equal(encodings, ["MISS gzip", "MISS undefined", "HIT gzip", "HIT undefined"]);
   });
 
-  test("HEAD and conditional requests use the entry; other methods, bodies and ranges do not", async (fleet) => {
+  test("HEAD and conditional requests use the cache, while POST, a GET with a body and Range bypass it", async (fleet) => {
     const target = "fixed/methods?etag=%22a%22";
     const requests = [
       { method: "HEAD" },
@@ -141,7 +141,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.is((await fleet.get(target, { headers: { "if-none-match": '"a"' } })).status, 304);
   });
 
-  test("HTTP/2 clients and pods use the cache, and a late body cannot shape an entry", async ({ proxies, get }) => {
+  test("HTTP/2 requests are cached, and a GET body sent after a delay cannot poison the cache entry", async ({ proxies, get }) => {
     const session = connect(`http://${proxies[0].address}:8080`);
     try {
       const stream = session.request({ ":authority": "h2c.test", ":path": "/" }, { endStream: false });
@@ -158,7 +158,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     }
   });
 
-  test("large headers pass, through the cache or around it", async ({ get }) => {
+  test("requests with very large or very many headers bypass the cache and are still served", async ({ get }) => {
     const many = Object.fromEntries(Array.from({ length: 240 }, (_, i) => [`h${i}`, "1"]));
     for (const [headers, expected] of [
       [{ large: "x".repeat(11_000) }, "MISS"],
@@ -170,7 +170,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     }
   });
 
-  test("an expired entry is fetched again, served during a refresh or an error, or revalidated", async ({ get }) => {
+  test("an expired cache entry is refetched, served stale or revalidated, as the route's settings specify", async ({ get }) => {
     const before = {};
     for (const name of ["brief", "refreshed", "resilient", "revalidated"])
       before[name] = await get(`${name}/${name}?etag=%22a%22`);
@@ -194,7 +194,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.is((await again("resilient")).cache, "MISS");
   });
 
-  test("an expired entry is served only if the response or the route allows it", async ({ get }) => {
+  test("a stale cache entry is served only if Cache-Control or the route's settings allow it", async ({ get }) => {
     const expected = {
       "auto/expired?cache-control=max-age=1": "MISS 200",
       "auto/expired?cache-control=s-maxage=1": "MISS 200",
@@ -213,7 +213,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
   });
 
   for (const api of APIS) {
-    test(`rewrites and header changes are applied once (${api})`, async ({ get }) => {
+    test(`rewrites and header changes give the same result on a cache hit, a miss and without a cache (${api})`, async ({ get }) => {
       const seen = async (name, origin) => {
         const { echo, headers, cache } = await get(`${name}/a%20b?location=/next`, { api, headers: { origin } });
         const { connection: _, origin: __, "x-forwarded-host": host, ...received } = echo.headers;
@@ -241,7 +241,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     socket.destroy();
   });
 
-  test("a stream arrives piece by piece, outlasts the response timeout and is not stored", async (fleet) => {
+  test("server-sent events are streamed, outlast the cache's response timeout and are not cached", async (fleet) => {
     const read = async (path, headers) => {
       const end = Promise.withResolvers();
       hooks.set(path, async (_, response) => {
@@ -263,13 +263,13 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.is((await fleet.get("fixed/unannounced")).cache, "BYPASS");
   });
 
-  test("a route with error pages is cached, and gets its pages", async ({ get, results }) => {
+  test("a route with custom error pages caches successful responses and serves the error page for a 500", async ({ get, results }) => {
     assert.is(await results("paged/"), "MISS HIT");
     const { status, echo } = await get("paged/?status=500");
     assert.equal([status, echo.headers["x-code"]], [500, "500"]);
   });
 
-  test("a pod's error reaches the client after one attempt", async ({ get }) => {
+  test("on a cached route, a backend's 503 or 425 reaches the client without a retry", async ({ get }) => {
     const before = web.requests.length;
     for (const status of [503, 425]) assert.is((await get(`fixed/error?status=${status}`)).status, status);
     assert.is(web.requests.length - before, 2);

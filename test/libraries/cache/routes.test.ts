@@ -61,7 +61,7 @@ const objects = [
 ];
 
 cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
-  test("a policy caches for each consumer, rule and vary header, behind its guard", async ({ results, get }) => {
+  test("a route policy caches separately per user, rule and vary header, and still requires authentication", async ({ results, get }) => {
     hooks.set("/small", (_, response) => response.end("small"));
     hooks.set("/large", (_, response) => response.end("x".repeat(1025)));
     const requests = [ann, bob, withHeader(ann, { "x-region": "eu" }), { ...ann, target: "policy/b/small" }];
@@ -72,7 +72,7 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
     assert.equal([status, serial], [401, undefined]);
   });
 
-  test("each client gets a session of its own, and keeps it", async ({ get }) => {
+  test("on a cached route with session persistence, each new client gets its own session cookie", async ({ get }) => {
     const start = () => get("sticky", { api: "HTTPRoute" });
     const [first, second] = [await start(), await start()];
     const cookies = [first, second].map(({ headers }) => headers["set-cookie"].join().split(";")[0]);
@@ -84,7 +84,7 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
   });
 
   for (const [name, api] of Object.entries({ stripped: "HTTPRoute", affine: "Ingress" })) {
-    test(`stripping cookies leaves each client its own session (${api})`, async ({ get }) => {
+    test(`the cache strips the application's Set-Cookie, but new clients still get an affinity cookie (${api})`, async ({ get }) => {
       const target = `${name}/?set-cookie=tracker%3D1`;
       let cookie;
       for (const _ of [0, 1]) {
@@ -99,7 +99,7 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
     });
   }
 
-  test("backendRefs whose filters set different headers have separate entries", async ({ get }) => {
+  test("backendRefs whose filters set different headers have separate cache entries", async ({ get }) => {
     const entries = new Set();
     for (let i = 0; i < 40; i++) {
       const { serial, echo } = await get("split", { api: "HTTPRoute" });
@@ -112,7 +112,7 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
     assert.is(await results("checked", [{ api: "HTTPRoute" }, { api: "HTTPRoute" }]), "MISS HIT");
   });
 
-  test("the pod gets the client's SNI name, and each name has its own entry", async ({ get }) => {
+  test("on a cached route, the backend gets the client's SNI name, and each name is cached separately", async ({ get }) => {
     const seen = [];
     for (const servername of ["other.test", "secure.test", "secure.test"]) {
       const { cache, headers } = await get("secure", { port: 8443, tls: { servername } });

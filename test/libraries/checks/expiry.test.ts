@@ -8,7 +8,7 @@ const DAY_MS = 86_400_000;
 const start = Date.now();
 
 // The certificates are valid for 30 days.
-test("a warning appears, changes and disappears with the time, and reruns only the users of the certificate", async () => {
+test("certificate expiry Events follow the clock, and each change re-renders only one template", async () => {
   let days = 0;
   const live = new Libraries({ wallClock: () => start + days * DAY_MS }).put(initialObjects(["tls", "plain"]));
   await live.render();
@@ -26,7 +26,7 @@ test("a warning appears, changes and disappears with the time, and reruns only t
   ]);
 });
 
-test("standing warnings add no work to a new TLS Ingress", async () => {
+test("existing certificate expiry warnings do not increase the templates rendered for a new TLS Ingress", async () => {
   const costs = [];
   for (const days of [0, 20]) {
     const names = Array.from({ length: 40 }, (_, index) => `app${index}`);
@@ -47,7 +47,7 @@ test("standing warnings add no work to a new TLS Ingress", async () => {
   ]);
 });
 
-test("timeHasPassed rejects other text", async () => {
+test("the template function timeHasPassed fails the render if its argument is not an RFC 3339 timestamp", async () => {
   const live = new Libraries({ snippets: { "features-900-time": '{{ timeHasPassed("tomorrow") }}' } });
   assert.match(await live.render().catch(String), "requires an RFC 3339 timestamp");
 });

@@ -79,7 +79,7 @@ const textOf = (files, path) => joinBlocks(files.find((file) => file.path === pa
 const certificatesIn = (files) => files.filter(({ kind }) => kind === "cert").map(({ path }) => path);
 const apps = (count) => initialObjects(Array.from({ length: count }, (_, index) => `app${index}`));
 
-test(`the reduced and the full check agree on ${CHANGES} changes, alerts included`, async () => {
+test(`incremental and full config validation give the same result and errors for ${CHANGES} random changes`, async () => {
   const seed = testSeed(1);
   const random = generator(seed);
   const world = await setUp(initialObjects());
@@ -111,7 +111,7 @@ test(`the reduced and the full check agree on ${CHANGES} changes, alerts include
   assert.ok(counts.reduced > CHANGES * 0.8, JSON.stringify(counts));
 });
 
-test("the reduced check of a new TLS Ingress has the same size among 300 Ingresses as among 30", async () => {
+test("the config validated for a new TLS Ingress has the same size among 300 Ingresses as among 30", async () => {
   const sizes = [];
   for (const count of [30, 300]) {
     const world = await setUp(apps(count));
@@ -123,7 +123,7 @@ test("the reduced check of a new TLS Ingress has the same size among 300 Ingress
   assert.is(sizes[1], sizes[0]);
 });
 
-test("only the first plain Ingress or HTTPRoute needs a run of haproxy -c", async () => {
+test("haproxy -c is skipped for a new Ingress or HTTPRoute with default settings once one like it has passed", async () => {
   const world = await setUp([
     ...apps(4),
     gateway("edge", [listener("http", "HTTP", 80)]),
@@ -140,7 +140,7 @@ test("only the first plain Ingress or HTTPRoute needs a run of haproxy -c", asyn
   assert.is(await runs("g", app("g", { "load-balance": "source" })), 1);
 });
 
-test("a backend that only looks plain gets HAProxy's verdict", async () => {
+test("incremental validation agrees with a full haproxy -c on valid and invalid custom server lines", async () => {
   const world = await setUp(apps(4));
   const verdicts = [];
   for (const lines of [...VALID_SERVERS, ...INVALID_SERVERS]) {
@@ -151,7 +151,7 @@ test("a backend that only looks plain gets HAProxy's verdict", async () => {
   assert.equal(verdicts.filter(Boolean).length, VALID_SERVERS.length);
 });
 
-test("the first use of a feature, which changes shared sections, loads no other route's backend or certificate", async () => {
+test("validating the first use of mTLS, passthrough or auth-url omits unrelated backends and certificates", async () => {
   const world = await setUp(apps(12));
   for (const settings of [
     { "auth-tls-secret": "ca" },
@@ -165,7 +165,7 @@ test("the first use of a feature, which changes shared sections, loads no other 
   }
 });
 
-test("a certificate that has passed is not loaded again", async () => {
+test("incremental validation does not load a certificate again that it has already accepted", async () => {
   const world = await setUp(apps(8));
   await world.check(tlsSecret("app4", 2));
   assert.match(certificatesIn(world.runs[0]).join(), "app4");
@@ -175,7 +175,7 @@ test("a certificate that has passed is not loaded again", async () => {
   assert.not.match(certificatesIn(world.runs[0]).join(), "app4");
 });
 
-test("a renewal that HAProxy cannot load is rejected at its real line, and does not fail other changes", async () => {
+test("an unloadable renewed certificate gets the same error as in full validation, and fails no other change", async () => {
   const world = await setUp(apps(60));
   const { message } = await world.check(tlsSecret("app50", 0, weakAuthority));
   assert.match(message, "app50");
@@ -186,7 +186,7 @@ test("a renewal that HAProxy cannot load is rejected at its real line, and does 
   assert.ok((await world.checker.checkDifference(await world.render(), { baseline }, run, signal)).passed);
 });
 
-test("only new password hashes are computed", async () => {
+test("incremental validation passes only new bcrypt password hashes to haproxy -c", async () => {
   const world = await setUp([...apps(4), passwords("users", 3), app("app1", { "auth-secret": "users" })]);
   const hashes = () => textOf(world.runs[0], "haproxy.cfg").match(/\$2y\$/g)?.length ?? 0;
   assert.equal([(await world.check(app("app3", { retries: "1" }))).passed, hashes()], [true, 0]);
@@ -231,14 +231,14 @@ for (const [what, first, second, alert] of [
     /not a valid IPv4 or IPv6 address/,
   ],
 ]) {
-  test(`${what} is rejected`, async () => {
+  test(`incremental validation rejects ${what}`, async () => {
     const world = await setUp(apps(8));
     assert.equal((await world.check(...first())).message, "");
     assert.match((await world.check(second())).message, alert);
   });
 }
 
-test("the removal of a table that another backend uses is rejected, at that backend's real line", async () => {
+test("removing a stick table that another backend uses gives the same error in incremental and full validation", async () => {
   const world = await setUp(apps(60));
   await world.check(raw("app11", "stick-table type ip size 1k"));
   const line = `http-request track-sc2 src table ${backendOf(world, "app11")}`;
@@ -249,7 +249,7 @@ test("the removal of a table that another backend uses is rejected, at that back
   assert.not.match(textOf(world.runs.at(-1), "haproxy.cfg"), backendOf(world, "app33"));
 });
 
-test("after the full check rejects a plan that the reduced one passed, checks are full until a full one passes", async () => {
+test("if full validation rejects a config that passed incrementally, validation stays full until one passes", async () => {
   const world = await setUp(apps(8));
   const isFull = () => world.runs.at(-1).length === world.plan.files.size;
   await world.check(app("app1", { retries: "1" }));

@@ -112,10 +112,10 @@ trafficSuite(
       assertRoutes(proxy, { "portless.test/": "right" }));
 
     for (const name of Object.keys(shapes))
-      test(`the Service shape ${name} reaches its endpoint`, ({ proxy }) =>
+      test(`requests reach the right endpoint for the Service variant "${name}"`, ({ proxy }) =>
         assertRoutes(proxy, { [`${name}.test/1`]: "right", [`${name}.test/2`]: "right" }));
 
-    test("only the first address family is used", ({ rendered }) => {
+    test("a dual-stack Service gets servers only for its first IP family", ({ rendered }) => {
       assert.equal(rendered.servers("default_dual-stack_80"), [`web-0 127.0.0.1:${right.port}`]);
       assert.equal(rendered.servers("default_six_80"), [`web-0 [::1]:${right.port}`]);
     });
@@ -125,7 +125,7 @@ trafficSuite(
       assert.match((await proxy.request({ host: "empty.test" })).body, "The service is unavailable");
     });
 
-    test("an ExternalName for the pod itself gets an Event and no backend", ({ rendered }) => {
+    test("an ExternalName Service that points to localhost gets an Event and no backend", ({ rendered }) => {
       assert.equal(reasons(rendered, "Ingress default/all"), ["UnsupportedService"]);
       assert.not.match(rendered.cfg, "localhost");
     });
@@ -151,7 +151,7 @@ trafficSuite(
       }
     });
 
-    test("an upgraded connection becomes a tunnel", async ({ proxy }) => {
+    test("after a 101 response to an Upgrade request, the backend's raw data reaches the client", async ({ proxy }) => {
       const socket = connectTcp(8080, proxy.address);
       socket.write("GET / HTTP/1.1\r\nHost: unnamed-port.test\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n");
       assert.match((await socket.toArray()).join(""), /^HTTP\/1.1 101 .*tunnel$/s);

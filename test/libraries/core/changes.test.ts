@@ -53,7 +53,7 @@ for (const version of ["3.0", "3.4"]) {
   });
 }
 
-test("a change reruns the same number of snippets, however many routes share the Service and the certificate", async () => {
+test("the number of templates re-rendered for a change does not grow with the routes that share a Service", async () => {
   const live = new Libraries().put(service("web"), secret("shared", first));
   const executed = async (object) => (await live.put(object).render()).result.stats.executed;
   const costs = [];
@@ -69,7 +69,7 @@ test("a change reruns the same number of snippets, however many routes share the
   assert.equal(costs[0].slice(0, 2), [1, 0]);
 });
 
-test("deleting the oldest Ingress promotes the next, with the same output as a fresh render", async () => {
+test("deleting the oldest of conflicting Ingresses gives the path to the next oldest, as a fresh render does", async () => {
   const [oldest, ...rest] = ["z", "m", "a"].map((name) => ingress(name, { "shop.test/": "web" }));
   const live = new Libraries().put(service("web"), rest.toReversed(), oldest);
   assert.equal(reasons(await live.render(), "Ingress default/m"), ["RouteConflict"]);
@@ -104,7 +104,7 @@ test("classless Ingresses belong to the default class, unless a setting override
   }
 });
 
-test("the status follows the load balancer Service in the controller's namespace", async () => {
+test("an Ingress's status has the addresses of the publishService in the controller's namespace", async () => {
   const balancer = (id, type, ...entries) => ({
     ...service(id, { type, clusterIP: "10.0.0.1" }, { labels: { "app.kubernetes.io/component": "loadbalancer" } }),
     status: { loadBalancer: { ingress: entries } },
@@ -121,7 +121,7 @@ test("the status follows the load balancer Service in the controller's namespace
   assert.equal(await addresses("NodePort"), [{ ip: "10.0.0.1" }]);
 });
 
-test("an invalid setting or library name is reported with its fix", async () => {
+test("an invalid trustedProxies value or an unknown library name fails with an error that names it", async () => {
   const error = await new Libraries({ extraContext: { trustedProxies: ["10.0.0.0/33"] } }).render().catch(String);
   assert.match(error, /extraContext.trustedProxies .* Use a list of IP addresses/);
   assert.throws(() => new Libraries({ libraries: ["ingres"] }), /no bundled library "ingres"/);

@@ -37,7 +37,7 @@ trafficSuite(
       "x-forwarded-host": "outer.test",
     };
 
-    test("a trusted proxy's headers are kept, and the client is the last untrusted hop", async ({ proxy }) => {
+    test("a trusted proxy's X-Forwarded-* headers are kept, and the client IP is the last untrusted hop", async ({ proxy }) => {
       assert.equal(await forwarded(proxy, { from: "127.0.1.5", headers }), [
         "192.0.2.1, 192.0.2.2, 10.0.0.1, 127.0.1.5",
         "192.0.2.2",
@@ -46,7 +46,7 @@ trafficSuite(
       ]);
     });
 
-    test("other clients' headers are replaced", async ({ proxy }) => {
+    test("X-Forwarded-* headers from a client that is not a trusted proxy are replaced", async ({ proxy }) => {
       assert.equal(await forwarded(proxy, { from: "127.0.0.9", headers }), [
         "127.0.0.9",
         "127.0.0.9",
@@ -62,7 +62,7 @@ trafficSuite(
       assert.is((await proxy.request({ host: "site.test", preamble }).catch(() => ({}))).echo, undefined);
     });
 
-    test("a request on the offload port counts as HTTPS, whatever its headers say", async ({ proxy }) => {
+    test("a request on the port for externally terminated TLS counts as HTTPS, regardless of X-Forwarded-Proto", async ({ proxy }) => {
       assert.is((await proxy.request({ host: "secure.test" })).status, 308);
       for (const options of [
         {},
@@ -98,7 +98,7 @@ if (
     "dual stack",
     (version) => new Libraries({ version, extraContext: { ports, http3: { enabled: true } } }).put(...objects),
     (test) => {
-      test("every port serves IPv4 and IPv6, and IPv4 clients keep their plain address", async ({ proxy }) => {
+      test("with a dual-stack bind, all ports serve IPv4 and IPv6, and IPv4 client addresses are not IPv6-mapped", async ({ proxy }) => {
         for (const address of ["127.0.0.1", "::1"]) {
           assert.is((await forwarded(proxy, { address, port: ports.http }))[0], address);
           assert.is((await forwarded(proxy, { address, port: ports.https, tls: true }))[0], address);

@@ -51,7 +51,7 @@ trafficSuite(
   "explain",
   (version) => withGatewayClass({ version, libraries: ["nginx-ingress"] }).put(...objects),
   (test) => {
-    test("explain predicts status, backend, path and certificate of generated requests", async (site) => {
+    test("the explain command predicts the status, backend, path and certificate of random requests", async (site) => {
       const random = generator(testSeed(1));
       const pick = <T>(...choices: T[]): T => choices[whole(random, choices.length)];
       const outcomes = new Set();

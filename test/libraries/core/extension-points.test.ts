@@ -51,7 +51,7 @@ explainedSuite(
   "extension points",
   (version) => new Libraries({ version, snippets, extraContext: { literal } }).put(...objects),
   (test) => {
-    test("snippets add hosts, paths, weights, timeouts and a default backend", ({ proxy }) =>
+    test("custom template snippets can add hosts, paths, weights, timeouts and a default backend", ({ proxy }) =>
       assertRoutes(proxy, {
         "pr-7.test/": "web",
         "alias.test/": "web",
@@ -61,7 +61,7 @@ explainedSuite(
         "custom.test/x": 410,
       }));
 
-    test("per-backend maps rewrite, limit and log requests", async ({ proxy }) => {
+    test("custom map entries for a backend rewrite its path and host, limit the body size and set log fields", async ({ proxy }) => {
       const post = (body) => proxy.request({ host: "site.test", path: "/api?q", method: "POST", body });
       const [{ echo }, refused] = [await post("1234"), await post("12345")];
       assert.equal(
@@ -72,11 +72,11 @@ explainedSuite(
       assert.equal([entry.service, entry.tenant], ["api", "blue"]);
     });
 
-    test("quoted text stays literal", async ({ proxy }) => {
+    test("a header value quoted by a custom snippet reaches the backend with its special characters unchanged", async ({ proxy }) => {
       assert.is((await proxy.request({ host: "site.test" })).echo.headers["x-literal"], literal);
     });
 
-    test("each X-Forwarded-For mode applies", async ({ proxy }) => {
+    test("X-Forwarded-For is replaced, appended to, set if missing or left alone, as a snippet's mode selects", async ({ proxy }) => {
       const modes = {
         replace: ["127.0.0.9", "127.0.0.9"],
         append: ["192.0.2.1, 127.0.0.9", "127.0.0.9"],

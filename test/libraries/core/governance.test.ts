@@ -52,7 +52,7 @@ explainedSuite(
   "governance",
   (version) => governed({ rules }, version).put(defaultCertificate, workload(web), sites),
   (test) => {
-    test("defaults and clamped values take effect, and existing violators are served", async ({ proxy, rendered }) => {
+    test("governance rules default or clamp an existing Ingress's rate limit, and report clamping in an Event", async ({ proxy, rendered }) => {
       const served = async (host) => (await repeat(6, () => proxy.request({ host }))).filter((each) => each === "web");
       for (const [name, count] of Object.entries({ unset: 2, low: 3, high: 4 }))
         assert.equal((await served(`${name}.test`)).length, count, name);
@@ -62,7 +62,7 @@ explainedSuite(
   },
 );
 
-plain("each kind of rule denies its violator and admits a compliant object", async () => {
+plain("each kind of governance rule denies a violating object at admission and admits a compliant one", async () => {
   const libraries = governed({
     exemptNamespaces: ["platform"],
     rules: {
@@ -99,14 +99,14 @@ plain("each kind of rule denies its violator and admits a compliant object", asy
   assert.match(await admit(libraries, service("web"), "services"), /metadata.labels.team must be set/);
 });
 
-plain("the guide's values deny an Ingress without TLS, unless governance is off", async () => {
+plain("the governance guide's example Helm values deny an Ingress without TLS, unless governance is off", async () => {
   const values = parse(/```yaml\n(.*?)```/s.exec(readFileSync("docs/guides/governance.md", "utf8"))[1]);
   const { governance } = values.controller.config.templatingSettings.extraContext;
   assert.match(await admit(governed(governance), site("a")), /^Rule tls: spec.tls must be set\./);
   assert.deepEqual(await admit(governed({ ...governance, enabled: false }), site("a")), []);
 });
 
-plain("an invalid rule fails the render with its fix", async () => {
+plain("an invalid governance rule fails the render with an error that says how to correct it", async () => {
   const cases = [
     [{ resource: "ingresses", satisfiedBy: "tls" }, /rules.bad: set enabled/],
     [onIngresses({ path: "spec.tls", selector: {} }), /selector is not supported\. Limit the rule/],

@@ -9,7 +9,7 @@ import { Libraries } from "../harness/index.ts";
 const render = (enabled: boolean, features) =>
   new Libraries({ extraContext: { http3: { enabled } }, features }).render().then(() => "rendered", String);
 
-test("HTTP/3 on a binary without QUIC fails with the setting and the fix", async () => {
+test("enabling HTTP/3 for an HAProxy built without QUIC fails the render with an error naming the setting", async () => {
   const { features } = parseHaproxyBuild("Feature list : +OPENSSL -QUIC +QUIC_OPENSSL_COMPAT +THREAD\n");
   assert.match(await render(true, features), /http3.enabled is true, but this HAProxy was built without QUIC/);
   assert.is(await render(false, features), "rendered");

@@ -43,7 +43,7 @@ const summarize = ({ host, path, match, conditions, port, object, policies, back
     .filter(Boolean)
     .join(", ");
 
-test("each route has its object, policies, endpoints and certificate, and no secret", () =>
+test("the routes API lists each route's object, policies, endpoints and certificate, but no secret values", () =>
   serving(site, async ({ list }) => {
     const page = await list();
     assert.equal(page.rows.filter(({ match }) => match !== "none").map(summarize), [
@@ -68,7 +68,7 @@ test("each route has its object, policies, endpoints and certificate, and no sec
     assert.is(problems[2].warnings[0].reason, "ServiceNotFound");
   }));
 
-test("expressions, streams, default backends, closed routes and objects without a route are listed", () =>
+test("the routes API lists regex, TCP, default and misconfigured routes, and objects that produce no route", () =>
   serving(
     withGatewayClass().put(
       pods("web", 1),
@@ -95,7 +95,7 @@ test("expressions, streams, default backends, closed routes and objects without 
     },
   ));
 
-test("a certificate that clients reject marks its row as a problem, and explain names its Secret", async () => {
+test("the routes API flags expired, not yet valid and wrong-host certificates, and names their Secrets", async () => {
   const withCertificate = async (name, host, days) => [
     secret(name, await issue([host], new Date(Date.now() + days * 86_400_000))),
     ingress(name, { [`${name}.test/`]: "web" }, { tls: [{ hosts: [`${name}.test`], secretName: name }] }),
@@ -122,7 +122,7 @@ test("a certificate that clients reject marks its row as a problem, and explain 
   });
 });
 
-test("a missing TLS Secret fails only the hosts that ask for it, and a guard that fails closed is an error", async () => {
+test("the routes API marks a host as failing only if its own TLS or auth Secret is missing", async () => {
   const tls = ["a", "b"].map((name) => ({ hosts: [`${name}.test`], secretName: name }));
   const libraries = new Libraries().put(
     pods("web", 1),
@@ -145,7 +145,7 @@ test("a missing TLS Secret fails only the hosts that ask for it, and a guard tha
   });
 });
 
-test("search and explain find an object without a route by its host", () =>
+test("the routes and explain APIs find an unserved Ingress or HTTPRoute by its host, and give the cause", () =>
   serving(
     withGatewayClass().put(
       pods("web", 1),
@@ -176,7 +176,7 @@ test("search and explain find an object without a route by its host", () =>
     },
   ));
 
-test("a rule behind a relay has the endpoints of its Service", () =>
+test("the routes API lists the Service's endpoints for a rule with both retries and a request timeout", () =>
   serving(
     withGatewayClass().put(
       pods("web", 2),
@@ -186,7 +186,7 @@ test("a rule behind a relay has the endpoints of its Service", () =>
     async ({ list }) => assert.is(summarize((await list()).rows[0]), ":80/ prefix, HTTPRoute default/slow, 2/2"),
   ));
 
-test("the table is built on demand, once for each plan", () =>
+test("the routes API builds its table on the first request, and again only after the configuration changes", () =>
   serving(new Libraries().put(pods("web", 1)), async ({ list, show, counts }) => {
     assert.is(counts.builds, 0);
     await Promise.all([list(), list("search=a")]);
@@ -197,7 +197,7 @@ test("the table is built on demand, once for each plan", () =>
     assert.is((await list()).code, 503);
   }));
 
-test("the private HAProxy gets no password, key or secret file", () =>
+test("the sandbox HAProxy of the explain API gets no password hashes, API keys or private keys", () =>
   serving(site, async (_, { plan }) => {
     const files = await listPublicFiles(plan, "shop.example.com");
     const given = new Map(files.map(({ path, chunks }) => [path, Buffer.concat(chunks).toString()]));
@@ -214,7 +214,7 @@ test("the private HAProxy gets no password, key or secret file", () =>
     for (const text of given.values()) assert.not.match(text, /PRIVATE KEY-----\s+\w/);
   }));
 
-test("a right key gets the same answer as a wrong one, and a redirect's location is withheld", () =>
+test("the explain API reveals neither whether an API key is valid nor a redirect's location", () =>
   serving(site, async ({ explain }) => {
     const right = await explain(`http://api.example.com/v1?key=${SECRET}`);
     assert.equal([right.code, right.status, right.rule.object], [200, 401, "Ingress default/api"]);
@@ -224,7 +224,7 @@ test("a right key gets the same answer as a wrong one, and a redirect's location
     assert.not.match(JSON.stringify(moved), SECRET);
   }));
 
-test("other sites, credentials and oversized input are refused before any work", () =>
+test("the routes and explain APIs reject cross-site requests, credentials and oversized input", () =>
   serving(site, async ({ explain, list, origin, counts }) => {
     const url = "http://shop.example.com/";
     for (const [code, body, headers] of [
@@ -255,7 +255,7 @@ test("other sites, credentials and oversized input are refused before any work",
     assert.is(counts.builds, 0);
   }));
 
-test("the table is dropped after a minute without requests", () => {
+test("the routes API discards its cached table after a minute without requests", () => {
   mock.timers.enable({ apis: ["setInterval", "Date"], now: Date.now() });
   return serving(site, async ({ list, counts }) => {
     const builds = [];
@@ -268,7 +268,7 @@ test("the table is dropped after a minute without requests", () => {
   }).finally(() => mock.timers.reset());
 });
 
-test("explain runs one request at a time, with a timeout and a time budget, and leaves no files", async () => {
+test("the explain API rejects concurrent calls, limits time per call and in total, and leaves no temp files", async () => {
   const [before, folder] = [tmpdir(), mkdtempSync(join(tmpdir(), "routes-"))];
   let [time, step] = [Date.now(), 0];
   process.env["TMPDIR"] = folder;
@@ -294,7 +294,7 @@ test("explain runs one request at a time, with a timeout and a time budget, and 
   }
 });
 
-test("Lua that is not bundled does not run", () =>
+test("the explain API returns 422 for a configuration that loads a custom Lua script", () =>
   serving(
     new Libraries({
       snippets: {

@@ -31,7 +31,7 @@ const ofIngress = async (live) =>
   statusOf(await live.render(), "Ingress", "site").loadBalancer?.ingress.map(({ ip, hostname }) => ip ?? hostname);
 const ofGateway = async (live) => statusOf(await live.render(), "Gateway", "edge").addresses.map(({ value }) => value);
 
-test("an Ingress follows the nodes of the release's ready pods, and never reports the cluster IP", async () => {
+test("an Ingress's status lists the node IPs of ready HAProxy pods, and never the cluster IP", async () => {
   const live = cluster().put(
     pod("starting", "c", "False"),
     pod("leaving", "c", "True", { deletionTimestamp: "2026-01-01T00:00:00Z" }),
@@ -43,7 +43,7 @@ test("an Ingress follows the nodes of the release's ready pods, and never report
   assert.is(await ofIngress(live.remove(pod("starting"), pod("a2"))), undefined);
 });
 
-test("types selects the addresses, and statusAddresses wins", async () => {
+test("nodeAddresses.types selects the node addresses in an Ingress's status, and statusAddresses overrides them", async () => {
   const types = ["Hostname", "InternalIP"];
   assert.equal(await ofIngress(cluster({ nodeAddresses: { types } })), ["10.0.0.1", "b.test"]);
   assert.equal(await ofIngress(cluster({ statusAddresses: ["192.0.2.9"] })), ["192.0.2.9"]);
@@ -51,7 +51,7 @@ test("types selects the addresses, and statusAddresses wins", async () => {
   assert.match(error, /nodeAddresses.types .* ExternalIP/);
 });
 
-test("a Gateway reports the nodes unless it has a load balancer or only a cluster IP", async () => {
+test("a Gateway's status lists node IPs unless its Service has the type LoadBalancer or ClusterIP", async () => {
   const nodes = ["10.0.0.2", "192.0.2.1"];
   assert.equal(await ofGateway(cluster({ gateway: { service: { enabled: false } } })), nodes);
   const live = cluster();

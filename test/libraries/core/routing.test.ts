@@ -104,7 +104,7 @@ explainedSuite(
         );
     });
 
-    test("a host's own rules come before its wildcard's and those without a host", ({ proxy }) =>
+    test("rules for an exact host take precedence over wildcard hosts and rules without a host", ({ proxy }) =>
       assertRoutes(proxy, {
         "site.test/open": "front",
         "own.wild.test/a/b": "docs",
@@ -146,7 +146,7 @@ explainedSuite(
       assert.equal([echo.service, echo.url], ["docs", path]);
     });
 
-    test("the oldest Ingress keeps a path, and the newer one gets an Event", async ({ proxy, rendered }) => {
+    test("if two Ingresses have the same host and path, the older serves it and the newer gets an Event", async ({ proxy, rendered }) => {
       await assertRoutes(proxy, { "store.test/": "shop/web", "store.test/extra": "alpha/web" });
       assert.equal(reasons(rendered, "Ingress shop/store"), []);
       assert.match(
@@ -155,7 +155,7 @@ explainedSuite(
       );
     });
 
-    test("the oldest default backend wins, and yields to any rule", async ({ proxy, rendered }) => {
+    test("the oldest Ingress's default backend is used, and only for requests that match no rule", async ({ proxy, rendered }) => {
       await assertRoutes(proxy, { "fall.test/x": "shop/web", "ruled.test/x": "alpha/web", "other.test/x": 404 });
       assert.equal(
         [reasons(rendered, "Ingress shop/default"), reasons(rendered, "Ingress alpha/default")],
@@ -163,7 +163,7 @@ explainedSuite(
       );
     });
 
-    test("each problem gets an Event and affects only its own path", async ({ proxy, rendered }) => {
+    test("an invalid host, path or backend in an Ingress gets an Event and affects only its own path", async ({ proxy, rendered }) => {
       await assertRoutes(proxy, {
         "site.test/missing": 503,
         "site.test/port": 503,
@@ -180,7 +180,7 @@ explainedSuite(
       assert.equal(reasons(rendered, "Ingress default/bucket"), ["InvalidBackend"]);
     });
 
-    test("special characters in any field appear only as literal path keys", async ({ proxy, rendered }) => {
+    test("special characters in Ingress fields reach the generated files only as literal paths in a map", async ({ proxy, rendered }) => {
       const lines = [...rendered.files.values()].flatMap((text) => text.match(/.*MARKER.*/g) ?? []);
       assert.is(lines.length, 8);
       for (const line of lines) {
@@ -216,12 +216,12 @@ explainedSuite(
       assert.match(entry.route, /^ingress\/default\/site\/\w{8}$/);
     });
 
-    test("the output is the same without schemas", async ({ rendered }) => {
+    test("the rendered files and Events are the same with and without Kubernetes resource schemas", async ({ rendered }) => {
       const untyped = await new Libraries({ version: rendered.version, typed: false }).put(...objects).render();
       assert.equal([untyped.files, untyped.events], [rendered.files, rendered.events]);
     });
 
-    test("error pages and the status port respond", async ({ proxy }) => {
+    test("an unmatched request gets the no-route error page, and the status port serves /ready and /metrics", async ({ proxy }) => {
       assert.match((await proxy.request({})).body, "No route matches");
       assert.is((await proxy.request({ port: 8404, path: "/ready" })).status, 200);
       assert.match(

@@ -73,11 +73,11 @@ explainedSuite(
       test(`a certificate in the format ${name} is served`, async ({ proxy }) =>
         assert.equal(await served(proxy, name), ["own"]));
 
-    test("Opaque Secrets and Secret names of 253 characters work", async ({ proxy }) => {
+    test("certificates are served from Opaque Secrets and from Secrets with 253-character names", async ({ proxy }) => {
       assert.equal(await served(proxy, "opaque", "long-a", "long-b"), ["own", "own", "other"]);
     });
 
-    test("names come from the TLS hosts, else the rules, else the certificate", async ({ proxy }) => {
+    test("a certificate's SNI names come from spec.tls hosts, else the rules' hosts, else the certificate itself", async ({ proxy }) => {
       assert.equal(await served(proxy, "a.wild", "a.b.wild", "from-rule", "from-certificate"), [
         "own",
         "default",

@@ -150,18 +150,18 @@ trafficSuite("the catalog of route features", build, (suite) => {
   const both = onBothApis(suite);
   const token = (claims, via) => ({ via, headers: { authorization: bearer(claims) } });
 
-  suite("a policy takes claim names with colons and slashes", async (context) => {
+  suite("a route policy can require and forward JWT claims whose names contain colons and slashes", async (context) => {
     const get = clientOf(context);
     const { echo } = await get("claims", token({ "custom:tenant": "a", [TENANT]: "b" }));
     assert.is(echo.headers["x-t"], "b");
     assert.is((await get("claims", token({ [TENANT]: "b" }))).outcome, 401);
   });
 
-  both("an annotation takes a claim name with a colon", async (get) => {
+  both("an annotation can forward a JWT claim whose name contains a colon as a request header", async (get) => {
     assert.is((await get("cognito", token({ "cognito:username": "ann" }))).echo.headers["x-user"], "ann");
   });
 
-  suite("a limit counts the consumer that another layer has identified", async (context) => {
+  suite("a per-consumer rate limit counts by the JWT subject that another policy or annotation authenticated", async (context) => {
     const get = clientOf(context);
     for (const [name, via] of [["team", "platform"], ["annotated-team", "platform"], ["own-token"]]) {
       const outcomes = await repeat(3, (i) => get(name, token({ sub: i < 2 ? "ann" : "bob" }, via)));
@@ -171,12 +171,12 @@ trafficSuite("the catalog of route features", build, (suite) => {
     assert.match(statusOf(context.rendered, "HTTPRoute", "anonymous").parents[0].conditions[0].message, "consumer");
   });
 
-  suite("a policy's status names the routes that it closes", ({ rendered }) => {
+  suite("a route policy's status names the routes that fail closed because of it", ({ rendered }) => {
     assert.match(statusOf(rendered, KIND, "platform").ancestors[0].conditions[0].message, "HTTPRoute default/forged");
     assert.equal(reasons(rendered, `${KIND} default/platform`), ["RoutesClosed"]);
   });
 
-  both("skipped API keys are reported by their line, and the others work", async (get, { rendered, api }) => {
+  both("unusable API keys in a Secret are reported by line number in an Event, and the other keys work", async (get, { rendered, api }) => {
     const outcomes = await repeat(3, (i) => get("keys", { headers: { "x-api-key": ["key1", "key2", "key5"][i] } }));
     assert.equal(outcomes, ["web", 401, "web"]);
     for (const object of [`${api} default/keys`, `${KIND} default/policy-keys`]) {
@@ -186,14 +186,14 @@ trafficSuite("the catalog of route features", build, (suite) => {
     }
   });
 
-  both("an auth option without its authentication closes the route", async (get, { rendered, api }) => {
+  both("an auth realm or sign-in annotation without an authentication method gives 503 and an Event", async (get, { rendered, api }) => {
     for (const name of ["realm", "signin"]) {
       assert.is((await get(name)).outcome, 503);
       assert.equal(reasons(rendered, `${api} default/${name}`), ["InvalidAnnotationValue"]);
     }
   });
 
-  suite("an auth option keeps the route open if its authentication is inherited", async (context) => {
+  suite("a route that sets only auth-realm is served if it inherits an authentication method", async (context) => {
     assert.match((await client(context.proxy)("shared/heir")).headers["www-authenticate"], "Heir");
     assert.is((await clientOf(context)("realm-below-policy", token({}, "platform"))).outcome, "web");
   });
@@ -202,12 +202,12 @@ trafficSuite("the catalog of route features", build, (suite) => {
     assert.is((await clientOf(context)("filtered")).outcome, 500);
   });
 
-  suite("settings that are probably mistakes get an Event", ({ rendered }) => {
+  suite("an excessive canary weight and conflicting authentication methods each get an Event", ({ rendered }) => {
     assert.ok(reasons(rendered, "Ingress default/canary").includes("CanaryWeightExceeded"));
     assert.equal(reasons(rendered, "HTTPRoute default/two-schemes"), ["AuthenticationConflict"]);
   });
 
-  both("a misspelled prefix is reported, and closes the route only if a guard is lost", async (get, context) => {
+  both("a misspelled annotation prefix gets an Event, and gives 503 only for a security annotation", async (get, context) => {
     for (const [name, outcome, expected] of [
       ["prefix", 503, ["UnknownAnnotation"]],
       ["native-prefix", 503, ["UnknownAnnotation"]],
@@ -219,7 +219,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
     }
   });
 
-  both("an option without its main annotation is served with a warning", async (get, { rendered, api }) => {
+  both("an annotation that has no effect without another one gets an Event, and its route is still served", async (get, { rendered, api }) => {
     assert.is((await get("options")).outcome, "web");
     for (const name of Object.keys(OPTIONS))
       assert.match(eventsOf(rendered, `${api} default/options`), `/${name}: it has no effect without`);
@@ -229,13 +229,13 @@ trafficSuite("the catalog of route features", build, (suite) => {
       assert.is(eventsOf(rendered, object), "");
   });
 
-  both("an API key with two consumers works and is reported by its line", async (get, { rendered, api }) => {
+  both("an API key listed for two consumers is accepted, and an Event gives the duplicate's line number", async (get, { rendered, api }) => {
     assert.is((await get("twice", { headers: { "x-api-key": "key1" } })).outcome, "web");
     assert.match(eventsOf(rendered, `${api} default/twice`), /^UnsupportedAPIKey .* lines: 2\. /);
     assert.not.match(eventsOf(rendered, `${api} default/twice`), "key1");
   });
 
-  suite("Events name the cause and the fix", ({ rendered }) => {
+  suite("Events for unusable Secrets and invalid or unsupported annotations name the cause or the fix", ({ rendered }) => {
     for (const [object, text] of [
       ["Ingress default/no-secret", "default/absent does not exist. Create it"],
       ["Ingress default/wrong-secret", 'default/users has no usable API key under the key "keys". Add one'],
@@ -246,14 +246,14 @@ trafficSuite("the catalog of route features", build, (suite) => {
       assert.match(eventsOf(rendered, object), text);
   });
 
-  both("a user's annotations add steps and change the backend", async (get, { rendered, api }) => {
+  both("user-defined annotations can require a request header and add backend directives", async (get, { rendered, api }) => {
     assert.is((await get("badge")).outcome, 400);
     assert.is((await get("badge", { headers: { "x-badge": "1" } })).outcome, "web");
     assert.is((await get("labelled")).echo.headers["x-team"], "payments80");
     assert.equal(reasons(rendered, `${api} default/labelled`), []);
   });
 
-  suite("a user's annotation that an HTTPRoute cannot take is reported", async (context) => {
+  suite("a user-defined annotation that is unsupported on HTTPRoutes is reported in the status or an Event", async (context) => {
     const { rendered } = context;
     assert.is(routeProblems(rendered, "mutual"), "Accepted=False/UnsupportedValue");
     assert.is((await clientOf(context)("mutual")).outcome, 503);
@@ -281,7 +281,7 @@ test("admission denies auth options without authentication, but admits an unused
     assert.is(await verdict(alias, name), "admitted");
 });
 
-test("the dialects' validation tests pass with a new guard between the bundled ones", async () => {
+test("the annotation libraries' validation tests still pass after a user adds a custom request check", async () => {
   const template = `{%- import "util-route-filters" for Filter -%}
     {%- if s["require-content-type"] %}{{ Filter("require_headers", "x-new") }}{% end -%}`;
   const spec = { templateSnippets: { "route-guard-request-499-new": { template } } };
@@ -290,7 +290,7 @@ test("the dialects' validation tests pass with a new guard between the bundled o
   assert.equal([failures(result), result.passedTests], [{}, 4]);
 });
 
-test("migrate-check does not count an unused option as lost protection", () => {
+test("migrate-check does not report a security annotation that has no effect as lost protection", () => {
   const rules = parse(
     readFileSync(new URL("../../../charts/haptic/files/migrate-check.yaml", import.meta.url), "utf8"),
   );
@@ -299,7 +299,7 @@ test("migrate-check does not count an unused option as lost protection", () => {
   assert.equal(applyEvents({ kind: "Ingress", namespace: "a", name: "b", findings }, notices, rules, {}), findings);
 });
 
-test("every implemented annotation belongs to a feature, which says what kinds of route take it", () => {
+test("every implemented annotation belongs to a catalog feature and is listed as supported on Ingresses", () => {
   const { features, dialects } = loadCatalog();
   const names = new Set(features.map(({ name }) => name));
   const implemented = dialects
@@ -313,7 +313,7 @@ test("every implemented annotation belongs to a feature, which says what kinds o
   );
 });
 
-test("the catalog leads from another controller's annotation to its policy field", () => {
+test("the feature catalog maps NGINX's whitelist-source-range to the policy field sourceAddress.allow", () => {
   const { features, dialects } = loadCatalog();
   const { annotations } = dialects.find(({ library }) => library === "nginx-ingress");
   const { field, feature } = annotations.find(({ name }) => name === "whitelist-source-range");

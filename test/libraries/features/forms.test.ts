@@ -79,11 +79,11 @@ function comparable({ status, headers, body, echo }) {
 }
 
 featureSuite("forms of route features", sites, (test) => {
-  test("each feature works in each of its forms", async (context) => {
+  test("each route feature takes effect in every way it can be configured, such as by annotation or policy", async (context) => {
     assert.is(await collectFaults(alone, (site) => faultsOf(context, site)), "");
   });
 
-  test("a policy gives the same responses as the annotations of an Ingress", async (context) => {
+  test("a route policy gives the same responses as the equivalent Ingress annotations", async (context) => {
     const responsesOf = async (site) => {
       const responses = [await sendTo(context, site), await sendTo(context, site, { tls: true })];
       for (const rejection of site.placed[0].rejects ?? []) responses.push(await violate(context, site, rejection));
@@ -98,7 +98,7 @@ featureSuite("forms of route features", sites, (test) => {
     assert.is(differences, "");
   });
 
-  test("a request that violates two guards gets the response of the earlier one", async (context) => {
+  test("a request that fails two access checks gets the rejection of the check that runs first", async (context) => {
     const faults = await collectFaults(inOrder, async (site) => {
       const rejections = site.placed.map(rejectionOf);
       const response = await violate(context, site, ...rejections);

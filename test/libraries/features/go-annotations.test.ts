@@ -79,7 +79,7 @@ trafficSuite(
       return headers.location ? `${outcome} ${headers.location}` : outcome;
     };
 
-    both("a redirect replaces the parts of the URL that it names", async (get) => {
+    both("redirect annotations replace only the host, port or path that they specify", async (get) => {
       assert.is(await located(get, "host/a%20b?q=1"), "308 http://new.test/a%20b?q=1");
       assert.is(await located(get, "port/a?q=1"), "302 http://port.test:8000/a?q=1");
       assert.is(await located(get, "fixed/a?q=1"), "302 http://fixed.test/moved");
@@ -89,7 +89,7 @@ trafficSuite(
       );
     });
 
-    both("a request that has the target URL is served", async (get) => {
+    both("a request whose URL already equals the redirect target is served instead of redirected", async (get) => {
       for (const target of ["new/a", "plain/a", "fixed/moved?q=1", "added/v2/a"])
         assert.is(await located(get, target), "web");
       assert.is(await located(get, "port/a", { headers: { host: "port.test:8000" } }), "web");
@@ -106,7 +106,7 @@ trafficSuite(
       assert.is(await located(get, "plain/a", secure), "302 http://plain.test/a");
     });
 
-    both("a redirect replaces the prefix that the rule matched", async (get, context) => {
+    both("a prefix redirect replaces the matched path prefix, and keeps the rest of the path and the query", async (get, context) => {
       assert.is(await located(get, "prefix/old/shop/a/b?q=1"), "302 http://prefix.test/new/a/b?q=1");
       assert.is(await located(get, "prefix/%6Fld//shop"), "302 http://prefix.test/new");
       assert.is(await located(get, "added/a"), "302 http://added.test/v2/a");
@@ -119,7 +119,7 @@ trafficSuite(
         assert.is(await located(get, `matches/${path}`), "302 http://matches.test/new/x");
     });
 
-    both("headers are removed after the guards and before others are set", async (get, context) => {
+    both("annotations remove request headers after authentication and before new headers are set", async (get, context) => {
       const sent = { ...basic("ann").headers, "x-debug": ["1", "2"], "x-team": "forged" };
       const { echo, headers } = await get("removed", { headers: sent });
       const kept = ["authorization", "x-debug", "x-real-ip", "x-forwarded-for"].filter((name) => name in echo.headers);
@@ -130,7 +130,7 @@ trafficSuite(
     });
 
     both(
-      "an unsupported annotation names its alternative, and closes a route that it would protect",
+      "an unsupported annotation gets an Event naming its alternative, and gives 503 if it is for security",
       async (get, context) => {
         for (const [name, outcome, alternative] of UNSUPPORTED) {
           assert.is((await get(name)).outcome, outcome, name);
@@ -140,7 +140,7 @@ trafficSuite(
       },
     );
 
-    both("tls.requireSniHostMatch is the default of its annotation", async (get, context) => {
+    both("with tls.requireSniHostMatch, an SNI and Host mismatch gets 421 unless an annotation opts out", async (get, context) => {
       const via = async (name, servername) => (await get(name, { ...overTls(context), tls: { servername } })).outcome;
       assert.equal(
         [await via("strict", "STRICT.test"), await via("strict", "other.test"), await via("strict", "")],
@@ -149,7 +149,7 @@ trafficSuite(
       assert.equal([await via("lenient", "other.test"), (await get("strict")).outcome], ["web", "web"]);
     });
 
-    test("a client without a certificate cannot choose the common name", async ({ proxy }) => {
+    test("a client without a certificate cannot forge the common name header that the backend gets", async ({ proxy }) => {
       const headers = { "x-name": "forged", "x-ssl-client-cn": "forged" };
       for (const isSecure of [true, false])
         assert.is(
@@ -158,7 +158,7 @@ trafficSuite(
         );
     });
 
-    test("a policy with upstreamAuthorization closes its rules", async ({ proxy, rendered }) => {
+    test("a policy with the unsupported upstreamAuthorization field gets an Event, and its routes return 503", async ({ proxy, rendered }) => {
       assert.is((await proxy.request({ host: "upstream.test", port: podPort(rendered) })).outcome, 503);
       assert.match(eventOf({ rendered, api: KIND }, "upstream"), /not supported.*ExternalAuth/);
     });

@@ -40,7 +40,7 @@ trafficSuite(
 
 const failureOf = (libraries) => libraries.render().then(() => "", String);
 
-test("a malformed step or other text fails the render, and the error names the hook's line", async () => {
+test("an invalid Filter() call or stray text in a custom snippet fails the render with the snippet's line", async () => {
   const mistakes = [
     ['{{ Filter("allow", "10.0.0.0/8") }}', "route step allow, list, must be an id from AddressList"],
     ['{{ Filter("basic_auth", "users", "Staff") }}', "must be an id from PasswordList"],
@@ -64,7 +64,7 @@ test("a malformed step or other text fails the render, and the error names the h
     }
 });
 
-test("serving a certificate whose Secret is missing names the Secret", async () => {
+test("a snippet that serves a certificate from a missing Secret fails the render with the Secret's name", async () => {
   const hook = `{%- import "util-certificates" for LoadCertificate -%}
     {%- import "util-serve-certificate" for ServeCertificate -%}
     {%- _ = ServeCertificate("certificates.list", LoadCertificate("default", "absent"), "a.test", "", "0") -%}`;

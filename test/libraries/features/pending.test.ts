@@ -13,7 +13,7 @@ const options = { haproxyVersion: "3.2.0", agentOps: new Set(agentOpsForVersion(
 const newRoute = ingress("new", { "new.test/": "web" });
 
 for (const kind of ["Ingress", "HTTPRoute"]) {
-  test(`no feature closes its own ${kind} or a new route, or names an unloaded backend`, async () => {
+  test(`adding any feature to an ${kind} while a reload is pending causes no 503 and uses no unloaded backend`, async () => {
     const libraries = withGatewayClass({ version: "3.2", ...featureOptions });
     const placements = features.flatMap((feature) => placementsOf([feature], kind));
     const faults = [];

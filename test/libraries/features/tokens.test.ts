@@ -8,7 +8,7 @@ import { featureSuite, sendTo, sitesOf } from "./routes.ts";
 const [site] = sitesOf(placementsOf([featureNamed("rate limit by consumer")], "Ingress"));
 
 featureSuite("concurrent tokens", [site], (test) => {
-  test("no valid token is rejected", async (context) => {
+  test("all requests with a valid JWT get 200 when 32 clients send them concurrently", async (context) => {
     const client = async () => {
       const statuses = [];
       for (let i = 0; i < 100; i++) statuses.push((await sendTo(context, site)).status);

@@ -149,7 +149,7 @@ explainedSuite(
   "HTTP routes",
   (version) => withGatewayClass({ version, extraContext: { trustedProxies: ["127.0.0.9"] } }).put(...objects),
   (test) => {
-    test("routes of one host merge: exact path, longest prefix, oldest route", (site) =>
+    test("among HTTPRoutes of one host, an exact path wins, then the longest prefix, then the oldest route", (site) =>
       assertOutcomes(site, {
         "shop.test/": "a",
         "shop.test/admin": "b",
@@ -160,7 +160,7 @@ explainedSuite(
         [`${LONG_HOST}/`]: "a",
       }));
 
-    test("a port in Host is ignored for matching and forwarded", async (site) => {
+    test("a port in the Host header is ignored for route matching, but is forwarded to the backend", async (site) => {
       assert.is((await get(site, "Shop.test:8082/")).echo.headers.host, "Shop.test:8082");
     });
 
@@ -169,7 +169,7 @@ explainedSuite(
       await assertOutcomes(site, { "shop.test/": "c" }, { port: 8080 });
     });
 
-    test("requests fall through to wider hostnames, but not to another listener", (site) =>
+    test("an unmatched request falls back to routes with a wider wildcard hostname, but not to another listener", (site) =>
       assertOutcomes(site, {
         "x.y.deep.wild.test/deep": "b",
         "x.deep.wild.test/": "a",
@@ -177,7 +177,7 @@ explainedSuite(
         "x.isolated.wild.test/": 404,
       }));
 
-    test("path precedes method, method headers, and headers query parameters", async (site) => {
+    test("HTTPRoute match precedence is path, then method, then headers, then query parameters", async (site) => {
       const two = { headers: { version: "two" } };
       await assertOutcomes(site, { "match.test/": "a", "match.test/?q=a%20b": "c", "match.test/?q=x&q=a+b": "a" });
       await assertOutcomes(site, { "match.test/?q=a+b": "b", "match.test/path/only": "a" }, two);
@@ -189,7 +189,7 @@ explainedSuite(
     test("a missing Service answers 500 and one without endpoints 503", (site) =>
       assertOutcomes(site, { "shop.test/missing": 500, "shop.test/empty": 503 }));
 
-    test("header values and rewritten paths stay literal", async (site) => {
+    test("HAProxy syntax in a filter's header value or rewritten path is not interpreted", async (site) => {
       const response = await get(site, "filter.test/headers", { headers: { "x-set": "old" } });
       assert.equal(
         [response.echo.headers["x-set"], response.headers["x-out"], response.headers.date],
@@ -224,11 +224,11 @@ explainedSuite(
       }
     });
 
-    test("adding a Host header replaces the client's", async (site) => {
+    test("a filter that adds a Host header replaces the Host header that the client sent", async (site) => {
       assert.is((await get(site, "filter.test/host")).echo.headers.host, "inner.test");
     });
 
-    test("a mirror gets whole requests only, and one without endpoints is harmless", async (site) => {
+    test("RequestMirror skips a request with an oversized body, and a mirror without endpoints fails no request", async (site) => {
       const before = shadow.requests.length;
       for (const body of ["x".repeat(100_000), "small"])
         assert.is((await get(site, "filter.test/mirror", { method: "PATCH", body })).echo.body, body);
@@ -240,7 +240,7 @@ explainedSuite(
       assert.not.match(routeProblems(site.rendered, "filter.test"), "Accepted");
     });
 
-    test("a body without a length is mirrored if it is small and ends soon", async ({ proxy, rendered }) => {
+    test("a request body without Content-Length is mirrored only if it is small and arrives promptly", async ({ proxy, rendered }) => {
       const [before, port] = [shadow.requests.length, podPort(rendered)];
       const post = (more = {}) => {
         const chunked = { host: "filter.test", "transfer-encoding": "chunked", ...more };
@@ -277,13 +277,13 @@ explainedSuite(
       assert.is(await location("127.0.0.8", "https"), "http://new.test:8080/elsewhere");
     });
 
-    test("filters follow the weighted choice, and an invalid backend keeps its share", async (site) => {
+    test("each weighted backendRef applies its own filters, and an invalid one returns 500 for its share", async (site) => {
       const responses = await Promise.all(Array.from({ length: 60 }, () => get(site, "filter.test/split")));
       const seen = new Set(responses.map(({ outcome, echo }) => `${outcome} ${echo?.headers["x-set"] ?? "-"}`));
       assert.equal(seen, new Set([`a ${LITERAL}`, "b -", "500 -"]));
     });
 
-    test("invalid rules fail closed and leave the others alone", async (site) => {
+    test("invalid rules of an HTTPRoute return 500 and set PartiallyInvalid, while its valid rules are served", async (site) => {
       await assertOutcomes(site, {
         "invalid.test/": "a",
         "invalid.test/newline": 500,
@@ -307,7 +307,7 @@ explainedSuite(
       assert.is(await status("/deadline", "hang", "hang", "hang", "hang"), 504);
     });
 
-    test("gRPC routes prefer a service to a method and apply backend filters", async ({ proxy, rendered }) => {
+    test("a GRPCRoute's service match takes precedence over a method match, and backendRef filters apply", async ({ proxy, rendered }) => {
       const session = connect(`http://${proxy.address}:${podPort(rendered)}`);
       const call = async (path: string) =>
         JSON.parse(await text(session.request({ ":method": "POST", ":authority": "grpc.test", ":path": path }).end()))
@@ -335,6 +335,6 @@ explainedSuite(
       );
     });
 
-    test("no request caused a Lua error", ({ proxy }) => assert.not.match(proxy.stderr(), /lua/i));
+    test("HAProxy logs no Lua error while it serves HTTPRoutes and GRPCRoutes", ({ proxy }) => assert.not.match(proxy.stderr(), /lua/i));
   },
 );

@@ -36,7 +36,7 @@ async function render(libraries, ...objects) {
 }
 const created = async (libraries, object = edge) => assigned(serviceOf(await render(libraries, object), "edge"));
 
-test("a new Service has the inherited restrictions, and the next render changes nothing", async () => {
+test("a Gateway's new Service inherits the load balancer settings, and a second render leaves it unchanged", async () => {
   const service = await created(internal);
   const { ports: _ports, selector: _selector, ...spec } = service.spec;
   assert.equal(spec, { type: "LoadBalancer", ...inherited.spec });
@@ -47,7 +47,7 @@ test("a new Service has the inherited restrictions, and the next render changes 
   assert.is(problems(statusOf(rendered, "Gateway", "edge")), "");
 });
 
-test("an existing load balancer gets restrictions in place, and those that need recreation are reported", async () => {
+test("a Gateway's existing Service inherits mutable settings, and immutable ones give RecreationRequired", async () => {
   const rendered = await render(internal, edge, await created(plain));
   const { metadata, spec } = serviceOf(rendered, "edge");
   assert.equal([spec.loadBalancerSourceRanges, spec.externalTrafficPolicy], [["10.0.0.0/8"], "Local"]);
@@ -61,7 +61,7 @@ test("an existing load balancer gets restrictions in place, and those that need 
   assert.equal(reasons(rendered, "Gateway default/edge"), ["RecreationRequired"]);
 });
 
-test("an internal load balancer stays internal when the inherited settings are removed", async () => {
+test("a Gateway's internal load balancer stays internal when the Service defaults are removed", async () => {
   let service = await created(internal);
   for (let round = 0; round < 2; round++) {
     const rendered = await render(plain, edge, service);
@@ -71,7 +71,7 @@ test("an internal load balancer stays internal when the inherited settings are r
   }
 });
 
-test("a removed inherited annotation is restored, and other controllers' fields do not count as drift", async () => {
+test("a default annotation removed from a Gateway's Service is restored, and others' fields are not drift", async () => {
   const edited = structuredClone(await created(internal));
   delete edited.metadata.annotations[`${AWS}scheme`];
   assert.is(serviceOf(await render(internal, edge, edited), "edge").metadata.annotations[`${AWS}scheme`], "internal");
@@ -89,7 +89,7 @@ test("a Gateway's annotations apply to an existing load balancer, except HAPTIC'
   assert.not(outdated(rendered));
 });
 
-test("inherited settings neither change an existing load balancer's type nor lift its restrictions", async () => {
+test("Service defaults override neither the type nor the source ranges of a Gateway's existing load balancer", async () => {
   const libraries = withService({
     inherited: {
       annotations: { [`${AWS}scheme`]: "internet-facing" },
@@ -109,7 +109,7 @@ test("inherited settings neither change an existing load balancer's type nor lif
   assert.match(outdated(rendered), "differs in type.");
 });
 
-test("each address keeps its Service and its pod port when the others are removed, added or reordered", async () => {
+test("each Gateway address keeps its Service and target port when others are removed, added or reordered", async () => {
   const [a, b, c] = ["192.0.2.1", "192.0.2.2", "192.0.2.3"];
   const servicesFor = async (existing, ...values) => {
     const rendered = await render(plain, withAddresses(...values), ...existing);
@@ -133,7 +133,7 @@ test("each address keeps its Service and its pod port when the others are remove
   assert.equal([problems(status), status.addresses[0].value], ["", b]);
 });
 
-test("a Service in the pods' namespace drops HAPTIC's EndpointSlices once its selector has endpoints", async () => {
+test("HAPTIC stops writing EndpointSlices for a Gateway's Service once Kubernetes fills them by selector", async () => {
   const service = await created(internal);
   assert.equal(service.spec.selector, podSelector);
   assert.not((await created(internal, gateway("other/edge", [http]))).spec.selector);

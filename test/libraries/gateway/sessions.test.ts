@@ -97,7 +97,7 @@ trafficSuite(
         return run(get, { proxy, rendered });
       });
 
-    test("a cookie keeps a client on its pod, and new clients are balanced", async (get) => {
+    test("a session cookie keeps a client on its pod, and clients without one are load-balanced", async (get) => {
       const first = await get("cart");
       assert.match(
         first.headers["set-cookie"].join(),
@@ -109,7 +109,7 @@ trafficSuite(
       assert.is((await get("plain")).headers["set-cookie"], undefined);
     });
 
-    test("the application's cookies pass unchanged", async (get) => {
+    test("session persistence passes the application's own cookies unchanged in both directions", async (get) => {
       const first = await get("cart/login");
       assert.equal(first.headers["set-cookie"].slice(0, -1), ["a=1, 2", "b=2"]);
       const cookie = `a=1; ${cookieOf(first)}; b=2`;
@@ -126,13 +126,13 @@ trafficSuite(
       assert.equal([headers["x-cart"], headers.cookie], [undefined, undefined]);
     });
 
-    test("a damaged token or the internal cookie starts a new session", async (get) => {
+    test("a corrupt session cookie, or a forged cookie that names a pod, starts a new session", async (get) => {
       const damaged = cookieOf(await get("cart")).replace(/(?<=.{50})./, (old) => (old === "A" ? "B" : "A"));
       for (const cookie of [damaged, "cart=", "cart=A", `cart=${"A".repeat(9000)}`, "cart=%.%", "haptic-pod=blue-1"])
         assert.equal(await distinct(() => get("cart", { headers: { cookie } })), started(blue), cookie.slice(0, 80));
     });
 
-    test("a session keeps its backendRef and that one's filters", async (get) => {
+    test("with weighted backendRefs, a session stays on the same backendRef and gets its filters", async (get) => {
       const seen = new Set();
       for (let i = 0; i < 200 && seen.size < 3; i++) {
         const first = await get("split");
@@ -145,7 +145,7 @@ trafficSuite(
       assert.is(seen.size, 3);
     });
 
-    test("rules never share a session", async (get) => {
+    test("each HTTPRoute rule has separate sessions, even if two rules use the same cookie name", async (get) => {
       const nameAt = async (path) => cookieOf(await get(`rules/${path}`)).split("=")[0];
       assert.is.not(await nameAt("a"), await nameAt("b"));
       const a = await get("same/a");
@@ -180,12 +180,12 @@ trafficSuite(
       }
     });
 
-    test("a rule with a deadline over its retries keeps sessions", async (get) => {
+    test("session persistence works on a rule that has both retries and a request timeout", async (get) => {
       const first = await get("relayed");
       assert.equal(await distinct(() => get("relayed", resuming(first))), [first.outcome]);
     });
 
-    test("a GRPCRoute keeps sessions on one connection", async (_, { proxy, rendered }) => {
+    test("gRPC calls on one connection stay on one pod with a session header, and are load-balanced without it", async (_, { proxy, rendered }) => {
       const connection = connect(`http://${proxy.address}:${podPort(rendered)}`);
       const call = async (more) => {
         const head = { ":method": "POST", ":authority": "rpc.test", ":path": "/a.B/C" };
@@ -202,14 +202,14 @@ trafficSuite(
       }
     });
 
-    test("session fields of other CRD versions take effect or are reported as unsupported", async (get, {
+    test("sessionPersistence fields of other Gateway API versions apply or get an UnsupportedField Event", async (get, {
       rendered,
     }) => {
       assert.match((await get("later")).headers["set-cookie"][0], /^new=[\w-]+; Path=\/shop;/);
       assert.equal(reasons(rendered, "HTTPRoute default/later"), ["UnsupportedField"]);
     });
 
-    test("a bad name or timeout is denied at admission, and otherwise ignored with an Event", async (get, {
+    test("invalid sessionPersistence is denied at admission, and ignored with an Event on an existing route", async (get, {
       rendered,
     }) => {
       for (const name of ["invalid", "reserved", "endless"]) {
@@ -232,7 +232,7 @@ podSuite("sessions while the cluster changes", {}, (test) => {
   let first, own;
   const resume = (pod) => distinct(() => pod.get(HOST, resuming(first)));
 
-  test("a session outranks weights, even 0", async (pod) => {
+  test("an existing session stays on its pod even when its backendRef's weight becomes 0", async (pod) => {
     await pod.deploy(workloads, weighted(1, 0));
     first = await pod.get(HOST);
     own = blue.find(({ name }) => name === first.outcome);
@@ -249,7 +249,7 @@ podSuite("sessions while the cluster changes", {}, (test) => {
     assert.equal(await distinct(() => pod.get(HOST)), started(blue.filter((each) => each !== own)));
   });
 
-  test("once the pod stops serving or is gone, the weights choose again", async (pod) => {
+  test("a session whose pod stops serving or is deleted moves to a pod chosen by backendRef weight", async (pod) => {
     await pod.deploy(weighted(0, 1), sliceOf(own, { ready: false, serving: false, terminating: true }));
     assert.equal(await resume(pod), started(green));
     pod.libraries.remove(sliceOf(own));
@@ -259,7 +259,7 @@ podSuite("sessions while the cluster changes", {}, (test) => {
     assert.equal(await distinct(() => pod.get(HOST, resuming(moved))), [moved.outcome]);
   });
 
-  test("a session on a pod that refuses connections moves", async (pod) => {
+  test("a session whose pod refuses connections moves to another pod and stays there", async (pod) => {
     const before = await pod.get(HOST);
     const { server } = green.find(({ name }) => name === before.outcome);
     const { port } = server.address();
@@ -270,7 +270,7 @@ podSuite("sessions while the cluster changes", {}, (test) => {
     assert.equal(await distinct(() => pod.get(HOST, resuming(moved))), [moved.outcome]);
   });
 
-  test("a further Service gets sessions without a reload on HAProxy 3.4", async (pod, version) => {
+  test("adding session persistence for another Service needs no reload on HAProxy 3.4", async (pod, version) => {
     const more = await startPods("more");
     const route = liveRoute("more", "more", { sessionPersistence: { sessionName: "more" } });
     const mode = await pod.deploy(

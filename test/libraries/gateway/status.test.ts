@@ -43,7 +43,7 @@ test("a Gateway of an unknown class and its routes are ignored", async () => {
   );
 });
 
-test("only valid listeners conflict", async () => {
+test("valid listeners with incompatible protocols on one port conflict, but an invalid one causes no conflict", async () => {
   const rendered = await renderWith(
     gateway("edge", [
       listener("invalid", "HTTPS", 443, { tls: certificates("absent") }),
@@ -60,7 +60,7 @@ test("only valid listeners conflict", async () => {
   assert.match(problems(statusOf(rendered, "Gateway", "edge")), "Accepted=True/ListenersNotValid");
 });
 
-test("a ListenerSet that comes after its route is served, and cannot displace the Gateway's listener", async () => {
+test("a route is served once its ListenerSet exists, and a ListenerSet cannot displace a Gateway's listener", async () => {
   const set = resource("ListenerSet", "set", {
     parentRef: { name: "edge" },
     listeners: [http, listener("extra", "HTTP", 81)],
@@ -76,7 +76,7 @@ test("a ListenerSet that comes after its route is served, and cannot displace th
   assert.match(problems(statusOf(await renderWith(edge, set), "ListenerSet", "set")), "Accepted=False/NotAllowed");
 });
 
-test("a reference to another namespace needs a grant for its kind", async () => {
+test("a backendRef to another namespace needs a ReferenceGrant for the route's kind", async () => {
   const web = route("web", [{ backendRefs: [backendRef("web", { namespace: "other" })] }]);
   assert.is(routeProblems(await renderWith(edge, web, grant("other", "HTTPRoute", "Service")), "web"), "");
   const denied = await renderWith(edge, web, grant("other", "GRPCRoute", "Service"));
@@ -84,14 +84,14 @@ test("a reference to another namespace needs a grant for its kind", async () => 
   assert.not.match(denied.cfg, "other_web");
 });
 
-test("an unknown section and a missing port are reported", async () => {
+test("an HTTPRoute's unknown sectionName gets an Event, and a backendRef without a port shows in its status", async () => {
   const parentRefs = [{ name: "edge", sectionName: "absent" }];
   const rendered = await renderWith(edge, route("web", [{ backendRefs: [{ name: "web" }] }], { parentRefs }));
   assert.match(rendered.events.join("\n"), "NoMatchingParent HTTPRoute default/web: Not attached to Gateway edge");
   assert.match(statusOf(rendered, "HTTPRoute", "web").parents[0].conditions[1].message, "needs a port");
 });
 
-test("a route that an older one displaces on all its listeners gets an Event", async () => {
+test("a route gets a RouteConflict Event if an older route has the same match on all its listeners", async () => {
   const two = gateway("edge", [
     http,
     listener("other", "HTTP", 81),
@@ -156,7 +156,7 @@ test("with HTTP/3, the Service and its EndpointSlices have a UDP port for each H
   assert.is(serviceOf(await renderWith(secure), "edge").spec.ports.length, 2);
 });
 
-test("a route's status stays within the CRD's limits", async () => {
+test("a route's status is limited to 32 parents and to messages of 1,024 characters", async () => {
   const parentRefs = Array.from({ length: 40 }, (_, i) => ({ name: "edge", port: 80 + i }));
   const rules = Array.from({ length: 16 }, () =>
     rule({ path: { type: "RegularExpression", value: "[".repeat(1024) } }, "web"),
@@ -180,14 +180,14 @@ test("a Gateway is programmed once its Service has an address, and keeps the Ser
   assert.ok(serviceOf(await renderWith(invalid, assigned), "edge"));
 });
 
-test("the names and labels for a Gateway with the longest name are valid", async () => {
+test("a Gateway with a 253-character name gets a Service with a valid name and valid labels", async () => {
   const name = "1.".repeat(126) + "x";
   const { metadata } = serviceOf(await renderWith(gateway(name, [http])), name);
   assert.match(metadata.name, /^[a-z][-a-z0-9]{0,62}$/);
   for (const value of Object.values(metadata.labels)) assert.match(value, /^\w[-.\w]{0,61}\w$/);
 });
 
-test("a pod port that a Service records is not taken by an older Gateway", async () => {
+test("a target port that one Gateway's Service already uses is not reassigned to an older Gateway", async () => {
   const scarce = withGatewayClass({ extraContext: { gateway: { podPorts: { first: 20_000, last: 20_000 } } } });
   const first = await scarce.put(gateway("newer", [http])).render();
   const rendered = await scarce.put(serviceOf(first, "newer"), edge).render();
@@ -195,7 +195,7 @@ test("a pod port that a Service records is not taken by an older Gateway", async
   assert.match(listenerProblems(rendered, "edge").http, "Accepted=False/PortUnavailable");
 });
 
-test("a listener gets no port that the pods already use", async () => {
+test("a listener on a port that the HAProxy pods already use gets PortUnavailable", async () => {
   const ports = [9101, 5555, 8080, 8081, 8444, 9102];
   const extraContext = {
     gateway: { service: { enabled: false }, podPorts: { first: 1024, last: 32_767 } },
@@ -251,7 +251,7 @@ test("routes, matches, weights, backends, filters and certificates change withou
   }
 });
 
-test("a change reruns the same number of snippets however many routes exist", async () => {
+test("a new HTTPRoute or an endpoint change re-renders as many templates among 100 routes as among 5", async () => {
   const executed = async (objects: object) => (await libraries.put(objects).render()).result.stats.executed;
   const site = (name: string) =>
     route(name, [rule("/", "web"), rule({ method: "PUT" }, "web")], { hostnames: [`${name}.test`] });

@@ -131,7 +131,7 @@ trafficSuite(
       assert.is((await get(site, 80)).outcome, "a");
     });
 
-    test("relayed HTTPS requests keep the client's address and get their filters", async (site) => {
+    test("on a port shared with TLS passthrough, HTTPS requests keep the client IP and route filters apply", async (site) => {
       const { echo, headers } = await get(site, 443, {
         host: "x.site.test",
         tls: true,
@@ -155,7 +155,7 @@ trafficSuite(
       assert.is((await get(site, 443, { host: "pending.test", tls: true })).outcome, "closed");
     });
 
-    test("a ListenerSet without a certificate keeps its host from a younger one", async ({ proxy, rendered }) => {
+    test("a ListenerSet whose certificate is missing does not lose its hostname to a newer ListenerSet", async ({ proxy, rendered }) => {
       const port = podPort(rendered, 443, "shared");
       const outcome = async (host) => (await proxy.request({ port, host, tls: true })).outcome;
       assert.equal([await outcome("shop.site.test"), await outcome("other.site.test")], [404, "b"]);
@@ -172,12 +172,12 @@ trafficSuite(
       assert.equal([response.status, response.certificate], [404, "own.site.test"]);
     });
 
-    test("a port with client validation requires a certificate", async (site) => {
+    test("a Gateway port with client certificate validation closes connections that present no certificate", async (site) => {
       assert.is((await get(site, 8443, { tls: true })).outcome, "closed");
       assert.is((await get(site, 8443, { tls: { cert: client.certificate, key: client.key } })).outcome, "a");
     });
 
-    test("the oldest TCPRoute serves its listener only, next to an unsupported UDP listener", async (site) => {
+    test("the oldest TCPRoute serves only its own listener, and a UDP listener gets UnsupportedProtocol", async (site) => {
       assert.equal([(await get(site, 53)).outcome, (await get(site, 9092)).outcome], ["b", "closed"]);
       assert.match(listenerProblems(site.rendered, "edge").udp, "Accepted=False/UnsupportedProtocol");
     });
@@ -192,7 +192,7 @@ trafficSuite(
       assert.equal(new Set(mutual.requests.slice(before).map(({ url }) => url)), new Set(["/san", "/verified"]));
     });
 
-    test("policies report invalid CAs and conflicts", ({ rendered }) => {
+    test("a BackendTLSPolicy with an invalid CA or a conflicting target reports Accepted=False with the reason", ({ rendered }) => {
       assert.equal(
         ["verified", "no-ca", "conflicting"].map((name) =>
           problems(statusOf(rendered, "BackendTLSPolicy", name).ancestors[0]),

@@ -32,7 +32,7 @@ async function outcomesDuring(pod: LivePod, work: () => Promise<unknown>): Promi
 }
 
 podSuite("ejection and deployments", {}, (test) => {
-  test("an ejected pod gets no request during a reload or the replacement of its peer", async (pod) => {
+  test("a pod ejected as unhealthy gets no requests during reloads or after the other endpoint is replaced", async (pod) => {
     await eject(pod);
     // It would serve a request, but it passes no probe.
     bad.ignoresProbes = true;
@@ -45,7 +45,7 @@ podSuite("ejection and deployments", {}, (test) => {
     assert.equal(await served(pod, "app.test"), [spare.name]);
   });
 
-  test("an ejected pod serves from the update that removes the last other pod", async (pod) => {
+  test("a pod ejected as unhealthy gets traffic again once a runtime update makes it the only endpoint", async (pod) => {
     const outcomes = await outcomesDuring(pod, async () =>
       assert.is(await pod.deploy(serving("app", [bad])), "runtime"),
     );
@@ -55,7 +55,7 @@ podSuite("ejection and deployments", {}, (test) => {
     );
   });
 
-  test("an ejected pod serves from the reload that removes the last other pod", async (pod) => {
+  test("a pod ejected as unhealthy gets traffic again once a reload makes it the only endpoint", async (pod) => {
     await eject(pod);
     assert.is(await pod.deploy(serving("app", [bad]), ...reloading()), "reload");
     assert.equal(await served(pod, "app.test"), [bad.name]);

@@ -20,7 +20,7 @@ const snippets = {
 };
 
 podSuite("ejection among 10,000 backends", { snippets }, (test) => {
-  test("the ejector reads server statistics only for the backend that has failures", async (pod) => {
+  test("outlier detection reads server statistics only for the backend that has failures", async (pod) => {
     await pod.deploy(serving("app", [bad, good]), ingress("site", { "site.test/": "app" }));
     // The test runs the rounds instead of the agent.
     await pod.agent().close();

@@ -58,30 +58,30 @@ const hang = (app: App) => (app.isHanging = true);
 const gatewayRoute = (name: string) => [httpRoute(name, name, { timeouts: { request: "1s" } })];
 
 const cases: Record<string, Case> = {
-  "a hanging pod of an Ingress": leavesAndReturns((name) => [site(name, SHORT)], "test", hang),
-  "a hanging pod of an HTTPRoute": leavesAndReturns(gatewayRoute, "gateway.test", hang),
-  "a hanging pod that passes its TCP health check": leavesAndReturns(
+  "ejects a hanging pod of an Ingress": leavesAndReturns((name) => [site(name, SHORT)], "test", hang),
+  "ejects a hanging pod of an HTTPRoute": leavesAndReturns(gatewayRoute, "gateway.test", hang),
+  "ejects a hanging pod that passes its TCP health check": leavesAndReturns(
     (name) => [site(name, { ...SHORT, "haproxy-haptic.org/check": "true" })],
     "test",
     hang,
   ),
-  "a hanging pod that answers probes": leavesAndReturns(
+  "ejects a hanging pod that answers probes": leavesAndReturns(
     gatewayRoute,
     "gateway.test",
     (app) => (app.answersProbes = hang(app)),
   ),
-  "a refusing pod of an Ingress": leavesAndReturns(
+  "ejects a pod that refuses connections, behind an Ingress": leavesAndReturns(
     (name) => [site(name)],
     "test",
     (app) => app.refuse(),
   ),
-  "a refusing pod of an HTTPRoute": leavesAndReturns(
+  "ejects a pod that refuses connections, behind an HTTPRoute": leavesAndReturns(
     (name) => [httpRoute(name, name)],
     "gateway.test",
     (app) => app.refuse(),
   ),
-  "a pod that drops packets": leavesAndReturns((name) => [site(name)], "test", startBlackHole),
-  "a refusing pod of a TCPRoute": leavesAndReturns(
+  "ejects a pod that drops packets": leavesAndReturns((name) => [site(name)], "test", startBlackHole),
+  "ejects a pod that refuses connections, behind a TCPRoute": leavesAndReturns(
     (name) => [
       gateway("edge", [listener("http", "HTTP", 80), listener("tcp", "TCP", 9000)]),
       route(
@@ -94,14 +94,14 @@ const cases: Record<string, Case> = {
     "tcp.test",
     (app) => app.refuse(),
   ),
-  "a hanging pod whose clients give up before the timeout": {
+  "ejects a hanging pod whose clients give up before the timeout": {
     routes: (name) => [site(name, ABORTS)],
     async run(pod, [bad], name) {
       hang(bad);
       await untilDown(pod, name, [bad.name], () => giveUp(pod, `${name}.test`));
     },
   },
-  "at most half of the pods, also when endpoints leave": {
+  "ejects at most half of a Service's pods, even after endpoints are removed": {
     pods: 5,
     routes: (name) => [site(name, SHORT)],
     async run(pod, apps, name) {
@@ -119,7 +119,7 @@ const cases: Record<string, Case> = {
       await untilDown(pod, name, [], async () => {});
     },
   },
-  "never a pod that responds with errors, even if they are retried": {
+  "does not eject a pod that responds with 503, even if the requests are retried": {
     routes: (name) => [site(name), httpRoute(name, name, { retry: { codes: [503], attempts: 2 } })],
     async run(pod, [bad], name) {
       bad.status = 503;
@@ -130,14 +130,14 @@ const cases: Record<string, Case> = {
       assert.match(await pod.runtime(`show stat ${backend} 2 -1 typed`), /\.(wretr|wredis)\..*:[1-9]\d*$/m);
     },
   },
-  "never a pod for a path that hangs on all of them": {
+  "ejects no pod when one path times out on all pods": {
     routes: (name) => [site(name, SHORT)],
     async run(pod, _, name) {
       const send = () => burst(pod, `${name}.test`, { path: "/hang" });
       assert.equal(await everDown(pod, name, send), { servers: [], outcomes: ["504"] });
     },
   },
-  "never a pod for a path that hangs on all of them, between working requests": {
+  "ejects no pod when one path times out on all pods while other requests succeed": {
     pods: 4,
     routes: (name) => [site(name, SHORT)],
     async run(pod, _, name) {
@@ -148,7 +148,7 @@ const cases: Record<string, Case> = {
       assert.equal(await everDown(pod, name, send, 8), { servers: [], outcomes: ["200", "504"] });
     },
   },
-  "never a pod on which one client's slow requests happen to land": {
+  "does not eject a pod on which one client's slow requests happen to land": {
     pods: 2,
     routes: (name) => [site(name, SHORT)],
     async run(pod, _, name) {
@@ -159,7 +159,7 @@ const cases: Record<string, Case> = {
       assert.equal(await everDown(pod, name, send, 10), { servers: [], outcomes: ["200", "504"] });
     },
   },
-  "never a pod for the timeouts of one sticky client": {
+  "does not eject a pod for the timeouts of one sticky client": {
     routes: (name) => [site(name, { ...SHORT, ...STICKY })],
     async run(pod, _, name) {
       const host = `${name}.test`;
@@ -172,7 +172,7 @@ const cases: Record<string, Case> = {
       assert.equal(await everDown(pod, name, send, 8), { servers: [], outcomes: ["200", "504"] });
     },
   },
-  "never a pod for a probe that its healthy peers leave unanswered too": {
+  "does not eject a pod for ignoring probes if the healthy pods ignore them too": {
     pods: 2,
     routes: (name) => [site(name, { ...STICKY, ...ABORTS })],
     async run(pod, apps, name) {
@@ -182,7 +182,7 @@ const cases: Record<string, Case> = {
       assert.equal(await everDown(pod, name, send, 10), { servers: [], outcomes: ["given up"] });
     },
   },
-  "a refusing pod of an application that answers no probes": {
+  "ejects a pod that refuses connections, even if the application answers no probes": {
     ...leavesAndReturns(
       (name) => [site(name)],
       "test",
@@ -190,7 +190,7 @@ const cases: Record<string, Case> = {
     ),
     prepare: (app) => (app.ignoresProbes = true),
   },
-  "a pod that answers probes but fails several clients on several paths": {
+  "ejects a pod that answers probes but fails several clients on several paths": {
     routes: (name) => [site(name, SHORT)],
     async run(pod, [bad], name) {
       bad.answersProbes = hang(bad);
@@ -200,7 +200,7 @@ const cases: Record<string, Case> = {
       await untilDown(pod, name, [bad.name], () => Promise.all(Array.from({ length: 12 }, one)));
     },
   },
-  "a slow pod only for the route with the short timeout": {
+  "ejects a slow pod only for the route with the short timeout": {
     routes: (name) => [
       site(name),
       httpRoute(name, name),
@@ -217,7 +217,7 @@ const cases: Record<string, Case> = {
 
 podSuite("ejection", { agent: { metricsPort: 9101 } }, (test) => {
   const running = new Map<string, Promise<Error | undefined>>();
-  test("the routes are deployed", async (pod) => {
+  test("setup: the routes of all outlier detection scenarios are deployed with one reload", async (pod) => {
     const sites = await Promise.all(
       Object.entries(cases).map(async ([title, each], index) => ({
         ...each,
@@ -238,13 +238,13 @@ podSuite("ejection", { agent: { metricsPort: 9101 } }, (test) => {
       );
   });
   for (const title of Object.keys(cases))
-    test(`ejection takes out ${title}`, async () => {
+    test(`outlier detection ${title}`, async () => {
       assert.ok(running.has(title), "the case has started");
       const error = await running.get(title);
       if (error !== undefined) throw error;
     });
 
-  test("an ejection causes no reload, outlives one, and is undone by a restarted agent", async (pod) => {
+  test("ejecting a failing pod needs no reload, persists across a reload, and is undone by an agent restart", async (pod) => {
     const [bad, ...good] = await startApps("last", 3);
     await pod.deploy(serving("last", [bad, good[0]]), site("last"));
     const pid = await pod.workerPid();
@@ -263,7 +263,7 @@ podSuite("ejection", { agent: { metricsPort: 9101 } }, (test) => {
     await untilDown(pod, "last", [], async () => {});
   });
 
-  test("a TLS handshake may take more than a second", async (pod) => {
+  test("a request succeeds when the TLS handshake with the backend takes more than a second", async (pod) => {
     const { certificate, key } = await issue(["slow.test"]);
     const { port } = await startBackend("slow", { tls: { cert: certificate, key } });
     const relay = createServer((client) => {

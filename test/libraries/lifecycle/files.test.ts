@@ -29,7 +29,7 @@ frontend mutual from haptic-frontend
 };
 
 podSuite("files", { snippets }, (test) => {
-  test("a pattern file changes without a reload", async (pod) => {
+  test("a change to an ACL pattern file takes effect without a reload", async (pod) => {
     await pod.deploy(workload(web), ingress("site", { "site.test/": "web" }), files({}));
     const outcomes = () => Promise.all(["/old", "/new"].map((path) => pod.outcome("site.test", { path })));
     assert.equal(await outcomes(), [403, "web"]);
@@ -41,7 +41,7 @@ podSuite("files", { snippets }, (test) => {
     assert.equal(await outcomes(), [403, "web"]);
   });
 
-  test("a pattern may contain the runtime API's special characters", async (pod) => {
+  test("an ACL pattern with spaces, semicolons and backslashes is added and removed without a reload", async (pod) => {
     const outcome = () => pod.outcome("site.test", { headers: { "user-agent": "bad bot; 1.0 <<" } });
     assert.is(await pod.deploy(files({ agents: `${String.raw`^bad bot; \d\.0 <<`}\n` })), "runtime");
     assert.is(await outcome(), 403);
@@ -49,13 +49,13 @@ podSuite("files", { snippets }, (test) => {
     assert.is(await outcome(), "web");
   });
 
-  test("a map file that HAProxy reads in another way reloads", async (pod) => {
+  test("changing a map file that HAProxy uses as a response body causes a reload", async (pod) => {
     assert.is(await pod.deploy(files({ page: "new" })), "reload");
     assert.match(pod.reasons(), "maps/page.map changed, and only a reload reads it again");
     assert.is((await pod.get("site.test", { path: "/page" })).body.trim(), "new");
   });
 
-  test("a revocation list that is registered as a CA file reloads", async (pod) => {
+  test("changing a CRL that is registered as a CA file causes a reload, and the revoked client is then rejected", async (pod) => {
     const outcome = () => pod.outcome("site.test", { port: 9443, tls: revoked }).catch(() => "rejected");
     assert.is(await outcome(), 200);
     assert.is(await pod.deploy(files({ page: "new", crl: secretData["ca.crl"] })), "reload");

@@ -82,7 +82,7 @@ podSuite("idle connections", { extraContext: { timeouts: { httpKeepAlive: "10m" 
     assert.is(await pod.outcome("site.test"), "app-1");
   });
 
-  test("an old worker answers 503 if the new one lacks its auth service, and a retry is served", async (pod) => {
+  test("after a reload removes an auth service, old keep-alive connections get 503 and new ones are served", async (pod) => {
     const urls = { http: "http://former.default.svc/check", grpc: "grpc://former-grpc.default.svc" };
     const names = Object.keys(urls);
     const guarded = names.map((name) => annotate(name, { "haproxy-haptic.org/auth-url": urls[name] }));
@@ -94,7 +94,7 @@ podSuite("idle connections", { extraContext: { timeouts: { httpKeepAlive: "10m" 
     await until("the reason is logged", () => readFileSync(pod.logFile, "utf8").includes('"worker_replaced"'));
   });
 
-  test("a terminating pod keeps its internal listeners until its idle connections have ended", async (pod) => {
+  test("a terminating HAProxy pod serves a last request on each keep-alive connection before its drain ends", async (pod) => {
     const clients = await Promise.all(["login.test", "relayed.gateway.test"].map((host) => keepAlive(pod, host)));
     const stream = await pod.openStream("site.test");
     let isDrained = false;

@@ -42,7 +42,7 @@ const objects = [
 ];
 
 podSuite("a pending reload", { agent }, (test) => {
-  test("a route whose backend needs the reload keeps serving, and follows its endpoints", async (pod) => {
+  test("a route whose backend change awaits a reload keeps serving, and still gets endpoint updates", async (pod) => {
     assert.is(await pod.deploy(...objects), "reload");
     for (const [cookie, app] of [
       ["b", one],
@@ -55,14 +55,14 @@ podSuite("a pending reload", { agent }, (test) => {
     }
   });
 
-  test("a narrowed allow list applies at once, also on the route that waits", async (pod) => {
+  test("a narrowed IP allow list applies immediately, even on a route whose backend change awaits a reload", async (pod) => {
     await defer(pod, annotated("guarded", "web", allow("127.0.0.9/32")), sticky("e", allow("127.0.0.9/32")));
     const outcomes = (from) => Promise.all(["guarded.test", "sticky.test"].map((host) => pod.outcome(host, { from })));
     assert.equal(await outcomes("127.0.0.1"), [403, 403]);
     assert.equal(await outcomes("127.0.0.9"), ["app-1", "app-3"]);
   });
 
-  test("endpoints, certificates and routes to loaded backends change at once", async (pod) => {
+  test("while a reload is pending, endpoints, certificates and routes to existing backends update immediately", async (pod) => {
     await defer(pod, serving("web", [two]), secret("tls", await issue(["renewed"])), httpRoute("new", "web"));
     const { certificate, outcome } = await pod.get("tls.test", { tls: true });
     assert.equal([certificate, outcome], ["renewed", "app-2"]);
@@ -72,7 +72,7 @@ podSuite("a pending reload", { agent }, (test) => {
     assert.is(await pod.outcome("new.gateway.test"), 404);
   });
 
-  test("a stream survives when its endpoint leaves and returns", async (pod) => {
+  test("while a reload is pending, a stream stays open when its endpoint is removed and added again", async (pod) => {
     const stream = await pod.openStream("site.gateway.test");
     await defer(pod, serving("web", [one]));
     await defer(pod, serving("web", [two]));
@@ -80,7 +80,7 @@ podSuite("a pending reload", { agent }, (test) => {
     stream.close();
   });
 
-  test("a new BackendTLSPolicy is never bypassed, and undoing it reopens the route", async (pod) => {
+  test("a route returns 503 while its new BackendTLSPolicy awaits a reload, and serves again if that is deleted", async (pod) => {
     const outcomes = () => Promise.all(["san", "host"].map((name) => pod.outcome(`${name}.gateway.test`)));
     assert.equal(await outcomes(), ["secure", "secure"]);
     const policies = [policy("san", wrongSan), policy("host", { hostname: "other.test" })];
@@ -91,18 +91,18 @@ podSuite("a pending reload", { agent }, (test) => {
     assert.equal(await outcomes(), ["secure", "secure"]);
   });
 
-  test("a route that moves to another Service loses no request", async (pod, version) => {
+  test("while a reload is pending, a route that switches to another Service keeps serving", async (pod, version) => {
     await defer(pod, annotated("switched", "green", {}));
     assert.is(await pod.outcome("switched.test"), version === "3.4" ? "app-2" : "app-1");
   });
 
-  test("a route that moves and drops its guard does not expose its previous Service", async (pod) => {
+  test("a route that drops its allow list and switches Service returns 503 until the reload, not the old Service", async (pod) => {
     assert.is(await pod.outcome("moved.test"), 403);
     await defer(pod, annotated("moved", "unrouted", { affinity: "cookie", "session-cookie-name": "moved" }));
     assert.is(await pod.outcome("moved.test"), 503);
   });
 
-  test("a new path whose backend needs the reload does not fall to a shorter route", async (pod) => {
+  test("a new path whose backend awaits a reload returns 503 instead of matching a shorter prefix", async (pod) => {
     await defer(
       pod,
       annotated("inner", "unrouted", { affinity: "cookie", "session-cookie-name": "inner" }, "tls.test/admin"),
@@ -110,7 +110,7 @@ podSuite("a pending reload", { agent }, (test) => {
     assert.is(await pod.outcome("tls.test", { path: "/admin" }), 503);
   });
 
-  test("a new leader continues with the same stand-ins, and keeps closed routes closed", async (pod) => {
+  test("after a leader change during a pending reload, served routes still update and blocked ones stay at 503", async (pod) => {
     const outcomes = (...hosts: string[]) => Promise.all(hosts.map((host) => pod.outcome(host, { from: "127.0.0.9" })));
     await pod.failOver();
     pod.actLarge();
@@ -122,7 +122,7 @@ podSuite("a pending reload", { agent }, (test) => {
     assert.equal(await outcomes("sticky.test", "newer.gateway.test", "moved.test"), ["app-2", "app-2", 503]);
   });
 
-  test("a new leader without the stored plan keeps applying access rules and endpoints", async (pod) => {
+  test("a new leader that lacks a pod's last configuration still updates its allow lists and endpoints", async (pod) => {
     await pod.failOver({ hasPlans: true });
     await defer(pod, annotated("guarded", "web", allow("127.0.0.1/32")), serving("web", [three]));
     assert.equal(
@@ -181,7 +181,7 @@ const PATH_EDITS = {
 };
 
 podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
-  test("a path that is widened, added or rewritten serves while other tenants change shared sections", async (pod) => {
+  test("an added or edited path is served while other tenants' changes await a reload", async (pod) => {
     await pod.deploy(
       ["web", "own", "slow", "retried", "stable", "pages", "auth"].map((name) => serving(name, [one])),
       Object.values(PATH_EDITS).map(([before]) => before),
@@ -204,7 +204,7 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     assert.is(await pod.outcome("cookie.test", { path: "/api" }), "app-2");
   });
 
-  test("a route that gains timeouts or retries serves, and follows its endpoints", async (pod) => {
+  test("a route whose new timeouts or retries await a reload keeps serving, and still gets endpoint updates", async (pod) => {
     const retried = (request: string) =>
       httpRoute("retried", "retried", { retry: { attempts: 7 }, timeouts: { request } });
     const hosts = ["slow.test", "retried.gateway.test"];
@@ -218,21 +218,21 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     for (const host of hosts) assert.is(await pod.outcome(host), "app-2", host);
   });
 
-  test("a path that moves to another Ingress serves", async (pod) => {
+  test("while a reload is pending, a path that moves to another Ingress is still served", async (pod) => {
     await defer(pod, annotated("second", "slow", { ...affinity, "timeout-server": "8s" }, "handed.test/"));
     pod.libraries.remove(annotated("first", "slow", {}));
     await defer(pod);
     assert.is(await pod.outcome("handed.test"), "app-2");
   });
 
-  test("new weights lose no request, even if a Service has no loaded backend", async (pod, version) => {
+  test("while a reload is pending, adding a new Service to a weighted traffic split fails no request", async (pod, version) => {
     await defer(pod, serving("canary", [three]), weighted(["stable", 1], ["canary", 1]));
     await defer(pod, serving("stable", [two]));
     const outcomes = await Promise.all(Array.from({ length: 40 }, () => pod.outcome("split.gateway.test")));
     assert.equal([...new Set(outcomes)].sort(), version === "3.4" ? ["app-2", "app-3"] : ["app-2"]);
   });
 
-  test("the backends of a route that is too long for one map entry get stand-ins too", async (pod) => {
+  test("while a reload is pending, a new route too long for one map entry is served by existing backends", async (pod) => {
     const filters = [filter("ResponseHeaderModifier", { set: [{ name: "x-long", value: "x".repeat(900) }] })];
     const backendRefs = Array.from({ length: 16 }, () => backendRef("web", { filters }));
     await defer(pod, httpRoute("long", "", { backendRefs, retry: { attempts: 9 } }));
@@ -240,7 +240,7 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     assert.equal([...new Set(outcomes)], ["app-1"]);
   });
 
-  test("a step or a value with the name of a backend is not replaced", async (pod) => {
+  test("while a reload is pending, a header value that equals a new backend's name is sent unchanged", async (pod) => {
     const value = "default_canary_80";
     const header = filter("ResponseHeaderModifier", { set: [{ name: "x-name", value }] });
     const errors = { "custom-errors": "404", "default-backend": "pages" };
@@ -249,7 +249,7 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     assert.is(await pod.outcome("errors.test"), "app-1");
   });
 
-  test("a refreshed revocation list rejects no valid client, and holds up no certificate", async (pod) => {
+  test("a CRL update that awaits a reload rejects no valid client and does not delay new certificates", async (pod) => {
     await defer(pod, clientCa("clients", secretData));
     await defer(pod, secret("added", await issue(["added.test"])), mutual("added"), mutual("later", "clients"));
     const outcome = (host: string, tls) => pod.outcome(host, { tls }).catch(() => "rejected");
@@ -262,7 +262,7 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     assert.is(await pod.outcome("mutual.test", { tls: revoked, path: "/admin" }), 503);
   });
 
-  test("a guard that is not loaded yet answers 503, not a rejection", async (pod, version) => {
+  test("a route whose new passwords, client CA or auth service await a reload returns 503, not 401 or 403", async (pod, version) => {
     await defer(pod, passwords("new", PASSWORD_HASHES[2]), annotated("login", "web", { "auth-secret": "new" }));
     assert.equal([await pod.outcome("login.test", basicAuth), await pod.outcome("login.test")], [503, 401]);
     await defer(pod, clientCa("other-ca", { "ca.crt": identity.ca }), mutual("later", "other-ca"));
@@ -271,14 +271,14 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     assert.ok([503, ...(version === "3.4" ? ["app-1"] : [])].includes(await pod.outcome("login.test")));
   });
 
-  test("a first rate limit applies at once", async (pod) => {
+  test("while a reload is pending, a route's first rate limit is enforced immediately", async (pod) => {
     await defer(pod, annotated("exact", "web", { "rate-limit-rpm": "1" }));
     const outcomes = [];
     for (let i = 0; i < 12; i++) outcomes.push(await pod.outcome("exact.test"));
     assert.equal([outcomes[0], outcomes.at(-1)], ["app-1", 429]);
   });
 
-  test("a listener that changes to HTTPS serves no route in plain text", async (pod) => {
+  test("while a listener's change to HTTPS awaits a reload, a new route returns 503 over plain HTTP", async (pod) => {
     const secured = gateway("edge", [listener("http", "HTTPS", 80, { tls: certificates("mutual") })]);
     await defer(pod, secured, httpRoute("private", "web"));
     assert.is(await pod.outcome("private.gateway.test"), 503);
@@ -310,7 +310,7 @@ http-response set-header X-Frame-Options DENY
 };
 
 podSuite("pending frontend rules", { agent, snippets }, (test) => {
-  test("a new route stays closed while the reload may bring its guard", async (pod) => {
+  test("a new route returns 503 while a custom frontend rule that might protect it awaits a reload", async (pod) => {
     await pod.deploy(
       serving("web", [one]),
       annotated("open", "web", {}),
@@ -321,14 +321,14 @@ podSuite("pending frontend rules", { agent, snippets }, (test) => {
     assert.equal([await pod.outcome("private.test"), await pod.outcome("guarded.test")], [503, 403]);
   });
 
-  test("a new rule for all backends closes no route", async (pod) => {
+  test("existing routes keep serving while a directive added to all backends awaits a reload", async (pod) => {
     await defer(pod, service("everywhere"));
     await defer(pod, serving("web", [two]));
     assert.is(await pod.outcome("open.test"), "app-2");
     await defer(pod, serving("web", [one]));
   });
 
-  test("access rules still change after an operation has failed", async (pod) => {
+  test("while a reload is pending, access rules still update after HAProxy has rejected a runtime command", async (pod) => {
     await defer(pod, expressions("^/one"));
     assert.is(await pod.deploy(expressions("^/one", "^/(")), "scheduled");
     assert.match((await pod.client.state()).reload_owed!, "rejected");
@@ -338,7 +338,7 @@ podSuite("pending frontend rules", { agent, snippets }, (test) => {
     assert.is((await pod.client.state()).worker_ops_plan_id, "");
   });
 
-  test("an ordered map is replaced with its closed routes still closed", async (pod) => {
+  test("routes that return 503 until a pending reload still do so after the regex path map is replaced", async (pod) => {
     const regex = (name: string) => service(name, undefined, { annotations: { regex: `^${name}\\.test/[0-9]+` } });
     await pod.deploy(regex("z"), annotated("z", "web", {}, "z.test/other"), annotated("a", "web", {}, "a.test/other"));
     await pod.deploy(regex("a"));

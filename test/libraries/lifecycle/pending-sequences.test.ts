@@ -87,7 +87,7 @@ const podsOf = ({ pools }: State, name: string) => pools[name].map((index) => PO
 const servicesOf = (state: State) => Object.keys(POOLS).flatMap((name) => serving(name, podsOf(state, name)));
 
 podSuite("edits during a pending reload", { agent }, (test) => {
-  test("every operation succeeds, guards hold, and routes follow their endpoints", async (pod) => {
+  test("random edits during a pending reload keep allow lists enforced and routes on their current endpoints", async (pod) => {
     let routes = routesOf(initial());
     const other = annotated("other", "green", { "auth-secret": "users" });
     await pod.deploy(routes, servicesOf(initial()), other, passwords("users", PASSWORD_HASHES[0]));

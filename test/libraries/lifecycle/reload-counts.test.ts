@@ -114,14 +114,14 @@ const WITH_RELOAD = {
   ExternalName: rule({ backendRefs: [backendRef("external")] }),
 };
 
-test("ordinary edits cause no reload", async () => {
+test("common edits to routes and their annotations need no reload on HAProxy 3.4", async () => {
   const reloading = [];
   for (const [name, edit] of WITHOUT_RELOAD)
     for (const reason of await reloadsFor(edit)) reloading.push(`${name}: ${reason}`);
   assert.equal(reloading, []);
 });
 
-test("the manual lists the edits that reload", async () => {
+test("each edit known to need a reload causes one and is listed in docs/concepts/reloads.md", async () => {
   const page = readFileSync(new URL("../../../docs/concepts/reloads.md", import.meta.url), "utf8");
   const section = page.split(/^## /m).find((text) => text.startsWith("Edits that still reload")) ?? "";
   const wrong = [];

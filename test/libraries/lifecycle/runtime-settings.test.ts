@@ -38,13 +38,13 @@ const answers = (pod, ...issuers) => Promise.all(issuers.map(({ headers }) => po
 // Only the first deployment reloads, so whatever works afterwards has needed no reload.
 podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }, (test) => {
   const tenants = Array.from({ length: 18 }, (_, i) => `team${i}`);
-  test("a key is loaded with the configuration", async (pod) => {
+  test("a JWT key in the initial configuration accepts its tokens, and tokens of other keys get 401", async (pod) => {
     const others = tenants.map((name) => [workload({ ...web, name: `${name}/web` }), site(`${name}/app`, {})]);
     assert.is(await pod.deploy(workload(web), keys(first), guarded(), site("app", {}), ...others), "reload");
     assert.equal(await answers(pod, first, stranger), ["web", 401]);
   });
 
-  test("each namespace's first rate limit counts on its own, and a freed table set is leased again", async (pod) => {
+  test("a namespace's first rate limit gets its own stick tables without a reload, and freed ones are reused", async (pod) => {
     const limit = async (name) => {
       assert.is(
         await pod.deploy(site(`${name}/app`, { "rate-limit-requests": 2, "rate-limit-period": "1h" })),
@@ -62,7 +62,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.is(used.length, 15);
   });
 
-  test("timeouts, retries and buffering apply at once on HAProxy 3.4", async (pod, version) => {
+  test("changes to timeouts, retries and request buffering apply without a reload on HAProxy 3.4", async (pod, version) => {
     if (version !== "3.4") return;
     const attempts = async (host) => {
       const before = arrivals;
@@ -101,7 +101,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     }
   });
 
-  test("a new key works at once on HAProxy 3.4, and before that gives 503 until the reload", async (pod, version) => {
+  test("a new JWT key works without a reload on HAProxy 3.4, and gives 503 until the reload on older versions", async (pod, version) => {
     const isRuntime = version === "3.4";
     assert.is(await pod.deploy(keys(first, second)), isRuntime ? "runtime" : "scheduled");
     assert.equal(await answers(pod, first, second, stranger), isRuntime ? ["web", "web", 401] : ["web", 503, 503]);
@@ -115,14 +115,14 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.equal(await answers(pod, rsa, third), ["web", 401]);
   });
 
-  test("a route serves while a timeout with a non-preloaded retry count waits for a reload", async (pod) => {
+  test("a route keeps serving while its new request timeout with 9 retries awaits a reload", async (pod) => {
     await pod.deploy(httpRoute("waiting", "web"));
     const rule = { retry: { attempts: 9 }, timeouts: { request: "1s" } };
     assert.is(await pod.deploy(httpRoute("waiting", "web", rule)), "scheduled");
     assert.is(await pod.outcome("waiting.gateway.test"), "web");
   });
 
-  test("a key is loaded while a reload is pending on HAProxy 3.4", async (pod, version) => {
+  test("on HAProxy 3.4, a JWT key rotation takes effect even while a reload is pending", async (pod, version) => {
     if (version !== "3.4") return;
     assert.is(await pod.deploy(site("compressed", { "compress-enable": true })), "scheduled");
     for (const [now, former] of [
@@ -136,7 +136,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
   });
 });
 
-plain("timeouts.request with retries needs a reload if the agent cannot add socket servers", async () => {
+plain("adding timeouts.request with retries needs a reload if the agent cannot add Unix socket servers", async () => {
   const live = withGatewayClass({}).put(gateway("edge", [listener("http", "HTTP", 80)]), service("web"));
   const planOf = async (rule) => (await live.put(httpRoute("app", "web", rule)).render()).result.plan;
   const [before, after] = [await planOf({}), await planOf({ retry: {}, timeouts: { request: "1s" } })];
@@ -144,7 +144,7 @@ plain("timeouts.request with retries needs a reload if the agent cannot add sock
   assert.is(diffPlans(after, before, options).verdict, "reload");
 });
 
-plain("an agent without the operations for keys reloads for a new key, and keeps a removed one loaded", async () => {
+plain("if the agent cannot update JWT keys at runtime, adding a key needs a reload but removing one does not", async () => {
   const live = new Libraries().put(service("web"), guarded());
   const planOf = async (...issuers) => (await live.put(keys(...issuers)).render()).result.plan;
   const [one, both] = [await planOf(first), await planOf(first, second)];

@@ -60,7 +60,7 @@ async function isStapled({ address }, name, port = 8443) {
 }
 
 podSuite("OCSP stapling", { extraContext: { ocspResponders: [`${origin}/listed`] } }, (test) => {
-  test("a listed responder's answer is stapled for Ingresses, Gateways and the default certificate", async (pod) => {
+  test("OCSP responses from an allowed responder are stapled for Ingresses, Gateways and the default certificate", async (pod) => {
     const secure = gateway("secure", [listener("https", "HTTPS", 443, { tls: certificates("shop") })]);
     await pod.deploy(
       mustStaple("default-certificate", "/listed"),
@@ -74,13 +74,13 @@ podSuite("OCSP stapling", { extraContext: { ocspResponders: [`${origin}/listed`]
     await until("the default certificate's response", () => isStapled(pod, "unknown"));
   });
 
-  test("a new and a renewed certificate get their responses without a reload", async (pod) => {
+  test("new and renewed certificates get stapled OCSP responses without a reload", async (pod) => {
     assert.is(await pod.deploy(mustStaple("new", "/listed"), site("new"), mustStaple("shop", "/listed/a")), "runtime");
     await until("the new certificate's response", () => isStapled(pod, "new"));
     await until("the renewed certificate's response", () => isStapled(pod, "shop"));
   });
 
-  test("no other URL is requested, and a certificate without a response is served with an Event", async (pod) => {
+  test("an OCSP URL outside ocspResponders is never requested, and its certificate gets an OCSPNotStapled Event", async (pod) => {
     const secrets = [
       mustStaple("other", "/other"),
       mustStaple("longer", "/listed-not"),

@@ -39,7 +39,7 @@ const changes: Record<string, { objects: () => object[]; outcome: string | numbe
 
 podSuite("streams", {}, (test) => {
   for (const [name, { objects, outcome }] of Object.entries(changes))
-    test(`a stream survives when ${name}, and when that is undone`, async (pod, version) => {
+    test(`an open stream is not interrupted when ${name}, or when that change is reverted`, async (pod, version) => {
       await pod.deploy(...base());
       await awaitRemovals(pod);
       const pid = await pod.workerPid();
@@ -98,7 +98,7 @@ podSuite("streams", {}, (test) => {
     assert.is(await outcome, "app-1");
   });
 
-  test("an endpoint that returns with other keywords reloads, so that its stream survives", async (pod) => {
+  test("re-adding a draining endpoint with another appProtocol causes a reload, and its stream stays open", async (pod) => {
     await pod.deploy(...base());
     const stream = await pod.openStream("site.test");
     await pod.deploy(serving("app", []));
@@ -110,7 +110,7 @@ podSuite("streams", {}, (test) => {
 });
 
 podSuite("an explicit grace period", { agent: { removalGraceMs: 300 } }, (test) => {
-  test("--removal-grace cuts the streams of a removed endpoint", async (pod) => {
+  test("open streams to a removed endpoint are closed once --removal-grace has passed", async (pod) => {
     await pod.deploy(...base());
     const stream = await pod.openStream("site.gateway.test");
     await pod.deploy(serving("app", [green]));

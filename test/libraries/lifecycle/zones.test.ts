@@ -74,7 +74,7 @@ async function assertEven(pod: LivePod, host: string, pods: readonly App[]) {
 }
 
 podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => {
-  test("with two pods in each of three zones, 99 % of the requests stay local", async (pod) => {
+  test("with two pods in each of three zones, 99 % of the requests stay in HAProxy's own zone", async (pod) => {
     await pod.deploy(
       node("a"),
       [preferring("app"), slice("app", pairs), site("app"), httpRoute("app", "app")],
@@ -97,7 +97,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     }
   });
 
-  test("hints change without a reload or a wait for validation, and sessions keep their pods", async (pod) => {
+  test("changed topology hints apply as a runtime server update, and sticky sessions keep their pods", async (pod) => {
     const sessions = [];
     for (const host of ["sticky.test", "sticky.gateway.test"]) {
       const responses = await Promise.all([1, 2, 3, 4, 5, 6].map(() => pod.get(host)));
@@ -113,19 +113,19 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
       assert.equal(distinct(await sample(pod, host, 12, { headers: { cookie } })), [outcome]);
   });
 
-  test("a new worker prefers the same pods", async (pod) => {
+  test("after a reload, HAProxy still prefers the pods that topology hints assign to its zone", async (pod) => {
     assert.is(await pod.deploy(...reloading()), "reload");
     await assertPrefers(pod, "app.test", b.slice(0, 3));
   });
 
-  test("one local pod gets 256 requests for each one that a remote pod gets", async (pod) => {
+  test("a pod in HAProxy's zone gets 256 requests for each one that a pod in another zone gets", async (pod) => {
     await pod.deploy(slice("app", [a[0], ...b, ...c]));
     await sample(pod, "app.test", 132);
     const share = shareOf(await sample(pod, "app.test", 2 * 266), a);
     assert.ok(Math.abs(share - 256 / 266) < 0.015, String(share));
   });
 
-  test("no request fails when all five local pods refuse connections, and traffic returns with them", async (pod) => {
+  test("requests fail over to other zones while all same-zone pods refuse connections, and return afterwards", async (pod) => {
     await pod.deploy(slice("app", apps));
     await sample(pod, "app.test", 24);
     for (const app of a) app.refuse();
@@ -139,7 +139,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     await assertPrefers(pod, "app.test", a);
   });
 
-  test("no request fails while the local pods terminate and new ones start", async (pod) => {
+  test("no request fails while the pods in HAProxy's zone terminate and new ones start", async (pod) => {
     await pod.deploy(slice("app", pairs));
     const [outcomes, state] = [[] as string[], { isRunning: true }];
     const client = (async () => {
@@ -157,7 +157,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     for (const app of a) await app.recover();
   });
 
-  test("no request fails when the local pods drop packets", async (pod) => {
+  test("requests fail over to other zones when the pods in HAProxy's zone drop packets", async (pod) => {
     await pod.deploy(
       preferring("cut"),
       slice("cut", [...a.slice(3), ...pairs.slice(2)]),
@@ -169,7 +169,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     await until("all pods are up", async () => (await down(pod, "cut")).length === 0, 30_000);
   });
 
-  test("a local pod that hangs is ejected, and the other local pod takes its requests", async (pod) => {
+  test("a hanging pod in HAProxy's zone is ejected, and the zone's other pod takes its requests", async (pod) => {
     await pod.deploy(preferring("slow"), slice("slow", pairs), site("slow", { "timeout-server": "500ms" }));
     a[0].isHanging = true;
     await untilDown(pod, "slow", [a[0].name], () => burst(pod, "slow.test"));
@@ -177,7 +177,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     await a[0].recover();
   });
 
-  test("a pod on the same node comes before the others of the zone", async (pod) => {
+  test("a pod with a topology hint for HAProxy's node is preferred over the other pods of the zone", async (pod) => {
     const onNode = (local?: App) => (app: App) => ({
       hints: { ...hintedFor(zoneOf(app)).hints, forNodes: [{ name: app === local ? "node-1" : "node-2" }] },
     });
@@ -188,7 +188,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     assert.ok(shareOf(await sample(pod, "app.test", 24), [a[0]]) > 0.25);
   });
 
-  test("all pods are used if one has no valid hint, or none is for this zone", async (pod) => {
+  test("traffic is spread over all pods if one lacks a valid topology hint, or no hint names HAProxy's zone", async (pod) => {
     for (const fields of [{ hints: undefined }, hintedFor("b,zone:a")]) {
       await pod.deploy(slice("app", pairs, (app) => (app === c[0] ? fields : {})));
       await assertEven(pod, "app.test", pairs);
@@ -197,7 +197,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     await assertEven(pod, "app.test", pairs);
   });
 
-  test("a pod uses all servers until the zone of its node is known", async (pod) => {
+  test("HAProxy spreads traffic over all zones until the zone of its own node is known", async (pod) => {
     assert.is(await pod.deploy(node(), slice("app", pairs)), "runtime");
     await assertEven(pod, "app.test", pairs);
     assert.is(await pod.deploy(node("c")), "runtime");
@@ -205,7 +205,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     await pod.deploy(node("a"));
   });
 
-  test("hints count only for a Service that asks for them, which needs no reload on 3.4", async (pod, version) => {
+  test("topology hints apply only once a Service opts in, which needs no reload on HAProxy 3.4", async (pod, version) => {
     await pod.deploy(service("mode"), slice("mode", pairs), site("mode"));
     await assertEven(pod, "mode.test", pairs);
     const annotations = { "service.kubernetes.io/topology-mode": "Auto" };
@@ -213,7 +213,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     await assertPrefers(pod, "mode.test", a);
   });
 
-  test("random follows the hints, but a hash does not, and the Service gets an Event", async (pod) => {
+  test("random load balancing follows topology hints, while hashing ignores them and the Service gets an Event", async (pod) => {
     await pod.deploy(
       site("hash", { "consistent-hash-by": "$request_uri" }, "app"),
       site("random", { "load-balance": "random" }, "app"),
@@ -237,7 +237,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     assert.ok(shareOf(await sample(pod, "warm.test", 24), [b[1]]) > 0.4);
   });
 
-  test("slow start applies when a local pod becomes ready, and ends after its time", async (pod) => {
+  test("slow start limits traffic to a same-zone pod that becomes ready, until the configured duration ends", async (pod) => {
     const starting = slice("ramp", pairs, (app) => ({ conditions: { ready: app !== a[1] } }));
     const long = site("long", { "slow-start": "1h" }, "ramp");
     await pod.deploy(preferring("ramp"), starting, site("ramp", { "slow-start": "2s" }), long, ...reloading());
@@ -246,7 +246,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     await until("the ramp ends", async () => shareOf(await sample(pod, "ramp.test", 48), [a[1]]) > 0.45);
   });
 
-  test("explain shows where each pod is preferred, and its slow start", async (pod, version) => {
+  test("the explain command shows the zone in which a pod is preferred, and its slow start duration", async (pod, version) => {
     const { result } = await pod.libraries.render();
     const sandbox = await startSandbox(result.plan, testHaproxy(version), false);
     const subject = { outcome: { result, problems: [], isolated: [] }, objects: [], renderWith: async () => undefined };
