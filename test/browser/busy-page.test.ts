@@ -30,7 +30,7 @@ const busy = setup({ types: { events: {} as { type: "FLIP" } } }).createMachine(
   states: { idle: { on: { FLIP: "rendering" } }, rendering: { on: { FLIP: "idle" } } },
 });
 
-test("at 1,000 events a second the live page keeps drawing and counting, and does not grow", async () => {
+test("at 1,000 events a second the live dashboard keeps drawing and counting, and its DOM stays bounded", async () => {
   const actor = createActor(busy);
   actor.start();
   const history = new EventHistory();

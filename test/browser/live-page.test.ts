@@ -175,7 +175,7 @@ test("the live page of `haptic dev` shows the leader, pods, stores and every sta
   assert.equal(complaints, []);
 });
 
-test("only the main data path is drawn until a component is selected", async () => {
+test("the dashboard's component diagram draws secondary edges only for the selected component", async () => {
   const sideEdges = page.locator(".flow:not(.main):visible");
   assert.is(await sideEdges.count(), 0);
   await page.locator('[data-component="isolator"]').click();
@@ -186,7 +186,7 @@ test("only the main data path is drawn until a component is selected", async () 
   assert.is(await sideEdges.count(), 0);
 });
 
-test("--inspect sends the relay a loadable definition of each actor before its events", () => {
+test("--inspect sends the XState inspector each state machine's definition before its events", () => {
   const machines = new Map();
   for (const { type, sessionId, definition } of inspector.messages) {
     if (type === "@xstate.actor") machines.set(sessionId, createMachine(JSON.parse(definition)).id);
@@ -196,7 +196,7 @@ test("--inspect sends the relay a loadable definition of each actor before its e
   assert.match(lines.join("\n"), "Connected to the inspector relay");
 });
 
-test("a change of a Service is followed across the page, from watcher to pods", async () => {
+test("selecting a Service change on the dashboard lists only its events, from the watch to both pods", async () => {
   const service = { apiVersion: "v1", kind: "Service", name: "api", namespace: "default" };
   cluster.session.api.objects.patch(service, { spec: { selector: { app: "web" } } });
   await page.locator("#traces li", { hasText: "Service default/api" }).first().waitFor({ timeout: 10_000 });
@@ -271,7 +271,7 @@ test("components and edges light up as events pass, including states that are le
   await picture("live-charts", page, { stay: true });
 });
 
-test("a planted Secret is nowhere on the page and nowhere in the streams of both controllers", async () => {
+test("Secret data never appears in the dashboard, the controllers' event streams or the inspector", async () => {
   const encoded = Buffer.from(SECRET).toString("base64");
   cluster.session.api.objects.create({
     apiVersion: "v1",
@@ -304,7 +304,7 @@ test("a planted Secret is nowhere on the page and nowhere in the streams of both
   await page.keyboard.press("a");
 });
 
-test("a faulty object is named, and its message is shown only on request", async () => {
+test("the dashboard names an Ingress with a missing Service, and shows the raw error only on request", async () => {
   const { objects } = cluster.session.api;
   const ingress = { apiVersion: "networking.k8s.io/v1", kind: "Ingress", name: "broken", namespace: "default" };
   objects.create({

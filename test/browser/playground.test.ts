@@ -43,7 +43,7 @@ async function replaceLine(old, text) {
   await page.keyboard.insertText(text);
 }
 
-test("the output opens at the example's own line, in color, and a button leads to its other lines", async () => {
+test("the playground opens its output at the user's first line, and 'Your lines' jumps to the next", async () => {
   const own = page.locator("#viewer .cm-activeLine.own-line", { hasText: "X-Region eu-west" });
   await own.waitFor();
   const [line, viewer] = [await own.boundingBox(), await page.locator("#viewer").boundingBox()];
@@ -63,7 +63,7 @@ test("the output opens at the example's own line, in color, and a button leads t
   await page.click("#theme");
 });
 
-test("an edit shows its output and its reload, and a mistake is marked until it is fixed", async () => {
+test("a playground edit updates the output and the reload badge, and errors are marked until fixed", async () => {
   await badge("tests", "1 test passed");
   await badge("reload", "No change");
   await replaceLine("{{ extraContext.region }}", "http-response set-header X-Region {{ toUper(extraContext.region) }}");
@@ -84,7 +84,7 @@ test("an edit shows its output and its reload, and a mistake is marked until it 
   assert.is(await page.locator("#editor .cm-lintRange-error").count(), 0);
 });
 
-test("an output line leads to the template line that wrote it, also in a library", async () => {
+test("clicking a playground output line opens the template line that wrote it, also in a library", async () => {
   await page.locator("#viewer .cm-line", { hasText: "X-Region EU-WEST" }).first().click();
   await shows("#editor .cm-activeLine", "toUpper(extraContext.region)");
   await shows("#origin", "frontend-filters-300-region (config.yaml:13)");
@@ -95,13 +95,13 @@ test("an output line leads to the template line that wrote it, also in a library
   await page.getByRole("tab", { name: "config.yaml" }).click();
 });
 
-test("an error of HAProxy is marked in the snippet", async () => {
+test("the playground marks the template line whose output HAProxy rejects", async () => {
   await replaceLine("toUpper", "http-response set-heder X-Region eu");
   await badge("haproxy", "rejects");
   await shows("#editor .cm-lintRange-error", "set-heder");
 });
 
-test("an endless loop is stopped, and the page stays usable", async () => {
+test("the playground stops an endless template loop, marks its line and renders the next edit", async () => {
   await replaceLine("set-heder", "{% for true %}{% end %}");
   await badge("render", "1 error");
   await shows("#editor .cm-line:has(.cm-lintRange-error)", "for true");
@@ -111,7 +111,7 @@ test("an endless loop is stopped, and the page stays usable", async () => {
   await badge("render", "Renders");
 });
 
-test("names are completed, and edits survive a reload of the page", async () => {
+test("the playground autocompletes resource fields, and keeps edits across a page reload", async () => {
   await replaceLine("X-Region again", "# {{ len(resources.ingresses.List()[0].spec.");
   await page.keyboard.type("rul");
   await shows(".cm-tooltip-autocomplete [aria-selected]", "rules");

@@ -93,7 +93,7 @@ async function explain(url: string) {
   return answer();
 }
 
-test("the page opens on the counts and on the worst findings, each with object, cause and fix", async () => {
+test("the dashboard opens with health counts and problems, errors first, each with object, cause and fix", async () => {
   await open("", site);
   assert.is(await text("#verdict"), "4 of 12 routes are failing");
   assert.is(await text("#routesCard"), "Routes 12 4 Failing 3 Warning 5 Healthy");
@@ -115,7 +115,7 @@ test("the page opens on the counts and on the worst findings, each with object, 
   assert.not.match(findings.join(), /ServiceNotFound|default_/);
 });
 
-test("each count leads to a table with as many rows", async () => {
+test("clicking a health count on the dashboard lists exactly those routes, certificates or pods", async () => {
   for (const [view, health, expected] of [
     ["routes", "failing", ["reports", "blog", "cart", "wiki"]],
     ["routes", "warning", ["admin", "api", "api-v2"]],
@@ -135,7 +135,7 @@ test("each count leads to a table with as many rows", async () => {
   assert.ok((await names()).length >= 12);
 });
 
-test("the table shows hosts, objects, policies, certificates, Services and findings", async () => {
+test("the routes table shows each route's host, object, policies, certificate, Services and problems", async () => {
   await visit("routes");
   const row = (object: string) => text(`#table tbody:has(td.object:has-text("${object}"))`);
   assert.match(await row("default/admin"), /^Warning admin.example.com\/ .* basic auth 5 days left 3 of 3 ready/);
@@ -173,7 +173,7 @@ test("search, filter and sort order are in the URL, and survive a page reload an
   assert.equal(await names(), ["cart"]);
 });
 
-test("a route's view has its certificate, rule, steps, servers and findings, but no setting", async () => {
+test("a route's detail page shows its certificate, rule, steps, servers and problems, but no secret value", async () => {
   await visit("");
   await page.keyboard.press("/");
   await page.keyboard.type("admin.example.com\n");
@@ -243,7 +243,7 @@ test("no view overflows on a laptop or phone in either theme", async () => {
   }
 });
 
-test("a problem of a Gateway or its route is shown once", async () => {
+test("the dashboard lists a broken Gateway or HTTPRoute once, not once per listener or rule", async () => {
   const libraries = (await demoSite()).put(
     gateway("broken", [listener("https", "HTTPS", 8443, { tls: certificates("absent") })]),
     gateway("plain", [listener("a", "HTTP", 81), listener("b", "HTTP", 82)]),
@@ -262,7 +262,7 @@ test("a problem of a Gateway or its route is shown once", async () => {
   }
 });
 
-test("faults of the controller and its pods come first, in words, and without their messages", async () => {
+test("the dashboard lists a render failure first and counts failing pods, without raw error messages", async () => {
   const faults = [
     { object: "HAProxyTemplateConfig haptic/main", reason: "RenderFailed", message: SECRET },
     { object: "Pod haptic/haproxy-2", reason: "ApplyFailed", message: SECRET },
@@ -299,7 +299,7 @@ test("markup in object names, paths, findings and the address stays text", async
   assert.equal(complaints, []);
 });
 
-test("an empty cluster, bad input and a missing route, plan or controller each say what to do", async () => {
+test("the dashboard explains an empty cluster, bad input, and a missing route, configuration or controller", async () => {
   await open("", new Libraries());
   assert.is(await text("#verdict"), "No routes yet");
   await visit("route?id=0");

@@ -124,7 +124,7 @@ async function logIn(page, user) {
   return page;
 }
 
-test("a sign-in starts on one pod and ends on the other, and sign-out ends both sessions", async () => {
+test("an OIDC sign-in can span two pods, and sign-out ends the session at the site and the provider", async () => {
   balancer.switchTo(0);
   const page = await openTab("/reports?year=2026");
   balancer.switchTo(1);
@@ -143,7 +143,7 @@ test("a sign-in starts on one pod and ends on the other, and sign-out ends both 
   await page.waitForSelector("[name=user]");
 });
 
-test("parallel tabs each return to their own URL and leave no flow cookie", async () => {
+test("parallel sign-ins in four tabs each return to their own URL and leave no temporary cookie", async () => {
   const first = await openTab("/0");
   const tabs = [first, ...(await Promise.all([1, 2, 3].map((tab) => openTab(`/${tab}`, first.context()))))];
   for (const tab of [2, 0, 3, 1]) await logIn(tabs[tab], "alice");
@@ -158,7 +158,7 @@ test("a user with 200 groups passes the group check with less than 3 kB of cooki
   assert.ok((await cookieHeader(page)).length < 3_000);
 });
 
-test("a script's request refreshes a session that has expired", async () => {
+test("a fetch() request refreshes an expired OIDC session without a redirect to the provider", async () => {
   provider.tokenSeconds = 10;
   const page = await logIn(await openTab("/"), "alice");
   const [before, redirects] = [await cookieHeader(page), provider.count("/auth")];
@@ -170,7 +170,7 @@ test("a script's request refreshes a session that has expired", async () => {
   assert.is(provider.count("/auth"), redirects);
 });
 
-test("a refresh from both pods at once causes at most one new sign-in, without a login or an error", async () => {
+test("a token refresh on two pods at once keeps the user signed in, with at most one provider redirect", async () => {
   balancer.switchTo(0);
   const page = await logIn(await openTab("/"), "alice");
   await dropSession(page);
@@ -196,7 +196,7 @@ test("a refresh from both pods at once causes at most one new sign-in, without a
   assert.ok(provider.count("/auth") <= redirects + 1);
 });
 
-test("a provider outage keeps sessions working, and shows an error page instead of a refresh", async () => {
+test("during an OIDC provider outage, valid sessions keep working and expired ones get a 503 page", async () => {
   const page = await logIn(await openTab("/"), "alice");
   provider.fault = (request) => request.socket.destroy();
   assert.is((await page.reload()).status(), 200);
@@ -235,7 +235,7 @@ test("a changed cookie secret keeps sessions while the previous one is listed, a
   assert.is(await userOn(page), "alice");
 });
 
-test("no process has logged a secret, a code or a token", () => {
+test("no process logs a secret, authorization code or token during OIDC sign-ins", () => {
   assert.match(output, /provider.s discovery failed|sign_in_provider_unavailable/);
   for (const each of [CLIENT_SECRET, "cookie secret, long", ...provider.secrets])
     assert.not.ok(output.includes(each), each);

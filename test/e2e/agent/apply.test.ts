@@ -43,7 +43,7 @@ function filesOf(
 }
 
 for (const [i, version] of haproxyVersions.entries()) {
-  test(`HAProxy ${version} starts empty, loads the full set with a reload, and adds a server without one`, async () => {
+  test(`HAProxy ${version} gets its first configuration with a reload, and a new server without one`, async () => {
     const pod = await startPod({
       binary: testHaproxy(version)!,
       address: `127.91.1.${i + 1}`,

@@ -90,7 +90,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     },
   );
 
-  check(`a set that HAProxy ${version} rejected is not retried until it changes`, async () => {
+  check(`the agent does not reload again for a configuration that HAProxy ${version} just rejected`, async () => {
     const { pod, controller, files } = await start(version, `127.107.12.${i + 1}`);
     const worker = (await pod.client.state()).haproxy!.worker_pid;
     const bad = "backend broken\n    balance nonsense\n";
@@ -114,7 +114,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
 
 const check34 = needing(test, missingHaproxy("3.4"));
 
-check34("after a failed operation, later batches are skipped and the set is reloaded", async () => {
+check34("after a runtime operation fails, the agent skips later batches and reloads HAProxy instead", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.13.1");
   hosts["two.example"] = "one";
   const refused: Op = { kind: "server_enable", backend: "one", server: "nobody" };
@@ -129,7 +129,7 @@ check34("after a failed operation, later batches are skipped and the set is relo
   assert.match(await pod.runtime("get map maps/host.map two.example"), 'value="one"');
 });
 
-check34("batches beyond the limits are refused before anything is done", async () => {
+check34("the agent rejects an update with an empty batch, over 1,000 operations per batch or over 40 batches", async () => {
   const { controller, files } = await start("3.4", "127.107.13.2");
   const many = Array.from({ length: 1_001 }, (_, n) => entry(`h${n}.example`));
   for (const [batches, why] of [
@@ -145,7 +145,7 @@ check34("batches beyond the limits are refused before anything is done", async (
   }
 });
 
-check34("the agent reports a checksum of each plan's files, and an apply can require it", async () => {
+check34("the agent reports a checksum of its configuration files, and rejects an update that expects another", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.14.1");
   const before = await pod.client.state();
   const proof = before.applied_plan_proof!;
@@ -200,7 +200,7 @@ check34("the agent reports a checksum of each plan's files, and an apply can req
 });
 
 check34(
-  "while a reload is pending, the worker's checksum is that of the running plan, and in-place operations require it",
+  "while a reload is pending, runtime operations run only if they expect the worker's current state",
   async () => {
     const { pod, controller, files } = await start("3.4", "127.107.15.1", 60_000);
     const running = (await pod.client.state()).running_plan_proof!;
@@ -269,7 +269,7 @@ check34("the agent reloads if HAProxy accepted an operation that had no effect",
   assert.not.match(log, "nobody");
 });
 
-check34("while an agent-initiated reload is pending, the state and a waiting apply give its reason", async () => {
+check34("while the agent waits to reload a drifted worker, its state and update responses give the reason", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.18.1", 60_000);
   await pod.runtime("add map maps/host.map two.example nobody");
   hosts["two.example"] = "one";
@@ -281,7 +281,7 @@ check34("while an agent-initiated reload is pending, the state and a waiting app
   assert.equal([next.mode, next.reload_owed], ["scheduled", reason]);
 });
 
-check34("operations sent to an old worker are not verified against the new worker", async () => {
+check34("runtime operations from before a reload are not seen as drift in the new worker, so no reload follows", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.17.1");
   hosts["two.example"] = "one";
   assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
@@ -297,7 +297,7 @@ check34("operations sent to an old worker are not verified against the new worke
   assert.is(ops, applied);
 });
 
-check34("verifying one backend does not list the others", async () => {
+check34("the agent verifies an added backend by querying HAProxy for that backend only", async () => {
   const { pod } = await start("3.4", "127.107.19.1");
   const holding = new StateStore({ ...agentPaths({ baseDir: pod.baseDir }), now: Date.now });
   await holding.attach();

@@ -58,7 +58,7 @@ test.after(() => {
   removeScratch(root);
 });
 
-test("the pod is ready until it drains, and drained after a quiet period without new connections", async () => {
+test("a draining pod fails readiness but serves, and the drain ends once new connections stop arriving", async () => {
   assert.is(await status(8404), 200);
   let over = false;
   const drained = drain({ workerSocket, quietMs: 5_000, limitMs: 120_000, ignoredFrontends: ["status"] }).then(
@@ -94,7 +94,7 @@ test("a drain ends at its time limit although clients keep connecting", async ()
   assert.ok(came > 0);
 });
 
-test("The agent disconnects from a stopping worker that the master still reaches, so HAProxy exits", async () => {
+test("after a drain the agent closes its Runtime API connection, so HAProxy exits on a soft stop", async () => {
   const session = await RuntimeSession.connect(workerSocket);
   const options = { workerSocket, masterSocket, quietMs: 100, limitMs: 1_000, ignoredFrontends: [] };
   await startDrain(options, () => session.close()).over;

@@ -100,7 +100,7 @@ function mutate(world: World, random: () => number, turn: number): Op[] {
   return ops;
 }
 
-check(`after ${KILLS} random kills, the agent restarts with the old or the new set and reports which`, async () => {
+check(`after each of ${KILLS} random kills, the agent has the old or the new configuration and reports which`, async () => {
   const random = generator(SEED);
   const address = "127.95.1.1";
   const pod: Pod = await startPod({ binary: binary!, address, identities, name: "victim", withoutAgent: true });

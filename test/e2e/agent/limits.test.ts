@@ -181,7 +181,7 @@ check34("150 backends drain at once without a reload, and no request is lost", a
   assert.ok(await isInForce(pod));
 });
 
-check34("of 1,100 removed servers, only those with requests remain", async () => {
+check34("of 1,100 removed servers, idle ones are deleted first and busy ones after their requests finish", async () => {
   const { pod, controller } = await start();
   const list = names(1_100, "s");
   const servers = Object.fromEntries(list.map((name) => [name, 9301]));

@@ -70,7 +70,7 @@ test.after(async () => {
   removeScratch(root);
 });
 
-test("a full set passes the check, is loaded and serves each name", async () => {
+test("a configuration with many certificates passes `haproxy -c`, loads and selects certificates by SNI", async () => {
   const binary = testHaproxy("3.4");
   pod = await startPod({ binary, address: ADDRESS, identities: await makeIdentities(root), name: "many" });
   put("haproxy.cfg", "config", configText({ backends: { one: {} }, upstream: ADDRESS, tls: true }));
@@ -93,7 +93,7 @@ test("a full set passes the check, is loaded and serves each name", async () => 
   assert.ok(verdict.accepted, verdict.message);
 });
 
-test("a new certificate is two operations, and the response reports only that file", async () => {
+test("adding one certificate to many takes two runtime operations, and the agent's response stays under 2 kB", async () => {
   put("ssl/2000a.pem", "cert", pems.fresh);
   lines.add("ssl/2000a.pem a.example");
   const { result, loaded, ops } = await deploy();
@@ -105,7 +105,7 @@ test("a new certificate is two operations, and the response reports only that fi
   assert.is(await served("a.example"), "fresh");
 });
 
-test("hosts join, leave and change a shared certificate without a reload", async () => {
+test("hosts are added to, removed from and moved to a shared certificate without a reload", async () => {
   lines.add("ssl/2000a.pem b.example").add("ssl/2000a.pem c.example");
   assert.equal((await deploy()).ops, ["crtlist_add", "crtlist_add"]);
   lines.delete("ssl/2000a.pem a.example");
@@ -116,7 +116,7 @@ test("hosts join, leave and change a shared certificate without a reload", async
   assert.equal(names, ["default", "fresh", "fresh", "fresh"]);
 });
 
-test("renewal and removal leave exactly the plan's files on disk", async () => {
+test("renewing and removing certificates needs no reload and leaves no stale file on disk", async () => {
   put("ssl/2000a.pem", "cert", pems.renewed);
   assert.equal((await deploy()).ops, ["cert_set"]);
   assert.is(await served("b.example"), "renewed");

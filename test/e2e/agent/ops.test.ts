@@ -92,7 +92,7 @@ async function start(
 for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
   const check = needing(test, testHaproxy(version) === undefined ? `HAProxy ${version} is not there` : undefined);
 
-  check(`every operation on servers changes what HAProxy ${version} holds`, async () => {
+  check(`each runtime operation on servers takes effect in the running HAProxy ${version}`, async () => {
     const { pod, controller, world } = await start(version, `127.93.1.${i + 1}`);
     const at = { backend: "one", server: "s2" };
     const run = async (ops: Op[]): Promise<void> => {
@@ -154,7 +154,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     assert.is(state.invariant_violation, undefined);
   });
 
-  check(`every operation on maps changes what HAProxy ${version} holds`, async () => {
+  check(`each runtime operation on maps takes effect in the running HAProxy ${version}`, async () => {
     const { pod, controller, world } = await start(version, `127.93.2.${i + 1}`);
     const path = "maps/host.map";
     const run = async (ops: Op[]): Promise<void> => {
@@ -363,7 +363,7 @@ check34(
   },
 );
 
-check34("a removal waits for a running request and never delays the answer", async () => {
+check34("the agent acknowledges a server's removal at once, and lets its in-flight request finish", async () => {
   const { pod, controller, world } = await start("3.4", "127.93.5.1");
   const slow = await startServers("127.93.0.2", [9009], 600);
   const at = { backend: "one", server: "slow" };
@@ -391,7 +391,7 @@ check34("a removal waits for a running request and never delays the answer", asy
   await slow.close();
 });
 
-check34("an endless request is cut after the grace period, despite continuous further removals", async () => {
+check34("a request to a removed server is cut after the grace period, even while more servers are removed", async () => {
   const slow = await startServers("127.93.0.3", [9009], 60_000);
   const { pod, controller, world } = await start("3.4", "127.93.8.1", { removalGraceMs: 1_000 });
   const at = { backend: "one", server: "slow" };
@@ -428,7 +428,7 @@ check34("an endless request is cut after the grace period, despite continuous fu
   await slow.close();
 });
 
-check34("an operation that HAProxy refuses leads to a reload of the same set", async () => {
+check34("the agent falls back to a reload if HAProxy refuses a runtime operation", async () => {
   const { pod, controller, world } = await start("3.4", "127.93.6.1");
   world.backends["one"]!["s2"] = 9002;
   const result = await controller.change(filesOf(world), [
@@ -446,7 +446,7 @@ check34("an operation that HAProxy refuses leads to a reload of the same set", a
   assert.is(state.running_plan_id, controller.planId);
 });
 
-check34("a name that would inject a runtime command is never sent", async () => {
+check34("a map key that would inject a Runtime API command is not sent, and the agent reloads instead", async () => {
   const { pod, controller, world } = await start("3.4", "127.93.7.1");
   const result = await controller.change(filesOf(world), [
     { kind: "map_add", path: "maps/host.map", key: "x;shutdown", value: "one" },

@@ -68,7 +68,7 @@ async function start(options: Partial<PodOptions> = {}): Promise<{ pod: Pod; con
 
 const current = (pod: Pod, path = "haproxy.cfg"): string => readFileSync(join(pod.baseDir, "current", path), "utf8");
 
-check("a set that HAProxy rejects is rolled back with HAProxy's message, and the worker keeps serving", async () => {
+check("a configuration that HAProxy rejects is rolled back with its error, and the old worker keeps serving", async () => {
   const { pod, controller } = await start();
   const first = await controller.load(one);
   const refused = await controller.load(broken);
@@ -85,7 +85,7 @@ check("a set that HAProxy rejects is rolled back with HAProxy's message, and the
   assert.equal(await get(pod.address, "one.example"), { status: 200, body: "9002" });
 });
 
-check("an [ALERT] with exit code 0 is a refusal too", async () => {
+check("the agent treats a configuration as rejected if HAProxy prints an [ALERT] but exits with 0", async () => {
   const { controller } = await start();
   await controller.load(one);
   const alerted: Files = {
@@ -97,7 +97,7 @@ check("an [ALERT] with exit code 0 is a refusal too", async () => {
   assert.match(result.error?.message ?? "", "ALERT");
 });
 
-check("a controller with an older epoch is rejected as stale and changes nothing", async () => {
+check("the agent rejects an update from a former leader (older epoch) and keeps its configuration", async () => {
   const { pod, controller } = await start();
   controller.epoch = 5;
   await controller.load(one);
@@ -126,7 +126,7 @@ check("a controller with an older epoch is rejected as stale and changes nothing
   assert.is(conflictOf(await pod.client.apply(late.manifest, late.parts)).reason, "stale_epoch");
 });
 
-check("a large apply with a stale epoch gets its conflict response and leaves no staged files", async () => {
+check("a 20 MB update from a former leader gets a conflict response and leaves no temporary files", async () => {
   const { pod, controller } = await start();
   controller.epoch = 5;
   await controller.load(one);
@@ -164,7 +164,7 @@ check("an external reload is detected, and the new worker gets every acknowledge
   assert.is((await pod.client.state()).running_plan_id, changed.plan_id);
 });
 
-check("of two controllers with the same epoch, the second fails on its outdated previous plan", async () => {
+check("of two concurrent updates based on the same configuration, the agent applies one and rejects the other", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const make = (planId: string, seq: number) =>
@@ -185,7 +185,7 @@ check("of two controllers with the same epoch, the second fails on its outdated 
   assert.is(conflictOf(lost!).reason, "prev_mismatch");
 });
 
-check("a delta onto an unknown plan is rejected, and the full set with a reload is accepted", async () => {
+check("an agent that has no configuration yet rejects an incremental update", async () => {
   const { pod } = await start();
   const delta = deltaShipment(new Map(), setOf(one), {
     planId: "x",
@@ -210,7 +210,7 @@ check("the agent requests only the file contents that it lacks", async () => {
   assert.ok(resultOf(await pod.client.apply(shipment.manifest, shipment.parts)).ok);
 });
 
-check("a part that does not match its digest is rejected and changes nothing", async () => {
+check("an uploaded file that does not match its digest gets 400, and the agent keeps its configuration", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const shipment = deltaShipment(setOf(one), setOf(two), {
@@ -232,7 +232,7 @@ check("a part that does not match its digest is rejected and changes nothing", a
 });
 
 check(
-  "a repeated apply is a noop, validated_plan_id marks the last known good plan, and a revert restores it",
+  "a repeated update changes nothing, and a revert restores the last configuration marked as validated",
   async () => {
     const { pod, controller } = await start();
     const first = await controller.load(one);
@@ -279,7 +279,7 @@ check(
 );
 
 check(
-  "reloads are paced: the first is immediate, later sets wait and the newest wins; in-place operations run meanwhile",
+  "updates within the minimum reload interval share a delayed reload, but server changes apply at once",
   async () => {
     const { pod, controller } = await start({ reloadIntervalMs: 1500 });
     const first = await controller.load(one);
@@ -311,7 +311,7 @@ check(
   },
 );
 
-check("a scheduled set that HAProxy rejects is rolled back to the running one", async () => {
+check("if HAProxy rejects a delayed reload, the agent restores the running configuration's files", async () => {
   const { pod, controller } = await start({ reloadIntervalMs: 4_000 });
   const first = await controller.load(one);
   assert.is((await controller.load(broken)).mode, "scheduled");
@@ -379,7 +379,7 @@ check("the agent rejects clients without the controller's certificate", async ()
   assert.is(await plain("/healthz"), 200);
 });
 
-check("new certificates are taken up by new connections, without a restart", async () => {
+check("the agent uses its rotated mTLS certificate and CA for new connections without a restart", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const fresh = await createAuthority("the next authority", new Date());
@@ -411,7 +411,7 @@ check("a mismatched certificate and key are ignored, and the previous pair keeps
   writeFileSync(join(agentDir, "tls.key"), key);
 });
 
-check("HAProxy killed: the agent notices, and a new HAProxy has every acknowledged change", async () => {
+check("an HAProxy restarted after SIGKILL has every runtime change that the agent acknowledged", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const changed = await controller.change(two, [
@@ -437,7 +437,7 @@ check("HAProxy killed: the agent notices, and a new HAProxy has every acknowledg
   assert.is(next.mode, "runtime");
 });
 
-check("the start wrapper skips a set that HAProxy rejects and starts the last known good one", async () => {
+check("HAProxy restarts with the last good configuration if it rejects the newest one", async () => {
   const { pod, controller } = await start();
   const good = await controller.load(one);
   // Nothing has validated this change: it only writes files, and the controller has not run `haproxy -c`.
@@ -461,7 +461,7 @@ check("the start wrapper skips a set that HAProxy rejects and starts the last kn
 });
 
 check(
-  "without an agent the start wrapper checkpoints the journal, and without a good set it starts the bootstrap configuration",
+  "HAProxy starts with the bootstrap configuration if the newest and the last good one are both corrupt",
   async () => {
     const { pod, controller } = await start();
     await controller.load(one);
@@ -481,7 +481,7 @@ check(
   },
 );
 
-check("the local socket serves state and health, and a second agent cannot lock the directory", async () => {
+check("the agent serves state and health on its Unix socket, and a second agent in its directory fails to start", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const { localSocket } = agentPaths({ baseDir: pod.baseDir });
@@ -494,7 +494,7 @@ check("the local socket serves state and health, and a second agent cannot lock 
   );
 });
 
-check("a path outside the directory, or of one of the agent's own files, is rejected", async () => {
+check("the agent rejects a file path outside its directory, or one that names its own internal files", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   for (const path of [
@@ -526,7 +526,7 @@ check("a path outside the directory, or of one of the agent's own files, is reje
   assert.is(current(pod, "escape/owned"), "x");
 });
 
-check("the plan blob is kept for the plan that the pod holds", async () => {
+check("the agent stores an uploaded deployment plan only if its ID is that of the applied configuration", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   assert.is((await pod.client.state()).applied_plan_stored, false);
@@ -542,7 +542,7 @@ check("the plan blob is kept for the plan that the pod holds", async () => {
   assert.is((await pod.client.state({ plan: false })).applied_plan, undefined);
 });
 
-check("a large plan that comes with its set is kept, and its upload is not left behind", async () => {
+check("the agent stores a 3 MiB deployment plan sent with an update, and leaves no temporary file", async () => {
   const { pod, controller } = await start();
   const plan = Buffer.alloc(3 * 1024 * 1024, 0x70);
   assert.ok((await controller.load(one, {}, plan)).ok);
@@ -550,7 +550,7 @@ check("a large plan that comes with its set is kept, and its upload is not left 
   assert.equal(readdirSync(join(pod.baseDir, ".haptic", "staging")), []);
 });
 
-check("files changed outside the agent make the plan unknown at the next start", async () => {
+check("a restarted agent reports its configuration as unknown if a file was changed while it was down", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   await pod.agent().close();

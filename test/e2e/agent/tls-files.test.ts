@@ -177,7 +177,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
   });
 
   check(
-    `on HAProxy ${version}, an updated CA file reaches only binds and servers with a client certificate`,
+    `a runtime CA update on HAProxy ${version} affects binds, but servers only if they have a client certificate`,
     async () => {
       const site = await Site.start(version, `127.107.6.${i + 1}`);
       const { pod, files } = site;

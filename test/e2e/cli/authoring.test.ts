@@ -23,7 +23,7 @@ spec:
 const FILTER = "frontend-filters-300-region";
 const haptic = (command) => folder.haptic(command.split(" "));
 
-test("render names the snippet, file and line of an error and of each line", async () => {
+test("render traces an HAProxy error and each output line to its snippet, file and line", async () => {
   folder.write({ "bad.yaml": overrides(FILTER, "http-response set-heder X-Region {{ extraContext.region }}") });
   const { code, out, err } = await haptic("render -f bad.yaml --library default --check --explain-lines");
   assert.is(code, 1);
@@ -80,7 +80,7 @@ test("warnings fail validate only with --strict", async () => {
   );
 });
 
-test("an error about a setting is at the user's value, under either of its names", async () => {
+test("an invalid setting is reported at its line in the user's file, also when it is set by an alias", async () => {
   folder.write({ "value.yaml": overrides(FILTER, "# a", "{timeoutClient: soon}") });
   const render = await haptic("render -f value.yaml --library default");
   assert.match(
@@ -93,7 +93,7 @@ test("an error about a setting is at the user's value, under either of its names
   assert.match(`${failed.position.file}:${failed.position.line}`, /value.yaml:5$/);
 });
 
-test("a function of Go HAPTIC that the libraries lack names its replacement", async () => {
+test("importing a macro that only the Go implementation has fails with a hint at its replacement", async () => {
   const line =
     '{% import "util-macros" for CalculateShardCount, HeaderModifierRules, ValidateCidrList, ValidateConfigValue %}';
   folder.write({ "go.yaml": overrides(FILTER, line) });
@@ -102,14 +102,14 @@ test("a function of Go HAPTIC that the libraries lack names its replacement", as
   assert.match(err, /go.yaml:10[^]*hint: .*has no shards.*util-route-filters.*IsCIDR.*Quote/);
 });
 
-test("--output-dir must not be a file", async () => {
+test("`haptic schemas json` exits with 2 if --output-dir is a file", async () => {
   folder.write({ taken: "" });
   const { code, err } = await haptic("schemas json --output-dir taken");
   assert.is(code, 2);
   assert.match(err, "--output-dir: taken is a file");
 });
 
-test("render shows rendered objects, without the data of Secrets, and selects outputs", async () => {
+test("render prints templated Kubernetes objects without Secret data, and --only selects one output", async () => {
   const k8sResources = {
     front: { template: "apiVersion: v1\nkind: Service\nmetadata: {name: front, namespace: default}\n" },
     key: {
@@ -132,7 +132,7 @@ test("render shows rendered objects, without the data of Secrets, and selects ou
   assert.match(readFileSync(join(folder.path, "out/k8s/key.yaml"), "utf8"), "hunter2");
 });
 
-test("without a schema, render picks the first candidate version that the files use", async () => {
+test("without a schema, render picks the first of a watch's apiVersions that the input files use", async () => {
   const { apiVersion: _, ...routes } = watch("", "routes", { apiVersions: ["g.test/v1", "g.test/v1alpha2"] });
   const template = "{{ resources.routes.APIVersion() }} {{ len(resources.routes.List()) }}\n";
   const route = { apiVersion: "g.test/v1alpha2", kind: "Route", metadata: { name: "a" } };

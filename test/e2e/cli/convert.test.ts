@@ -63,7 +63,7 @@ test.before(async () => {
   result = JSON.parse(out);
 });
 
-test("Ingresses of every dialect are converted, and no request shows a difference", () => {
+test("Ingresses of every annotation dialect convert to Gateway API routes that answer requests identically", () => {
   const problems = CONVERTIBLE.map(({ metadata }) => reportOn(metadata.name)).filter(
     ({ converted, differences }) => !converted || differences.length > 0,
   );
@@ -71,7 +71,7 @@ test("Ingresses of every dialect are converted, and no request shows a differenc
   assert.ok(result.requests > 10 * CONVERTIBLE.length, `only ${result.requests} requests`);
 });
 
-test("settings become policy fields and standard filters, with annotations only as a fallback", () => {
+test("convert turns Ingress annotations into policy fields and HTTPRoute filters where those exist", () => {
   assert.deepEqual(find("HAProxyRoutePolicy", "shop").spec.rateLimit, { requests: 5, period: "5s", statusCode: 503 });
   assert.deepEqual(find("HAProxyRoutePolicy", "shop-api").spec.sourceAddress, { allow: ["10.0.0.0/8"] });
   assert.equal(find("HAProxyRoutePolicy", "frozen").spec.authentication.basic.secretRef.name, "frozen-users");
@@ -94,7 +94,7 @@ test("a weighted canary does not block the conversion of another path of its hos
   assert.deepEqual(find("HAProxyRoutePolicy", "beside-canary").spec.sourceAddress, { allow: ["10.0.0.0/8"] });
 });
 
-test("a wildcard's route stays off the listener of a host that has a rule for /", () => {
+test("convert does not attach a wildcard host's HTTPRoute to the listener of a host with its own / rule", () => {
   assert.deepEqual(
     find("HTTPRoute", "wild").spec.parentRefs.map(({ sectionName }) => sectionName),
     ["http"],
@@ -108,12 +108,12 @@ test("an Ingress that cannot be converted gets the reason and no route", () => {
   }
 });
 
-test("an Ingress is not converted without the others of its host", () => {
+test("convert skips an Ingress that shares its host with one that cannot be converted", () => {
   assert.match(reportOn("neighbor").reasons.join(), /shares the host snippet\.test with Ingress default\/snippet/);
   assert.equal(find("HTTPRoute", "neighbor"), undefined);
 });
 
-test("the comparison catches a dropped guard, even with --allow-differences", () => {
+test("convert refuses an Ingress whose route would lose an access restriction, even with --allow-differences", () => {
   for (const name of HOOKED) {
     const { converted, differences } = reportOn(name);
     assert.deepEqual([name, converted, differences[0]?.isExposed], [name, false, true]);
@@ -145,22 +145,22 @@ ofRelease.before(async (context) => {
   Object.assign(context, JSON.parse((await convert("-f", "release.json", ...flags, "-o", "json")).out));
 });
 
-ofRelease("the routes of a namespace share one policy for the defaults that they do not inherit", ({ objects }) => {
+ofRelease("convert puts the release's Ingress defaults into one policy that a namespace's HTTPRoutes share", ({ objects }) => {
   assert.deepEqual(
     objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
     ["Gateway haptic", "HAProxyRoutePolicy haptic-defaults", "HTTPRoute a", "HTTPRoute b"],
   );
 });
 
-ofRelease("labels are copied, except those by which a tool would prune the route", ({ objects }) => {
+ofRelease("convert copies an Ingress's labels, except those by which a deployment tool would prune the route", ({ objects }) => {
   assert.deepEqual(objects.at(-1).metadata.labels, { team: "shop" });
 });
 
-ofRelease("the reason names the global snippet, and no annotation", ({ ingresses }) => {
+ofRelease("if a global NGINX server snippet blocks a conversion, the reason names that setting", ({ ingresses }) => {
   assert.match(ingresses.at(-1).reasons.join(), /^extraContext\.nginxIngress\.serverSnippet: .*template snippet/);
 });
 
-test("several classes, no Ingress and an invalid Gateway name exit with 2", async () => {
+test("convert exits with 2 for several Ingress classes, no matching Ingress or an invalid Gateway name", async () => {
   const classes = ["public", "internal"].map((name) => ingress(name, { "a.test/": "web" }, { ingressClassName: name }));
   folder.write({ "classes.json": asList(classes) });
   for (const [args, message] of [

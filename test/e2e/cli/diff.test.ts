@@ -74,7 +74,7 @@ interface Told {
 const told = ({ out }: Ran): Told => JSON.parse(out) as Told;
 const verdicts = (answer: Told): string[] => answer.versions.map(({ haproxy, verdict }) => `${haproxy} ${verdict}`);
 
-test("diff of two resource folders prints each version's verdict, operations and files, and exits with 1", async () => {
+test("diff of two manifest folders prints per HAProxy version how the change is applied, and exits with 1", async () => {
   const { code, out, err } = await folder.haptic(["diff", "-f", "config.yaml", "old", "new"]);
   assert.is(code, 1, err);
   assert.match(
@@ -168,7 +168,7 @@ test("diff exits with 2 for bad files, templates or flags", async () => {
   }
 });
 
-test("diff compares with a pod's stored plan and respects its agent's capabilities", async () => {
+test("diff --state predicts whether a pod would reload from the state that its agent reported", async () => {
   const { outcome } = await new Example("ingress/config.yaml").put(...web).render();
   const plan = outcome.result!.plan;
   const state = {

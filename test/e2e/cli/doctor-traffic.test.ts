@@ -74,7 +74,7 @@ test.after(async () => {
   folder.remove();
 });
 
-test("an HAProxy Service that leads to no pod is an error that names the cause", async () => {
+test("doctor reports an error with the cause if the HAProxy Service reaches no pod", async () => {
   await expectFindings("services", NONE);
   const { spec } = await installed.client.get(SERVICES, "haptic");
   const setSpec = (fields) => installed.client.mergePatch(SERVICES, "haptic", { spec: fields });
@@ -92,7 +92,7 @@ test("an HAProxy Service that leads to no pod is an error that names the cause",
   await expectFindings("services", NONE);
 });
 
-test("objects with standing warnings are counted, the worst first, until they are corrected", async () => {
+test("doctor counts Ingresses with unresolved warnings, the worst first, until they are deleted", async () => {
   await addIngress("a-pattern", { "a.test/v[0-9]+": "web" });
   await addIngress("b-missing", { "b.test/": "absent" });
   await addIngress("c-missing", { "c.test/": "absent" });
@@ -105,7 +105,7 @@ test("objects with standing warnings are counted, the worst first, until they ar
   await expectFindings("objects", NONE);
 });
 
-test("an expired certificate is named by its Secret", async () => {
+test("doctor warns about an expired Ingress certificate and names its Secret", async () => {
   const authority = await createAuthority("other", new Date(Date.now() - 40 * 86_400_000));
   const { certificate, key } = await authority.issue(["e.test"], "server");
   await installed.client.create(target("v1", "secrets"), {
@@ -155,7 +155,7 @@ test("a Gateway's rejected write, missing address and missing endpoints are repo
   await expectFindings("writes", NONE);
 });
 
-test("a published backend without a usable pod is a warning that names its Service", async () => {
+test("doctor warns about a backend whose pods all refuse connections, and names its Service", async () => {
   const backend = { object: "Service edge/web", reason: "BackendUnavailable", message: "2 of 2 refuse connections" };
   const release = { published: async () => ({ status: { failingBackends: [backend] } }) };
   const [{ severity, code, object, cause, fix }] = await Array.fromAsync(checkBackends(release));

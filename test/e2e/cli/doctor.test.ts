@@ -118,7 +118,7 @@ test.after(async () => {
   folder.remove();
 });
 
-test("a healthy release has no findings", async () => {
+test("doctor reports no problem for a healthy Helm release", async () => {
   assert.deepEqual(await doctor("--strict"), {
     code: 0,
     out: "No problems found in namespace edge (19 checks).\n",
@@ -146,7 +146,7 @@ test("the support bundle is a valid ZIP file without keys, templates or environm
   for (const secret of [PASSWORD, "PRIVATE KEY", ...values]) assert.ok(!text.includes(secret));
 });
 
-test("a bundle that cannot be written is an error with a fix", async () => {
+test("doctor reports an error and a fix if it cannot write the support bundle", async () => {
   const { code, err } = await doctor("--release=haptic", "--bundle=absent/support.zip", "-o", "json");
   assert.equal(code, 2);
   assert.match(err, /--bundle: .*absent\/support.zip[^]*Name a file/);
@@ -166,7 +166,7 @@ test("missing permissions, a wrong namespace and a wrong context are never repor
   assert.equal((await doctor("--context=absent")).code, 2);
 });
 
-test("a warning fails only with --strict", async () => {
+test("a warning makes doctor fail only with --strict", async () => {
   const repair = await addIngress("typo", { ingressClassName: "haptik" });
   const [lenient, strict] = [await doctor(), await doctor("--strict")];
   await repair();

@@ -174,7 +174,7 @@ folder.write({
 let ask;
 let close = async () => {};
 
-test("the bundled libraries start in isolation", async () => {
+test("explain's HAProxy sandbox starts with the configuration of the bundled template libraries", async () => {
   const loaded = load([join(folder.path, "objects.json")], { bundled: ["nginx-ingress", "spoa-hub"] });
   const content = { loaded, watches: allWatches(loaded.spec), ...loadStores(loaded), schemas: loaded.schemas };
   const subject = await renderSubject(content, { version: "3.4", path: testHaproxy("3.4") }, {});
@@ -210,7 +210,7 @@ test("a URL is traced to its certificate, rule, steps, path, backend and endpoin
     assert.match(text, line);
 });
 
-test("each failure has its cause, a fix and the Events behind it", async () => {
+test("explain gives the status and cause for an unknown host or path, a dead backend and a denied request", async () => {
   for (const [url, status, reason, mentions] of [
     ["http://none.test/", 404, "no_host", "Add a rule for the host"],
     ["http://foreign.test/", 404, "no_host", "IngressClassNotFound Ingress default/foreign"],
@@ -228,7 +228,7 @@ test("each failure has its cause, a fix and the Events behind it", async () => {
   }
 });
 
-test("the steps for a path with an encoded slash include the guards of the decoded path", async () => {
+test("explain shows that a path with an encoded slash is denied by the decoded path's allow list", async () => {
   const { status, rule: chosen, steps } = await ask("http://npm.test/@acme%2flib");
   const answering = steps.find(({ answered }) => answered === 403);
   assert.equal([status, chosen.object, answering.name], [403, "Ingress default/registry", "allow"]);
@@ -255,7 +255,7 @@ test("a Gateway rule that did not match is listed with the failed header match",
   );
 });
 
-test("every route step has a description", () => {
+test("every request-processing step in the catalog has a description for explain to print", () => {
   const source = readFileSync(join(root, "charts/haptic/charts/libraries/base/route/step-catalog.yaml"), "utf8");
   const steps = Object.keys(parse(source).templatingSettings.extraContext.routeSteps);
   assert.ok(steps.includes("basic_auth"));
@@ -266,7 +266,7 @@ test("every route step has a description", () => {
   );
 });
 
-test("a step names the policy or filter behind it, and a broken policy is among the Events", async () => {
+test("explain names the policy or filter behind each processing step, and shows an invalid policy's Event", async () => {
   const { cause, steps } = await ask("https://shop.test/limited", { client: "10.9.9.9" });
   assert.is(cause.reason, "address_denied");
   assert.equal(sourcesOf({ steps }), {
@@ -280,7 +280,7 @@ test("a step names the policy or filter behind it, and a broken policy is among 
   assert.match(formatExplanation(broken), /InvalidRoutePolicy HAProxyRoutePolicy default\/broken: .*"absent"/);
 });
 
-test("a step names the annotation that adds it, and those that adjust it", async () => {
+test("explain names both the auth-url and auth-forward-body annotations as an external auth step's source", async () => {
   for (const [name, step] of Object.entries({ grpc: "grpc_auth", body: "body_auth" }))
     assert.is(
       sourcesOf(await ask(`https://shop.test/${name}`))[step],
@@ -296,7 +296,7 @@ test("a shared rate limit that fails closed is noted as not evaluated, and its s
   }
 });
 
-test("NGINX snippets run, and an error page keeps the status and its cause", async () => {
+test("explain evaluates NGINX snippets, and reports the original status and cause behind a custom error page", async () => {
   const gone = await ask("https://shop.test/snippet?old=1");
   assert.equal([gone.status, gone.cause.reason], [410, "nginx_return"]);
   assert.match(sourcesOf(gone).nginx_location, "configuration-snippet of Ingress default/snippet");
@@ -308,7 +308,7 @@ test("NGINX snippets run, and an error page keeps the status and its cause", asy
   assert.equal([outcome, backend.source], ["forwarded", "Service default/web"]);
 });
 
-test("cached routes, sessions and verified backends lead to the pod", async () => {
+test("explain traces routes with caching or session persistence to their Service", async () => {
   const [cached, session] = [await ask("https://shop.test/cached"), await ask("https://shop.test/session")];
   for (const { outcome, backend } of [cached, session])
     assert.equal([outcome, backend.source], ["forwarded", "Service default/web"]);
@@ -317,7 +317,7 @@ test("cached routes, sessions and verified backends lead to the pod", async () =
   assert.is(sourcesOf(session).session, "spec.rules[3].sessionPersistence of HTTPRoute default/guarded");
 });
 
-test("a rule behind relays shows the backend that has the pods", async () => {
+test("explain shows the final Service and endpoints of a route that passes through internal proxy hops", async () => {
   for (const [path, name, reason] of [
     ["verified", "verified"],
     ["deadline", "web"],
@@ -334,7 +334,7 @@ test("a rule behind relays shows the backend that has the pods", async () => {
   }
 });
 
-test("rules with conditions are listed with their host and path, also for another path", async () => {
+test("explain lists regex and header rules with their host and path, whether or not the request matches", async () => {
   const { cause, lostRules } = await ask("http://picky.test:8000/none");
   assert.is(cause.reason, "no_path");
   assert.is(lostRules[0].match, "picky.test, path /b[0-9]");
@@ -346,7 +346,7 @@ test("rules with conditions are listed with their host and path, also for anothe
   assert.is(chosen.match, "picky.test, path prefix /a, header x-a");
 });
 
-test("files without EndpointSlices get a note about their 503", async () => {
+test("explain reports 503 and notes the reason if the input files have no EndpointSlices", async () => {
   folder.write({ "bare.json": list(service("web"), ingress("web", { "web.test/": "web" })) });
   const { out, err } = await haptic("http://web.test/", "--library=default", "-f", "bare.json");
   assert.match(out, "HAProxy answers 503");
@@ -369,7 +369,7 @@ test("auth services and WAFs are noted as not evaluated, and no real address is 
   assert.equal([outcome, backend.source, connections], ["passthrough", "Service default/web", 0]);
 });
 
-test("no outbound address, listener or program survives the isolation", () => {
+test("explain's sandbox configuration keeps no original outbound address, listener or external program", () => {
   const { text } = isolateConfig(`global
   log 192.0.2.1:514 local0
   stats socket 192.0.2.1:1
@@ -390,13 +390,13 @@ listen web
   assert.not.match(text, "192.0.2.1");
 });
 
-test("only bundled scripts and plain data count as safe Lua", () => {
+test("explain treats a custom Lua file as safe only if it is plain data without function calls", () => {
   const scripts = { data: 'A = { b = "f(x)", c = [[ g() ]] } -- h()', call: "f(1)", sugar: 'f "x"', table: "f{}" };
   const files = new Map(Object.entries(scripts).map(([name, text]) => [name, Buffer.from(text)]));
   assert.equal(findForeignScripts([...files.keys(), "absent"], files), ["call", "sugar", "table", "absent"]);
 });
 
-test("custom templates get the backend and its source, and their Lua runs only with --run-lua", async () => {
+test("with custom templates, explain names the backend and its source, and runs Lua only with --run-lua", async () => {
   folder.write({
     "config.yaml": `apiVersion: haproxy-haptic.org/v1alpha1
 kind: HAProxyTemplateConfig
@@ -429,7 +429,7 @@ spec:
   assert.equal([backend.name, backend.source, connections], ["api", "config.yaml:18", 0]);
 });
 
-test("without files, the configuration and the objects come from the cluster", async () => {
+test("without input files, explain reads the configuration and the objects from the cluster", async () => {
   const api = await startEmbeddedApi({ host: "127.0.0.1", port: 0 });
   folder.write({ kubeconfig: api.kubeconfig });
   const kube = createKubeClient(await findConnection({ kubeconfig: join(folder.path, "kubeconfig") }), {});
@@ -452,7 +452,7 @@ test("without files, the configuration and the objects come from the cluster", a
   }
 });
 
-test("bad requests are usage errors that repeat no credential", async () => {
+test("explain rejects a URL with a bad scheme, unused port or credentials, and does not echo the password", async () => {
   const options = { request: "GET", header: [], client: "192.0.2.1" };
   assert.throws(() => parseRequest("ftp://shop.test/", options), /URL is invalid/);
   assert.throws(() => parseRequest("http://ann:hunter2@shop.test/", options), /^(?!.*hunter2).*credentials/);

@@ -29,7 +29,7 @@ async function statusOf(path, { body, ...options } = {}) {
   return response.statusCode;
 }
 
-test("only the user's own page is served", async () => {
+test("the playground server rejects a wrong URL token, Host or Origin, bad bodies and non-library files", async () => {
   const post = (headers, body = "{}") => ({
     method: "POST",
     body,
@@ -54,7 +54,7 @@ test("only the user's own page is served", async () => {
     assert.is(await statusOf(path, options), status, `${path} ${JSON.stringify(options?.headers)}`);
 });
 
-test("the user's folder and every example render, and HAProxy accepts them", async () => {
+test("the playground renders the user's folder and every example, and HAProxy accepts the output", async () => {
   assert.equal(
     workspaces[0].files.map(({ name }) => name),
     ["config.yaml", "service.yaml"],
@@ -66,7 +66,7 @@ test("the user's folder and every example render, and HAProxy accepts them", asy
   }
 });
 
-test("Events and rendered objects are shown, and invalid YAML has a position", async () => {
+test("the playground returns Events and rendered objects, and reports invalid YAML with file and line", async () => {
   const template = `{% recordEvent(resources.services.List()[0], "Odd", "look") %}apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n`;
   const files = [
     { name: "c.yaml", text: toYaml(config({ k8sResources: { extra: { template } } })) },
@@ -82,7 +82,7 @@ test("Events and rendered objects are shown, and invalid YAML has a position", a
   assert.equal(broken.rendered.problems[0].position, { file: "c.yaml", line: 2 });
 });
 
-test("a mistake that a library finds starts with the user's line", async () => {
+test("the playground reports an error raised inside a library at the user's line that caused it", async () => {
   const firstProblem = async (spec) => {
     const text = `apiVersion: haproxy-haptic.org/v1alpha1\nkind: HAProxyTemplateConfig\nmetadata: {name: a}\nspec:\n${spec}`;
     return (await evaluateFiles(playground.url, [{ name: "c.yaml", text }])).rendered.problems[0];
@@ -99,7 +99,7 @@ test("a mistake that a library finds starts with the user's line", async () => {
   assert.match(call.text, /^c.yaml:9: Backend: unknown key "nmae".*\n {2}\{\{ Backend/);
 });
 
-test("functions, snippets, settings and resource fields are completed", async () => {
+test("the playground offers completions for functions, snippets, settings and resource fields", async () => {
   const custom = workspaces.find(({ title }) => title === "Custom resource").files;
   for (const [before, label, length, files = workspaces[1].files] of [
     ["{{ toU", "toUpper", 3],

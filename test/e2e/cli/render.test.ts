@@ -222,7 +222,7 @@ test("--profile prints a table, --trace each template's begin and end", async ()
   assert.match(err, /Rendering: apps\nCompleted: apps \([\d.]+ms\)\n/);
 });
 
-test("a bad object is named, the rest is rendered, and the exit code is 1", async () => {
+test("render names an object whose template fails, renders the others and exits with 1", async () => {
   const { code, out, err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "bad"]);
   assert.is(code, 1);
   assert.match(out, "backend edge_one from d");
@@ -254,7 +254,7 @@ test("configuration errors are reported with file and line", async () => {
   );
 });
 
-test("a wrong command line has exit code 2", async () => {
+test("render exits with 2 for invalid command-line arguments", async () => {
   assert.is((await folder.haptic(["render"])).code, 2);
   assert.is((await folder.haptic(["render", "-f", "c.yaml", "--chekc"])).code, 2);
   assert.is((await folder.haptic(["rendr"])).code, 2);
@@ -287,7 +287,7 @@ checked("--check validates the output with HAProxy", async () => {
   assert.ok(existsSync(join(folder.path, "refused/haproxy.cfg")), "what was refused can be looked at");
 });
 
-test("--check without any HAProxy says so and renders", async () => {
+test("render --check without an HAProxy binary says that it skipped the check, and exits with 0", async () => {
   const env = { PATH: "/nowhere", HAPTIC_HAPROXY: "", XDG_CACHE_HOME: folder.path };
   const { code, err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "resources", "--check"], "", env);
   assert.is(code, 0);

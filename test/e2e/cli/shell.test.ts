@@ -35,7 +35,7 @@ test("a write to a full disk exits with 1 and a one-line error", () => {
   assert.match(stderr, /^haptic: cannot write to standard output: ENOSPC.*\n$/);
 });
 
-test("errors outside the templates are JSON too", () => {
+test("render -o json reports an unwritable output file or a missing HAProxy binary as JSON", () => {
   for (const [flags, message] of [
     ["--output-dir blocked", "haproxy.cfg"],
     ["--check --haproxy ./absent", "absent"],
@@ -47,7 +47,7 @@ test("errors outside the templates are JSON too", () => {
   }
 });
 
-test("--output-dir names the files of earlier renders", () => {
+test("render --output-dir lists leftover files in the directory that it did not write", () => {
   assert.match(bash("haptic render -f c.yaml --output-dir out").stderr, "did not write: certs/old.pem\n");
 });
 

@@ -21,7 +21,7 @@ const folder = new Folder().write({
 });
 test.after(() => folder.remove());
 
-test("an expression is printed on a line", async () => {
+test("`haptic template -e` prints the expression's value followed by a newline", async () => {
   assert.equal(await folder.haptic(["template", "-e", "1 + 2 * 3"]), { code: 0, out: "7\n", err: "" });
   const { out } = await folder.haptic(["template", "-e", '"hello " + name | toUpper()', "--values", "values.yaml"]);
   assert.is(out, "HELLO WORLD\n");
@@ -35,7 +35,7 @@ test("later values files win, and JavaScript's constructor is undefined in templ
   assert.match(hostile.err, "undefined: constructor");
 });
 
-test("fields of values that are resources are checked by --schema-dir", async () => {
+test("with --schema-dir, a misspelled field of a resource from --values is an error with a suggestion", async () => {
   const crd = join(import.meta.dirname, "../../../examples/custom-resource/crd.yaml");
   const flags = ["--values", "routes.yaml", "--schema-dir", crd];
   const well = await folder.haptic([
@@ -96,7 +96,7 @@ test("--check finds errors without running the template", async () => {
   assert.is((await folder.haptic(["template", "-f", "bad.tmpl", "--check"])).code, 1);
 });
 
-test("--emit shows the JavaScript", async () => {
+test("`haptic template --emit` prints the JavaScript that the template compiles to", async () => {
   const { code, out } = await folder.haptic(["template", "-e", "1 + 1", "--emit"]);
   assert.is(code, 0);
   assert.match(out, "// root:expression\n");
@@ -134,7 +134,7 @@ test("a wrong command line has exit code 2 and names the flag", async () => {
   }
 });
 
-test("the help names every flag", async () => {
+test("the help of `haptic template` lists every flag", async () => {
   const { code, out } = await folder.haptic(["help", "template"]);
   assert.is(code, 0);
   for (const flag of ["-e", "-f", "--values", "--check", "--emit", "-o"]) assert.match(out, flag);

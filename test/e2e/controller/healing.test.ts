@@ -43,7 +43,7 @@ test.after(async () => {
   await closeUpstreams();
 });
 
-test("both pods serve", async () => {
+test("a new Ingress host is served by both HAProxy pods", async () => {
   addHost(stage.api, "web", "web.example", upstreams.slice(0, 1), 9080);
   await until("the first pod serves", serves(one, upstreams[0]), 20_000);
   await until("the second pod serves", serves(two, upstreams[0]), 20_000);
@@ -88,7 +88,7 @@ test("a stopped agent does not delay the other pod, and catches up after its res
   await until("the fault is gone", () => stage.controller().faults().length === 0, 30_000);
 });
 
-test("a HAProxy that was killed starts with the set it had, and takes changes again", async () => {
+test("a killed HAProxy restarts with its previous configuration and receives later endpoint changes", async () => {
   await two.killHaproxy();
   assert.is(await answer(one), upstreams[1], "the other pod goes on");
   await two.startHaproxy();

@@ -36,7 +36,7 @@ const warns = (pattern) =>
   until(`an Event matches ${pattern}`, () => events().some((text) => pattern.test(text)), 30_000);
 const variable = (name) => stage.controller().variables[name]();
 
-test("a configuration that lacks a critical source is loaded once the source responds", async () => {
+test("a configuration whose critical HTTP source returns 503 is deployed once the source recovers", async () => {
   objects.apply(config);
   await warns(/HTTPFetchFailed.*503/);
   await warns(/is critical/);
@@ -44,7 +44,7 @@ test("a configuration that lacks a critical source is loaded once the source res
   await responds(403);
 });
 
-test("bad responses keep the list, and a good one replaces it without a reload", async () => {
+test("an invalid or oversized block list download is ignored, and a valid one applies without a reload", async () => {
   for (const [body, warning] of [
     ["<html>", /HTTPContentRejected.*line 1 of the block list/s],
     ["192.0.2.0/99", /HTTPContentRejected.*ALERT/s],
@@ -77,7 +77,7 @@ test("a hanging HTTP source does not block another, whose binary content reaches
   assert.equal([held.destroyed, variable("inputRejections")], [false, []]);
 });
 
-test("a restart deploys no empty list, and credentials stay out of Events and debug variables", async () => {
+test("a fetched block list stays enforced across a controller restart, and its token is in no diagnostics", async () => {
   source.routes["/list"] = (response, { headers }) =>
     response.end(headers.authorization === "Bearer s3cret" ? "127.0.0.0/8" : "");
   objects.apply({

@@ -105,7 +105,7 @@ test("a certificate that HAProxy rejects is blamed on its Secret, and the route 
   assert.equal(rejected(), ["chain"]);
 });
 
-test("routes that break HAProxy, a snippet and the root template keep following their endpoints", async () => {
+test("routes whose edits fail HAProxy validation or rendering still receive endpoint updates", async () => {
   for (const name of ["bakery", "line", "snippet", "root", "a", "b", "c"]) {
     objects.apply(route(name));
     setEndpoints(stage.api, name, [first], 9080);
@@ -124,7 +124,7 @@ test("routes that break HAProxy, a snippet and the root template keep following 
   await serves("line", second, await stage.addPod());
 });
 
-test("a restarted controller keeps the bad objects' earlier revisions, and each recovers when fixed", async () => {
+test("a restarted controller serves the last good revision of each invalid object until it is fixed", async () => {
   await stage.restartController();
   await serves("bakery", second, await stage.addPod());
   assert.is(stage.controller().ready(), true);

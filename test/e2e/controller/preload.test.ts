@@ -71,7 +71,7 @@ const untilReloadIsPending = (pod) =>
 
 const untilPreloaded = (pod) => until("the pod is preloaded", async () => (await stateOf(pod)).running_plan_id !== "");
 
-testStart("a preloaded pod is unready until the check passes, and does not reload again", async (stage) => {
+testStart("a pod configured ahead of validation turns ready only when validation passes, with no second reload", async (stage) => {
   const pod = await stage.startPod(0);
   assert.is(await isReady(pod), false);
   await stage.startController(answering("shop"));
@@ -83,7 +83,7 @@ testStart("a preloaded pod is unready until the check passes, and does not reloa
   assert.equal((await stateOf(pod)).haproxy, haproxy);
 });
 
-testStart("a restarted agent keeps its pod unready before the check passes, and ready after it", async (stage) => {
+testStart("an agent restart leaves its pod unready before the first configuration is validated, and ready after", async (stage) => {
   const pod = await stage.startPod(0);
   await stage.startController(answering("shop"));
   await untilPreloaded(pod);
@@ -95,7 +95,7 @@ testStart("a restarted agent keeps its pod unready before the check passes, and 
   assert.is(await isReady(pod), true);
 });
 
-testStart("a pod whose preloaded plan fails the check is unready until it has reloaded a valid one", async (stage) => {
+testStart("a pod whose first configuration fails validation stays unready until it reloads a valid one", async (stage) => {
   let now = 0;
   const pod = await stage.startPod(0, { reloadIntervalMs: 500, monotonic: () => now });
   await stage.startController(answering("shop"), answering("bad", "unwanted"));
@@ -109,7 +109,7 @@ testStart("a pod whose preloaded plan fails the check is unready until it has re
   await eventually("the old worker has stopped", async () => (await statusOf(pod, "bad")) === 503);
 });
 
-testStart("an agent restart during a pending reload does not confirm a rejected preload", async (stage) => {
+testStart("an agent restart during a pending reload does not make a pod with an invalid configuration ready", async (stage) => {
   const pod = await stage.startPod(0, { reloadIntervalMs: 60_000 });
   await stage.startController(answering("shop"), answering("bad", "unwanted"));
   await untilPreloaded(pod);
@@ -121,7 +121,7 @@ testStart("an agent restart during a pending reload does not confirm a rejected 
   assert.is.not((await stateOf(pod)).running_plan_id, preloaded);
 });
 
-testStart("an agent restart during a pending reload keeps a confirmed pod ready", async (stage) => {
+testStart("an agent restart during a pending reload keeps a pod with a validated configuration ready", async (stage) => {
   const pod = await stage.startPod(0, { reloadIntervalMs: 60_000 });
   await stage.startController(answering("shop"));
   await untilPreloaded(pod);
@@ -133,7 +133,7 @@ testStart("an agent restart during a pending reload keeps a confirmed pod ready"
   assert.is(await isReady(pod), true);
 });
 
-testStart("a pod that rejects the preloaded plan gets the valid one", async (stage) => {
+testStart("a pod that rejects its unvalidated first configuration becomes ready with the validated one", async (stage) => {
   const pod = await stage.startPod(0);
   await stage.startController(answering("shop"), route("bad", { line: "no-such-keyword" }));
   await until("the pod rejects the plan", async () => (await stateOf(pod)).last_apply?.ok === false);
@@ -143,7 +143,7 @@ testStart("a pod that rejects the preloaded plan gets the valid one", async (sta
   assert.is(await statusOf(pod, "shop"), 200);
 });
 
-testStart("an agent without --allow-preload gets no plan before the check passes", async (stage) => {
+testStart("an agent without --allow-preload gets no configuration until the controller has validated it", async (stage) => {
   const [other, pod] = [await stage.startPod(0, { allowsPreload: false }), await stage.startPod(1)];
   await stage.startController(answering("shop"));
   await untilPreloaded(pod);

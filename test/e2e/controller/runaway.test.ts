@@ -173,7 +173,7 @@ for (const [what, marked, message] of RUNAWAYS) {
 
 const WORK = 'toint(item | dig_string("0", "metadata", "annotations", "work"))';
 
-test("an object whose snippet exceeds the fuel limit is reported and affects no other object", async () => {
+test("an Ingress whose snippet exceeds the template step limit is reported, and other changes still deploy", async () => {
   const [name, snippet] = Object.entries(good.templateSnippets).find(
     ([, { incremental, template }]) => incremental !== undefined && template.includes("planRegistry.Backend("),
   )!;
@@ -203,7 +203,7 @@ test("an object whose snippet exceeds the fuel limit is reported and affects no 
   await served(cluster, HOST);
 });
 
-test("an object that makes the main template run away is quarantined with the template's location", async () => {
+test("an Ingress that drives the main template over its step limit is quarantined, with the template line", async () => {
   // Read the annotation once. Reading it in each of fifty million iterations takes a minute on a slow processor.
   const line = `{%- for _, item := range resources.ingresses.List() -%}{%- work := ${WORK} -%}{%- for i := 0; i < work; i++ -%}{%- end -%}{%- end -%}`;
   const text = good.haproxyConfig.template.replace(/\n*$/, "\n");
@@ -228,7 +228,7 @@ test("an object that makes the main template run away is quarantined with the te
   await othersFlow();
 });
 
-test("the Lease was renewed on time throughout, without a new term", async () => {
+test("the leader renews its Lease on time and keeps leading while templates hit their execution limits", async () => {
   await eventually("the Lease is renewed", async () => (await lookAtLease(), renewals.length > 3), 60_000);
   const gaps = renewals.slice(1).map((at, i) => at - renewals[i]!);
   process.stdout.write(`${renewals.length} renewals, longest gap ${Math.max(...gaps)} ms\n`);

@@ -20,7 +20,7 @@ test.after(async () => {
   await closeUpstreams();
 });
 
-test("a valid configuration is deployed, and its condition reports that", async () => {
+test("a valid HAProxyTemplateConfig is deployed and gets the condition Validated=True", async () => {
   addHost(stage.api, "web", "web.example", upstreams.slice(0, 1), 9080);
   await until(
     "the host is served",
@@ -43,7 +43,7 @@ test("a valid configuration is deployed, and its condition reports that", async 
   assert.equal(stage.controller().faults(), []);
 });
 
-test("endpoints and new hosts come without a reload, in the same worker", async () => {
+test("endpoint changes and new hosts are served without an HAProxy reload", async () => {
   const worker = await workerPid();
   const before = stage.counters();
   setEndpoints(stage.api, "web", upstreams.slice(1, 2), 9080);

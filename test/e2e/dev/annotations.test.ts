@@ -84,7 +84,7 @@ async function changeAnnotations({
   assert.is(await worker(), second);
 }
 
-test("annotations and their Secrets reach traffic, and password hashes stay out of the HAProxyCfg", async () => {
+test("Ingress annotations and their Secrets take effect, and the HAProxyCfg resource has no password hash", async () => {
   const log = [];
   const cluster = startDevCluster(
     {

@@ -20,7 +20,7 @@ const root = resolve(import.meta.dirname, "../../..");
 const guide = readFileSync(join(root, "docs/guides/shared-cache.md"), "utf8");
 const documents = [...guide.matchAll(/```yaml\n(apiVersion[^`]*)```/g)].map(([, text]) => text);
 
-test("a response that one pod fetched is a hit on the other, also across a reload", async () => {
+test("a response fetched through one HAProxy pod is a cache hit on the other, also after a reload", async () => {
   const manifests = mkdtempSync(join(tmpdir(), "haptic-shared-cache-"));
   cpSync(join(root, "examples/demo"), manifests, { recursive: true });
   writeFileSync(join(manifests, "cache.yaml"), documents.join("---\n"));

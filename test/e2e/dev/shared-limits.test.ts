@@ -44,7 +44,7 @@ spec:
         paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}}}}]
 `;
 
-test("a request to one pod uses up the budget on the other, and doctor points to the pods' metrics", async () => {
+test("a request to one pod counts against the rate limit on the other, and doctor links to the pods' metrics", async () => {
   const manifests = mkdtempSync(join(tmpdir(), "haptic-shared-limits-"));
   cpSync(resolve(import.meta.dirname, "../../../examples/demo"), manifests, { recursive: true });
   writeFileSync(join(manifests, "limits.yaml"), MANIFESTS);

@@ -73,7 +73,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     assert.equal(await reloads(), before, "no reload");
   };
 
-  test(`${api.name}: the second controller is ready, keeps warm and writes nothing`, async () => {
+  test(`${api.name}: the standby controller renders changes, but writes nothing to the API server or the pods`, async () => {
     assert.ok(await leader.leads());
     assert.not(await follower.leads());
     await unnoticed(async () => {
@@ -90,7 +90,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     assert.is(applies, 0);
   });
 
-  test(`${api.name}: a stopped leader hands over at once, under load`, async () => {
+  test(`${api.name}: a leader that shuts down under load hands its Lease to the standby at once`, async () => {
     await unnoticed(async () => {
       const { epoch } = await leaseOf(cluster);
       const stopped = performance.now();
@@ -107,7 +107,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     await follower.ready();
   });
 
-  test(`${api.name}: the leader recreates a deleted Lease and keeps its term`, async () => {
+  test(`${api.name}: the leader recreates a deleted Lease and stays the leader`, async () => {
     await unnoticed(async () => {
       const before = await leaseOf(cluster);
       await deleteLease(cluster);
@@ -131,7 +131,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     assert.not(await follower.leads());
   });
 
-  test(`${api.name}: a leader frozen beyond its Lease is replaced, and every agent rejects its epoch`, async () => {
+  test(`${api.name}: a leader paused until its Lease expires is replaced, and every agent rejects its updates`, async () => {
     const old = (await leaseOf(cluster)).epoch;
     const frozen = leader;
     await unnoticed(async () => {

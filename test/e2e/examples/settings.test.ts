@@ -145,7 +145,7 @@ const example = (): Example =>
 for (const [index, version] of VERSIONS.entries()) {
   const test = needing(base, testHaproxy(version) === undefined ? `HAProxy ${version} is not installed` : undefined);
 
-  test(`HAProxy ${version} obeys a timeout that a Service gets, changes and loses, in the same process`, async () => {
+  test(`HAProxy ${version} applies an added, changed or removed Service timeout without a reload`, async () => {
     const serving = await new Serving(version, `127.77.22.${index + 1}`, example()).start();
     try {
       const { pid } = await serving.session.refreshInfo();
@@ -165,7 +165,7 @@ for (const [index, version] of VERSIONS.entries()) {
 }
 
 const newest = needing(base, testHaproxy("3.4") === undefined ? "HAProxy 3.4 is not installed" : undefined);
-newest("a backend added at run time on HAProxy 3.4 has its setting from the first request", async () => {
+newest("a backend added at run time on HAProxy 3.4 enforces its Service's timeout from the first request", async () => {
   const serving = await new Serving("3.4", "127.77.22.4", example()).start();
   try {
     const { ops } = await serving.put(
@@ -216,7 +216,7 @@ backend web from ${name}
 
 for (const [index, version] of VERSIONS.entries()) {
   const test = needing(base, testHaproxy(version) === undefined ? `HAProxy ${version} is not installed` : undefined);
-  test(`HAProxy ${version} takes headers, a denial and a rewrite of a backend from maps while it runs`, async () => {
+  test(`map updates change a backend's headers, deny rule and path rewrite on HAProxy ${version} without a reload`, async () => {
     const echo = createServer((incoming, outgoing) => {
       outgoing.end(`${incoming.url} ${String(incoming.headers["x-tenant"] ?? "")}`);
     });

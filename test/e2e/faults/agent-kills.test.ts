@@ -230,7 +230,7 @@ async function settled(before: Settled, holds: (files: Files) => boolean): Promi
   });
 }
 
-test(`${KILLS} agent kills under load disturb no traffic, and both pods end with the newest set`, async () => {
+test(`${KILLS} agent kills under load disturb no traffic, and both pods end with the newest configuration`, async () => {
   const tally = { old: 0, between: 0, new: 0, kills: 0, both: 0, again: 0 };
   const reloads = async (): Promise<number> => (await cluster.reloadsOf(0)) + (await cluster.reloadsOf(1));
   const reloadsBefore = await reloads();

@@ -239,7 +239,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
   );
 
   part(false)(
-    `${api.name}: without read access to one type at the start, nothing is rendered and the last good set serves until access is restored`,
+    `${api.name}: a controller started without EndpointSlice access renders nothing, and pods keep serving`,
     async () => {
       site.unharmed(
         await underLoad(cluster, { host: HOST }, async () => {

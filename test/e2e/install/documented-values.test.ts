@@ -65,7 +65,7 @@ async function follow(name) {
 }
 
 // uvu hides errors that hooks throw, so the start is a test.
-test("the node starts, with a Gateway and a redirecting Ingress", async () => {
+test("the test cluster starts and accepts a Gateway and an Ingress with an HTTPS redirect", async () => {
   await release.start();
   ({ node } = release);
   await node.kubectl("create", ...crdFiles().map((file) => `--filename=${file}`));
@@ -83,7 +83,7 @@ test.after(() => release.stop());
 
 test("the recipe for bare metal works as written", () => follow("bare-metal.md"));
 
-test("on the host's network, a reloaded HAProxy has one capability and is not root", async () => {
+test("with hostNetwork, a reloaded HAProxy runs as non-root with only NET_BIND_SERVICE", async () => {
   const [pod] = await release.podsOf("loadbalancer");
   // The recipe's Gateway needed a reload, so the newest process comes from the master's second exec.
   const status = await release.kubectl(
@@ -101,7 +101,7 @@ test("on the host's network, a reloaded HAProxy has one capability and is not ro
   assert.equal(await release.kubectl("get", "service/haptic", "--ignore-not-found"), "");
 });
 
-test("a DaemonSet with host ports and a ClusterIP Service reports the node, and answers there", async () => {
+test("a DaemonSet with host ports serves on the node's address, and Ingress status reports that address", async () => {
   await node.kubectl("delete", "gateway/metal", "--ignore-not-found");
   const haproxy = { kind: "DaemonSet", hostPorts: { http: 80, https: 443 }, service: { type: "ClusterIP" } };
   await serve({ haproxy, controller: { templateLibraries: { nodeAddresses: { enabled: true } } } }, "--no-hooks");
@@ -112,7 +112,7 @@ test("a DaemonSet with host ports and a ClusterIP Service reports the node, and 
 /** What an example promises beyond serving a request: a title, whether values are that example, and the check. */
 const promises = [
   [
-    "HTTP is redirected and decrypted HTTPS is not",
+    "plain HTTP is redirected to HTTPS, but requests on the TLS offload port are not",
     ({ haproxy }) => haproxy?.service?.https?.targetPort === "offload",
     async () => {
       const address = await balancerOf("haptic");
@@ -124,7 +124,7 @@ const promises = [
     },
   ],
   [
-    "both Services answer, and Ingresses report the first",
+    "the internal Service serves traffic, and Ingress status has the main Service's address",
     ({ haproxy }) => haproxy?.service?.internal,
     async () => {
       assert.match(await curl(`http://${await balancerOf("haptic-internal")}/`), /hello/);
@@ -132,7 +132,7 @@ const promises = [
     },
   ],
   [
-    "Ingresses report the node",
+    "Ingress status has the node's address",
     ({ controller }) => controller?.templateLibraries?.nodeAddresses,
     async () => assert.equal(await reportedAddress(), await nodeAddress()),
   ],
@@ -147,7 +147,7 @@ for (const [index, { name, values }] of complete.entries()) {
     test(`${name}: ${title}`, () => settled(check));
 }
 
-test("the guides have an example for each further check", () => {
+test("the guides have example Helm values for TLS offload, an internal Service and node addresses", () => {
   for (const [title, applies] of promises)
     assert.ok(
       complete.some(({ values }) => applies(values)),

@@ -90,7 +90,7 @@ async function install() {
 test.after(() => release.stop());
 
 // uvu hides errors that hooks throw, so the first test does the setup.
-test("the Gateways of an internal release get internal load balancers", async () => {
+test("Gateway Services inherit the release's internal load balancer annotations and source ranges", async () => {
   await install();
   await untilServed();
   for (const { metadata, spec } of await ownedBy("services")) {
@@ -99,7 +99,7 @@ test("the Gateways of an internal release get internal load balancers", async ()
   }
 });
 
-test("a Gateway beside the pods loses no request when an HAProxy pod goes while no controller runs", async () => {
+test("a Gateway in HAProxy's namespace keeps serving after a pod is deleted while no controller runs", async () => {
   await untilSelected();
   const service = await serviceOf("near");
   await scaleControllers(0);
@@ -121,7 +121,7 @@ test("a Gateway beside the pods loses no request when an HAProxy pod goes while 
   await release.kubectl("wait", "--for=condition=Available", "deployment", "--all", "--timeout=240s");
 });
 
-test("removing the first address keeps the Service of the second", async () => {
+test("removing the first of a Gateway's two addresses does not recreate the second one's Service", async () => {
   const [first, second] = ["10.251.0.201", "10.251.0.202"].map((value) => ({ value }));
   const identities = async () =>
     (await ownedBy("services", "far")).map(({ metadata, spec }) => `${spec.loadBalancerIP} ${metadata.uid}`).sort();
@@ -138,7 +138,7 @@ test("removing the first address keeps the Service of the second", async () => {
   await untilServed();
 });
 
-test("a reinstall under another name adopts the Services, and replaces no load balancer", async () => {
+test("a reinstall under another release name adopts the Gateways' Services without recreating them", async () => {
   const uids = async () => (await ownedBy("services")).map(({ metadata }) => metadata.uid);
   const before = await uids();
   await release.helm("uninstall");
@@ -156,7 +156,7 @@ test("a reinstall under another name adopts the Services, and replaces no load b
   await until("the difference is reported", async () => (await list("gateways")).every(isReported));
 });
 
-test("a controller that starts with the library turned off removes the objects and the status", async () => {
+test("disabling Gateway API support removes the generated Services, the GatewayClass and route status", async () => {
   await scaleControllers(0);
   await upgrade({
     "haproxy.service.loadBalancerClass": "example.com/other",

@@ -82,7 +82,7 @@ test("Helm 3 refuses a second release with the same controller name, or with an 
   await release.node.exec([programPath("helm3"), "uninstall", "internal", "--namespace=internal"]);
 });
 
-test("a release that serves another's classes says so in Events and in doctor", async () => {
+test("a release that serves another release's IngressClass and GatewayClass reports it in Events and doctor", async () => {
   await upgradeInternal({ "ingressClass.shared": true, "preRolloutValidation.enabled": false });
   const events = ["get", "events", "--field-selector=reason=ClassOfAnotherRelease", "--output=json"];
   const subjects = async () =>

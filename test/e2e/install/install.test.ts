@@ -71,7 +71,7 @@ test("Controllers and agents export the expiry of their certificates", async () 
   }
 });
 
-test("Every object is shown with useful columns, and can be waited for", async () => {
+test("the controller's custom resources show status columns in `kubectl get` and support `kubectl wait`", async () => {
   await kubectl("wait", "haproxytemplateconfig/haptic", "--for=condition=Validated", "--timeout=60s");
   await until("the configuration is published", async () => (await kubectl("get", "hpcfg", "-o", "name")) !== "");
   const shown = async (kind: string): Promise<string> => kubectl("get", kind);

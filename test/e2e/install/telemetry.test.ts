@@ -24,7 +24,7 @@ async function sample(address, ...parts) {
 test.before(() => release.start());
 test.after(() => release.stop());
 
-test("helm installs the sidecar into a restricted namespace", async () => {
+test("helm installs the telemetry sidecar into a namespace with the restricted Pod Security level", async () => {
   // The application answers 200 to any request, so it also serves as the collector.
   const collector = await release.node.kubectl("get", "service/web", "--output=jsonpath={.spec.clusterIP}");
   await release.upgrade({
@@ -53,7 +53,7 @@ test("each pod's sidecar counts every request and exports its spans", async () =
   }
 });
 
-test("the sidecar has not restarted and has logged no problem", async () => {
+test("the telemetry sidecar runs without restarts and logs no problem", async () => {
   for (const pod of await release.podsOf("loadbalancer")) {
     assert.is(
       await release.get(`pod/${pod}`, '{.status.initContainerStatuses[?(@.name=="telemetry")].restartCount}'),
@@ -76,7 +76,7 @@ test("explain runs in a controller pod and names the Ingress and its pods", asyn
   );
 });
 
-test("doctor finds no problem", async () => {
+test("`haptic doctor --strict` finds no problem in a release with the telemetry sidecar", async () => {
   const program = [process.execPath, `${import.meta.dirname}/../../../bin/haptic.mjs`];
   assert.match(await release.node.exec([...program, "doctor", "--strict", "-n", NAMESPACE]), "No problems found");
 });

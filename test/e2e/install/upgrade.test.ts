@@ -28,7 +28,7 @@ test.before(async () => {
 });
 test.after(() => release.stop());
 
-test("a failing embedded test stops the upgrade before anything changes", async () => {
+test("a failing validationTests entry stops helm upgrade before any Deployment, CRD or configuration changes", async () => {
   const generations = () => get("deployments,htplcfg,htpllib,crds", "{.items[*].metadata.generation}");
   const before = await generations();
   const failing = { fixtures: {}, assertions: [{ type: "contains", target: "haproxy.cfg", pattern: "absent text" }] };
@@ -54,7 +54,7 @@ test("a new agent takes over the files and the worker of an old one without a re
     assert.deepEqual(after[key], before[key], key);
 });
 
-test("helm upgrade moves to the libraries, loses no request, and keeps the Service and the certificates", async () => {
+test("helm upgrade from 0.1.0 loses no request, and keeps the Service and the certificates", async () => {
   const before = await identity();
   await withoutLoss(async () => {
     await upgrade();
@@ -75,7 +75,7 @@ test("helm rollback to 0.1.0 loses no request", () =>
     await untilAllPodsRun(previous.name);
   }));
 
-test("a release with config.spec keeps its overlay, also with --reuse-values", async () => {
+test("helm upgrade --reuse-values keeps a custom error page set through the legacy config.spec value", async () => {
   const template = "HTTP/1.1 404 Not Found\nContent-Type: text/plain\n\nmy own page\n";
   await installPrevious({ "config.spec.files": { "404.http": { template } } });
   await withoutLoss(async () => {

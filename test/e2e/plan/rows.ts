@@ -103,57 +103,57 @@ function balanceOf(profile: keyof typeof ROW_PROFILES): string {
 
 const SERVERS: readonly Row[] = [
   {
-    change: "a server's address",
+    change: "changing a server's address",
     mode: "runtime",
     make: (model, { targets }) => void (model.backends["web"]!.servers["a"]!.address = targets.addresses[3]!),
     holds: ({ targets }) => ({ "server web/a · srv_addr": targets.addresses[3] }),
   },
   {
-    change: "a server's port",
+    change: "changing a server's port",
     mode: "runtime",
     make: (model) => void (model.backends["web"]!.servers["a"]!.port = 9002),
     holds: () => ({ "server web/a · srv_port": "9002" }),
   },
   {
-    change: "a server's weight",
+    change: "changing a server's weight",
     mode: "runtime",
     make: (model) => void (model.backends["web"]!.servers["b"]!.weight = 99),
     holds: () => ({ "server web/b · srv_uweight": "99", "server web/b · stat weight": "99" }),
   },
   {
-    change: "a server drained by the weight 0",
+    change: "draining a server with weight 0",
     mode: "runtime",
     make: (model) => void (model.backends["web"]!.servers["b"]!.weight = 0),
     holds: () => ({ "server web/b · srv_uweight": "0" }),
   },
   {
-    change: "a weight that is not given any more",
+    change: "removing a server's explicit weight",
     mode: "runtime",
     make: (model) => void delete model.backends["web"]!.servers["b"]!.weight,
     holds: () => ({ "server web/b · srv_uweight": "1" }),
   },
   {
-    change: "a server into maintenance",
+    change: "putting a server into maintenance",
     mode: "runtime",
     make: (model) => void (model.backends["web"]!.servers["a"]!.disabled = true),
     holds: () => ({ "server web/a · srv_admin_state": "1", "server web/a · stat status": "MAINT" }),
   },
   {
-    change: "a server out of the maintenance that the file says",
+    change: "enabling a server that the configuration file disabled",
     mode: "runtime",
     before: (model) => void (model.backends["api"]!.servers["a"]!.disabled = true),
     make: (model) => void delete model.backends["api"]!.servers["a"]!.disabled,
     holds: () => ({ "server api/a · srv_admin_state": "0", "server api/a · stat status": "UP" }),
   },
   {
-    change: "a server out of the maintenance that it was added in",
+    change: "enabling a server that was added in maintenance",
     mode: "runtime",
     before: (model, parts) => addTo("api", { disabled: true })(model, parts),
     make: (model) => void delete model.backends["api"]!.servers["z"]!.disabled,
     holds: () => ({ "server api/z · srv_check_state": "6", "server api/z · stat status": "UP" }),
   },
   {
-    change: "a weight where the algorithm knows none at run time",
+    change: "changing a server's weight under balance source",
     mode: "reload",
     why: [
       [
@@ -165,7 +165,7 @@ const SERVERS: readonly Row[] = [
     holds: () => ({ "server pinned/a · srv_uweight": "9" }),
   },
   {
-    change: "a new server",
+    change: "adding a server",
     mode: "runtime",
     make: addTo("web", { weight: 5 }),
     holds: ({ targets }) => ({
@@ -176,7 +176,7 @@ const SERVERS: readonly Row[] = [
     }),
   },
   {
-    change: "a new server with what default-server of its profile says",
+    change: "adding a server that inherits default-server options",
     mode: "runtime",
     make: addTo("api"),
     holds: () => ({
@@ -187,7 +187,7 @@ const SERVERS: readonly Row[] = [
     }),
   },
   {
-    change: "a new server with keywords of its own",
+    change: "adding a server with its own keywords",
     mode: "runtime",
     make: addTo("web", { guid: "z", extra: "check inter 150ms rise 1 fall 1 maxconn 25 backup cookie z" }),
     holds: () => ({
@@ -199,14 +199,14 @@ const SERVERS: readonly Row[] = [
     }),
   },
   ...(["random", "first", "consistent"] as const).map((profile): Row => ({
-    change: `a new server under balance ${balanceOf(profile)}`,
+    change: `adding a server under balance ${balanceOf(profile)}`,
     mode: "runtime",
     before: withBackend(profile),
     make: addTo("more"),
     holds: () => ({ "server more/z · srv_admin_state": "0" }),
   })),
   ...(["source", "staticRoundRobin", "mapBased"] as const).map((profile): Row => ({
-    change: `a new server under balance ${balanceOf(profile)}, which takes none at run time`,
+    change: `adding a server under the static algorithm ${balanceOf(profile)}`,
     mode: "reload",
     why: [
       [
@@ -219,7 +219,7 @@ const SERVERS: readonly Row[] = [
     holds: () => ({ "server more/z · srv_admin_state": "0" }),
   })),
   {
-    change: "a new server by its host name",
+    change: "adding a server by host name",
     mode: "reload",
     why: [
       [
@@ -231,7 +231,7 @@ const SERVERS: readonly Row[] = [
     holds: () => ({ "server web/z · srv_fqdn": "localhost" }),
   },
   {
-    change: "a new server with a keyword that no command takes",
+    change: "adding a server with a keyword that the Runtime API lacks",
     mode: "reload",
     why: [
       [
@@ -243,7 +243,7 @@ const SERVERS: readonly Row[] = [
     holds: () => ({ "server web/z": "there" }),
   },
   {
-    change: "a new server with a keyword that commands take since 3.2",
+    change: "adding a server with a keyword that the Runtime API has since 3.2",
     mode: since("3.2"),
     why: [
       [
@@ -255,7 +255,7 @@ const SERVERS: readonly Row[] = [
     holds: () => ({ "server web/z · stat slim": "5" }),
   },
   {
-    change: "a new server with a CA file that is loaded",
+    change: "adding a server with an already loaded CA file",
     mode: "runtime",
     before: (model) =>
       void (model.backends["web"]!.servers["b"]!.extra = "ssl verify required ca-file ssl/upstream.pem"),
@@ -263,32 +263,32 @@ const SERVERS: readonly Row[] = [
     holds: () => ({ "server web/z · srv_use_ssl": "1" }),
   },
   {
-    change: "a new server with a CA file of the set that nothing has named",
+    change: "adding a server with a previously unused CA file",
     mode: "runtime",
     make: addTo("web", { extra: "ssl verify required ca-file ssl/upstream.pem" }),
     holds: () => ({ "server web/z · srv_use_ssl": "1", "ca-file ssl/upstream.pem": "there" }),
   },
   {
-    change: "a new server with a client certificate of the set that nothing has named",
+    change: "adding a server with a previously unused client certificate",
     mode: "runtime",
     before: (model, { material }) => void (model.certs["site-1.pem"] = material.certs["site-1"]![0]!),
     make: addTo("web", { extra: "ssl verify none crt ssl/site-1.pem" }),
     holds: () => ({ "server web/z · srv_use_ssl": "1", "cert ssl/site-1.pem · Status": "Used" }),
   },
   {
-    change: "a server that is gone",
+    change: "removing a server",
     mode: "runtime",
     make: (model) => void delete model.backends["web"]!.servers["a"],
     holds: () => ({ "server web/a": undefined, "guid be:web:a": undefined, "server web/b · srv_admin_state": "0" }),
   },
   {
-    change: "the last server of a backend",
+    change: "removing a backend's last server",
     mode: "runtime",
     make: (model) => void delete model.backends["api"]!.servers["a"],
     holds: () => ({ "server api/a": undefined, "backend api · show backend": "listed" }),
   },
   {
-    change: "a server in place of another",
+    change: "replacing a server with another",
     mode: "runtime",
     make(model, parts) {
       delete model.backends["web"]!.servers["a"];
@@ -297,7 +297,7 @@ const SERVERS: readonly Row[] = [
     holds: () => ({ "server web/a": undefined, "server web/z · srv_admin_state": "0", "guid be:web:z": "there" }),
   },
   {
-    change: "another keyword of a server",
+    change: "adding maxconn to an existing server",
     mode: "reload",
     why: [
       [
@@ -309,7 +309,7 @@ const SERVERS: readonly Row[] = [
     holds: () => ({ "server web/a · stat slim": "12" }),
   },
   {
-    change: "a server's guid",
+    change: "changing a server's guid",
     mode: "reload",
     why: [
       ["server-guid", "backend web, server a changed its guid: be:web:a → other (from Backend web, servers.a.guid)"],
@@ -318,7 +318,7 @@ const SERVERS: readonly Row[] = [
     holds: () => ({ "guid other": "there", "guid be:web:a": undefined }),
   },
   {
-    change: "a new server with the guid of one that goes",
+    change: "adding a server with the guid of one being removed",
     mode: "reload",
     why: [
       [
@@ -336,7 +336,7 @@ const SERVERS: readonly Row[] = [
 
 const BACKENDS: readonly Row[] = [
   {
-    change: "a new backend of a loaded profile",
+    change: "adding a backend whose defaults section is loaded",
     mode: since("3.4"),
     why: [["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     make: withBackend("plain", { guid: "be:more" }),
@@ -349,21 +349,21 @@ const BACKENDS: readonly Row[] = [
     }),
   },
   {
-    change: "a new backend without servers",
+    change: "adding a backend without servers",
     mode: since("3.4"),
     why: [["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     make: withBackend("plain", { servers: {} }),
     holds: () => ({ "backend more · show backend": "listed" }),
   },
   {
-    change: "a new backend whose servers are checked",
+    change: "adding a backend with health checks",
     mode: since("3.4"),
     why: [["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     make: withBackend("checked"),
     holds: () => ({ "server more/a · stat status": "UP", "server more/a · stat slim": "40" }),
   },
   {
-    change: "a new backend and the host that leads to it",
+    change: "adding a backend and a host routed to it",
     mode: since("3.4"),
     why: [["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     make(model, parts) {
@@ -373,7 +373,7 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend more · stat status": "UP", "map maps/host.map · entries": "…more.example more" }),
   },
   {
-    change: "a backend that is gone, which was added at run time where that can be",
+    change: "removing a backend that an earlier update added",
     mode: since("3.4"),
     why: [["backend-version", "backend more is gone, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     before: withBackend("plain"),
@@ -381,7 +381,7 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend more": undefined, "server more/a": undefined }),
   },
   {
-    change: "a backend of the file that is gone, which only maps have named",
+    change: "removing an initial backend that only maps refer to",
     mode: since("3.4"),
     why: [["backend-version", "backend web is gone, which requires a reload before HAProxy 3.4 (from Backend web)"]],
     make(model) {
@@ -391,7 +391,7 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend web": undefined, "server web/a": undefined, "guid be:web": undefined }),
   },
   {
-    change: "a setting of a backend",
+    change: "changing a backend setting that is stored in a map",
     mode: "runtime",
     make: (model) => void (model.backends["tuned"]!.settings = { "timeout server": "9s", frames: "DENY" }),
     holds: () => ({
@@ -400,13 +400,13 @@ const BACKENDS: readonly Row[] = [
     }),
   },
   {
-    change: "a setting that a backend has no more",
+    change: "removing a backend setting that is stored in a map",
     mode: "runtime",
     make: (model) => void delete model.backends["tuned"]!.settings,
     holds: () => ({ "map maps/haptic-setting-timeout-server.map · entries": "" }),
   },
   {
-    change: "a new backend with settings",
+    change: "adding a backend with settings stored in maps",
     mode: since("3.4"),
     why: [["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     make: withBackend("settled", { settings: { frames: "SAMEORIGIN" } }),
@@ -416,7 +416,7 @@ const BACKENDS: readonly Row[] = [
     }),
   },
   {
-    change: "a new backend of a profile that is not loaded",
+    change: "adding a backend whose defaults section is not loaded",
     mode: "reload",
     why: {
       "3.4": [
@@ -439,7 +439,7 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend more · stat status": "UP" }),
   },
   {
-    change: "a new backend with a text of its own",
+    change: "adding a backend with custom directives",
     mode: "reload",
     why: {
       "3.4": [["backend-structural", "backend more is new and structural (from Backend more, shape)"]],
@@ -454,7 +454,7 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend more · stat status": "UP" }),
   },
   {
-    change: "a backend with a text of its own that is gone",
+    change: "removing a backend with custom directives",
     mode: "reload",
     why: {
       "3.4": [["backend-structural", "backend special is gone and was structural (from Backend special, shape)"]],
@@ -475,7 +475,7 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend special": undefined }),
   },
   {
-    change: "a new backend whose algorithm takes no servers at run time",
+    change: "adding a backend with a static balance algorithm",
     mode: "reload",
     why: {
       "3.4": [
@@ -495,7 +495,7 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend more · stat algo": "source" }),
   },
   {
-    change: "a backend's profile",
+    change: "switching a backend to another defaults section",
     mode: "reload",
     why: [
       ["backend-profile", "backend web changed its profile: haptic-be-… → haptic-be-… (from Backend web, profile)"],
@@ -504,7 +504,7 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend web · stat algo": "leastconn" }),
   },
   {
-    change: "a backend's mode, by its profile",
+    change: "changing a backend's mode through its defaults section",
     mode: "reload",
     why: [
       [
@@ -517,14 +517,14 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend web · stat mode": "tcp" }),
   },
   {
-    change: "a backend's guid",
+    change: "changing a backend's guid",
     mode: "reload",
     why: [["backend-guid", "backend web changed its guid: be:web → be:other (from Backend web, guid)"]],
     make: (model) => void (model.backends["web"]!.guid = "be:other"),
     holds: () => ({ "guid be:other": "there", "guid be:web": undefined }),
   },
   {
-    change: "a backend's own balance",
+    change: "changing a backend's own balance",
     mode: "reload",
     why: [
       ["backend-field", "backend special changed its balance: roundrobin → leastconn (from Backend special, balance)"],
@@ -534,7 +534,7 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend special · stat algo": "leastconn" }),
   },
   {
-    change: "a backend's own hash-type",
+    change: "changing a backend's own hash-type",
     mode: "reload",
     why: [
       [
@@ -547,7 +547,7 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "backend special · stat algo": "uri" }),
   },
   {
-    change: "a backend's own default-server",
+    change: "changing a backend's own default-server",
     mode: "reload",
     why: [
       [
@@ -559,14 +559,14 @@ const BACKENDS: readonly Row[] = [
     holds: () => ({ "server special/a · stat slim": "33" }),
   },
   {
-    change: "a backend's own text",
+    change: "changing a backend's custom directives",
     mode: "reload",
     why: [["backend-text", "backend special changed its body (from Backend special, body)"]],
     make: (model) => void Object.assign(model.backends["special"]!, { body: "cookie C insert indirect nocache" }),
     holds: () => ({ "backend special · stat cookie": "C" }),
   },
   {
-    change: "text of a backend that its declaration does not speak of",
+    change: "changing backend text that the template did not declare",
     mode: "reload",
     why: [["backend-text", "backend special changed text outside its servers (from Backend special, text)"]],
     make: (model) => void Object.assign(model.backends["special"]!, { silent: "cookie S insert indirect nocache" }),
@@ -576,27 +576,27 @@ const BACKENDS: readonly Row[] = [
 
 const TEXT: readonly Row[] = [
   {
-    change: "nothing",
+    change: "changing nothing",
     mode: "noop",
     make: () => undefined,
     holds: () => ({ "backend web · stat status": "UP" }),
   },
   {
-    change: "a new profile",
+    change: "adding a defaults section for backends",
     mode: "reload",
     why: [["profile-new", "profile haptic-be-… is new (from Profile late, planRegistry.Profile)"]],
     make: (model) => void model.declared.push("late"),
     holds: () => ({ "backend web · stat status": "UP" }),
   },
   {
-    change: "a profile that no backend names any more, which may stay until the next reload",
+    change: "removing an unused defaults section",
     mode: "file_only",
     before: (model) => void model.declared.push("late"),
     make: (model) => void model.declared.pop(),
     holds: () => ({ "backend web · stat status": "UP" }),
   },
   {
-    change: "a line of a frontend",
+    change: "adding a directive to a frontend",
     mode: "reload",
     why: [
       ["section", "frontend http from base changed: maxconn none → 123 (from Line a, haproxyConfig.template line 22)"],
@@ -605,20 +605,20 @@ const TEXT: readonly Row[] = [
     holds: () => ({ "frontend http · stat slim": "123" }),
   },
   {
-    change: "a comment",
+    change: "adding a comment",
     mode: "file_only",
     make: (model) => void (model.lines["a"] = "# what this is for"),
     holds: () => ({ "frontend http · stat status": "OPEN" }),
   },
   {
-    change: "a new listen section",
+    change: "adding a listen section",
     mode: "reload",
     why: [["section-new", "listen extra from base is new (from Section a, haproxyConfig.template)"]],
     make: (model) => void (model.sections["a"] = 'listen extra from base\n    bind "${HAPTIC_BIND_ADDRESS}:8088"'),
     holds: () => ({ "frontend extra · stat status": "OPEN" }),
   },
   {
-    change: "a section that is gone",
+    change: "removing a listen section",
     mode: "reload",
     why: [["section-gone", "listen extra from base is gone (from Section a, haproxyConfig.template)"]],
     before: (model) => void (model.sections["a"] = 'listen extra from base\n    bind "${HAPTIC_BIND_ADDRESS}:8088"'),
@@ -626,7 +626,7 @@ const TEXT: readonly Row[] = [
     holds: () => ({ "frontend extra": undefined }),
   },
   {
-    change: "what HAProxy refuses",
+    change: "adding an unknown directive",
     mode: "rejected",
     make: (model) => void (model.lines["a"] = "no-such-directive"),
     holds: () => ({ "backend web · stat status": "UP", "server web/a · srv_admin_state": "0" }),
@@ -635,7 +635,7 @@ const TEXT: readonly Row[] = [
 
 const MAP_ROWS: readonly Row[] = [
   {
-    change: "an entry of a map without order: new, other and gone at once",
+    change: "adding, changing and removing entries of an unordered map",
     mode: "runtime",
     make(model) {
       model.routes["new"] = { host: "0-new.example", backend: "web" };
@@ -645,26 +645,26 @@ const MAP_ROWS: readonly Row[] = [
     holds: () => ({ "map maps/host.map · entries": "0-new.example web\napi.example web\nweb.example web" }),
   },
   {
-    change: "a second entry of a key, before the first",
+    change: "inserting a duplicate map key before the existing one",
     mode: "runtime",
     make: (model) => void (model.routes["a-web"] = { host: "web.example", backend: "api" }),
     holds: () => ({ "map maps/host.map · entries": "…web.example api\nweb.example web" }),
   },
   {
-    change: "a value with blanks",
+    change: "adding a map value with spaces",
     mode: "runtime",
     make: (model) => void (model.notes["new.example"] = "a b  c; d"),
     holds: () => ({ "map maps/notes.map · entries": "…new.example a b  c; d" }),
   },
   {
-    change: "a value that no command carries",
+    change: "adding a map value too large for the Runtime API",
     mode: "reload",
     why: [["entry-size", "map maps/notes.map has an entry of 12 KiB or more: N bytes (content)"]],
     make: (model) => void (model.notes["new.example"] = "long ".repeat(2_600).trim()),
     holds: () => ({ "map maps/notes.map · entries": `…new.example ${"long ".repeat(2_600).trim()}` }),
   },
   {
-    change: "a thousand entries",
+    change: "adding 1,000 map entries",
     mode: "runtime",
     make(model) {
       for (let i = 0; i < 1000; i++) model.routes[`many-${i}`] = { host: `m${i}.example`, backend: "web" };
@@ -672,7 +672,7 @@ const MAP_ROWS: readonly Row[] = [
     holds: () => ({ "map maps/host.map · entries": "…m999.example web" }),
   },
   {
-    change: "an entry in the middle of a map whose order counts",
+    change: "inserting an entry in the middle of a regex map",
     mode: "runtime",
     make: (model) => void model.rules.splice(1, 0, { pattern: "^b\\.example$", backend: "api" }),
     holds: () => ({
@@ -680,13 +680,13 @@ const MAP_ROWS: readonly Row[] = [
     }),
   },
   {
-    change: "the order of a map whose order counts",
+    change: "reordering a regex map",
     mode: "runtime",
     make: (model) => void model.rules.reverse(),
     holds: () => ({ "map maps/regex.map · entries": "^.*\\.example$ web\n^a.*\\.example$ api" }),
   },
   {
-    change: "all entries of a map",
+    change: "removing all entries of a map",
     mode: "runtime",
     make: (model) => void (model.rules = []),
     holds: () => ({ "map maps/regex.map · entries": "" }),
@@ -695,19 +695,19 @@ const MAP_ROWS: readonly Row[] = [
 
 const CERTIFICATES: readonly Row[] = [
   {
-    change: "a certificate's content",
+    change: "replacing a certificate",
     mode: "runtime",
     make: (model, { material }) => void (model.certs["site-0.pem"] = material.certs["site-0"]![2]!),
     holds: () => ({ "cert ssl/site-0.pem · Subject Alternative Name": "DNS:site-0.example, DNS:also-site-0.example" }),
   },
   {
-    change: "the default certificate's content",
+    change: "replacing the default certificate",
     mode: "runtime",
     make: (model, { material }) => void (model.certs["base.pem"] = material.certs["base"]![2]!),
     holds: () => ({ "cert ssl/base.pem · Subject Alternative Name": "DNS:base.example, DNS:also-base.example" }),
   },
   {
-    change: "a certificate's content, with a chain that no command carries",
+    change: "replacing a certificate with a chain too large for the Runtime API",
     mode: "reload",
     why: [
       [
@@ -720,7 +720,7 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "cert ssl/site-0.pem · Subject Alternative Name": "DNS:site-0.example, DNS:also-site-0.example" }),
   },
   {
-    change: "a new certificate and its entry in the crt-list",
+    change: "adding a certificate and its crt-list entry",
     mode: "runtime",
     make(model, { material }) {
       model.certs["site-1.pem"] = material.certs["site-1"]![0]!;
@@ -732,13 +732,13 @@ const CERTIFICATES: readonly Row[] = [
     }),
   },
   {
-    change: "a new certificate that nothing names",
+    change: "adding an unused certificate",
     mode: "runtime",
     make: (model, { material }) => void (model.certs["site-1.pem"] = material.certs["site-1"]![0]!),
     holds: () => ({ "cert ssl/site-1.pem · Status": "Unused" }),
   },
   {
-    change: "an entry for a certificate that was there when HAProxy started, and that nothing named",
+    change: "adding a crt-list entry for a certificate unused since startup",
     mode: "runtime",
     before(model, { material }) {
       model.certs["site-1.pem"] = material.certs["site-1"]![0]!;
@@ -748,7 +748,7 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "cert ssl/site-1.pem · Status": "Used" }),
   },
   {
-    change: "an entry of a crt-list that is gone, with its certificate",
+    change: "removing a crt-list entry and its certificate",
     mode: "runtime",
     make(model) {
       model.list.pop();
@@ -757,33 +757,33 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "cert ssl/site-0.pem": undefined, "crt-list general/sites.txt · entries": "ssl/base.pem []" }),
   },
   {
-    change: "another name of an entry, and then that entry's end",
+    change: "removing a crt-list entry after its SNI names changed",
     mode: "runtime",
     before: (model) => void model.list[1]!.names.push("www.site-0.example"),
     make: (model) => void model.list.pop(),
     holds: () => ({ "crt-list general/sites.txt · entries": "ssl/base.pem []" }),
   },
   {
-    change: "more names of an entry",
+    change: "adding an SNI name to a crt-list entry",
     mode: "runtime",
     make: (model) => void model.list[1]!.names.push("www.site-0.example"),
     holds: () => ({ "crt-list general/sites.txt · entries": "…ssl/site-0.pem [] site-0.example www.site-0.example" }),
   },
   {
-    change: "options of an entry",
+    change: "changing a crt-list entry's options",
     mode: "runtime",
     make: (model) => void (model.list[1]!.options = "ssl-min-ver TLSv1.3"),
     holds: () => ({ "crt-list general/sites.txt · entries": "…ssl/site-0.pem [ssl-min-ver TLSv1.3]" }),
   },
   {
-    change: "fewer names of an entry",
+    change: "removing an SNI name from a crt-list entry",
     mode: "runtime",
     before: (model) => void model.list[1]!.names.push("www.site-0.example"),
     make: (model) => void model.list[1]!.names.pop(),
     holds: () => ({ "crt-list general/sites.txt · entries": "ssl/base.pem []\nssl/site-0.pem [] site-0.example" }),
   },
   {
-    change: "a new entry before one that answers for the same name",
+    change: "inserting a crt-list entry before one with the same SNI name",
     mode: "reload",
     why: [
       [
@@ -798,7 +798,7 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "cert ssl/site-1.pem · Status": "Used" }),
   },
   {
-    change: "the first entry of a crt-list",
+    change: "changing the first entry of a crt-list",
     mode: "reload",
     why: [
       [
@@ -810,7 +810,7 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "crt-list general/sites.txt · entries": "…ssl/base.pem []" }),
   },
   {
-    change: "the order of crt-list entries for different names",
+    change: "reordering crt-list entries with different SNI names",
     mode: "file_only",
     before(model, { material }) {
       model.certs["site-1.pem"] = material.certs["site-1"]![0]!;
@@ -820,7 +820,7 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "cert ssl/site-1.pem · Status": "Used" }),
   },
   {
-    change: "the order of crt-list entries for one name",
+    change: "reordering crt-list entries with the same SNI name",
     mode: "reload",
     why: [
       [
@@ -836,7 +836,7 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "cert ssl/site-1.pem · Status": "Used" }),
   },
   {
-    change: "a new crt-list and the bind that names it",
+    change: "adding a crt-list and a bind that uses it",
     mode: "reload",
     why: [
       ["section-new", "frontend more from base is new (from File more.txt and Section a, haproxyConfig.template)"],
@@ -850,14 +850,14 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "crt-list general/more.txt · entries": "ssl/base.pem []" }),
   },
   {
-    change: "a crt-list that nothing names",
+    change: "adding an unused crt-list",
     mode: "reload",
     why: [["crt-list-new", "crt-list general/more.txt is new (from File more.txt)"]],
     make: (model) => void (model.lists = { "more.txt": [{ cert: "base.pem", names: [] }] }),
     holds: () => ({ "crt-list general/more.txt": undefined }),
   },
   {
-    change: "a CA file's content, for clients",
+    change: "changing a CA file that verifies clients",
     mode: since("3.2"),
     why: [
       [
@@ -869,7 +869,7 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "ca-file ssl/clients.pem · listed": "ssl/clients.pem - 2 certificate(s)" }),
   },
   {
-    change: "a CA file's content, for servers",
+    change: "changing a CA file that verifies servers",
     mode: "reload",
     why: {
       "3.4": [
@@ -897,13 +897,13 @@ const CERTIFICATES: readonly Row[] = [
     holds: () => ({ "ca-file ssl/upstream.pem · listed": "ssl/upstream.pem - 2 certificate(s)" }),
   },
   {
-    change: "a new CA file",
+    change: "adding a CA file",
     mode: "runtime",
     make: (model, { material }) => void (model.cas["new.pem"] = material.cas[2]!),
     holds: () => ({ "ca-file ssl/new.pem · listed": "ssl/new.pem - 2 certificate(s)" }),
   },
   {
-    change: "a CA file that is gone",
+    change: "removing a CA file",
     mode: "runtime",
     before: (model, { material }) => void (model.cas["new.pem"] = material.cas[2]!),
     make: (model) => void delete model.cas["new.pem"],
@@ -913,13 +913,13 @@ const CERTIFICATES: readonly Row[] = [
 
 const FILES: readonly Row[] = [
   {
-    change: "a map that no section names",
+    change: "changing an unused map",
     mode: "file_only",
     make: (model) => void (model.loose = "a b\nc d\n"),
     holds: () => ({ "map maps/loose.map": undefined }),
   },
   {
-    change: "a file that needs a reload",
+    change: "changing a file with reloadOnPush",
     mode: "reload",
     why: [["file", "file general/new.http changed: N bytes (from File new.http, content)"]],
     before: (model) => void (model.files["new.http"] = { text: "new", reload: true }),
@@ -927,14 +927,14 @@ const FILES: readonly Row[] = [
     holds: () => ({ "backend web · stat status": "UP" }),
   },
   {
-    change: "a new file that needs a reload",
+    change: "adding a file with reloadOnPush",
     mode: "reload",
     why: [["file", "file general/new.http is new (from File new.http, reloadOnPush)"]],
     make: (model) => void (model.files["new.http"] = { text: "new", reload: true }),
     holds: () => ({ "backend web · stat status": "UP" }),
   },
   {
-    change: "a file that needs a reload and is gone",
+    change: "removing a file with reloadOnPush",
     mode: "reload",
     why: [["file", "file general/new.http is gone (from File new.http, reloadOnPush)"]],
     before: (model) => void (model.files["new.http"] = { text: "new", reload: true }),
@@ -942,19 +942,19 @@ const FILES: readonly Row[] = [
     holds: () => ({ "backend web · stat status": "UP" }),
   },
   {
-    change: "a file that needs no reload",
+    change: "changing a file without reloadOnPush",
     mode: "file_only",
     make: (model) => void (model.files["readme.txt"]!.text = "other words"),
     holds: () => ({ "backend web · stat status": "UP" }),
   },
   {
-    change: "a new file that needs no reload",
+    change: "adding a file without reloadOnPush",
     mode: "file_only",
     make: (model) => void (model.files["new.txt"] = { text: "new", reload: false }),
     holds: () => ({ "backend web · stat status": "UP" }),
   },
   {
-    change: "a file that needs no reload and is gone",
+    change: "removing a file without reloadOnPush",
     mode: "file_only",
     make: (model) => void delete model.files["readme.txt"],
     holds: () => ({ "backend web · stat status": "UP" }),

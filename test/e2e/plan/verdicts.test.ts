@@ -50,7 +50,7 @@ for (const [i, version] of VERSIONS.entries()) {
     });
   let rig: Rig | undefined;
 
-  check(`HAProxy ${version}: the first set is loaded by a reload`, async () => {
+  check(`HAProxy ${version}: a pod's first configuration is applied by a reload`, async () => {
     rig = await pod("pod", 6, 0);
     rigs.push(rig);
     const { mode, reasons } = await rig.apply(beginning());
@@ -60,7 +60,7 @@ for (const [i, version] of VERSIONS.entries()) {
 
   for (const row of ROWS) {
     const mode = modeOf(row, version);
-    check(`HAProxy ${version}: ${row.change}: ${mode}`, async () => {
+    check(`HAProxy ${version}: ${row.change} has the deployment result "${mode}"`, async () => {
       const on = rig!;
       const model = beginning();
       row.before?.(model, parts);

@@ -76,7 +76,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
   const podEntry = async (pod = 0): Promise<DeployedToPod | undefined> =>
     (await cfg()).status?.deployedToPods?.find(({ podName }) => podName === cluster.pods[pod]!.pod.spec.name);
 
-  test(`${api.name}: the configuration that the pods have, with every file, can be read and waited for with kubectl`, async () => {
+  test(`${api.name}: the HAProxyCfg resource becomes Ready, and the published files match those on the pod`, async () => {
     await eventually("there is something to wait for", () => cfg());
     await cluster.kubectl(["wait", "--for=condition=Ready", `hpcfg/${CFG}`, "--timeout=40s"]);
     await cluster.kubectl(["wait", "--for=condition=Validated", "htplcfg/ingress", "--timeout=10s"]);
@@ -155,7 +155,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     );
   });
 
-  test(`${api.name}: a Service's own timeout is an entry of a map in each pod, without a reload`, async () => {
+  test(`${api.name}: a Service's timeout annotation is published as a map entry and reloads no pod`, async () => {
     const reloads = async (): Promise<readonly unknown[]> =>
       ((await inForce()).status?.deployedToPods ?? []).map(({ podName, lastReloadAt }) => [podName, lastReloadAt]);
     const before = await reloads();
@@ -173,7 +173,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     await cluster.kubectl(["annotate", "service", "app", "haproxy-haptic.org/timeout-server-"]);
   });
 
-  test(`${api.name}: a change that needs a reload says why, on each pod`, async () => {
+  test(`${api.name}: a reload's reason appears in each pod's HAProxyCfg status entry and in an Event`, async () => {
     const { items: configs } = JSON.parse(await cluster.kubectl(["get", "htplcfg", "-o", "json"])) as {
       items: { spec: { haproxyConfig: { template: string } } }[];
     };
@@ -205,7 +205,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     );
   });
 
-  test(`${api.name}: unused files are deleted, and unchanged files keep their objects`, async () => {
+  test(`${api.name}: resources that publish unused files are deleted, and unchanged ones are not recreated`, async () => {
     const uids = async (): Promise<ReadonlyMap<string, string>> =>
       new Map(
         [
@@ -277,7 +277,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     assert.is((await cfg()).metadata.resourceVersion, version);
   });
 
-  test(`${api.name}: a missing CRD is reported without harm, and its objects are published when it returns`, async () => {
+  test(`${api.name}: a deleted HAProxyMapFile CRD blocks no deployment, and maps are republished when it returns`, async () => {
     await cluster.kubectl(["delete", "crd", "haproxymapfiles.haproxy-haptic.org"]);
     await cluster.apply(...(await hostObjects(cluster, "blind", "blind.example")));
     await served(cluster, "blind.example");
@@ -295,7 +295,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
       assert.is(plain(object), onPod((object["spec"] as { path: string }).path));
   });
 
-  test(`${api.name}: a deleted pod's entry is removed`, async () => {
+  test(`${api.name}: a deleted HAProxy pod is removed from the HAProxyCfg status`, async () => {
     const [, gone] = cluster.pods;
     await cluster.kubectl(["delete", "pod", gone!.pod.spec.name, "--wait=false", "--grace-period=0", "--force"]);
     await eventually("its entry is gone", async () => (await podEntry(1)) === undefined, 30_000);

@@ -37,13 +37,13 @@ const HOLD_MS = { whole: 10_000, bounded: 2_000 } as const;
 export const PARTS: readonly Part[] = [
   {
     name: "rolling",
-    title: "a rolling update under load: no reload, no failed request",
+    title: "a rolling update of backend pods under load causes no reload and no failed request",
     stage: () => BUSY,
     prove: (stage, extent) => rollingUpdate(stage, ROLLING[extent]),
   },
   {
     name: "forced",
-    title: "forced reloads under load: no HTTP/1.1 request fails, h2 and h3 refuse only what is answered when repeated",
+    title: "reloads under load fail no HTTP/1.1 request, and refused HTTP/2 and HTTP/3 requests succeed on retry",
     stage: () => BUSY,
     prove: (stage, extent) => forcedReloads(stage, FORCED[extent]),
   },
@@ -55,13 +55,13 @@ export const PARTS: readonly Part[] = [
   },
   {
     name: "baselines",
-    title: "two pods with different baselines each get their own minimal delta",
+    title: "two pods with different configurations each get the smallest update to the newest one",
     stage: () => BUSY,
     prove: (stage) => differentBaselines(stage),
   },
   {
     name: "memory",
-    title: "reloads under long connections keep the pod within its memory",
+    title: "repeated reloads with long-lived connections keep the pod within its memory limit",
     stage: (extent) => (extent === "whole" ? { pods: 1, agentFlags: [] } : FEW),
     prove: (stage, extent) => memoryOfOldWorkers(stage, MEMORY[extent]),
   },

@@ -39,7 +39,7 @@ async function assertServedWhenReported(name) {
   for (const pod of [0, 1]) assert.is((await ask(cluster, pod, "any.test", false, { http, https: 0 })).status, 404);
 }
 
-test("a listener is reported only after both pods have reloaded", async () => {
+test("a Gateway's status reports a new listener only after both HAProxy pods serve it", async () => {
   const options = { version: "3.4", pods: 2, prefix: network.prefix, standby: true } as const;
   cluster = new Cluster({ ...options, api: apiServers.embedded, agentFlags: ["--reload-interval-min=5s"] });
   await cluster.start();
@@ -50,7 +50,7 @@ test("a listener is reported only after both pods have reloaded", async () => {
   assert.ok((await cluster.counters()).appliesByMode["scheduled"] > 0, "a reload had to wait");
 });
 
-test("a ready pod whose agent is frozen is named", async () => {
+test("a Gateway's Programmed condition names a ready pod whose agent does not respond", async () => {
   const pid = cluster.pods[1].pod.pid("agent");
   process.kill(pid, "SIGSTOP");
   // Keep the pod ready, as a real kubelet would until several probes have failed.

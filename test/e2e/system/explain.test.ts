@@ -133,7 +133,7 @@ function explanationOf({ namespace }) {
   return { ...explained[namespace], text: formatExplanation(explained[namespace]) };
 }
 
-test("the system starts, and the broken objects cause quarantines and failing backends", async () => {
+test("the controller quarantines invalid Ingresses and reports Services whose pods are failing", async () => {
   const existing = [HEALTHY, ...INCIDENTS].flatMap(existingFor);
   const [ingressClass] = await clusterObjects();
   await system.start([ingressClass, defaultSecret, haproxyService(POD_LABELS), ...existing], snippets);
@@ -151,7 +151,7 @@ test("the system starts, and the broken objects cause quarantines and failing ba
 });
 
 for (const incident of INCIDENTS)
-  test(`explain agrees with a client, and gives the cause and the fix: ${incident.title}`, async () => {
+  test(`explain predicts the client's result and gives cause and fix when ${incident.title}`, async () => {
     const explanation = explanationOf(incident);
     const { cause, findings, possibleFailures, text } = explanation;
     const result = await request(incident);
@@ -165,7 +165,7 @@ for (const incident of INCIDENTS)
     assert.match(text, fix);
   });
 
-test("a healthy URL is forwarded on the basis of the deployed files", () => {
+test("explain uses the deployed configuration to name a healthy URL's pod, and reports no problem", () => {
   const { basis, notChecked, events, findings, text } = explanationOf(HEALTHY);
   assert.equal([basis.source, notChecked, events, findings], ["deployed", [], [], []]);
   assert.match(text, `to 127.0.0.1:${backends.blue.port}; the pod was not contacted`);
@@ -217,7 +217,7 @@ test("the command explains a healthy URL while other Ingresses are quarantined",
   assert.equal([JSON.parse(out).outcome, JSON.parse(out).basis.source], ["forwarded", "deployed"]);
 });
 
-test("from files, bad objects are isolated as in the cluster", async () => {
+test("explain on manifest files quarantines invalid Ingresses and predicts the cluster's responses", async () => {
   const config = {
     apiVersion: "haproxy-haptic.org/v1alpha1",
     kind: "HAProxyTemplateConfig",
@@ -238,7 +238,7 @@ test("from files, bad objects are isolated as in the cluster", async () => {
   assert.match(notChecked.join(), /accept connections.*Earlier revisions of .*typo\/site/);
 });
 
-test("the suggested fixes are applied", async () => {
+test("applying explain's suggested fixes clears all failing backends and emits a Resolved Event", async () => {
   put(...INCIDENTS.flatMap(({ apply = [] }) => apply));
   for (const object of INCIDENTS.flatMap(({ remove = [] }) => remove)) system.remove(object);
   Object.assign(extraContext, ...INCIDENTS.map(({ settings }) => settings));

@@ -57,7 +57,7 @@ const awaitProblem = (path, pattern) =>
 
 const workerPids = () => Promise.all(system.pods.map(async ({ client }) => (await client.state()).haproxy.worker_pid));
 
-test("an Ingress and a policy get their keys from one URL", async () => {
+test("an Ingress and a policy with the same JWKS URL accept only tokens signed with its keys", async () => {
   await system.start([
     ...(await clusterObjects()),
     ...["ann", "bob", "cat"].flatMap(workload),
@@ -72,7 +72,7 @@ test("an Ingress and a policy get their keys from one URL", async () => {
   assert.is(await answers(1), "401");
 });
 
-test("a rotation with overlap refuses no valid token, withdraws the old key and does not reload", async () => {
+test("a JWKS rotation with overlapping keys refuses no valid token, revokes the old key and needs no reload", async () => {
   await system.settle();
   const before = await workerPids();
   assert.ok(before.every((pid) => pid > 0));
@@ -88,7 +88,7 @@ test("a rotation with overlap refuses no valid token, withdraws the old key and 
   assert.equal(await workerPids(), before);
 });
 
-test("an issuer that never answers closes only its own route, and delays no admission or other change", async () => {
+test("a JWKS URL that hangs causes 503 only on its own route, and delays no admission or other change", async () => {
   responses["/faulty"] = (response) => once(response, "close");
   await whileKeysGet({ 1: 200 }, async () => {
     assert.is(await system.submit(guarded("bob", "/faulty")), "admitted");
@@ -100,7 +100,7 @@ test("an issuer that never answers closes only its own route, and delays no admi
   });
 });
 
-test("a redirect is followed only to a URL of the allow list", async () => {
+test("a JWKS download follows a redirect only to a URL in allowedJWKSURLs", async () => {
   responses["/faulty"] = (response) => response.writeHead(302, { location: "/unlisted" }).end();
   await awaitProblem("/faulty", /redirect to .*unlisted, which is not one of the allowed URLs/);
   assert.is(await answers(0, [{ host: "bob.test" }]), "503");
@@ -110,7 +110,7 @@ test("a redirect is followed only to a URL of the allow list", async () => {
   await awaitStatus(0, 200, [{ host: "bob.test" }]);
 });
 
-test("the last good keys survive an error page, an outage and a restart of all controllers", async () => {
+test("the last good JWKS keys survive an issuer's error page or outage, and a restart of all controllers", async () => {
   await whileKeysGet({ 0: 401, 1: 200 }, async () => {
     responses["/rotating"] = (response) => response.end("<h1>Maintenance</h1>");
     await awaitProblem("/rotating", /not a JSON Web Key Set/);
@@ -122,7 +122,7 @@ test("the last good keys survive an error page, an outage and a restart of all c
   });
 });
 
-test("a standby that missed a rotation takes over with the leader's keys", async () => {
+test("a standby controller that missed a JWKS rotation takes over with the former leader's keys", async () => {
   const { name } = await system.leader();
   const standby = name === "a" ? "b" : "a";
   await system.stopReplica(standby);

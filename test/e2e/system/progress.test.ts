@@ -46,7 +46,7 @@ const snippets = {
   },
 };
 
-test("the system starts", async () => {
+test("controllers and HAProxy pods start in a cluster with many TLS Ingresses", async () => {
   const many = [...workload("many"), ...(await renewals(false)), ...manyIngresses];
   await system.start(
     [...(await clusterObjects()), ...(await tenant("other")), office("127.0.0.0/8"), ...many],
@@ -54,7 +54,7 @@ test("the system starts", async () => {
   );
 });
 
-test("endpoints, keys and allow lists change while many bad certificates are still being searched", async () => {
+test("endpoint, API key and allow list changes deploy while many invalid certificates are being identified", async () => {
   await whileAnswering(system, { "tls many-0.test": "first", "other.test/admin": 401 }, async () => {
     await system.withChecksHeld(async () => {
       system.put(...(await renewals(true)), endpoints("other", "green"));
@@ -96,7 +96,7 @@ async function awaitFastLane(): Promise<void> {
   }
 }
 
-test("a guarded path stays guarded while it moves to another Ingress during a search", async () => {
+test("a path moved between Ingresses always requires its API key, even while invalid objects are isolated", async () => {
   const guarded = { "api-key-secret": "keys" };
   const from = (...paths) => ingress("other", "from", ["/from", ...paths], guarded);
   const to = (...paths) => ingress("other", "to", ["/to", ...paths], guarded, { service: paths[0] ? "next" : "web" });
@@ -115,7 +115,7 @@ test("a guarded path stays guarded while it moves to another Ingress during a se
   for (const object of [from(), to()]) system.remove(object);
 });
 
-test("a key that is removed during a search stops working although an edit of its namespace waits", async () => {
+test("an API key is revoked even while an Ingress in its namespace waits for invalid objects to be isolated", async () => {
   system.put(keySecret("other", "key-1", "leaked"));
   await awaitAnswers(system, { "other.test/admin leaked": "blue" });
   await system.settle();
@@ -127,7 +127,7 @@ test("a key that is removed during a search stops working although an edit of it
   system.remove(waiting);
 });
 
-test("a route stays guarded while its guard moves from its own policy to its Gateway's during a search", async () => {
+test("an IP allow list moved from a route to its Gateway stays enforced while invalid objects are isolated", async () => {
   const app = (policy?: string) => httpRoute("other", "app", [{ type: "PathPrefix", value: "/" }], { policy });
   const closed = { sourceAddress: { allow: ["192.0.2.0/24"] } };
   const own = routePolicy("other", "own", closed);
@@ -146,7 +146,7 @@ test("a route stays guarded while its guard moves from its own policy to its Gat
   for (const object of [app(), own, listenerPolicy("other", {}), gateway([])]) system.remove(object);
 });
 
-test("an edit that adds a guard, and breaks when its certificate arrives before the check, closes its route", async () => {
+test("an Ingress that gains an IP allow list and then proves invalid answers 503 instead of reverting to open", async () => {
   const settings = { "allowlist-source-range": "192.0.2.0/24", "ssl-ciphers": "NOSUCH" };
   const late = (...more) => ingress("other", "late", ["/"], more[0], { host: "late.test", ...more[1] });
   system.put(late());
@@ -168,7 +168,7 @@ test("an edit that adds a guard, and breaks when its certificate arrives before 
   await eventually("it is released", async () => (await system.quarantined()).length === 0);
 });
 
-test("endpoints change while a root template fails", async () => {
+test("endpoint changes are deployed while another object makes the main template fail", async () => {
   await system.withChecksHeld(async () => {
     // The search would need no HAProxy for a plain route, and could not be held.
     const sticky = ingress("other", "new", ["/new"], { affinity: "cookie" });
@@ -181,7 +181,7 @@ test("endpoints change while a root template fails", async () => {
   await eventually("it is released", async () => (await system.quarantined()).length === 0);
 });
 
-test("endpoints change while a new leader's first check is running", async () => {
+test("endpoint changes are deployed while a new leader's first HAProxy validation is still running", async () => {
   await system.restartAll();
   await system.settle();
   const { name } = await system.leader();
@@ -195,7 +195,7 @@ test("endpoints change while a new leader's first check is running", async () =>
   await system.startReplica(name);
 });
 
-test("a new leader does not wait for a full check of the backends that were added while it stood by", async () => {
+test("a new leader updates a recently added backend's endpoints without waiting for a full validation", async () => {
   await system.settle();
   const { name } = await system.leader();
   const added = ingress("other", "added", ["/"], { "load-balance": "leastconn" }, { host: "added.test" });
@@ -212,7 +212,7 @@ test("a new leader does not wait for a full check of the backends that were adde
   await awaitAnswers(system, { "added.test/": 404, "other.test/": "blue" });
 });
 
-test("a guard that was deployed but not yet validated survives a bad edit", async () => {
+test("API key authentication that is deployed but not yet validated stays enforced after an invalid edit", async () => {
   const guarded = (settings = {}) => ingress("other", "office", ["/office"], { "api-key-secret": "keys", ...settings });
   system.put(office("127.0.0.0/8"));
   await awaitAnswers(system, { "other.test/office": "blue" });
@@ -230,7 +230,7 @@ test("a guard that was deployed but not yet validated survives a bad edit", asyn
   system.remove(guarded());
 });
 
-test("a validated configuration starts although most Ingresses fail, and admits their fix and other classes", async () => {
+test("controllers restart although most Ingresses fail to render, and admit fixes and other classes' Ingresses", async () => {
   const guarded = { "api-key-secret": "keys" };
   const users = ["a", "b"].map((name) => ingress("other", name, ["/admin"], guarded, { host: `${name}.test` }));
   system.put(...users, ingress("many", "site", ["/"]));

@@ -59,7 +59,7 @@ const isQuarantined = (object: string) =>
 const quarantinedIn = async (namespace: string) =>
   (await system.quarantined()).filter((object) => object.includes(` ${namespace}/`));
 
-test("the system starts", async () => {
+test("controllers and HAProxy pods start with Ingresses in several namespaces and a Gateway", async () => {
   const tenants = await Promise.all(["edited", "added", "renewed", "poisoned", "grown"].map(tenant));
   const listeners = [{ name: "http", protocol: "HTTP", port: 80 }];
   const gateway = [gatewayObject("Gateway", "edge", { gatewayClassName: "haptic", listeners }), httpRoute("site", "/")];
@@ -67,7 +67,7 @@ test("the system starts", async () => {
   await system.start([...(await clusterObjects()), ...tenants.flat(), ...workloads, ...gateway], snippets);
 });
 
-test("the standby denies an Ingress that shares the invalid backend of a stored one", async () => {
+test("the standby's webhook denies an Ingress with the same invalid backend settings as an existing one", async () => {
   system.put(ingress("twin", "stored", ["/"], BAD_CIPHERS));
   await isQuarantined("Ingress twin/stored");
   await system.admitOnStandby();
@@ -75,7 +75,7 @@ test("the standby denies an Ingress that shares the invalid backend of a stored 
   assert.is(await system.submit(ingress("twin", "valid", ["/valid"])), "admitted");
 });
 
-test("a guarded Ingress with a rejected edit keeps its guard and follows its endpoints", async () => {
+test("an Ingress with a rejected edit still requires its API key and receives endpoint updates", async () => {
   await whileAnswering(system, { "edited.test/admin": 401 }, async () => {
     system.put(adminIngress("edited", BAD_CIPHERS));
     await isQuarantined("Ingress edited/admin");
@@ -104,7 +104,7 @@ test("a rejected renewal is blamed on its Secret, and the previous certificate k
   assert.equal(await quarantinedIn("renewed"), ["Secret renewed/tls"]);
 });
 
-test("a revoked key and a deleted certificate stop working although their Ingress no longer renders", async () => {
+test("a revoked API key and a deleted certificate stop working although their Ingress fails to render", async () => {
   const admin = adminIngress("poisoned");
   system.put({ ...admin, spec: { ...admin.spec, ...WITH_TLS } }, ingress("poisoned", "site", ["/"]));
   await system.settle();
@@ -114,7 +114,7 @@ test("a revoked key and a deleted certificate stop working although their Ingres
   await settleOn({ "poisoned.test/admin key-0": [401, 503], "tls poisoned.test": "default", "poisoned.test/": "blue" });
 });
 
-test("a key that is removed while its Secret grows to 20,000 keys stops working", async () => {
+test("a removed API key stops working even if the same edit grows its Secret to 20,000 keys", async () => {
   const paths = Array.from({ length: 10 }, (_, index) => `/admin-${index}`);
   system.put(ingress("grown", "many", paths, { "api-key-secret": "keys" }));
   await awaitAnswers(system, { "grown.test/admin-9": 401, "grown.test/admin-9 key-0": "blue" });
@@ -144,7 +144,7 @@ test("clients of a replaced CA are refused although the new revocation list is m
   assert.not.ok((await quarantinedIn("mutual")).includes("Ingress mutual/site"));
 });
 
-test("bad ciphers that appear with a certificate are blamed on their Ingress, not on the Secret", async () => {
+test("invalid ciphers that fail only once the TLS Secret exists are blamed on the Ingress, not the Secret", async () => {
   const typo = ingress("typo", "typo", ["/"], { "ssl-ciphers": "NOSUCH" }, { ...WITH_TLS, host: "other.test" });
   system.put(ingress("typo", "site", ["/"], {}, WITH_TLS), typo);
   await awaitAnswers(system, { "typo.test/": "blue" });
@@ -154,7 +154,7 @@ test("bad ciphers that appear with a certificate are blamed on their Ingress, no
   assert.not.ok((await quarantinedIn("typo")).includes("Secret typo/tls"));
 });
 
-test("bad ciphers that appear with an endpoint are blamed on their Ingress, not on the EndpointSlice", async () => {
+test("invalid ciphers that fail only once an endpoint exists are blamed on the Ingress, not the EndpointSlice", async () => {
   const late = (name, path, settings) => ingress("latent", name, [path], settings, { service: "late" });
   system.put(service("latent", "late"), endpoints("latent", undefined, "late"));
   system.put(late("site", "/", {}), late("typo", "/typo", BAD_CIPHERS));
@@ -164,7 +164,7 @@ test("bad ciphers that appear with an endpoint are blamed on their Ingress, not 
   await settleOn({ "latent.test/": "green", "latent.test/typo": 503 });
 });
 
-test("a restart of all controllers changes no answer, also on a new pod", async () => {
+test("routes of quarantined objects respond the same after all controllers restart, also on a new pod", async () => {
   const before = await system.quarantined();
   await whileAnswering(system, lasting, async () => {
     await system.restartAll();
@@ -175,7 +175,7 @@ test("a restart of all controllers changes no answer, also on a new pod", async 
   assert.equal(await system.quarantined(), before);
 });
 
-test("retained key material is stored only in Secrets, and ends with its own Secret", async () => {
+test("a last good TLS key is stored only in Secrets, and is no longer served once its Secret is deleted", async () => {
   const holders = Object.entries({
     v1: ["ConfigMap", "Event"],
     "haproxy-haptic.org/v1alpha1": ["HAProxyTemplateConfig", "HAProxyCfg"],
@@ -188,7 +188,7 @@ test("retained key material is stored only in Secrets, and ends with its own Sec
   await awaitAnswers(system, { "tls renewed.test": "default" });
 });
 
-test("fixed objects are served again", async () => {
+test("quarantined Ingresses are served with their newest revision once they or their Secrets are fixed", async () => {
   system.put(keySecret("poisoned", "key-2"), ingress("added", "private", ["/moved"]));
   system.put(adminIngress("edited", { "api-key-header": "x-other" }));
   await awaitAnswers(system, {

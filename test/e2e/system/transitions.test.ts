@@ -15,7 +15,7 @@ const [first, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? (isFullTier ? 
 for (let seed = first; seed <= last; seed++) {
   for (const version of haproxyVersions.slice(0, 2)) {
     const test = needing(base, missingHaproxy(version));
-    test(`seed ${seed} on HAProxy ${version}: no edit opens a guarded URL or interrupts a served one`, async () => {
+    test(`seed ${seed} on HAProxy ${version}: no random edit exposes a protected URL or interrupts a served one`, async () => {
       const { violations, writes, responses } = await runTransitions(seed, version);
       assert.ok(writes >= 25 && responses > 2_000, `only ${writes} writes and ${responses} responses`);
       if (violations.length > 0) throw new Error(violations.join("\n"));

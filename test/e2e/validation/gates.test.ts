@@ -72,7 +72,7 @@ test.after(async () => {
   folder?.remove();
 });
 
-test("a failing test keeps a new controller unready until the configuration is fixed", async () => {
+test("a failing validationTests entry keeps a new controller unready until the configuration is fixed", async () => {
   assert.match((await condition("LoadGateFailed")).message, "spec.validationTests.policy.assertions[1]");
   assert.equal([await readiness(), (await cluster.counters()).applies], [503, 0]);
   await setMarker("allowed");
@@ -81,7 +81,7 @@ test("a failing test keeps a new controller unready until the configuration is f
   assert.is(await readiness(), 200);
 });
 
-test("the exported input validates offline with pulled schemas", async () => {
+test("the output of `config view --input` passes `validate` offline with the schemas from `schemas pull`", async () => {
   assert.match(await cluster.kubectl(["get", "htplcfg,htpllib", "-A"]), /\/ingress\s+Valid[^]*\/tests/);
   assert.match(await cluster.kubectl(["get", "haproxytemplatelibrary"]), "tests");
   await cluster.kubectl(["wait", "--for=condition=Validated", `htplcfg/${CONFIG.name}`]);
@@ -93,7 +93,7 @@ test("the exported input validates offline with pulled schemas", async () => {
   assert.match(await haptic("validate -f haptic-config.yaml --schema-dir ./schemas"), "1 passed, 0 failed");
 });
 
-test("a failing test blocks a live change, and the last good configuration keeps following endpoints", async () => {
+test("an edit that fails validationTests is not deployed, and the last good configuration still gets endpoints", async () => {
   const workers = await cluster.workerPids();
   await setMarker("forbidden");
   assert.match((await condition("ConfigInvalid")).message, "1 of 1 validation tests failed");

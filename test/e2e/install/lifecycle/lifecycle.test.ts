@@ -151,7 +151,7 @@ test(`the release of ${PREVIOUS} installs, and each of its features works`, asyn
   installed = await identity();
 });
 
-test("an edit that HAProxy rejects is quarantined, so that later controllers must read its earlier revision", async () => {
+test("an Ingress edit that HAProxy rejects gets an Event, and the previous revision keeps serving", async () => {
   const annotations = { "haproxy-haptic.org/config-backend": "no-such-keyword" };
   const patch = JSON.stringify({ metadata: { labels: { "skip-webhook": "true" } } });
   await node.kubectl("patch", "ingress/edited", "--patch", patch);
@@ -205,7 +205,7 @@ test("turning off the cache, shared limits and telemetry loses no request, and r
   );
 });
 
-test("turning off sign-in and the WAF closes only their routes", async () => {
+test("disabling sign-in and the WAF makes only the routes that require them answer 503", async () => {
   Object.assign(values, {
     signIn: { enabled: false },
     "spoaHub.agent": null,
