@@ -102,7 +102,7 @@ trafficSuite(
   (test) => {
     const outcome = async (proxy, target, options = {}) => (await client(proxy, false)(target, options)).outcome;
 
-    test("annotations that ingress-nginx does not know have no effect", async ({ proxy }) => {
+    test("annotations that ingress-nginx does not know still have no effect after the migration", async ({ proxy }) => {
       for (const { metadata } of lacking) {
         const { outcome, echo, headers } = await client(proxy, false)(`${metadata.name}/a`);
         assert.deepEqual([outcome, echo?.url, headers["x-extra"]], ["web", "/a", undefined], JSON.stringify(metadata));
@@ -111,7 +111,7 @@ trafficSuite(
       assert.equal(await outcome(proxy, "service"), "annotated");
     });
 
-    test("a misspelled access rule gets a Warning Event, and other unknown names get none", ({ rendered }) => {
+    test("a misspelled allow list annotation gets a Warning Event, but a harmless unknown annotation gets none", ({ rendered }) => {
       const eventsFor = (name) => {
         const { metadata } = lacking.find((each) => `nginx.ingress.kubernetes.io/${name}` in each.metadata.annotations);
         return rendered.events.filter((event) => event.includes(` Ingress default/${metadata.name}: `));
@@ -121,11 +121,11 @@ trafficSuite(
       assert.deepEqual([others, eventsFor("websocket-services")], [[], []]);
     });
 
-    test("access annotations of ingress-nginx, HAPTIC and another class are still enforced", async ({ proxy }) => {
+    test("after a migration, access annotations of ingress-nginx, HAPTIC and other IngressClasses still give 403", async ({ proxy }) => {
       for (const name of ["office", "native", "other"]) assert.equal(await outcome(proxy, name), 403, name);
     });
 
-    test("passthrough and snippets stay off", async ({ proxy }) => {
+    test("ssl-passthrough and snippet annotations have no effect if ingress-nginx had them disabled", async ({ proxy }) => {
       assert.equal((await client(proxy, true)("passthrough")).outcome, "web");
       assert.equal(await outcome(proxy, "snippet"), "web");
     });
@@ -139,7 +139,7 @@ trafficSuite(
       assert.deepEqual([await onGateway("10.1.2.3"), await onGateway("a.test")], [200, 404]);
     });
 
-    test("enable-real-ip trusts the address, but not the host, scheme or port", async ({ proxy }) => {
+    test("enable-real-ip trusts X-Forwarded-For, but not X-Forwarded-Host, -Proto or -Port", async ({ proxy }) => {
       const headers = { "x-forwarded-for": "192.0.2.1", "x-forwarded-host": "forged.test" };
       Object.assign(headers, { "x-forwarded-proto": "https", "x-forwarded-port": "1" });
       const { echo } = await client(proxy, false)("office", { headers });
@@ -150,7 +150,7 @@ trafficSuite(
       assert.equal(await outcome(proxy, "legacy-redirect", { headers }), 308);
     });
 
-    test("the ConfigMap's snippets apply to every host of the class", async ({ proxy }) => {
+    test("snippets in the ingress-nginx ConfigMap apply to every host of its IngressClass, and to no other", async ({ proxy }) => {
       for (const target of ["snippet/.git/config", "partial/app/.git", "partial/.git/config"])
         assert.equal(await outcome(proxy, target), 403, target);
       assert.equal((await client(proxy, false)("partial/robots.txt")).status, 200);
@@ -160,7 +160,7 @@ trafficSuite(
   },
 );
 
-plainTest("annotations that ingress-nginx does not know neither fail the check nor enable a library", () => {
+plainTest("annotations unknown to ingress-nginx neither fail migrate-check nor enable another template library", () => {
   for (const { name } of lacking.map(({ metadata }) => metadata)) {
     const [finding, ...rest] = findingsOf(report, name);
     assert.deepEqual([finding?.ignored, finding?.impact, rest], [true, undefined, []], name);
@@ -170,7 +170,7 @@ plainTest("annotations that ingress-nginx does not know neither fail the check n
   assert.deepEqual(Object.keys(report.helmValues.controller.templateLibraries), ["hapticAnnotations", "nginxIngress"]);
 });
 
-plainTest("a security setting that ingress-nginx ignores gets a suggested fix", () => {
+plainTest("migrate-check suggests a fix for a security setting that ingress-nginx ignores", () => {
   const message = (key) =>
     report.objects.flatMap(({ findings }) => findings).find((each) => each.key.endsWith(key)).message;
   assert.match(message("/rate-limit"), /protects nothing.*limit-rps/);
@@ -179,7 +179,7 @@ plainTest("a security setting that ingress-nginx ignores gets a suggested fix", 
   assert.match(message("strict-validate-path-type"), /Exact and Prefix paths/);
 });
 
-plainTest("values that activate an ignored annotation, or ignore an active one, are reported", async () => {
+plainTest("migrate-check reports Helm values that enable an annotation ingress-nginx ignored, or disable one it used", async () => {
   const pick = (...names) => cluster.filter(({ metadata }) => names.includes(metadata.name));
   const judge = (objects, nginxIngress) =>
     check(objects, { settings: { libraries: ["nginx-ingress"], extraContext: { nginxIngress } } });
@@ -189,7 +189,7 @@ plainTest("values that activate an ignored annotation, or ignore an active one, 
   assert.equal(findingsOf(dropped, "snippet")[0].impact, "exposed");
 });
 
-plainTest("the IngressClass decides whose annotations count", async () => {
+plainTest("migrate-check reports an nginx.org deny rule as unenforced unless the IngressClass is ingress-nginx's", async () => {
   const guard = { "nginx.org/server-snippets": "deny all;", ...nginx({ "enable-cors": true }) };
   const { objects, ...rest } = await check([
     service("web"),
@@ -204,12 +204,12 @@ plainTest("the IngressClass decides whose annotations count", async () => {
   assert.deepEqual(contextOf(rest).nginxIngress.strictClasses, ["edge"]);
 });
 
-plainTest("a global snippet that cannot be translated blocks the Ingresses", async () => {
+plainTest("migrate-check reports an Ingress as blocked if the ConfigMap's server-snippet cannot be translated", async () => {
   const checked = await check([service("web"), own("a", {}), settings("main", { "server-snippet": "auth_jwt on;" })]);
   assert.match(findingsOf(checked, "a").find(({ impact }) => impact === "blocked").message, /serverSnippet: line 1/);
 });
 
-plainTest("snippets are off by default only in versions that are known to have that default", async () => {
+plainTest("migrate-check assumes that snippet annotations are on in ingress-nginx 1.8 and off in 1.11", async () => {
   const allowed = async (version) => {
     const controller = deployment("controller");
     controller.spec.template.spec.containers[0].image = `registry.k8s.io/ingress-nginx/controller:${version}`;
@@ -230,7 +230,7 @@ trafficSuite(
   "the values for --annotations-prefix",
   (version) => allDialects({ version, extraContext: contextOf(prefixReport) }).put(prefixed, classes),
   (test) => {
-    test("only annotations with the custom prefix take effect", async ({ proxy }) => {
+    test("after migrating a controller with --annotations-prefix, only annotations with that prefix take effect", async ({ proxy }) => {
       const outcomes = [];
       for (const name of ["custom", "custom-snippet", "standard"])
         outcomes.push((await client(proxy, false)(name)).outcome);

@@ -59,7 +59,7 @@ needing(test, missingPrograms("helm"))("an internal load balancer stays internal
   assert.equal(report.summary.exposed, 0);
 });
 
-test("a Service's restrictions are reported as exposed if the Helm values omit them", async () => {
+test("migrate-check warns of exposure if the Helm values omit the controller Service's access restrictions", async () => {
   const found = verdicts(
     await check(internal, { settings: { libraries: ["nginx-ingress"], extraContext: {} } }),
     "edge",
@@ -67,12 +67,12 @@ test("a Service's restrictions are reported as exposed if the Helm values omit t
   assert.deepEqual([found["metadata.annotations"], found["spec.loadBalancerSourceRanges"]], ["exposed", "exposed"]);
 });
 
-test("a Service that is private only by its fixed IP is reported as exposed, even without the Deployment", async () => {
+test("migrate-check warns of exposure if the controller's Service is private only through its fixed IP", async () => {
   const report = await check([shop, published("edge", {}, { "metallb.io/loadBalancerIPs": "192.168.1.9" })]);
   assert.deepEqual(verdicts(report, "edge"), { "metallb.io/loadBalancerIPs": "exposed" });
 });
 
-test("the type and the ports are kept, and a second Service is reported", async () => {
+test("migrate-check copies the controller Service's type and ports, and reports a second Service as lost", async () => {
   const report = await check([
     shop,
     controller({}, "--tcp-services-configmap=nginx/tcp"),
@@ -89,7 +89,7 @@ test("the type and the ports are kept, and a second Service is reported", async 
   assert.deepEqual(verdicts(report, "edge-internal"), { Service: "lost" });
 });
 
-test("a controller on the nodes' network gets no load balancer, and a missing Service a note", async () => {
+test("migrate-check suggests ClusterIP for a hostNetwork controller, and notes a Service missing from its input", async () => {
   assert.equal((await check([shop, controller({ hostNetwork: true })])).helmValues.haproxy.service.type, "ClusterIP");
   assert.match((await check([shop, controller()])).notes.join(), /Service of ingress-nginx is not in the input/);
 });

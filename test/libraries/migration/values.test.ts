@@ -98,7 +98,7 @@ trafficSuite(
   (test) => {
     const outcome = async (proxy, target, options = {}) => (await client(proxy, false)(target, options)).outcome;
 
-    test("the ConfigMap's body size applies unless an Ingress has its own", async ({ proxy }) => {
+    test("the migrated ConfigMap's proxy-body-size limits request bodies unless an Ingress sets its own", async ({ proxy }) => {
       const post = (name, size) => outcome(proxy, name, { method: "POST", body: "x".repeat(size) });
       assert.deepEqual([await post("plain", 8000), await post("plain", 9000)], ["web", 413]);
       assert.equal(await post("uploads", 9000), "web");
@@ -117,7 +117,7 @@ trafficSuite(
       assert.equal(await from("127.0.0.2", { "cf-connecting-ip": "192.0.2.66" }, "public"), 403);
     });
 
-    test("pods get the host that a trusted proxy reports", async ({ proxy }) => {
+    test("a trusted proxy's X-Forwarded-Host reaches the pod as the Host header", async ({ proxy }) => {
       const options = { from: "127.0.0.2", headers: { "x-forwarded-host": "edge.test" } };
       assert.equal((await client(proxy, false)("public", options)).echo.headers.host, "edge.test");
     });
@@ -130,7 +130,7 @@ trafficSuite(
       assert.equal(await sent("referer", "https://spam.test/"), 403);
     });
 
-    test("headers are hidden and added, and responses compressed", async ({ proxy }) => {
+    test("the migrated ConfigMap's settings remove and add headers, and compress responses with gzip", async ({ proxy }) => {
       const { headers, echo } = await client(proxy, false)("plain", { headers: { "x-cluster": "forged" } });
       assert.deepEqual([headers["x-powered-by"], headers.server], [undefined, undefined]);
       assert.deepEqual([headers["x-frame-options"], echo.headers["x-cluster"]], ["100% 'DENY'", "blue"]);
@@ -138,7 +138,7 @@ trafficSuite(
       assert.equal(compressed.headers["content-encoding"], "gzip");
     });
 
-    test("global auth applies unless an Ingress opts out or has its own", async ({ proxy }) => {
+    test("the migrated global-auth-url applies unless an Ingress opts out or has its own authentication", async ({ proxy }) => {
       const anonymous = { headers: { cookie: "anonymous" } };
       const { headers } = await client(proxy, false)("plain", anonymous);
       assert.match(headers.location, /^https:\/\/login\.test\/start\?rd=http/);
@@ -147,20 +147,20 @@ trafficSuite(
       assert.equal(await outcome(proxy, "own-auth", anonymous), 401);
     });
 
-    test("TLS uses the default certificate, the versions and HSTS", async ({ proxy }) => {
+    test("HTTPS uses the default certificate, TLS versions and HSTS header migrated from ingress-nginx", async ({ proxy }) => {
       const { certificate, headers } = await client(proxy, true)("secure");
       assert.equal(certificate, "wildcard");
       assert.equal(headers["strict-transport-security"], "max-age=600; includeSubDomains; preload");
       await assert.rejects(client(proxy, { maxVersion: "TLSv1.2" })("secure"), /protocol version/);
     });
 
-    test("headers that fit NGINX's buffers pass", async ({ proxy }) => {
+    test("large request and response headers that fit NGINX's buffers still pass after the migration", async ({ proxy }) => {
       const headers = Object.fromEntries(["a", "b", "c", "d"].map((name) => [name, "x".repeat(7500)]));
       assert.equal(await outcome(proxy, "public", { headers }), "web");
       assert.equal((await client(proxy, false)("uploads/large")).headers["x-large"]?.length, 60_000);
     });
 
-    test("the default backend and the TCP services answer", async ({ proxy }) => {
+    test("the migrated default backend serves unknown hosts, and tcp-services ports reach their Service", async ({ proxy }) => {
       assert.equal(await outcome(proxy, "unknown"), "nginx/fallback");
       assert.equal(await outcome(proxy, "pages/teapot"), "nginx/fallback");
       const { extraPorts } = helmValues.haproxy.service;
@@ -181,12 +181,12 @@ const verdicts = ({ objects }) =>
       .flatMap(({ findings }) => findings.map(({ key, impact, status }) => [key, impact ?? status])),
   );
 
-plainTest("migrate-check carries over every setting that these tests use", () => {
+plainTest("migrate-check translates every setting of the sample ingress-nginx installation, reporting none as lost", () => {
   assert.deepEqual(new Set(Object.values(verdicts(report))), new Set(["same", "different"]));
   assert.equal(extraContext.timeouts.server, "120s");
 });
 
-plainTest("a translated setting that the Helm values omit is reported as lost or exposed", async () => {
+plainTest("migrate-check reports an allow list missing from the Helm values as exposed, and a body limit as lost", async () => {
   const { routeDefaults: _, ...rest } = extraContext;
   const found = verdicts(
     await check([...cluster, ...controller], { settings: { libraries: ["nginx-ingress"], extraContext: rest } }),
@@ -198,7 +198,7 @@ plainTest("a translated setting that the Helm values omit is reported as lost or
   );
 });
 
-plainTest("--class selects the controller, and what cannot be translated is named", async () => {
+plainTest("migrate-check --class reads only that controller's settings, and lists those it cannot translate", async () => {
   const objects = [
     site("plain", {}, "web", { ingressClassName: "internal" }),
     ...controller,
@@ -235,7 +235,7 @@ plainTest("--class selects the controller, and what cannot be translated is name
   assert.deepEqual(verdicts(await check(objects)), { controller: "exposed" });
 });
 
-plainTest("an untranslated request header is reported as exposed, but a timestamp header only as lost", async () => {
+plainTest("migrate-check rates an untranslatable identity header as a security risk, but a timestamp header as lost", async () => {
   const { objects } = await check([
     site("plain", {}),
     settings("main", { "proxy-set-headers": "nginx/request-headers" }),

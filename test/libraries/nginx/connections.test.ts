@@ -92,7 +92,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     );
   const release = () => held.splice(0).forEach((resolve) => resolve());
 
-  both("only the configured ciphers are accepted", ["web", "refused"], async (server) => {
+  both("a TLS handshake succeeds only with a cipher listed in ssl-ciphers, as in NGINX", ["web", "refused"], async (server) => {
     const offering = (ciphers) =>
       server.request({ host: "ciphers.test", tls: { maxVersion: "TLSv1.2", ciphers } }).then(
         ({ outcome }) => outcome,
@@ -111,7 +111,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
       assert.is((await same("help.test/a", { tls })).headers.location, "https://docs.test/help");
   });
 
-  test("TLS to pods uses NGINX's SNI, client certificate and ciphers", async ({ same, nginx: oracle, proxy }) => {
+  test("TLS connections to pods use the same SNI, client certificate and ciphers as with NGINX", async ({ same, nginx: oracle, proxy }) => {
     assert.match((await same("sni.test/")).headers["x-tls"], /^pod.test, billing, .*CHACHA20/);
     assert.match((await same("no-sni.test/")).headers["x-tls"], /^false, billing, .*AES256/);
     const request = { host: "wrong-name.test" };
@@ -133,7 +133,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
       return statuses;
     });
 
-  both("a throttled response is overtaken by twenty others", "overtaken", (server) => {
+  both("a download with a bandwidth limit takes longer than twenty unlimited ones, as in NGINX", "overtaken", (server) => {
     const others = async () => {
       for (let i = 0; i < 20; i++) await server.request({ host: "mirrored.test", path: "/large" });
       return "overtaken";
@@ -149,7 +149,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     release();
   });
 
-  both("a mirror gets the method, URL and body", ["POST", "/a?b", "copy.test", "body"], async (server) => {
+  both("a mirror target receives the request's method, URL and body, as in NGINX", ["POST", "/a?b", "copy.test", "body"], async (server) => {
     const copied = new Promise((resolve) =>
       copies.server.on("copy", (echo) => echo.method === "POST" && resolve(echo)),
     );
@@ -158,12 +158,12 @@ oracleSuite("connections against NGINX", objects, (test) => {
     return [method, url, headers.host, body];
   });
 
-  both("a large error page replaces the body", [500, "/failing failed".padEnd(100_000, ".")], async (server) => {
+  both("a 100 kB custom error page replaces the body of a pod's 500 response, as in NGINX", [500, "/failing failed".padEnd(100_000, ".")], async (server) => {
     const { status, body } = await server.request({ host: "errors.test", path: "/failing" });
     return [status, body];
   });
 
-  test("the default backend, the cluster IP and the allow list's older name behave as in NGINX", async ({ same }) => {
+  test("default-backend, service-upstream and whitelist-source-range give the same responses as NGINX", async ({ same }) => {
     assert.match((await same("fallback.test/a?b")).body, "/a?b failed");
     assert.is((await same("mesh.test/a?b")).outcome, "pages");
     assert.is((await same("listed.test/")).status, 403);

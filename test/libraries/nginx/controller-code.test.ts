@@ -83,14 +83,14 @@ trafficSuite(
       }
     });
 
-    test("a weight is a share of the total, which is at least 100", async (get) => {
+    test("a canary's share of requests is canary-weight over canary-weight-total, which counts as at least 100", async (get) => {
       for (const name of ["tenth", "floor"]) {
         const count = (await repeat(200, () => get(name))).filter((outcome) => outcome === "next").length;
         assert.ok(count > 0 && count < 60, `${name}: ${count} of 200`);
       }
     });
 
-    test("the affinity cookie has the attributes of ingress-nginx, and keeps its pod", async (get, proxy) => {
+    test("the affinity cookie has the same attributes as in ingress-nginx, and pins a client to one pod", async (get, proxy) => {
       const cookieOf = ({ headers }) => headers["set-cookie"][0].split("; ");
       const attributes = (response) => {
         const pairs = cookieOf(response)
@@ -117,7 +117,7 @@ trafficSuite(
       }
     });
 
-    test("a hash key keeps its pod, and the keys spread", async (get) => {
+    test("upstream-hash-by sends the same key to the same pod, and spreads different keys over all pods", async (get) => {
       for (const name of ["hashed", "hashed-pages"]) {
         const first = await repeat(31, (user) => get(`${name}/?user=${user}`));
         assert.equal(await repeat(31, (user) => get(`${name}/other?user=${user}`)), first);
@@ -125,7 +125,7 @@ trafficSuite(
       }
     });
 
-    test("a route without an access log writes no line", async (get, proxy) => {
+    test("requests to an Ingress that disables its access log are not logged", async (get, proxy) => {
       for (const name of ["quiet", "header"]) await get(`${name}/logged`);
       assert.is(JSON.parse(await proxy.logLine("/logged")).host, "header.test");
     });
@@ -142,6 +142,6 @@ trafficSuite(
       site("off", nginx({ "enable-global-auth": false })),
     ),
   (test) =>
-    test("an Ingress can opt out of global auth", async ({ proxy }) =>
+    test("an Ingress with enable-global-auth: false skips the cluster-wide external authentication", async ({ proxy }) =>
       assert.equal(await repeat(2, (i) => client(proxy)(["on", "off"][i])), [401, "web"])),
 );

@@ -73,7 +73,7 @@ trafficSuite(
     const open = (proxy, path, headers) =>
       request({ host: proxy.address, port: 8080, path, agent: false, headers: { host: "web.test", ...headers } }).end();
 
-    test("a page of any size and framing replaces a pod's response or a guard's", async (get) => {
+    test("a custom error page of up to 3 MB, chunked or not, replaces a pod's 500 or an IP restriction's 403", async (get) => {
       for (const size of [0, 1, 40_000, 65_537, 3_000_000])
         for (const target of [`web/${size}`, `web/${size}/chunked`]) {
           assertPage(await get(target, failing(500)), 500, size);
@@ -91,7 +91,7 @@ trafficSuite(
       assert.equal([status, headers["content-length"]], [500, "90000"]);
     });
 
-    test("HAProxy's own errors are replaced", async (get) => {
+    test("custom error pages replace the 413, 502, 503 and 504 responses that HAProxy itself generates", async (get) => {
       assertPage(await get("web/90000", failing(200, "junk")), 502, 90_000);
       assertPage(await get("gone/90000"), 503, 90_000);
       assertPage(await get("empty/90000"), 503, 90_000);
@@ -106,7 +106,7 @@ trafficSuite(
       assert.is((await get("small", upload(102_400))).echo.body.length, 102_400);
     });
 
-    test("HTTP/2 clients get concurrent pages", async (_, proxy) => {
+    test("concurrent HTTP/2 streams on one connection each get their complete custom error page", async (_, proxy) => {
       const session = connectH2(`https://${proxy.address}:8443`, { rejectUnauthorized: false });
       const fetchPage = async (size, framing) => {
         const stream = session.request({ ":authority": "web.test", ":path": `/${size}${framing}`, "x-status": 500 });
@@ -117,7 +117,7 @@ trafficSuite(
       await Promise.all(all).finally(() => session.destroy());
     });
 
-    test("a missing or broken page never shows the pod's body", async (get) => {
+    test("the pod's error body stays hidden from the client if the custom error page is missing or truncated", async (get) => {
       for (const target of ["plain", "pageless", "web/900/cut", "web/900/cut-chunked"]) {
         const { status, body } = await get(target, failing(500));
         assert.equal([target, status, body.includes("Error 500")], [target, 500, true]);
@@ -133,7 +133,7 @@ trafficSuite(
       }
     });
 
-    test("a client that leaves ends the request for its page", async (get, proxy) => {
+    test("a client disconnect closes the pending request to the error page Service", async (get, proxy) => {
       const requested = once(pages.server, "request");
       const [response] = await once(open(proxy, "/30000000", failing(500).headers), "response");
       const [, page] = await requested;
@@ -143,7 +143,7 @@ trafficSuite(
       assertPage(await get("web/9", failing(500)), 500, 9);
     });
 
-    test("other responses, streams and upgrades pass unchanged", async (get, proxy) => {
+    test("custom error pages leave unlisted status codes, streamed responses and upgrades unchanged", async (get, proxy) => {
       const view = ({ status, headers, echo }) => [status, Object.keys(headers), Object.keys(echo.headers).sort()];
       for (const status of [200, 404])
         assert.equal(view(await get("web", failing(status))), view(await get("plain", failing(status))));
@@ -159,7 +159,7 @@ trafficSuite(
       socket.destroy();
     });
 
-    test("only routes with an error page Service take the extra hop, and log their pod", async (get, proxy) => {
+    test("only routes with an error page Service are proxied twice, and their access log still names the pod", async (get, proxy) => {
       const logged = async (name) => {
         await get(`${name}/logged-${name}`);
         return JSON.parse(await proxy.logLine(`/logged-${name}`));
@@ -175,6 +175,6 @@ trafficSuite(
       for (const name of ["other", "plain"]) assert.match((await logged(name)).backend, /^default_web_/);
     });
 
-    test("no Lua step fails", (_, proxy) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it serves custom error pages", (_, proxy) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

@@ -40,19 +40,19 @@ trafficSuite(
     const test = (name, expected) =>
       suite(name, async ({ proxy }) => assert.equal(await outcomes(client(proxy), expected), expected));
 
-    test("only ingress-nginx hosts get an implicit root", { plain: "system/missing", native: "web" });
-    test("the implicit root's guards cover server aliases", { aliased: 403, alias: 403 });
-    test("the implicit root yields to a newer Ingress that serves the whole host", {
+    test("an unmatched path goes to the default backend on an ingress-nginx host, elsewhere to a hostless rule", { plain: "system/missing", native: "web" });
+    test("an Ingress's IP restriction also gives 403 on unmatched paths of its host and its server-alias", { aliased: 403, alias: 403 });
+    test("a newer Ingress that serves a whole host gets its unmatched paths, without the older one's IP restriction", {
       rule: "tenant/web",
       default: "tenant/web",
       redirect: 302,
       start: 302,
       "snippet/c": 410,
     });
-    test("the implicit root adds no guard to a path with an encoded slash", { "anchored/projects/a%2Fb": "web" });
-    test("another namespace does not get a request by its decoded path", { "shared/%40open": 403 });
+    test("a path with %2F reaches its regex route although the decoded path matches no rule of the host", { "anchored/projects/a%2Fb": "web" });
+    test("a percent-encoded path is not routed to another namespace's Ingress that matches it only when decoded", { "shared/%40open": 403 });
 
-    suite("an overridden implicit root causes no conflict Event", ({ rendered }) => {
+    suite("an Ingress gets no conflict Event when a newer one takes over its host's unmatched paths", ({ rendered }) => {
       for (const name of ["rule", "default", "start"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
     });
   },

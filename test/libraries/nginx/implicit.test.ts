@@ -105,7 +105,7 @@ oracleSuite(
         assert.is((await same(target, options)).outcome, outcome, target);
     };
 
-    test("the paths that no rule has get the annotations of the host's first Ingress", async ({ same, rendered }) => {
+    test("requests that match no path rule get the annotations of the host's first Ingress, as in NGINX", async ({ same, rendered }) => {
       await expect(same, { "dash.test/dash": 302, "dash.test/other": 404, "moved.test/": 301, "tls.test/": 308 });
       await expect(same, { "first.test/c": 401, "rooted.test/c": "other", "down.test/c": 404 });
       await expect(same, { "first.test/c": 404 }, basic("ann"));
@@ -113,16 +113,16 @@ oracleSuite(
       for (const name of ["first", "second", "guarded"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
     });
 
-    test("a host with rules takes its paths from a wildcard, unless they are challenges", async ({ same, proxy }) => {
+    test("a host with its own rules does not fall back to a wildcard host, unless it has only ACME challenge paths", async ({ same, proxy }) => {
       await expect(same, { "named.wild.test/b": 404, "other.wild.test/b": "other" });
       assert.is((await proxy.request({ host: "solved.wild.test" })).outcome, "other");
     });
 
-    test("on a host with expressions, the implicit root wins over a snippet's prefix location", async ({ same }) => {
+    test("on a use-regex host, a snippet's prefix location gets 404 but its exact location matches, as in NGINX", async ({ same }) => {
       assert.equal([(await same("regex.test/prefix")).status, (await same("regex.test/exact")).status], [404, 200]);
     });
 
-    test("the route table lists an implicit root only if it redirects", async ({ rendered }) => {
+    test("the route table lists a host's fallback for unmatched paths only if that fallback redirects", async ({ rendered }) => {
       const { rows } = await buildTable(
         { plan: rendered.result.plan, faults: [], settings: {} },
         undefined,
@@ -132,7 +132,7 @@ oracleSuite(
       assert.equal(hosts, ["moved.test"]);
     });
 
-    test("app-root redirects the implicit root", async ({ proxy }) => {
+    test("app-root redirects a request for / even if the Ingress has no rule for that path", async ({ proxy }) => {
       assert.is((await proxy.request({ host: "start.test" })).headers.location, "/app");
     });
 
@@ -147,19 +147,19 @@ oracleSuite(
       assert.is((await proxy.request({ host: "api.test", path: "/api/a%2F..%2F..%2Fb" })).status, 400);
     });
 
-    test("routes match the decoded path", async ({ same }) => {
+    test("a percent-encoded path matches the route for its decoded form, as in NGINX", async ({ same }) => {
       for (const name of ["alone", "beside"]) {
         await expect(same, { [`${name}.test/users/a%40b.test`]: "web", [`${name}-private.test/%40private/a`]: 401 });
         await expect(same, { [`${name}-private.test/%40private/a`]: "web" }, basic("ann"));
       }
     });
 
-    test("a decoded path keeps the guards of the path as it was sent", async ({ proxy }) => {
+    test("a path with %2F needs the basic auth of the route it matches literally, even if it decodes to an open one", async ({ proxy }) => {
       const get = (options) => proxy.request({ host: "closed.test", path: "/open%2Fa", ...options });
       assert.equal([(await get()).status, (await get(basic("ann"))).status], [401, 200]);
     });
 
-    test("CORS headers win over those of a snippet, whose $http_origin is * for any origin", async ({ same }) => {
+    test("CORS annotations override the CORS headers that a snippet sets, as in NGINX", async ({ same }) => {
       const granted = async (name, origin, method) =>
         (await same(`${name}.test/`, { method, headers: { origin }, ignore: ["vary"] })).headers;
       for (const method of ["GET", "OPTIONS"]) {
@@ -187,7 +187,7 @@ oracleSuite(
       assert.is((await proxy.request({ host: "grpc.test" })).echo.headers["l5d-dst-override"], "grpc.default:grpc");
     });
 
-    test("resolver, underscores_in_headers and a hash key with $$ are served", async ({ same, rendered }) => {
+    test("resolver and underscores_in_headers directives and a hash key with $$ are accepted without an Event", async ({ same, rendered }) => {
       assert.is((await same("tuned.test/", { headers: { a_b: "c" } })).echo.headers.a_b, "c");
       assert.is((await same("hashed.test/", { headers: { a_b: "c" } })).echo.headers.a_b, undefined);
       for (const name of ["tuned", "hashed", "mesh"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
@@ -204,7 +204,7 @@ oracleSuite(
       assert.equal([headers["x-code"], headers["x-service-name"]], ["503", "empty"]);
     });
 
-    test("an invalid auth-tls-verify-client requires a certificate", async ({ same, proxy, nginx: oracle }) => {
+    test("an invalid auth-tls-verify-client value makes a trusted client certificate mandatory", async ({ same, proxy, nginx: oracle }) => {
       const ignore = ["x-ssl-client-cn", "x-ssl-client-dn", "x-ssl-client-sha1"];
       assert.is((await same("strict.test/", { ...trusted, ignore })).outcome, "web");
       for (const options of [{ tls: true }, stranger]) {
@@ -213,7 +213,7 @@ oracleSuite(
       }
     });
 
-    test("optional_no_ca passes on the certificate of any issuer", async ({ same, proxy }) => {
+    test("optional_no_ca accepts a client certificate of any issuer and forwards it to the pod", async ({ same, proxy }) => {
       const { headers } = (await same("anyone.test/", stranger)).echo;
       assert.match(headers["ssl-client-verify"], /^FAILED:/);
       assert.is(decodeURIComponent(headers["ssl-client-cert"]).trim(), stranger.tls.cert.trim());
@@ -240,7 +240,7 @@ oracleSuite(
       assert.is((await received(PROXY, { "x-forwarded-host": "a/b" }))[0], "hashed.test");
     });
 
-    test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it serves Ingresses that rely on ingress-nginx's implicit behaviour", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
   settings,
 );

@@ -9,7 +9,7 @@ const followed = read("controller-code.test.ts");
 /** The comparisons with NGINX use only this annotation's default, so oracle-config.ts need not translate it. */
 const NEEDS_NO_DIRECTIVE = new Set(["auth-secret-type"]);
 
-test("every annotation that migrate-check reports as same is compared with NGINX or follows ingress-nginx's code", () => {
+test("every annotation listed as fully supported appears in a test against NGINX or ingress-nginx's logic", () => {
   const { annotations } = loadCoverage().find(({ library }) => library === "nginx-ingress");
   const names = annotations.filter(({ status }) => status === "supported").map(({ name }) => name);
   const isTranslated = (name) => translation.includes(`"${name}"`) || NEEDS_NO_DIRECTIVE.has(name);

@@ -109,7 +109,7 @@ trafficSuite(
     const expect = async (get, expected, options, read) =>
       assert.equal(await outcomes(get, expected, options, read), expected);
 
-    test("an auth request to the own host runs the steps of its route", async (get) => {
+    test("an auth-url on the Ingress's own host goes through the rewrite and deny list of the auth path's route", async (get) => {
       const headers = { cookie: "session=1" };
       assert.is((await get("app")).status, 401);
       assert.is((await get("app", { headers })).outcome, "web");
@@ -117,7 +117,7 @@ trafficSuite(
       assert.is((await get("app", { headers, from: "127.0.1.9" })).status, 403);
     });
 
-    test("a guard covers every path that its NGINX location matches", (get) =>
+    test("an Ingress's IP restriction gives 403 on every path that its NGINX location would match", (get) =>
       expect(get, {
         "prefix/admin%2Fusers": 403,
         "prefix/%2Fadmin/users": 403,
@@ -132,7 +132,7 @@ trafficSuite(
         "rewrite/other": "web",
       }));
 
-    test("one rewrite turns the host's paths in the same namespace into regular expressions", (get) =>
+    test("rewrite-target on one Ingress makes the host's other paths in that namespace regular expressions", (get) =>
       expect(get, {
         "regex/home": "other",
         "regex/exact": "web",
@@ -142,7 +142,7 @@ trafficSuite(
         "regex/tenant/a": "other",
       }));
 
-    test("rewrites take named groups, and a . segment reaches the pod only without one", (get) =>
+    test("rewrite-target supports named groups and drops /./ segments, which reach the pod on other routes", (get) =>
       expect(
         get,
         { "regex/api/a": "/a", "regex/./api/./a/.": "/a/", "plain/debian/./InRelease": "/debian/./InRelease" },
@@ -150,7 +150,7 @@ trafficSuite(
         ({ echo }) => echo?.url,
       ));
 
-    test("TLS, aliases, app-root and ciphers cover the host's Ingresses of this dialect and namespace", async (get, {
+    test("TLS, aliases, app-root and ciphers apply to all ingress-nginx Ingresses of the same host and namespace", async (get, {
       secure,
     }) => {
       await expect(get, { "tls/b": 308, "tls/plain": "web", "tls/tenant": "tenant/web", "tls/native": "web" });
@@ -160,13 +160,13 @@ trafficSuite(
       assert.is(await offering("ECDHE+CHACHA20").catch(() => "refused"), "refused");
     });
 
-    test("client certificates cover the host, also with the default certificate", async (get, { secure }) => {
+    test("auth-tls-secret on one Ingress requires a client certificate on all the host's paths in that namespace", async (get, { secure }) => {
       await expect(secure, { "mtls/a": 403, "mtls/b": 403, "mtls/weaker": 403, "mtls/tenant": "tenant/web" });
       await expect(secure, { "mtls/a": "web", "mtls/b": "web" }, trusted);
       await expect(get, { "mtls/b": 308, "mtls/.well-known/acme-challenge/token": "web" });
     });
 
-    test("an untrusted certificate is answered after the handshake, and never served", async (_, { secure }) => {
+    test("an untrusted client certificate gets 403, the error page redirect or a closed connection, never a pod", async (_, { secure }) => {
       await expect(secure, { "mtls/a": 403, "mtls/b": 403, help: 302, optional: 403 }, untrusted);
       await expect(secure, { optional: "web" });
       assert.is(await secure("mtls/tenant", untrusted).catch(() => "refused"), "refused");
@@ -186,7 +186,7 @@ trafficSuite(
       assert.is((await received("basic", basic("ann").headers)).authorization, undefined);
     });
 
-    test("large headers pass, and a proxy-buffer-size that does not fit is reported", async (get, { rendered }) => {
+    test("large headers pass, and a proxy-buffer-size beyond HAProxy's buffer gets an Event", async (get, { rendered }) => {
       const large = "h".repeat(7000);
       const { headers } = await get("buffers", { headers: { "x-cookies": "1", a: large, b: large, c: large } });
       assert.is(headers["set-cookie"].length, 5);
@@ -194,7 +194,7 @@ trafficSuite(
       assert.equal(reasons(rendered, "Ingress default/large-buffers"), ["UnsupportedAnnotation"]);
     });
 
-    test("CORS sends * always, takes a wildcard for one label and skips invalid origins", async (get, { rendered }) => {
+    test("cors-allow-origin defaults to *, matches one DNS label per wildcard and skips invalid origins", async (get, { rendered }) => {
       const granted = async (name, origin) =>
         (await get(name, { headers: origin && { origin } })).headers["access-control-allow-origin"];
       assert.is(await granted("any"), "*");
@@ -213,7 +213,7 @@ trafficSuite(
       assert.equal([status, body.includes("Error 500")], [500, true]);
     });
 
-    test("the bytes of a chunked body are counted", async (get) => {
+    test("a chunked request body passes at proxy-body-size and gets 413 one byte above it", async (get) => {
       const send = (name, size) =>
         get(name, { method: "POST", headers: { "transfer-encoding": "chunked" }, body: "b".repeat(size) });
       for (const [name, limit] of Object.entries({ small: 8192, large: 102_400 })) {
@@ -226,7 +226,7 @@ trafficSuite(
       }
     });
 
-    test("the bytes of an HTTP/2 body without a length are counted", async (_, { proxy }) => {
+    test("an HTTP/2 request body without Content-Length gets 413 once it exceeds proxy-body-size", async (_, { proxy }) => {
       const session = connect(`https://${proxy.address}:8443`, { rejectUnauthorized: false });
       const send = async (method, size) => {
         const stream = session.request({ ":authority": "large.test", ":method": method }, { endStream: false });
@@ -245,11 +245,11 @@ trafficSuite(
       }
     });
 
-    test("a rule without paths has an implicit root", (get) => expect(get, { "moved/a": 301, empty: 404 }));
+    test("an Ingress rule with a host but no paths applies its redirect annotation, or else answers 404", (get) => expect(get, { "moved/a": 301, empty: 404 }));
 
-    test("service-upstream uses the cluster IP, if there is one", (get) =>
+    test("service-upstream sends requests to the Service's cluster IP, or to the pods if it is headless", (get) =>
       expect(get, { mesh: "other", headless: "web" }));
 
-    test("no Lua step fails", (_, { proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it serves the migrated Ingresses", (_, { proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

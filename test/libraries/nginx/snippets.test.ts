@@ -55,13 +55,13 @@ oracleSuite(
       assert.equal([headers["x-forwarded-host"], headers["x-team"]], ["auth.test", "blue"]);
     });
 
-    test("a server-snippet guards every Ingress of its host, in any spelling", async ({ same }) => {
+    test("a server-snippet's deny rule covers every Ingress of its host, also for mixed-case or encoded paths", async ({ same }) => {
       for (const target of ["/metrics", "/api/Metrics", "/api/%6detrics"])
         assert.is((await same(`metrics.test${target}`)).status, 403);
       assert.is((await same("metrics.test/api/users")).outcome, "web");
     });
 
-    test("a condition finds a cookie wherever NGINX does", async ({ same }) => {
+    test("a snippet's condition on $cookie_NAME parses unusual Cookie headers as NGINX does", async ({ same }) => {
       for (const cookie of ["role = guest", "a=1, role=guest", "a=1;ROLE=guest; role=x"])
         await same("cookie.test/", { headers: { cookie } });
       assert.is((await same("cookie.test/", { headers: { cookie: "role = guest" } })).status, 403);
@@ -70,14 +70,14 @@ oracleSuite(
     });
 
     // Before 1.23, NGINX reads only the first.
-    test("a repeated header does not hide a value from a condition", async ({ proxy, same }) => {
+    test("a snippet's condition on a repeated request header matches whichever line has the value", async ({ proxy, same }) => {
       assert.is((await same("agent.test/", { headers: { "x-client": ["scanner", "app"] } })).status, 403);
       const headers = { "x-client": ["app", "scanner"] };
       assert.is((await proxy.request({ host: "agent.test", headers })).status, 403);
       assert.is((await same("agent.test/")).outcome, "web");
     });
 
-    test("lines may end with CRLF", async ({ same }) => {
+    test("a snippet with CRLF line endings takes effect as in NGINX", async ({ same }) => {
       assert.is((await same("windows.test/a")).status, 403);
       assert.is((await same("windows.test/")).headers["x-b"], "b");
     });
@@ -86,25 +86,25 @@ oracleSuite(
       assert.is((await same("moved.test/old/a%20b?c")).headers.location, "http://moved.test/new/a%20b?c");
     });
 
-    test("a client's text cannot add a header or a dot segment", async ({ proxy }) => {
+    test("a path captured by a snippet's rewrite can inject neither a response header nor a .. segment", async ({ proxy }) => {
       const { headers } = await proxy.request({ host: "moved.test", path: "/old/a%0Db:%20c" });
       assert.is(headers.location, "http://moved.test/new/a%0Db:%20c");
       await assertRoutes(proxy, { "moved.test/up/..x": 400 });
     });
 
-    test("a rewritten path gets the guards of its new route", async ({ same }) => {
+    test("a path changed by `rewrite ... last` must pass the IP allow list of its new route", async ({ same }) => {
       assert.is((await same("rerouted.test/go/admin/users")).status, 403);
       assert.is((await same("rerouted.test/go/admin/users", { from: "127.0.0.9" })).echo.url, "/admin/users");
     });
 
-    test("a rewritten path that is ambiguous avoids no guard", ({ proxy }) =>
+    test("encoded slashes and semicolons bypass neither a snippet's deny rule nor a rewrite target's allow list", ({ proxy }) =>
       assertRoutes(proxy, {
         "metrics.test/api%2Fmetrics": 400,
         "rerouted.test/go/admin;a/users": 403,
         "rerouted.test/go/admin%252Fusers": 403,
       }));
 
-    test("with satisfy any, an address or a session suffices", async ({ same }) => {
+    test("with `satisfy any` in a snippet, either an allowed IP address or external auth admits a request", async ({ same }) => {
       assert.is((await same("any.test/")).status, 401);
       assert.is((await same("any.test/", { from: "127.0.0.9" })).outcome, "web");
       assert.is((await same("any.test/", signedIn)).outcome, "web");
@@ -118,7 +118,7 @@ oracleSuite(
       assert.ok(Date.parse(headers.expires) > Date.parse(headers.date));
     });
 
-    test("rewrite-target follows the snippet", async ({ same }) => {
+    test("rewrite-target applies after a snippet's rewrites, unless one of them ends with break", async ({ same }) => {
       for (const [from, to] of Object.entries({ "/api/v1/a": "/a", "/api/b": "/b", "/api/raw/c": "/raw" }))
         assert.is((await same(`target.test${from}`)).echo.url, to);
     });
@@ -155,7 +155,7 @@ const build = (version) =>
   );
 
 trafficSuite("unsupported snippets", build, (test) => {
-  test("a directive closes only the paths that it could have protected", async ({ proxy }) => {
+  test("an unsupported snippet directive fails only the requests that it could have protected", async ({ proxy }) => {
     await assertRoutes(proxy, {
       "scoped.test/admin/users": 503,
       "scoped.test/": "web",
@@ -173,7 +173,7 @@ trafficSuite("unsupported snippets", build, (test) => {
     assert.is((await proxy.request({ host: "conditional.test", method: "POST" })).status, 503);
   });
 
-  test("Events name the cause or the replacement", ({ rendered }) => {
+  test("the Event for an unsupported snippet says what is wrong or which annotation to use instead", ({ rendered }) => {
     for (const problem of [
       /lua: .*line 2: Lua is not supported/,
       /address: .*needs an address, a CIDR or all, not "10.0.0.300"/,
@@ -185,7 +185,7 @@ trafficSuite("unsupported snippets", build, (test) => {
       assert.match(rendered.events.join("\n"), problem);
   });
 
-  test("Events and admission name the line", async ({ rendered }) => {
+  test("Events and admission errors give the line number of an unsupported snippet directive", async ({ rendered }) => {
     const problem = /server-snippet: line 2: the directive "auth_jwt"/;
     assert.match(rendered.events.join("\n"), problem);
     assert.match(rendered.events.join("\n"), /UnsupportedDirective .*cosmetic: .*line 1: the directive "sub_filter"/);

@@ -143,7 +143,7 @@ trafficSuite(
     };
 
     both(
-      "loadBalancing with a hashKey keeps a key on its pod, and an initialWeight of 0 gets no requests",
+      "a hashKey sends the same key to the same pod, and a pod with initialWeight 0 gets no requests",
       async ({ get, outcome }) => {
         for (const [name, header, prefix] of [
           ["tuned", "x-user", ""],
@@ -157,7 +157,7 @@ trafficSuite(
       },
     );
 
-    both("rules share a connection limit unless they are standalone", async ({ outcome }) => {
+    both("routes with the same policy share a backend's connection limit, unless the policy sets standalone", async ({ outcome }) => {
       for (const [name, other, expected] of [
         ["single", "single-too", 503],
         ["total", "total", 503],
@@ -167,7 +167,7 @@ trafficSuite(
         await whileHeld(outcome(`${name}/hold`), async () => assert.is(await outcome(other), expected, other));
     });
 
-    both("beyond maxQueue, a client goes to another pod", async ({ outcome }) => {
+    both("a request with an affinity cookie goes to another pod once its own pod's queue reaches maxQueue", async ({ outcome }) => {
       const send = (path = "") => outcome(`overflow${path}`, { headers: { cookie: "INGRESSCOOKIE=one" } });
       let waiting;
       await whileHeld(send("/hold"), async () => {
@@ -177,7 +177,7 @@ trafficSuite(
       assert.equal((await Promise.all(waiting)).sort(), ["one", "two"]);
     });
 
-    http("abortOnClose drops a queued request", async (context) => {
+    http("abortOnClose drops a queued request when its client disconnects", async (context) => {
       for (const [abort, termination] of Object.entries({ true: /^C/, false: /^sQ/ }))
         await whileHeld(context.outcome(`abort-${abort}/hold`), async () => {
           open(context, `abort-${abort}`, `GET /left-${abort}`).end().resume();
@@ -187,13 +187,13 @@ trafficSuite(
 
     both("timeouts.server gives 504 for a slow pod", async ({ outcome }) => assert.is(await outcome("slow/slow"), 504));
 
-    http("a rule's own timeouts and retry take precedence", async ({ get, outcome }) => {
+    http("an HTTPRoute rule's timeouts and retry override those of its route policy", async ({ get, outcome }) => {
       assert.is(await outcome("patient/slow"), "web");
       assert.is((await get("once/flaky-once")).status, 503);
       assert.is(attempts.get("/flaky-once"), 2);
     });
 
-    both("retry repeats a failed request until it succeeds", async ({ get, kind }) => {
+    both("a route policy's retry setting turns two failed attempts into a 200 on the third", async ({ get, kind }) => {
       assert.is((await get(`sticky/flaky-${kind}`, { method: "GET" })).status, 200);
       assert.is(attempts.get(`/flaky-${kind}`), 3);
     });
@@ -221,11 +221,11 @@ trafficSuite(
       },
     );
 
-    http("protocol reaches a pod that speaks only HTTP/2, although its Service has no appProtocol", async ({ get }) => {
+    http("backend.protocol lets HAProxy reach an HTTP/2-only pod whose Service has no appProtocol", async ({ get }) => {
       assert.is((await get("protocol")).status, 200);
     });
 
-    both("requestBuffering waits for the body", async (context) => {
+    both("with requestBuffering, the pod gets a request only after its body has arrived", async (context) => {
       const [suffix, path] = [context.kind === "GRPCRoute" ? ".rpc" : "", `/partial-${context.kind}`];
       const start = (name) => open(context, name + suffix, `POST ${path}/${name}`, "content-length: 2\r\n");
       const sockets = [start("buffered"), start("total")];
@@ -238,12 +238,12 @@ trafficSuite(
       }
     });
 
-    both("compression encodes the response with deflate", async ({ get }) => {
+    both("a route policy with compression deflates the response for a client that accepts deflate", async ({ get }) => {
       const { headers } = await get("tuned", { headers: { "accept-encoding": "deflate", "x-pad": "a".repeat(2000) } });
       assert.is(headers["content-encoding"], "deflate");
     });
 
-    both("bandwidth throttles downloads and uploads", async ({ get, kind }) => {
+    both("a route policy's bandwidth limit slows down both downloads and uploads", async ({ get, kind }) => {
       // These requests would take minutes. They end when HAProxy stops.
       const slow = [get("throttled/bytes/200000"), get("throttled", { method: "POST", body: "x".repeat(200_000) })];
       const first = Promise.race([...slow.map((each) => each.catch(() => "failed")), setTimeout(500, "pending")]);
@@ -252,7 +252,7 @@ trafficSuite(
       if (kind === "HTTPRoute") assert.is((await get("throttled/bytes/100000")).body.length, 100_000);
     });
 
-    both("affinity sets a cookie with the configured attributes that keeps its pod", async ({ get }) => {
+    both("a policy's affinity cookie has the configured attributes and pins the client to one pod", async ({ get }) => {
       const { outcome, headers } = await get("sticky");
       const [cookie, ...attributes] = headers["set-cookie"][0].split("; ");
       assert.match(cookie, /^pod=\w{16}$/);
@@ -270,7 +270,7 @@ trafficSuite(
       assert.is(await outcome("disabled"), "web");
     });
 
-    http("rise and fall count checks", async ({ outcome }) => {
+    http("a server goes down only after `fall` failed health checks, and up only after `rise` passed ones", async ({ outcome }) => {
       const checks = async () => {
         const wanted = health.checks + 5;
         await untilEqual(() => health.checks >= wanted, true);

@@ -61,13 +61,13 @@ for (const version of ["3.0", "3.4"]) {
     return diffPlans(after.result.plan, before.result.plan, options).verdict;
   }
 
-  test(`guards and traffic settings change without a reload on HAProxy ${version}`, async () => {
+  test(`a route policy's access controls and traffic settings change without a reload on HAProxy ${version}`, async () => {
     for (const more of [{}, target("edge")])
       for (const spec of GUARDS_AND_TRAFFIC)
         assert.is(await verdictOf((n) => policy("app", { ...spec(n), ...more })), "runtime", String(spec));
   });
 
-  test(`backend settings reload only where their annotations do on HAProxy ${version}`, async () => {
+  test(`a policy's backend setting needs a reload only if the equivalent annotation does on HAProxy ${version}`, async () => {
     const verdicts = [];
     for (const setting of BACKENDS) {
       const annotated = (n) => ingress("app", { "ingress.test/": "web" }, {}, native(setting(n)[1]));

@@ -50,7 +50,7 @@ if (address === undefined) {
     (version) => withEdge({ version }).put(...objects),
     (suite) => {
       const both = onKinds(suite);
-      both("the health check's address decides whether the pod serves", async ({ kind, outcome }) => {
+      both("a pod gets requests only while the health check on a separate healthCheck.address passes", async ({ kind, outcome }) => {
         const name = kind === "GRPCRoute" ? "http2" : "http1";
         status = 500;
         await untilEqual(() => outcome(name), 503);

@@ -61,7 +61,7 @@ trafficSuite(
   "connections under route policies",
   (version) => withEdge({ version }).put(...objects),
   (suite) => {
-    onKinds(suite)("v2-ssl sends the TLS version, and v2-ssl-cn also the client's name", async ({ get }) => {
+    onKinds(suite)("PROXY protocol v2-ssl sends the pod the TLS version, and v2-ssl-cn also the client certificate's CN", async ({ get }) => {
       for (const [name, expected] of Object.entries(EXPECTED)) {
         received = undefined;
         await get(name, { via: "mutual", listenerPort: 443, tls: { cert: certificate, key } });
@@ -69,7 +69,7 @@ trafficSuite(
       }
     });
 
-    suite("the largest maxClients sizes the tables of its namespace only", async ({ rendered }) => {
+    suite("a namespace's largest maxClients sizes its rate limit stick tables, and no other namespace's", async ({ rendered }) => {
       const folder = mkdtempSync(join(tmpdir(), "haptic-tables-"));
       const socket = join(folder, "worker.sock");
       const proxy = await serve(rendered, { HAPTIC_WORKER_SOCKET: socket });

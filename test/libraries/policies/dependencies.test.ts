@@ -122,7 +122,7 @@ const build = (version) =>
 trafficSuite("broken route policies", build, (suite) => {
   const both = onKinds(suite);
 
-  both("a broken policy answers 503 and shows in the status", async ({ outcome, rendered, kind }) => {
+  both("a route with an invalid policy answers 503, and both objects report Accepted=False", async ({ outcome, rendered, kind }) => {
     assert.equal([await outcome("valid"), routeProblems(rendered, "valid", kind)], ["web", ""]);
     for (const { name, reason, message } of cases) {
       const unresolved = reason === "Invalid" ? "" : ` ResolvedRefs=False/${reason}`;
@@ -135,7 +135,7 @@ trafficSuite("broken route policies", build, (suite) => {
     }
   });
 
-  both("a fifth limit on concurrent requests closes the route", async ({ outcome, rendered, kind }) => {
+  both("a route with more than four concurrency limits, counting its Gateway's, answers 503 and is not Accepted", async ({ outcome, rendered, kind }) => {
     for (const name of ["twice", "annotated"]) {
       assert.is(await outcome(name, { via: "limited" }), 503);
       assert.is(routeProblems(rendered, name, kind), "Accepted=False/UnsupportedValue");
@@ -149,7 +149,7 @@ const denial = (live, alias, name) =>
     ({ message }) => message,
   );
 
-test("admission denies a broken policy, the routes that name it, and a policy that would close a route", async () => {
+test("admission denies an invalid policy, routes that reference it, and a route's fifth concurrency limit", async () => {
   const live = build();
   assert.is(await denial(live, "routePolicies", "valid"), "admitted");
   for (const { name, message } of cases.filter((each) => /-(mutable|0)$/.test(each.name)))
@@ -170,7 +170,7 @@ test("a WAF policy is rejected without the spoa-hub library or allowCatalogs", a
   }
 });
 
-test("a mistyped target or filter is reported with its fix", async () => {
+test("a mistyped policy target gets a TargetNotFound Event, and a wrong ExtensionRef kind an admission error", async () => {
   const extensionRef = { group: "haproxy-haptic.org", kind: "RoutePolicy", name: "edge" };
   const targets = { edge: target("edge"), gateway: target("egde"), listener: target("edge", "htp") };
   const live = withEdge().put(

@@ -164,7 +164,7 @@ function leavesOf(schema, path = "") {
   return properties ? Object.entries(properties).flatMap(([key, child]) => leavesOf(child, `${path}.${key}`)) : [path];
 }
 
-test("each field of the CRD has two example values", () => {
+test("the test data has two example values for every configurable field of the HAProxyRoutePolicy CRD", () => {
   const crd = parse(readFileSync(new URL("../../../crds/haproxyroutepolicies.yaml", import.meta.url), "utf8"));
   // upstreamAuthorization only makes a policy invalid.
   const {
@@ -189,7 +189,7 @@ const credentials = (name) =>
   });
 const configMaps = (name, text) => [1, 2].map((n) => immutableMap(`${name}-${n}`, { a: text(n), b: text(n + 2) }));
 
-test("changing any one field changes what HAProxy gets", async () => {
+test("changing any single HAProxyRoutePolicy field changes the files rendered for HAProxy", async () => {
   const certificate = await issue(["app.test"]);
   const extraContext = {
     spoaHub: { allowCatalogs: true },

@@ -113,21 +113,21 @@ trafficSuite(
     const [both, http] = [onKinds(suite), onKinds(suite, ["HTTPRoute"])];
     const fromEach = (get, name, addresses) => repeat(addresses.length, (i) => get(name, { from: addresses[i] }));
 
-    both("address lists apply, inline and from a ConfigMap", async ({ get }) => {
+    both("a policy's IP allow and deny lists, inline or from a ConfigMap, give excluded clients 403", async ({ get }) => {
       const addresses = ["127.0.1.1", "127.0.1.9", "127.0.2.1"];
       assert.equal(await fromEach(get, "inline", addresses), ["web", 403, 403]);
       assert.equal(await fromEach(get, "branches", addresses), ["web", 403, 403]);
       assert.equal(await fromEach(get, "keyed", addresses), ["web", 403, "web"]);
     });
 
-    http("a CORS preflight follows the address lists and precedes authentication", async ({ outcome }) => {
+    http("a CORS preflight must pass the IP allow list, but needs no authentication", async ({ outcome }) => {
       const headers = { origin: "https://app.test", "access-control-request-method": "PUT" };
       assert.is(await outcome("cors", { method: "OPTIONS", headers, from: "127.0.1.1" }), 204);
       assert.is(await outcome("cors", { method: "OPTIONS", headers, from: "127.0.1.2" }), 403);
       assert.is(await outcome("cors", { headers, from: "127.0.1.1" }), 401);
     });
 
-    both("request restrictions are enforced, and the path is rewritten", async ({ get, outcome }) => {
+    both("a policy rejects a missing header or a wrong method, media type or size, and rewrites a valid request", async ({ get, outcome }) => {
       const post = (type, body, more = { "x-tenant": "a" }) => ({
         method: "POST",
         body,
@@ -148,7 +148,7 @@ trafficSuite(
       }
     });
 
-    both("the API key and the token must both pass", async ({ get, outcome }) => {
+    both("a policy with both API key and JWT authentication answers 401 unless both are valid", async ({ get, outcome }) => {
       const sent = (claims, key = "key") => token(claims, { "x-key": key, "x-consumer": "other" });
       const { echo } = await get("partners", sent({}));
       assert.equal([echo.headers["x-consumer"], echo.headers["x-user"]], ["acme", "ann"]);
@@ -162,14 +162,14 @@ trafficSuite(
       assert.equal([await outcome("query/?key=key"), await outcome("query/?key=wrong")], ["web", 401]);
     });
 
-    both("with satisfy any, an allowed address needs no key, but a denied one never passes", async ({ get }) => {
+    both("with satisfy any, an allowed IP address needs no API key, and a denied one gets 403 even with a key", async ({ get }) => {
       const addresses = ["127.0.1.1", "127.0.1.9", "127.0.2.1"];
       assert.equal(await fromEach(get, "either", addresses), ["web", 403, 401]);
       const withKey = (name, options) => get(name, { ...options, headers: { "x-api-key": "key" } });
       assert.equal(await fromEach(withKey, "either", addresses), ["web", 403, "web"]);
     });
 
-    both("a token needs one of the groups", async ({ get, outcome }) => {
+    both("a valid JWT gets 403 unless its groups claim has one of the policy's allowed groups", async ({ get, outcome }) => {
       const groups = ["d", ["x", "CN=a b,OU=c"], "CN=a b", ["x"], { d: "d" }, [["d"]], undefined];
       const outcomes = await repeat(groups.length, (i) => get("groups", token({ groups: groups[i] })));
       assert.equal(outcomes, ["web", "web", 403, 403, 403, 403, 403]);
@@ -187,7 +187,7 @@ trafficSuite(
       assert.is(await challenge(token({})), `Bearer error="insufficient_scope", ${link}`);
     });
 
-    http("resource metadata needs no token and no rule of its own", async ({ get, outcome }) => {
+    http("OAuth protected resource metadata is served without a token or a route rule for its path", async ({ get, outcome }) => {
       const path = "/.well-known/oauth-protected-resource";
       for (const name of ["tools", "tools.rpc"]) {
         const { status, headers, body } = await get(`${name}${path}/mcp`);
@@ -202,13 +202,13 @@ trafficSuite(
       assert.is(await outcome(`own${path}/other`, { headers: { "x-tenant": "a" } }), 401);
     });
 
-    both("a client has one budget for all rules of a policy", async ({ get, outcome, kind }) => {
+    both("a client's requests to all routes with the same policy count against one rate limit", async ({ get, outcome, kind }) => {
       const from = kind === "HTTPRoute" ? "127.0.1.1" : "127.0.1.2";
       assert.equal(await repeat(4, () => get("limited", { from })), ["web", "web", "web", 429]);
       assert.is(await outcome("limited-too", { from }), 429);
     });
 
-    both("a per-consumer limit counts by JWT subject, or else by the API key's consumer", async ({ get, kind }) => {
+    both("a per-consumer rate limit counts by JWT subject, or else by the owner of the API key", async ({ get, kind }) => {
       const [first, second] = kind === "HTTPRoute" ? ["key", "second"] : ["bare", "bare"];
       const keys = ["wrong", "wrong", first, second];
       const keyed = await repeat(4, (i) =>
@@ -220,13 +220,13 @@ trafficSuite(
       assert.equal(await repeat(5, (i) => get("by-subject", sent(i))), ["web", "web", 429, "web", 429]);
     });
 
-    both("a limit by header applies its own status and exemptions", async ({ get, outcome, kind }) => {
+    both("a rate limit keyed by a header rejects with the configured status and skips exempt IP addresses", async ({ get, outcome, kind }) => {
       const as = (tenant, from) => ({ headers: { "x-tenant": kind + tenant }, from });
       assert.equal(await repeat(3, (i) => get("by-header", as("aba"[i]))), ["web", "web", 503]);
       assert.is(await outcome("by-header", as("a", "127.0.1.9")), "web");
     });
 
-    both("annotations have groups and consumers too", async ({ get }) => {
+    both("route annotations can require a JWT group and limit the request rate per JWT subject", async ({ get }) => {
       const claims = [{ roles: "c" }, { roles: "b" }, { roles: "a" }, { roles: "a", sub: "bob" }];
       assert.equal(await repeat(4, (i) => get("annotated", token(claims[i]))), [403, "web", 429, "web"]);
     });

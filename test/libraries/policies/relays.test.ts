@@ -126,15 +126,15 @@ trafficSuite(
     };
 
     for (const tls of Object.keys(VALIDATIONS)) {
-      both(`${tls}: each hash algorithm keeps a key on its pod`, async ({ get }) => {
+      both(`with backend TLS (${tls}), each hash algorithm sends the same key to the same pod`, async ({ get }) => {
         for (const name of ["header", "parameter", "path", "key", "source"]) await assertHashes(get, `${tls}-${name}`);
       });
 
-      http(`${tls}: hashing works in a rule with retries and a deadline`, async ({ get }) => {
+      http(`with backend TLS (${tls}), retries and a request timeout, the same hash key still reaches the same pod`, async ({ get }) => {
         for (const name of ["header", "key", "source"]) await assertHashes(get, `${tls}-deadline-${name}`);
       });
 
-      both(`${tls}: compression, timeouts and the PROXY protocol take effect`, async ({ get, outcome }) => {
+      both(`with backend TLS (${tls}), a policy's compression, timeouts and PROXY protocol still apply`, async ({ get, outcome }) => {
         const { headers } = await get(`${tls}-header`, { headers: { "accept-encoding": "gzip" } });
         assert.is(headers["content-encoding"], "gzip");
         assert.is(await outcome(`${tls}-slow/slow`), 504);
@@ -144,28 +144,28 @@ trafficSuite(
         assert.match(proxyLines.at(-1), /^PROXY TCP4 127\.0\.1\.7 /);
       });
 
-      both(`${tls}: health checks use TLS`, async ({ get }) => {
+      both(`with backend TLS (${tls}), health checks use TLS and only the healthy pod gets requests`, async ({ get }) => {
         await untilEqual(async () => String(await distinct(4, () => get(`${tls}-checked`))), "one");
       });
 
-      both(`${tls}: TLS versions and ciphers take effect`, async ({ get }) => {
+      both(`with backend TLS (${tls}), connections to pods use the policy's TLS version and cipher`, async ({ get }) => {
         assert.equal((await get(`${tls}-old`)).echo.tls, ["TLSv1.2", "ECDHE-ECDSA-CHACHA20-POLY1305"]);
         assert.equal((await get(`${tls}-suite`)).echo.tls, ["TLSv1.3", "TLS_CHACHA20_POLY1305_SHA256"]);
       });
     }
 
-    both("affinity is reported as skipped with subjectAltNames", async ({ get, rendered, kind }) => {
+    both("cookie affinity gets an UnsupportedField Event if the BackendTLSPolicy has subjectAltNames", async ({ get, rendered, kind }) => {
       assert.match((await get("verified-sticky")).headers["set-cookie"][0], /^INGRESSCOOKIE=/);
       assert.is((await get("san-sticky")).status, 200);
       assert.equal(reasons(rendered, `${kind} default/san-sticky`), ["UnsupportedField"]);
     });
 
-    both("settings do not turn verification off", async ({ outcome }) => {
+    both("a pod whose certificate has the wrong name gets no requests, even with a policy's backend settings", async ({ outcome }) => {
       for (const name of ["name", "san", "both"]) assert.ok((await outcome(`wrong-${name}/private`)) >= 500, name);
       assert.not.ok(seen.includes("/private"));
     });
 
-    http("ExternalAuth follows a ReferenceGrant and a BackendTLSPolicy", async ({ outcome }) => {
+    http("ExternalAuth reaches an auth service in another namespace with a ReferenceGrant and a BackendTLSPolicy", async ({ outcome }) => {
       assert.is(await outcome("portal/asked"), "web");
       assert.ok(seen.includes("/asked"));
     });

@@ -89,7 +89,7 @@ trafficSuite(
       assert.equal([path, capture], [`/logged-${kind}`, "01234567"]);
     });
 
-    both("a fixed response follows the guards", async ({ get, outcome, kind }) => {
+    both("a policy's fixed response has the configured status and body, and is sent only after authentication", async ({ get, outcome, kind }) => {
       const response = await get("maintenance");
       assert.is(response.outcome, 503);
       if (kind === "HTTPRoute")
@@ -97,7 +97,7 @@ trafficSuite(
       assert.equal([await outcome("closed"), await outcome("closed", { headers: { "x-api-key": "key" } })], [401, 503]);
     });
 
-    http("error pages come from the policy's namespace", async ({ get, rendered }) => {
+    http("a policy's error pages are served by the Service in the policy's own namespace", async ({ get, rendered }) => {
       const { status, echo } = await get("pages/missing");
       assert.equal([status, echo.service, echo.headers["x-code"]], [404, "errors", "404"]);
       assert.is((await get("pages")).outcome, "web");
@@ -116,7 +116,7 @@ trafficSuite(
       assert.equal([...seen].sort(), ["errors", "web"]);
     });
 
-    both("a policy's setting replaces that of an annotation, and leaves the others", async ({ get }) => {
+    both("a route policy overrides the annotation for the same setting, while other annotations still apply", async ({ get }) => {
       const { headers } = (await get("replaces")).echo;
       assert.equal([headers["x-request-id"].length, headers["x-old"], headers["x-kept"]], [32, undefined, "1"]);
     });

@@ -54,7 +54,7 @@ for (const version of haproxyVersions) {
   const both = onKinds(test);
   let agent, folder;
 
-  test("HAProxy starts, and the agent gets the catalogs", async (context) => {
+  test("WAF rule catalogs are rendered as files for the SPOE agent, and HAProxy starts without warnings", async (context) => {
     folder = new Folder();
     agent = spawn(spopPython(), [join(import.meta.dirname, "../spoa/agent.py"), join(folder.path, "spoa-hub-words")], {
       stdio: ["ignore", "pipe", "ignore"],
@@ -75,7 +75,7 @@ for (const version of haproxyVersions) {
     assert.not.match(context.proxy.stderr(), /(WARNING|ALERT).* config :/);
   });
 
-  both("the agent applies the rules of the named policy and catalog", async ({ get }) => {
+  both("the WAF blocks a request only by the rules of the policy and rule catalog that its route references", async ({ get }) => {
     const outcomes = (name) => repeat(3, (i) => get(`${name}/${["forbidden", "secret", "different"][i]}`));
     assert.equal(await outcomes("default"), [403, "web", "web"]);
     assert.equal(await outcomes("inspected"), ["web", 403, "web"]);
@@ -83,11 +83,11 @@ for (const version of haproxyVersions) {
     assert.equal(await outcomes("lenient"), ["web", "web", "web"]);
   });
 
-  both("bodies are inspected, except on a GRPCRoute", async ({ outcome, kind }) => {
+  both("the WAF inspects request bodies on an HTTPRoute, but not on a GRPCRoute", async ({ outcome, kind }) => {
     assert.is(await outcome("inspected", { method: "POST", body: "secret" }), kind === "HTTPRoute" ? 403 : "web");
   });
 
-  both("detect only logs the verdict", async ({ outcome, proxy, kind }) => {
+  both("a WAF policy in detect mode logs a deny verdict but lets the request through", async ({ outcome, proxy, kind }) => {
     assert.is(await outcome(`detect/forbidden-${kind}`), "web");
     assert.is(JSON.parse(await proxy.logLine(`forbidden-${kind}`)).waf, "deny");
   });
@@ -99,7 +99,7 @@ for (const version of haproxyVersions) {
     assert.is(await outcome("stricter/forbidden", { via: "watched" }), 403);
   });
 
-  both("without the agent, requests fail", async ({ outcome }) => {
+  both("routes with a WAF policy answer 503 while the SPOE agent is down", async ({ outcome }) => {
     if (agent.kill()) await once(agent, "exit");
     assert.equal([await outcome("default"), await outcome("inspected")], [503, 503]);
   });

@@ -17,52 +17,52 @@ for (const version of haproxyVersions) {
   let fleet, store;
   test.after(() => fleet?.close());
 
-  test("without the sidecar, each pod counts alone and logs it", async () => {
+  test("without the rate limit sidecar, each HAProxy pod enforces the limit locally and logs rate_limit_degraded", async () => {
     fleet = await startFleet({ version });
     assert.equal(await fleet.count("small", 8), { web: 6, 429: 2 });
     assert.is(JSON.parse(await fleet.proxies[0].logLine("small.test")).rate_limit_degraded, "true");
   });
 
-  test("every request that a pod counts alone is counted as degraded", async () => {
+  test("the degraded metric counts every request for which a shared rate limit falls back to local counting", async () => {
     await fleet.count("exact", 40, { parallel: 8 });
     assert.equal(await fleet.degraded(), { open: 48, closed: 0 });
   });
 
-  test("limits become shared once the sidecars and the store run", async () => {
+  test("HAProxy pods share their rate limit counters once the sidecars and Valkey are running", async () => {
     for (const pod of [0, 1]) fleet.startLimiter(pod);
     store = fleet.startValkey("server");
     await fleet.untilShared();
   });
 
   for (const api of APIS) {
-    test(`gcra admits exactly the limit (${api})`, async () => {
+    test(`a gcra rate limit of 100 admits exactly 100 of 120 requests across two HAProxy pods (${api})`, async () => {
       assert.equal(await fleet.count("exact", 120, { api, parallel: 8 }), { web: 100, 429: 20 });
     });
 
-    test(`token-bucket admits 90 to 100 of 100 (${api})`, async () => {
+    test(`a token-bucket rate limit of 100 admits 90 to 100 of 120 requests across two HAProxy pods (${api})`, async () => {
       const counts = await fleet.count("leased", 120, { api, parallel: 8 });
       assert.ok(counts.web >= 90 && counts.web <= 100 && counts.web + counts[429] === 120, JSON.stringify(counts));
     });
   }
 
-  test("a shared limit applies its burst and status code", async () => {
+  test("a rate limit shared across pods admits its burst, then rejects with the configured status code", async () => {
     assert.equal(await fleet.count("burst", 8), { web: 5, 403: 3 });
   });
 
-  test("a budget refills", async () => {
+  test("a client that got 429 from a shared rate limit is admitted again after waiting", async () => {
     const send = () => fleet.count("refills", 1, { client: "patient" });
     await until("the budget is used up", async () => (await fleet.count("refills", 4, { client: "patient" }))[429]);
     await until("a request passes", async () => (await send()).web);
   });
 
-  test("a limit without an algorithm stays in each pod, and neither it nor a shared one counts as degraded", async () => {
+  test("a rate limit counts per pod without an algorithm and across pods with one; neither is reported degraded", async () => {
     const before = await fleet.degraded();
     assert.equal(await fleet.count("local", 8), { web: 6, 429: 2 });
     assert.equal(await fleet.count("small", 8), { web: 3, 429: 5 });
     assert.equal(await fleet.degraded(), before);
   });
 
-  test("each pod counts alone while the store is dead, and sharing resumes", async () => {
+  test("rate limits count per HAProxy pod while Valkey is down, and across pods again after it restarts", async () => {
     store.kill("SIGKILL");
     await once(store, "exit");
     assert.equal(await fleet.count("small", 8), { web: 6, 429: 2 });

@@ -42,18 +42,18 @@ test.before(async () => {
 });
 test.after(() => fleet?.close());
 
-test("a database that does not exist counts as unavailable, and database 0 stays empty", async () => {
+test("the rate limiter treats a nonexistent Valkey database as unavailable, without falling back to database 0", async () => {
   await restartLimiters(`--store=redis://${host}:16379/20`);
   await expectUnavailable("DB index is out of range");
   assert.match(await fleet.cli(host, 16379, "info commandstats"), /^(?![^]*cmdstat_eval)[^]*cmdstat_select/);
 });
 
-test("a private CA is not trusted by default", async () => {
+test("the rate limiter rejects a Valkey TLS certificate from a private CA by default", async () => {
   await restartLimiters(`--store=rediss://${host}:16380`);
   await expectUnavailable("unable to verify");
 });
 
-test("a missing CA file is reported, and a later one is used without a restart", async () => {
+test("the rate limiter reports a missing --store-ca-file, and connects without a restart once the file exists", async () => {
   const file = join(fleet.folder, "ca.crt");
   await restartLimiters(`--store=rediss://${host}:16380/2`, `--store-ca-file=${file}`);
   await expectUnavailable("ENOENT");

@@ -90,7 +90,7 @@ test.after(async () => {
   if (folder) rmSync(folder, { recursive: true });
 });
 
-test("two pods elect a primary without the first, which later joins as a replica", async () => {
+test("two Valkey pods elect a primary while pod 0 is absent, and pod 0 later joins as a replica", async () => {
   start(1, 2);
   const primary = await untilHealed();
   assert.equal(await fleet.count("small", 4, { client: "early" }), { web: 3, 429: 1 });
@@ -99,7 +99,7 @@ test("two pods elect a primary without the first, which later joins as a replica
   assert.equal(await fleet.count("small", 2, { client: "early" }), { 429: 2 });
 });
 
-test("a first pod that starts without finding the others stops being a second primary", async () => {
+test("a Valkey pod that became a second primary while it could not find its peers rejoins as a replica", async () => {
   const primary = await untilHealed();
   await stop(0);
   publishNames([0]);
@@ -111,7 +111,7 @@ test("a first pod that starts without finding the others stops being a second pr
   assert.equal(await fleet.count("small", 2, { client: "early" }), { 429: 2 });
 });
 
-test("a rolling restart fails no request and keeps the budgets", async () => {
+test("a rolling restart of Valkey fails no request and keeps the rate limit counters", async () => {
   const outcomes = new Set();
   let isRolling = true;
   const traffic = (async () => {
@@ -136,7 +136,7 @@ test("a rolling restart fails no request and keeps the budgets", async () => {
   assert.equal(await fleet.count("small", 2, { client: "early" }), { 429: 2 });
 });
 
-test("after scaling to five pods and back, a replica replaces a lost primary", async () => {
+test("after Valkey scales to five pods and back to three, a replica still replaces a lost primary", async () => {
   start(3, 4);
   await untilKnown(5);
   await stop(3, 4);
@@ -149,7 +149,7 @@ test("after scaling to five pods and back, a replica replaces a lost primary", a
   await untilHealed();
 });
 
-test("scaling down may remove the primary together with most Sentinels", async () => {
+test("Valkey recovers with its counters after a scale-down removes the primary and most Sentinels", async () => {
   start(3, 4, 5, 6);
   await waitFor("the last pod runs", async () =>
     /OK/.test(await fleet.cli(hostOf(6), 16379, "config set replica-priority 1")),
@@ -166,13 +166,13 @@ test("scaling down may remove the primary together with most Sentinels", async (
   assert.equal(await fleet.count("small", 2, { client: "early" }), { 429: 2 });
 });
 
-test("the store recovers after all its pods restart at once", async () => {
+test("Valkey elects a primary again after all its pods restart at once", async () => {
   await stop(0, 1, 2);
   start(0, 1, 2);
   await untilHealed();
 });
 
-test("a Sentinel's container ends when it is stopped, and when Sentinel crashes", async () => {
+test("the Sentinel container exits with 0 on SIGTERM, and with an error if Sentinel crashes", async () => {
   const [stopped, crashed] = [1, 2].map((pod) => running.get(pod)[1]);
   const exits = Promise.all([stopped, crashed].map((child) => once(child, "exit")));
   process.kill(Number(/process_id:(\d+)/.exec(await sentinel(2, "info server"))[1]), "SIGKILL");

@@ -21,14 +21,14 @@ for (const [failClosed, degraded] of [
   let fleet, parts;
   test.after(() => fleet?.close());
 
-  test("the fleet starts", async () => {
+  test("two HAProxy pods share a rate limit after Valkey and their sidecars start", async () => {
     fleet = await startFleet({ version, failClosed });
     parts = { store: [fleet.startValkey("server")], sidecar: [0, 1].map((pod) => fleet.startLimiter(pod)) };
     await fleet.untilShared();
   });
 
   for (const name of ["store", "sidecar"]) {
-    test(`requests are answered while the ${name} hangs, and sharing resumes`, async () => {
+    test(`requests are answered as failClosed says while the rate limit ${name} hangs, then shared counting resumes`, async () => {
       for (const child of parts[name]) child.kill("SIGSTOP");
       const mode = failClosed ? "closed" : "open";
       const before = await fleet.degraded();
@@ -54,7 +54,7 @@ const untilSentinelsAgree = (hosts, former) =>
     return first && first !== former && others.every((other) => other === first);
   });
 
-test("three pods form one primary, two replicas and a quorum", async () => {
+test("three Valkey pods start as one primary with two replicas, and serve shared rate limits", async () => {
   fleet = await startFleet({ version, failClosed: true, stores: 3 });
   pods = fleet.hosts.map((host) => ["server", "sentinel"].map((role) => fleet.startValkey(role, host)));
   for (const pod of [0, 1]) fleet.startLimiter(pod);
@@ -64,7 +64,7 @@ test("three pods form one primary, two replicas and a quorum", async () => {
   await fleet.untilShared();
 });
 
-test("Valkey and Sentinel need the password", async () => {
+test("Valkey and Sentinel refuse commands with a missing or wrong password", async () => {
   const commands = [
     [16379, "flushall"],
     [26379, "sentinel failover haptic"],
@@ -74,7 +74,7 @@ test("Valkey and Sentinel need the password", async () => {
       for (const password of ["", "wrong"]) assert.match(await fleet.cli(host, port, command, password), "NOAUTH");
 });
 
-test("a used budget survives the loss of the primary's pod", async () => {
+test("a client over its rate limit still gets 429 after the Valkey primary is killed and a replica takes over", async () => {
   assert.equal(await fleet.count("small", 4, { client: "early" }), { web: 3, 429: 1 });
   const offset = async (host) =>
     Number(/master_repl_offset:(\d+)/.exec(await fleet.cli(host, 16379, "info replication"))?.[1]);
@@ -89,14 +89,14 @@ test("a used budget survives the loss of the primary's pod", async () => {
   assert.equal(await fleet.count("small", 8, { client: "early" }), { 429: 8 });
 });
 
-test("the former primary returns as a replica", async () => {
+test("a Valkey primary that restarts after a failover rejoins as a replica", async () => {
   const [host] = fleet.hosts;
   pods[0] = ["server", "sentinel"].map((role) => fleet.startValkey(role, host));
   await until("it replicates", async () => /^slave[^]*connected/.test(await fleet.cli(host, 16379, "role")));
   await fleet.untilShared();
 });
 
-test("sidecars follow a planned failover, and a Sentinel that announces it late disturbs no request", async () => {
+test("rate limit sidecars follow a planned Valkey failover, and a Sentinel's late notice causes no reconnect", async () => {
   const [late, ...others] = fleet.hosts;
   const former = await primaryOf(others[0]);
   await untilSentinelsAgree(fleet.hosts);

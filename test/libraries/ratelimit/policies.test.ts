@@ -60,7 +60,7 @@ async function admitted(name, count, { headers = {}, from } = {}) {
   return counts;
 }
 
-test("the fleet starts", async () => {
+test("two HAProxy pods with route policies share a rate limit after Valkey and their sidecars start", async () => {
   fleet = await startFleet({ version: "3.4", failClosed: true, objects });
   fleet.startValkey("server");
   for (const pod of [0, 1]) fleet.startLimiter(pod);
@@ -68,14 +68,14 @@ test("the fleet starts", async () => {
 });
 
 for (const [algorithm, least] of Object.entries(ALGORITHMS)) {
-  test(`${algorithm} has one budget for all rules and pods, for each address`, async () => {
+  test(`a policy's ${algorithm} rate limit counts each client IP address across all its routes and HAProxy pods`, async () => {
     const { web, rpc } = await admitted(`by-${algorithm}`, 120);
     assert.ok(web + rpc >= least && web + rpc <= 100 && rpc > 0, `${web} and ${rpc}`);
     assert.equal(await admitted(`by-${algorithm}`, 6, { from: "127.0.1.1" }), { web: 4, rpc: 2 });
   });
 }
 
-test("a consumer has one budget, whatever its key and address", async () => {
+test("all API keys of one consumer count against the same rate limit, from any IP address", async () => {
   const withKey = (key, from) => admitted("consumers", 9, { headers: { "x-api-key": key }, from });
   assert.equal(await withKey("one"), { web: 4, rpc: 2 });
   assert.equal(await withKey("two", "127.0.1.1"), { web: 0, rpc: 0 });

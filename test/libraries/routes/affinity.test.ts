@@ -76,7 +76,7 @@ podSuite("cookie affinity", {}, (test) => {
     test(`${title} (HTTPRoute)`, (pod) => run(pod, (name) => `${name}.gateway.test`));
   };
 
-  test("the cookies of release dc5e03d0 keep their pods and are not replaced", async (pod) => {
+  test("affinity cookies issued by an earlier release (dc5e03d0) still select the same pod and are not replaced", async (pod) => {
     await pod.deploy(...objects);
     const issued = [
       ["one.test", "d06a250108526736"],
@@ -91,7 +91,7 @@ podSuite("cookie affinity", {}, (test) => {
     }
   });
 
-  test("affinity and sessionPersistence keep both sessions in one cookie", async (pod) => {
+  test("cookie affinity and sessionPersistence with the same cookie name each keep the client on its pod", async (pod) => {
     for (const paths of [
       ["/", "/b"],
       ["/b", "/"],
@@ -104,13 +104,13 @@ podSuite("cookie affinity", {}, (test) => {
     }
   });
 
-  both("two Services that share a cookie each keep their pod", async (pod, hostOf) => {
+  both("two Services with the same affinity cookie name each keep the client on its pod", async (pod, hostOf) => {
     const visit = browser(pod, hostOf("two"));
     const first = `${await visit("/a")} ${await visit("/b")}`;
     assert.equal(await distinct(async () => `${await visit("/a")} ${await visit("/b")}`), [first]);
   });
 
-  both("one Service's moving sessions neither displace another's nor grow the cookie", async (pod, hostOf) => {
+  both("moving a session to another pod neither grows the affinity cookie nor moves another Service's session", async (pod, hostOf) => {
     const visit = browser(pod, hostOf("two"));
     const green = await visit("/b");
     let blue = await visit("/a");
@@ -138,13 +138,13 @@ podSuite("cookie affinity", {}, (test) => {
     }
   });
 
-  both("the cookie has one Path, and shared caches may not store it", async (pod, hostOf) => {
+  both("a response that sets the affinity cookie gives it a single Path and adds Cache-Control: private", async (pod, hostOf) => {
     const { headers } = await pod.get(hostOf("paths"), { path: "/a" });
     assert.match(headers["set-cookie"]!.join(), /^pod=\w{16}; Path=\/a; HttpOnly$/);
     assert.is(headers["cache-control"], "max-age=60, private");
   });
 
-  both("the pod neither sees nor sets the cookie, and its other cookies pass", async (pod, hostOf) => {
+  both("a pod can neither read nor overwrite the affinity cookie, while other cookies pass both ways", async (pod, hostOf) => {
     const { headers, outcome } = await pod.get(hostOf("one"), { path: "/login" });
     const [other, own] = headers["set-cookie"]!;
     assert.equal([headers["set-cookie"]!.length, other], [2, "b=1, 2"]);
@@ -157,12 +157,12 @@ podSuite("cookie affinity", {}, (test) => {
     assert.is((await pod.get(hostOf("one"), { headers: { cookie } })).echo!.headers.cookie, undefined);
   });
 
-  both("of several cookies with the name, the first that names a pod counts", async (pod, hostOf) => {
+  both("of several affinity cookies in a request, the first that names a pod of the Service selects the pod", async (pod, hostOf) => {
     const cookie = "pod=green-1; pod=blue-3; pod=blue-1";
     assert.equal(await distinct(() => pod.outcome(hostOf("named"), { headers: { cookie } })), ["blue-3"]);
   });
 
-  both("a damaged cookie starts a new session", async (pod, hostOf) => {
+  both("a malformed or oversized affinity cookie is replaced by a new one that pins the client to a pod", async (pod, hostOf) => {
     for (const cookie of ["pod=", "pod=%|:|", `pod=${"a".repeat(9000)}`, `pod=${"a|".repeat(3000)}`]) {
       const visit = browser(pod, hostOf("one"), cookie);
       const own = await visit();
@@ -172,7 +172,7 @@ podSuite("cookie affinity", {}, (test) => {
     }
   });
 
-  both("custom cookie keywords replace the default ones", async (pod, hostOf) => {
+  both("custom HAProxy cookie keywords replace the defaults, so an affinity cookie can be set only on POST", async (pod, hostOf) => {
     assert.is((await pod.get(hostOf("post"))).headers["set-cookie"], undefined);
     const { headers } = await pod.get(hostOf("post"), { method: "POST" });
     assert.match(headers["set-cookie"]!.join(), /^pod=\w{16}; Path=\/$/);
@@ -180,7 +180,7 @@ podSuite("cookie affinity", {}, (test) => {
     assert.is((await pod.get(hostOf("post"), { headers: { cookie } })).echo!.headers.cookie, cookie);
   });
 
-  test("a Gateway's policy keeps one pod for each Service of a host", async (pod) => {
+  test("cookie affinity in a Gateway's policy pins a client to one pod for each Service of a host", async (pod) => {
     await pod.deploy(
       policy("all", { ...target("edge"), backend: { affinity: { cookieName: "pod" } } }),
       route("inherited", [rule("/a", "blue"), rule("/b", "green")], { hostnames: ["inherited.gateway.test"] }),

@@ -82,13 +82,13 @@ trafficSuite(
   (test) => {
     const both = onBothApis(test);
 
-    both("an encoded path must pass the decoded path's guard, and reaches the pod unchanged", async (get) => {
+    both("a percent-encoded path must pass the basic auth of the decoded path's route, and reaches the pod unchanged", async (get) => {
       assert.match((await get("npm/@acme%2flib")).headers["www-authenticate"], /^Basic/);
       await expect(get, { "npm/@acme%2flib": "/@acme%2flib", "npm/%40acme;v=1/lib": "/%40acme;v=1/lib" }, basic("ann"));
       await expect(get, { "npm/@acme%2flib": 401, "npm/@open%2flib": "/@open%2flib" }, basic("ann", "wrong"));
     });
 
-    both("an ambiguous path must pass the guards of every route that it can match", async (get) => {
+    both("a path with several possible decodings must pass the access controls of every route that it can match", async (get) => {
       await expect(get, { "both/@acme%2flib": 403, "either/@acme%2flib": 403 }, basic("ann"));
       await expect(get, { "both/@acme%2flib": 401, "either/@acme%2flib": 401 }, office);
       const passes = { ...office, ...basic("ann") };
@@ -99,14 +99,14 @@ trafficSuite(
       await expect(get, { [`npm${path}`]: path }, { headers: { "x-team": "a", ...basic("ann").headers } });
     });
 
-    both("all spellings share a rate limit", async (get) => {
+    both("percent-encoded and plain forms of a path count against the same rate limit", async (get) => {
       const statuses = [];
       for (const path of ["@acme/a", "@acme%2fa", "@acme%2fa", "@acme/a", "a"])
         statuses.push((await get(`limited/${path}`)).status);
       assert.equal(statuses, [200, 200, 429, 429, 200]);
     });
 
-    both("all spellings share a limit on concurrent requests", async (get) => {
+    both("percent-encoded and plain forms of a path count against the same limit on concurrent requests", async (get) => {
       let second;
       whileHeld = async () => void (second = await get("single/@acme/a"));
       assert.equal([(await get("single/@acme%2fhold")).status, second.status], [200, 429]);
@@ -120,11 +120,11 @@ trafficSuite(
       assert.is(echo.headers["x-user"], "ann");
     });
 
-    both("the other route's WAF inspects the request, unless the own route has a different one", (get) =>
+    both("an encoded path goes through the decoded path's WAF, or gets 400 if the two routes' WAF settings differ", (get) =>
       expect(get, { "waf/a%2fb": "/a%2fb", "waf/@acme%2flib": 503, "detect/@acme%2flib": 400 }),
     );
 
-    both("a path that decodes to no route, a closed one or another namespace gets 400", async (get, { proxy }) => {
+    both("an encoded path gets 400 if it matches only when decoded, or decodes to a broken or other tenant's route", async (get, { proxy }) => {
       await expect(get, { "lonely/@acme%2flib": 400, "closed/@acme%2flib": 400, "foreign/@acme%2fx": 400 }, office);
       assert.is(JSON.parse(await proxy.logLine("/@acme%2fx")).reason, "ambiguous_path");
     });
@@ -133,14 +133,14 @@ trafficSuite(
       expect(get, { "s3/a;b\\c%3Bd%5Ce%253Bf%255Cg/h;i%3Fj/k%253Fl": 400 }),
     );
 
-    both("one route's client address header does not satisfy another's allow list", (get) =>
+    both("an encoded path cannot use one route's src-ip-header to pass another route's IP allow list", (get) =>
       expect(get, { "header/@acme%2flib": 400 }, { headers: { "x-client": "127.0.0.9" } }),
     );
 
-    test("one route's filters cannot satisfy another's guard, and HTTPS redirects still apply", (context) =>
+    test("an encoded path bypasses neither the required header nor the HTTPS redirect of the route it decodes to", (context) =>
       expect(clientOf(context, "Ingress"), { "injects/@acme%2flib": 400, "insecure/@acme%2flib": 308 }));
 
-    both("dot segments reach the pod if all readings select one route", async (get) => {
+    both("a path with dot segments reaches the pod unchanged if every way of normalizing it selects the same route", async (get) => {
       const image = "/img/300x200/https%3A%2F%2Fcdn.test%2Fa%2F..%2Fb.png";
       for (const path of ["/bucket/a/../b", image, "/a/%2e/b", "/a/%2E%2e/b?c", "/a/..", "/a/..;/b"])
         await expect(get, { [`s3${path}`]: path, [`guarded${path}`]: 403 });
@@ -161,7 +161,7 @@ trafficSuite(
       }),
     );
 
-    both("a route that rewrites paths takes no dot segments", (get) =>
+    both("a path with . or .. segments gets 400 on a route that rewrites paths", (get) =>
       expect(get, { "rewritten/a/b": "/static/a/b", "rewritten/a/../b": 400, "rewritten/a/%2e/b": 400 }),
     );
 
@@ -175,7 +175,7 @@ trafficSuite(
         "tls/.well-known/acme-challenge/../../a": 308,
       }));
 
-    test("a mirror with a path prefix gets no dot segments", async (context) => {
+    test("a request with .. in its path is served but not mirrored if the mirror target has a path prefix", async (context) => {
       await expect(clientOf(context, "Ingress"), { "mirrored/a/../b": "/a/../b", "mirrored/b": "/b" });
       const copies = () =>
         backends[1].requests
@@ -185,6 +185,6 @@ trafficSuite(
       await untilEqual(copies, "/copy/b");
     });
 
-    test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it handles encoded paths and dot segments", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

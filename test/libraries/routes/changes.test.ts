@@ -31,7 +31,7 @@ async function outcomesDuring(send, work) {
 }
 
 podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } }, (test) => {
-  test("rules on a shared path come and go without disturbing other routes", async (pod) => {
+  test("adding and removing an HTTPRoute's rules needs no reload and disturbs no other route on the same path", async (pod) => {
     const oldest = onGateway("oldest", byHeader([1000], "other"));
     const others = range(0, 8).map((i) => onGateway(`route${i}`, byHeader(range(16 * i, 16), "web")));
     await pod.deploy(...backends.map((each) => workload(each)), oldest, others, site("plain", {}));
@@ -45,7 +45,7 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
     assert.equal(seen, ["web"]);
   });
 
-  test("guards change without a reload, and never open a route in between", async (pod) => {
+  test("IP allow and deny lists change without a reload, and never admit a denied client during the change", async (pod) => {
     const object = ingress("guarded", { "~guarded.test/a": "web" });
     const allowed = "127.0.1.1";
     const variants = [
@@ -69,7 +69,7 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
     assert.equal([served, seen.includes("127.0.2.1 403")], [["127.0.1.1 web"], true]);
   });
 
-  test("a used-up rate limit survives another tenant's keys and a reload", async (pod) => {
+  test("a rate-limited client still gets 429 after another namespace floods its own stick table, and after a reload", async (pod) => {
     const limited = annotated(
       route("limited", [rule("/", "web")], { hostnames: ["limited.gateway.test"] }),
       native(HOURLY),
@@ -93,7 +93,7 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
     assert.equal(await answers(), [429, 429]);
   });
 
-  test("rate limits come and go without a reload", async (pod) => {
+  test("rate limits are added, changed and removed without a reload", async (pod) => {
     const limits = [{ "rate-limit-rps": 3 }, { "rate-limit-connections": 2 }, { ...HOURLY, "rate-limit-period": "7d" }];
     for (const limit of limits) assert.is(await pod.deploy(site("second", limit)), "runtime");
     assert.is(await pod.deploy(site("tenant/flood", {})), "runtime");
@@ -105,7 +105,7 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
   });
 });
 
-plain("a route's lists are added before it and deleted after it", async () => {
+plain("a runtime update adds a route's IP list before the route, and deletes the old list after the old route", async () => {
   const object = ingress("a", { "~a.test/a": "web" });
   const live = new Libraries().put(service("web"));
   const planOf = async (annotations) => (await live.put(annotated(object, native(annotations))).render()).result.plan;

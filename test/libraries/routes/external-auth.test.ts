@@ -146,7 +146,7 @@ trafficSuite(
     const test = onBothApis(suite);
     const seenBy = async (get, target, options) => JSON.parse((await get(target, options)).body);
 
-    test("a gRPC service gets the request's attributes and all its headers", async (get) => {
+    test("a gRPC auth service receives the client's address and the request's method, URL and headers, but no body", async (get) => {
       const headers = {
         "x-tenant": ["a", "b"],
         "x-latin": "caf\xe9 \xed\xa0\x80",
@@ -165,12 +165,12 @@ trafficSuite(
       );
     });
 
-    test("a list limits the headers that a gRPC service gets", async (get) => {
+    test("with a header allow list, a gRPC auth service receives only the listed request headers", async (get) => {
       const { request } = await seenBy(get, "listed", { headers: { "x-tenant": "a", authorization: "b" } });
       assert.equal(request.http.headers, { "x-tenant": "a" });
     });
 
-    test("a gRPC service allows a request and edits its headers, query and response", async (get) => {
+    test("a gRPC auth service that allows a request can edit its headers, its query and the response headers", async (get) => {
       const okResponse = {
         headers: [
           option("X-User", "ann"),
@@ -200,7 +200,7 @@ trafficSuite(
       assert.equal([headers["set-cookie"], headers["x-pod"], headers["content-type"]], [["a=1", "b=2"], "1", "text/x"]);
     });
 
-    test("the client gets a gRPC service's denial", async (get, { proxy }) => {
+    test("the client gets the status, headers and body of a gRPC auth service's denial, by default 403", async (get, { proxy }) => {
       const deny = (deniedResponse) => get("all", answering({ status: { code: 16 }, deniedResponse }));
       const challenge = [option("www-authenticate", "Bearer"), option("content-type", "text/x")];
       const { status, headers, body } = await deny({ status: { code: 401 }, headers: challenge, body: "Sign in" });
@@ -216,7 +216,7 @@ trafficSuite(
       await proxy.logLine("grpc_auth");
     });
 
-    test("a gRPC service that fails closes the route", async (get, { api }) => {
+    test("requests get 5xx and reach no pod if the gRPC auth service is down or gives an invalid answer", async (get, { api }) => {
       const before = web.requests.length;
       for (const fault of ["abort", "late", "silent", "twice", "truncated"])
         assert.is((await get("all", answering({}, { "x-fault": fault }))).status, 500, fault);
@@ -231,7 +231,7 @@ trafficSuite(
       assert.is(web.requests.length, before);
     });
 
-    test("parallel calls get their own answers, and calls share connections", async (get) => {
+    test("parallel requests each get their own gRPC auth result, and auth calls reuse connections", async (get) => {
       const users = Array.from({ length: 40 }, (_, index) => `user-${index}`);
       const as = (user) => get("all", answering({ okResponse: { headers: [option("x-user", user)] } }));
       const seen = (await Promise.all(users.map(as))).map(({ echo }) => echo.headers["x-user"]);
@@ -241,12 +241,12 @@ trafficSuite(
       assert.ok(peers.size < users.length, "each call has a connection of its own");
     });
 
-    test("a gRPC service is reached over TLS", async (get, { api }) => {
+    test("a request is authorized over TLS by a gRPC auth service with a valid certificate", async (get, { api }) => {
       for (const name of ["verified", "san"]) assert.is((await get(name, ALLOW)).outcome, "web", name);
       if (api === "HTTPRoute") assert.is((await get("wrong-name", ALLOW)).outcome, 500);
     });
 
-    test("a gRPC client gets a denial as its status, and an allowed call reaches the pod", async (get) => {
+    test("a gRPC client gets an external auth denial as a grpc-status, and an allowed call reaches the pod", async (get) => {
       const call = (answer) => ({
         method: "POST",
         body: "\0\0\0\0\0",
@@ -257,7 +257,7 @@ trafficSuite(
       assert.is((await get("grpc", call({}))).outcome, "web");
     });
 
-    suite("annotations add a sign-in page and reserve headers for a gRPC service", async ({ proxy }) => {
+    suite("with gRPC auth annotations, a 401 redirects to the sign-in page and forged identity headers are removed", async ({ proxy }) => {
       const get = (...args) => proxy.request({ host: "portal.test", ...answering(...args) });
       assert.is((await get({ deniedResponse: { status: { code: 401 } } })).headers.location, "/login");
       const forged = { "x-user": "forged" };
@@ -266,27 +266,27 @@ trafficSuite(
       assert.is((await get({ okResponse }, forged)).echo.headers["x-user"], "ann");
     });
 
-    suite("a gRPC URL with a path, or a body without a limit, closes the Ingress", async ({ proxy, rendered }) => {
+    suite("an Ingress answers 503 if its gRPC auth URL has a path, or it sends bodies to auth without a size limit", async ({ proxy, rendered }) => {
       for (const name of ["path", "unlimited"]) {
         assert.is((await proxy.request({ host: `${name}.test`, ...ALLOW })).status, 503);
         assert.equal(reasons(rendered, `Ingress default/${name}`), ["InvalidAnnotationValue"]);
       }
     });
 
-    test("a gRPC service gets a body that is not UTF-8 as bytes and as text", async (get) => {
+    test("a gRPC auth service receives a non-UTF-8 request body both as raw bytes and as sanitized text", async (get) => {
       const body = Buffer.from("a\xff\x00b", "latin1");
       const { http } = (await seenBy(get, "grpc", { method: "POST", body })).request;
       assert.equal([http.rawBody, http.body, http.size], [body.toString("base64"), "a!\x00b", "4"]);
     });
 
-    test("an HTTP service gets the body with its method and length", async (get) => {
+    test("an HTTP auth service receives a chunked request's body with its method and a Content-Length", async (get) => {
       await get("http", { method: "PUT", body: "text", headers: { "transfer-encoding": "chunked" } });
       const { method, headers, body } = httpAuth.requests.at(-1);
       assert.equal([method, headers["content-length"], body], ["PUT", "4", "text"]);
     });
 
     for (const name of Object.keys(URLS)) {
-      test(`${name}: the service decides on the whole body, and a larger one gets 413`, async (get, context) => {
+      test(`the ${name} auth service checks the whole request body, and a body over the size limit gets 413`, async (get, context) => {
         assert.is((await get(name, ALLOW)).outcome, "web");
         for (const [title, framing] of Object.entries(FRAMINGS)) {
           const send = async (site, body) => (await upload(context, site, body, framing)).status;
@@ -304,14 +304,14 @@ trafficSuite(
         }
       });
 
-      test(`${name}: a body that is too large gets 413 before it has ended or begun`, async (_, context) => {
+      test(`a body over the ${name} auth service's size limit gets 413 without waiting for the upload to finish`, async (_, context) => {
         const send = (framing) => upload(context, `${name}-small`, "x".repeat(11), framing);
         assert.equal(await send({ hasLength: true, expects: true }), { status: 413, wasSent: false });
         for (const isHttp2 of [false, true]) assert.is((await send({ isHttp2, staysOpen: true })).status, 413);
       });
     }
 
-    suite("a body that never ends gets 408, and is not checked in part", async (context) => {
+    suite("a request whose body never ends gets 408 and reaches neither the auth service nor the pod", async (context) => {
       const before = [web.requests.length, httpAuth.requests.length];
       const send = (isHttp2) => upload({ ...context, api: "Ingress" }, "http", "part", { isHttp2, staysOpen: true });
       assert.equal(
@@ -321,7 +321,7 @@ trafficSuite(
       assert.equal([web.requests.length, httpAuth.requests.length], before);
     });
 
-    suite("a limit above the buffer is reported, and smaller bodies pass", async (context) => {
+    suite("an external auth body limit larger than HAProxy's buffer gets an Event, and bodies that fit still pass", async (context) => {
       const { rendered } = context;
       for (const api of APIS) {
         assert.equal(reasons(rendered, `${api} default/grpc-large`), ["UnsupportedField"]);

@@ -107,7 +107,7 @@ trafficSuite(
   (test) => {
     const both = onBothApis(test);
 
-    both("native rules and Lua give the same answers", async (get) => {
+    both("IP lists and header changes give the same results whether HAProxy rules or Lua apply them", async (get) => {
       const clients = {
         "127.0.1.1": "web",
         "127.0.1.9": 403,
@@ -124,25 +124,25 @@ trafficSuite(
         }
     });
 
-    both("a redirect comes after the allow list", async (get, { proxy }) => {
+    both("a redirecting route answers 403 instead of the redirect to a client outside its IP allow list", async (get, { proxy }) => {
       const { status, headers } = await get("moved/a?b", { from: "127.0.1.1" });
       assert.equal([status, headers.location], [301, "https://moved.test:8/new/a?b"]);
       assert.is((await get("moved/denied")).status, 403);
       assert.is(JSON.parse(await proxy.logLine('"/denied"')).reason, "address_denied");
     });
 
-    both("passwords and API keys are checked", async (get) => {
+    both("basic auth and API key auth admit valid credentials and answer 401 to wrong ones", async (get) => {
       const attempts = [basic("ann"), basic("ann", "wrong"), {}];
       assert.equal(await repeat(3, (i) => get("basic", attempts[i])), ["web", 401, 401]);
       assert.equal(await repeat(2, (i) => get("key", { headers: { "x-api-key": ["key", "other"][i] } })), ["web", 401]);
     });
 
-    both("a guard that cannot be enforced closes its route", async (get) => {
+    both("a route answers 503 if its access control is invalid or references a missing object", async (get) => {
       const expected = { invalid: 503, absent: 503, plain: "web" };
       assert.equal(await outcomes(get, expected), expected);
     });
 
-    test("an HTTPRoute reports the annotations that it cannot use", async (context) => {
+    test("an unsupported annotation on an HTTPRoute gets an Event, and also 503 if it is security-relevant", async (context) => {
       const expected = { unsupported: 503, harmless: "web" };
       assert.equal(await outcomes(clientOf(context, "HTTPRoute"), expected), expected);
       for (const name of Object.keys(expected))
@@ -159,12 +159,12 @@ trafficSuite(
       assert.equal([await connect("127.0.1.1"), await connect("127.0.2.1")], ["web", "closed"]);
     });
 
-    both("any key of the Secret may sign a token", async (get) => {
+    both("a JWT is accepted if it matches any public key in the Secret, and otherwise gets 401", async (get) => {
       const signers = [current, next, stranger];
       assert.equal(await repeat(3, (i) => get("jwt", bearer(claims(), signers[i]))), ["web", "web", 401]);
     });
 
-    both("claims may be any JSON", async (get) => {
+    both("JWT claims with Unicode escapes, arrays or exponents are parsed, and malformed JSON or dates get 401", async (get) => {
       const { headers } = (await get("jwt", bearer(claims(String.raw`,"name":"\u0141\u00e9\ud83d\ude00\r\nx: y"`))))
         .echo;
       assert.equal([Buffer.from(headers["x-name"], "latin1").toString(), headers["x-roles"]], ["Łé😀  x: y", '["a"]']);
@@ -188,7 +188,7 @@ trafficSuite(
       assert.is((await get(`external/${"u".repeat(3800)}`, cookie(4000))).outcome, "web");
     });
 
-    both("a compressed rejection reaches the client whole", async (get) => {
+    both("an auth service's gzip-compressed 401 response reaches the client unchanged", async (get) => {
       const { status, headers, bytes } = await get("external", { headers: { "x-reject": "1" } });
       assert.equal([status, headers["content-encoding"], bytes], [401, "gzip", REJECTION]);
     });
@@ -214,14 +214,14 @@ trafficSuite(
       assert.equal([status, body], [404, "<p>Not here</p>"]);
     });
 
-    test("annotations with the old prefix, or with none, are enforced", async (context) => {
+    test("basic auth and allow list annotations are enforced with the ingress.kubernetes.io prefix or no prefix", async (context) => {
       const get = clientOf(context, "Ingress");
       for (const name of ["file0", "file1", "map0", "map1"])
         assert.equal([name, await repeat(2, (i) => get(name, [{}, basic("ann")][i]))], [name, [401, "web"]]);
       assert.equal(await repeat(2, (i) => get("both-lists", { from: ["127.0.1.1", "127.0.2.1"][i] })), ["web", 403]);
     });
 
-    test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it enforces authentication and IP lists", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );
 
@@ -255,12 +255,12 @@ trafficSuite(
       return CLIENTS.filter((_, i) => results[i] === "web").join();
     }
 
-    onBothApis(test)("a route overrides the cluster's default", async (get) => {
+    onBothApis(test)("a route's own IP allow list replaces the cluster-wide default list", async (get) => {
       assert.is(await admitted((from) => get("cluster", from)), "127.0.1.1");
       assert.is(await admitted((from) => get("shop/own", from)), "127.0.3.1");
     });
 
-    test("host defaults cover that host in their namespace", async (context) => {
+    test("annotations of a host-defaults Ingress apply only to Ingresses with the same host and namespace", async (context) => {
       const get = clientOf(context, "Ingress");
       assert.is(await admitted((from) => get("shop/sibling", from)), "127.0.2.1");
       assert.is((await get("shop/own")).headers["x-layer"], "host");
@@ -268,7 +268,7 @@ trafficSuite(
         assert.is(await admitted((from) => get(target, from)), "127.0.1.1");
     });
 
-    test("host defaults that cannot be used close the host, and a second set is reported", async (context) => {
+    test("an invalid host-defaults Ingress makes its host answer 503, and a second one for a host gets an Event", async (context) => {
       const expected = { rejected: 503, "rejected/admin": 503, unreadable: 503 };
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected, { from: CLIENTS[0] }), expected);
       assert.equal(reasons(context.rendered, "Ingress default/second"), ["HostDefaultsConflict"]);
@@ -296,19 +296,19 @@ trafficSuite(
       },
     }).put(workload(web), ingress("all", { "/": "web" })),
   (test) => {
-    test("an unknown step fails the request", async ({ proxy }) => {
+    test("a route map entry that names an unknown filter gets 500, logged as unknown_step", async ({ proxy }) => {
       assert.is((await proxy.request({ path: "/unknown" })).outcome, 500);
       assert.is(JSON.parse(await proxy.logLine("/unknown")).reason, "unknown_step");
     });
 
-    test("a chain in txn.filters runs", async ({ proxy }) => {
+    test("filters that a custom snippet puts in txn.filters rewrite the path and set a response header", async ({ proxy }) => {
       const { echo, headers } = await proxy.request({ path: "/own" });
       assert.equal([echo.url, headers["x-own"]], ["/new", "a b"]);
     });
   },
 );
 
-plain("an unknown step or an invalid default fails the render", async () => {
+plain("rendering fails if a snippet names an unknown route filter or routeDefaults has an invalid entry", async () => {
   const failure = (options) =>
     new Libraries(options)
       .put(service("web"), site("a", { hsts: true })[0])
@@ -322,14 +322,14 @@ plain("an unknown step or an invalid default fails the render", async () => {
   assert.match(await defaults({ canary: true }), "cannot be a default");
 });
 
-plain("access rules under the old prefix are reported while no library reads it", async () => {
+plain("an ingress.kubernetes.io auth annotation gets an Event if no enabled template library handles it", async () => {
   const rendered = await new Libraries()
     .put(service("web"), ingress("a", { "/": "web" }, {}, { "ingress.kubernetes.io/auth-type": "basic" }))
     .render();
   assert.equal(reasons(rendered, "Ingress default/a"), ["AnnotationLibraryDisabled"]);
 });
 
-plain("a misspelled prefix, or a dialect's misspelled setting, is denied", async () => {
+plain("admission denies an annotation with a misspelled prefix, or a custom one mapped to a misspelled setting", async () => {
   const annotations = { office: { setting: "allowlist-source-rnage", values: { true: ["10.0.0.0/8"] } } };
   const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations };
   const live = new Libraries({ extraContext: { migrationCoverage: { company } } }).put(service("web"));

@@ -94,7 +94,7 @@ trafficSuite(
     const both = onBothApis(test);
     const via = (forwardedFor) => ({ from: "127.0.1.5", headers: { "x-forwarded-for": forwardedFor } });
 
-    both("a load balancer may append the client's port", async (get) => {
+    both("the client IP is read from a trusted proxy's X-Forwarded-For even if the entry includes a port", async (get) => {
       const clients = {
         "[2001:db8:1::7]:4711": "2001:db8:1::7",
         "[2001:db8:1::7]": "2001:db8:1::7",
@@ -110,7 +110,7 @@ trafficSuite(
       assert.is((await get("shop", via("192.0.2.1, [unknown]:1"))).echo.headers["x-real-ip"], "127.0.1.5");
     });
 
-    both("a route's own address header may have a port too", async (get) => {
+    both("an IP allow list accepts an address with a port in the route's custom client IP header", async (get) => {
       const status = async (sent) => (await get("header", { headers: { "x-client": sent } })).status;
       assert.equal([await status("[2001:db8:1::7]:4711"), await status("[2001:db8:2::7]:4711")], [200, 403]);
     });
@@ -118,7 +118,7 @@ trafficSuite(
     const upload = (host, path) =>
       `PUT ${path} HTTP/1.1\r\nhost: ${host}\r\ncontent-length: 5\r\nexpect: 100-continue\r\n\r\n`;
 
-    both("a refused upload ends the connection, because its body never comes", async (_, context) => {
+    both("a rejected upload with Expect: 100-continue is answered with Connection: close", async (_, context) => {
       for (const [host, status] of Object.entries({ "s3.test": 403, "small.test": 413, "unknown.test": 404 })) {
         const socket = open(context);
         const head = await exchange(socket, upload(host, "/denied"));
@@ -127,7 +127,7 @@ trafficSuite(
       }
     });
 
-    both("an accepted upload keeps the connection", async (_, context) => {
+    both("an accepted upload with Expect: 100-continue leaves the connection open for the next request", async (_, context) => {
       const socket = open(context);
       for (let i = 0; i < 2; i++) {
         assert.match(await exchange(socket, upload("s3.test", "/key")), /^HTTP\/1.1 100 /);
@@ -136,7 +136,7 @@ trafficSuite(
       socket.destroy();
     });
 
-    test("a quiet gRPC stream outlasts the default timeouts, but not its route's own", async (context) => {
+    test("an idle gRPC stream outlasts the default timeouts, but ends at a timeout set on its route", async (context) => {
       const [ingress, gateway] = ["Ingress", "HTTPRoute"].map((api) => ({ ...context, api }));
       const expected = {
         "/watch": "created changed",
@@ -152,7 +152,7 @@ trafficSuite(
       assert.equal(await Promise.all(others), ["created ", "created "]);
     });
 
-    both("X-Forwarded-Port agrees with X-Forwarded-Host", async (get) => {
+    both("X-Forwarded-Port is the port in the Host header, or 80 if the header has no valid port", async (get) => {
       for (const [host, port] of Object.entries({
         "shop.test:30443": "30443",
         "shop.test": "80",
@@ -175,7 +175,7 @@ trafficSuite(
       assert.match(await send("/a"), /^HTTP\/1.. 404/);
     });
 
-    both("with a larger reserve, an auth service's three large cookies fit a large page", async (get) => {
+    both("with a larger buffers.reserve, three large cookies from an auth service are added to a large response", async (get) => {
       for (let i = 0; i < 5; i++) {
         const { headers, body } = await get("refresh");
         assert.equal([headers["set-cookie"], body.length], [SESSION, PAGE.length]);

@@ -90,7 +90,7 @@ trafficSuite(
     const both = onBothApis(test);
     const reasonFor = async (proxy, part) => JSON.parse(await proxy.logLine(part)).reason;
 
-    both("a large security header is set on a large page", async (get) => {
+    both("a Content-Security-Policy header of up to 4 kB is added intact to a large response", async (get) => {
       for (const backend of ["large", "h2c"])
         for (const size of [2000, 4080])
           for (let i = 0; i < 5; i++) {
@@ -99,7 +99,7 @@ trafficSuite(
           }
     });
 
-    both("large and many headers pass", async (get) => {
+    both("requests with 21 kB of headers or 200 headers, and responses with a 20 kB cookie, are proxied", async (get) => {
       const headersOf = (count, size) =>
         Object.fromEntries(Array.from({ length: count }, (_, i) => [`x-${i}`, "v".repeat(size)]));
       assert.is((await get("plain", { headers: headersOf(3, 7000) })).outcome, "web");
@@ -107,7 +107,7 @@ trafficSuite(
       assert.is((await get("cookies", { headers: { "x-cookie": 20_000 } })).status, 200);
     });
 
-    both("a header that does not fit fails the request, with a reason", async (get, { proxy, api }) => {
+    both("adding a header that overflows HAProxy's buffer gives 500, and the access log says why", async (get, { proxy, api }) => {
       assert.is((await get(`overflow-out/${api}-out`, { headers: { "x-cookie": 20_000 } })).status, 500);
       assert.is(await reasonFor(proxy, `/${api}-out`), "response_headers_too_large");
       assert.is((await get(`overflow-in/${api}-in`, { headers: { cookie: "c".repeat(20_000) } })).status, 500);
@@ -115,7 +115,7 @@ trafficSuite(
     });
 
     both(
-      "an auth service's cookies beyond the reserve fit a small page, or fail with a reason",
+      "an auth service's oversized cookies reach the client whole, or the request gets 500 with a logged reason",
       async (get, context) => {
         assert.equal((await get("refresh-web")).headers["set-cookie"], SESSION);
         const { status, headers } = await get(`refresh-large/${context.api}-refresh`);
@@ -140,7 +140,7 @@ trafficSuite(
       assert.match((await get("empty")).body, "The service is unavailable");
     });
 
-    both("wrong passwords use up only their namespace's budget", async (get, { api }) => {
+    both("a flood of wrong passwords gets 429, while other clients and namespaces still have theirs checked", async (get, { api }) => {
       const guess = (i) => get("slow", basic("ann", `${api}${i}`));
       const results = await repeat(30, guess);
       assert.equal(
@@ -152,19 +152,19 @@ trafficSuite(
       assert.is((await get("slow", { ...basic("ann", api), from: `127.0.9.${api.length}` })).outcome, 401);
     });
 
-    both("an expression that backtracks too long fails its own request", async (get, { proxy, api }) => {
+    both("a request that makes a path regex backtrack too long gets 503, while other paths are served", async (get, { proxy, api }) => {
       const almost = `/${api.toLowerCase()}${"a".repeat(40)}!/v1`;
       const expected = { "regex/a-b/v1": "web", "regex/short": "web", [`regex${almost}`]: 503 };
       assert.equal(await outcomes(get, expected), expected);
       assert.is(await reasonFor(proxy, almost), "expression_budget");
     });
 
-    test("a request runs a bounded number of expressions", async (context) => {
+    test("a request gets 503 if routing it needs more regex evaluations than the configured limit", async (context) => {
       const expected = { [`many/a${"x".repeat(12)}`]: "web", "many/ax": 503 };
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected), expected);
     });
 
-    test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while requests exceed its header, password check and regex limits", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );
 
@@ -189,7 +189,7 @@ trafficSuite(
   (test) => {
     const isReady = async (proxy) => (await proxy.request({ port: 8404, path: "/ready" })).status === 200;
 
-    test("TLS clients behind the passthrough hop leave room for probes and other hosts", async ({ proxy }) => {
+    test("with ssl-passthrough in use, TLS clients at 90% of maxconn block neither readiness probes nor other hosts", async ({ proxy }) => {
       const clients = Array.from({ length: 180 }, () => proxy.request({ host: "hanging.test", tls: true }));
       await untilHeld(180);
       assert.ok(await isReady(proxy));
@@ -200,7 +200,7 @@ trafficSuite(
       assert.equal([...new Set((await Promise.all(clients)).map(({ outcome }) => outcome))], ["hanging"]);
     });
 
-    onBothApis(test)("a hanging auth service holds only its share of the connections", async (get, { proxy }) => {
+    onBothApis(test)("requests beyond a hanging auth service's connection limit get 500, while other routes are still served", async (get, { proxy }) => {
       const waiting = Array.from({ length: 25 }, () => get("external"));
       await untilHeld(25);
       const others = await Promise.all(Array.from({ length: 100 }, () => get("external")));
@@ -210,7 +210,7 @@ trafficSuite(
       assert.equal([...new Set((await Promise.all(waiting)).map(({ outcome }) => outcome))], ["web"]);
     });
 
-    test("all frontends share maxconn", async (context) => {
+    test("Ingress and Gateway connections count against one maxconn, and the readiness probe passes at the limit", async (context) => {
       const { proxy, rendered } = context;
       const idle = await Promise.all(
         Array.from({ length: 200 }, async (_, i) => {
@@ -226,7 +226,7 @@ trafficSuite(
       for (const socket of idle) socket.destroy();
     });
 
-    test("a second release on the same address has its own internal sockets", async ({ proxy, rendered }) => {
+    test("a second installation on the same IP address with other ports starts and serves a route with external auth", async ({ proxy, rendered }) => {
       const ports = { http: 18_080, https: 18_443, status: 18_404 };
       const other = await new Libraries({ version: rendered.version, extraContext: { ports } })
         .put(workload(web), site("healthy", { "auth-url": "http://web.default.svc/" })[0])
@@ -239,7 +239,7 @@ trafficSuite(
   },
 );
 
-plain("the cost of a namespace's password hashes is bounded, oldest Secret first", async () => {
+plain("users beyond a namespace's total password hash cost are dropped with an Event, newest Secret first", async () => {
   const live = new Libraries().put(
     service("web"),
     opaque("first", { auth: users(10, SLOW_HASH) }),

@@ -84,7 +84,7 @@ explainedSuite(
     const assertIngress = async (context, expected, read) =>
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected, {}, read), expected);
 
-    both("alternative spellings of a guarded path do not bypass its guard", async (get, { proxy }) => {
+    both("percent-encoding, semicolons and backslashes in a path do not bypass its IP restriction", async (get, { proxy }) => {
       const expected = {
         "shop/admin/users": 403,
         "shop/admin%2Fusers": 403,
@@ -105,7 +105,7 @@ explainedSuite(
       assert.is(JSON.parse(await proxy.logLine("/admin%2Fusers")).reason, "address_denied");
     });
 
-    test("raw bytes in an HTTP/2 path do not avoid a guard", async ({ proxy }) => {
+    test("unencoded UTF-8 bytes in an HTTP/2 path do not bypass its IP restriction", async ({ proxy }) => {
       const session = connect(`https://${proxy.address}:8443`, { rejectUnauthorized: false, servername: "shop.test" });
       const stream = session.request({ ":authority": "shop.test", ":path": Buffer.from("/café").toString("latin1") });
       const status = await new Promise((done) =>
@@ -115,7 +115,7 @@ explainedSuite(
       assert.ok([400, 403].includes(status), `status ${status}`);
     });
 
-    test("an expression does not take an older namespace's requests", async (context) => {
+    test("a regex route cannot take requests from another namespace's older route, and gets a RouteConflict Event", async (context) => {
       await assertIngress(context, {
         "shared/": "old/web",
         "shared/x": "old/web",
@@ -132,7 +132,7 @@ explainedSuite(
         );
     });
 
-    test("a rejected or invalid expression keeps its guarded paths closed", (context) =>
+    test("paths of an access-controlled Ingress whose regex is rejected or invalid get 503 instead of another route", (context) =>
       assertIngress(context, {
         "shop/rejected/7": 503,
         "rejected/rejected/7": 503,
@@ -142,7 +142,7 @@ explainedSuite(
         "shop/literal/x": 503,
       }));
 
-    test("the fields of an HTTPRoute's filters take effect", async (context) => {
+    test("an HTTPRoute's filters replace the path, redirect to HTTPS, add CORS headers and mirror a percentage", async (context) => {
       const get = clientOf(context, "HTTPRoute");
       assert.is((await get("fields/full/a?b")).echo.url, "/x?b");
       assert.is((await get("fields/secure/a?b")).headers.location, "https://fields.test/secure/a?b");
@@ -157,7 +157,7 @@ explainedSuite(
       assert.equal([[...new Set(copies)], copies.length < 40], [["/half"], true]);
     });
 
-    test("each dialect matches and rewrites in its own way", (context) =>
+    test("path matches and rewrites follow the semantics of the controller whose annotations an Ingress uses", (context) =>
       assertIngress(
         context,
         {
@@ -172,20 +172,20 @@ explainedSuite(
         url,
       ));
 
-    both("a rewrite changes only the prefix", async (get) => {
+    both("a prefix rewrite keeps the rest of the path unchanged, including double slashes and percent-encoding", async (get) => {
       const expected = { "prefix/img/a//b": "/a//b", "prefix/img/%7Ea%2Fb?c": "/%7Ea%2Fb?c", "prefix/img": "/" };
       assert.equal(await outcomes(get, expected, {}, url), expected);
     });
 
-    both("expressions have RE2's meaning", async (get) => {
+    both("a character class in a path regex matches as it does in RE2", async (get) => {
       const expected = { "class/f/a-b.c": "web", "class/f/a,b": 404 };
       assert.equal(await outcomes(get, expected), expected);
     });
 
-    test("an expression that HAProxy would read differently is reported", ({ rendered }) =>
+    test("an HTTPRoute gets Accepted=False if its regex means something else in PCRE than in RE2", ({ rendered }) =>
       assert.is(routeProblems(rendered, "pcre"), "Accepted=False/UnsupportedValue"));
 
-    test("an HTTPRoute and a GRPCRoute share a host, and a gRPC content type bypasses no guard", async (context) => {
+    test("an HTTPRoute and a GRPCRoute can share a host, and a gRPC content type bypasses no access control", async (context) => {
       const session = connect(`http://${context.proxy.address}:${podPort(context.rendered)}`);
       const call = (path) =>
         session.request({ ":authority": "mixed.test", ":path": path, "content-type": "application/grpc" });
@@ -196,7 +196,7 @@ explainedSuite(
       assert.is((await clientOf(context, "HTTPRoute")("mixed")).outcome, "web");
     });
 
-    test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it matches and rewrites paths", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );
 
@@ -221,7 +221,7 @@ explainedSuite(
       ),
     ),
   (test) => {
-    onBothApis(test)("a host belongs to the namespace that named it first", async (get, { rendered, api }) => {
+    onBothApis(test)("with reserveHosts, only the first namespace to use a host serves it, and others get a HostReserved Event", async (get, { rendered, api }) => {
       const expected = {
         "shop/cart": "old/web",
         "shop/admin": "old/web",
@@ -234,7 +234,7 @@ explainedSuite(
       assert.equal(reasons(rendered, `${api} old/cart`), []);
     });
 
-    test("another namespace cannot provide the certificate of a claimed host", async ({ proxy }) =>
+    test("with reserveHosts, a TLS certificate for a host that another namespace owns is not served", async ({ proxy }) =>
       assert.is((await proxy.request({ host: "shop.test", tls: true })).certificate, "default"));
   },
 );

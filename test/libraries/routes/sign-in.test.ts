@@ -107,7 +107,7 @@ const build = (version) => withEdge({ version, extraContext: signInContext }).pu
 function define(test) {
   const both = onBothApis(test);
 
-  both("a session passes without the sidecar, and its headers replace the client's", async (get) => {
+  both("a valid OIDC session cookie passes without a sidecar call, and its identity replaces forged headers", async (get) => {
     asked.length = 0;
     const forged = { "x-auth-request-user": "root", x_auth_request_email: "root@", "x-auth-request-groups": "admins" };
     const { echo } = await get("app/app", signedIn("app", { headers: { "x-auth-request-name": "Zoë" } }, forged));
@@ -119,7 +119,7 @@ function define(test) {
     assert.equal(asked, []);
   });
 
-  both("an altered, shortened, expired or foreign cookie is no session", async (get) => {
+  both("an OIDC session cookie gets 401 if it is altered, truncated, expired or for another host, client or secret", async (get) => {
     const [name, key] = [cookieName(CLIENT), sessionKey(CLIENT)];
     const bytes = Buffer.from(seal(key, "twin.test"), "base64url");
     const encode = (...parts) => Buffer.concat(parts).toString("base64url");
@@ -147,7 +147,7 @@ function define(test) {
     assert.equal([(await send(true)).outcome, (await send(false)).outcome], ["web", 401]);
   });
 
-  both("the previous cookie secret still opens sessions", async (get) => {
+  both("after a cookie secret rotation, OIDC sessions made with the new or the previous secret are accepted", async (get) => {
     for (const [cookieSecret, outcome] of [
       [NEXT_SECRET, "web"],
       [COOKIE_SECRET, "web"],
@@ -158,7 +158,7 @@ function define(test) {
     }
   });
 
-  both("a session may fill three cookies", async (get) => {
+  both("an OIDC session split over three cookies is reassembled and accepted", async (get) => {
     const [name, token] = [cookieName(CLIENT), "t".repeat(6000)];
     const parts = seal(sessionKey(CLIENT), "twin.test", { headers: { "x-token": token } }).match(/.{1,3800}/g);
     const { echo } = await get(
@@ -168,7 +168,7 @@ function define(test) {
     assert.equal([echo.headers["x-token"], echo.headers.cookie], [token, undefined]);
   });
 
-  both("a page load goes to the provider, and a script gets 401", async (get) => {
+  both("without an OIDC session, a browser navigation is redirected to sign in, and other requests get 401", async (get) => {
     const { status, headers } = await get("app/app?q=$host", {
       headers: { ...PAGE, cookie: "a=1; haptic-sso-0-f1=x" },
     });
@@ -189,7 +189,7 @@ function define(test) {
       assert.is((await get("app/app", request)).outcome, 401);
   });
 
-  both("the allowed groups are found among 200", async (get) => {
+  both("a signed-in user with 200 groups passes if one is allowed, and a user with no allowed group gets 403", async (get) => {
     const { echo } = await get("staff", signedIn("staff", { groups: MANY_GROUPS }));
     assert.is(echo.headers["x-auth-request-groups"], MANY_GROUPS[150]);
     const named = { groups: ["admins", "ops"], headers: { "x-auth-request-groups": "admins,ops" } };
@@ -198,7 +198,7 @@ function define(test) {
       assert.is((await get("staff", signedIn("staff", { groups }, PAGE))).outcome, 403);
   });
 
-  both("no pod or auth service gets the cookies, on any route", async (get) => {
+  both("OIDC cookies are removed before a request reaches a pod or an auth service, even on public routes", async (get) => {
     const own = signedIn("app").headers.cookie;
     for (const [cookie, expected] of [
       [own, undefined],
@@ -209,14 +209,14 @@ function define(test) {
     assert.is((await get("asks", withCookie(own))).echo.headers["x-saw"], "nothing");
   });
 
-  test("the cookies may be in several headers", async ({ proxy }) => {
+  test("an OIDC session is accepted from a request with several Cookie headers, and other cookies reach the pod", async ({ proxy }) => {
     const lines = ["GET /app HTTP/1.0", "host: app.test", `cookie: ${signedIn("app").headers.cookie}`, "cookie: a=1"];
     const socket = connect(8080, proxy.address);
     socket.write(`${lines.join("\r\n")}\r\n\r\n`);
     assert.match(await text(socket), '"cookie":"a=1"');
   });
 
-  both("an expired session is renewed within the request", async (get) => {
+  both("an expired OIDC session with a valid refresh token is renewed without a redirect", async (get) => {
     const send = (token, more) => {
       const cookie = `${signedIn("twin", { expires: 1 }).headers.cookie}; ${cookieName(CLIENT)}-r=${token}`;
       return get("twin", { method: more ? "GET" : "POST", ...withCookie(cookie, more) });
@@ -231,7 +231,7 @@ function define(test) {
     );
   });
 
-  both("the callback and the sign-out need no route, and take no other request", async (get) => {
+  both("OIDC callback and sign-out URLs work without a route, while an application's own callbacks reach its pod", async (get) => {
     const state = `state=haptic-sso.${clientId(CLIENT)}.abc`;
     assert.is((await get(`app/oauth2/callback?code=1&${state}`)).headers.location, "/callback");
     assert.is(asked.at(-1).settings[0].name, CLIENT);
@@ -246,14 +246,14 @@ function define(test) {
     assert.equal([asked.at(-1).settings.length, asked.at(-1).headers.cookie], [1, cookie]);
   });
 
-  both("the header of a claim that the user lacks is removed", async (get) => {
+  both("a client-supplied claim header is removed if the signed-in user lacks that claim", async (get) => {
     const client = "Secret default/go";
     const key = sessionKey(client, COOKIE_SECRET, [{ claim: "tenant", header: "X-Tenant" }]);
     const { echo } = await get("go", withCookie(`${cookieName(client)}=${seal(key, "go.test")}`, { "x-tenant": "a" }));
     assert.is(echo.headers["x-tenant"], undefined);
   });
 
-  both("the JWT check alone decides about a request with a token", async (get) => {
+  both("on a route with both JWT auth and OIDC, a bearer token alone decides access, even beside a valid session", async (get) => {
     const forged = { "x-user": "root", "x-auth-request-user": "root" };
     const identity = ({ echo }) => [echo.headers["x-user"], echo.headers["x-auth-request-user"]];
     const authorization = policies.bearer({ sub: "bot" });
@@ -265,7 +265,7 @@ function define(test) {
     assert.is((await get("twin", { headers: { authorization } })).outcome, 401);
   });
 
-  both("with satisfy any, a key or a session suffices, and browsers sign in", async (get) => {
+  both("with satisfy any, an API key or an OIDC session suffices, and a browser with neither is redirected", async (get) => {
     for (const [request, outcome] of [
       [{ headers: { "x-api-key": "key" } }, "web"],
       [signedIn("either"), "web"],
@@ -275,7 +275,7 @@ function define(test) {
       assert.is((await get("either", request)).outcome, outcome);
   });
 
-  both("a limit by consumer counts each user", async (get, { api }) => {
+  both("a per-consumer rate limit counts each signed-in OIDC user separately", async (get, { api }) => {
     for (const [user, outcome] of [
       ["ann", "web"],
       ["ann", 429],
@@ -284,7 +284,7 @@ function define(test) {
       assert.is((await get("limited", signedIn("limited", { user: user + api }))).outcome, outcome);
   });
 
-  test("a policy has its own sessions, and a route's JWT check does not replace the Gateway's sign-in", async (context) => {
+  test("an OIDC policy accepts only its own sessions, and a route's JWT auth does not bypass its Gateway's OIDC", async (context) => {
     const get = policies.clientOf(context);
     const of = (policy, name) => sessionCookie(`HAProxyRoutePolicy default/${policy}`, `${name}.test`);
     assert.is((await get("policy", withCookie(of("policy", "policy")))).outcome, "web");
@@ -297,7 +297,7 @@ function define(test) {
     assert.match(JSON.stringify(statusOf(context.rendered, policies.KIND, "mutable")), "Set immutable: true");
   });
 
-  both("an unusable Secret closes its routes, and the Event names the entry", async (get, { rendered, api }) => {
+  both("routes with an invalid OIDC client Secret answer 503, and an Event names the faulty key", async (get, { rendered, api }) => {
     for (const [name, [, advice]] of Object.entries(BROKEN)) {
       assert.is((await get(name, { headers: PAGE })).outcome, 503);
       assert.match(
@@ -307,7 +307,7 @@ function define(test) {
     }
   });
 
-  test("explain shows the step, and checks a cookie", async ({ rendered: { result, version } }) => {
+  test("the explain command reports 401 or 302 on an OIDC route without a session cookie, and forwarding with one", async ({ rendered: { result, version } }) => {
     const sandbox = await startSandbox(result.plan, testHaproxy(version), false);
     const subject = { outcome: { result, problems: [], isolated: [] }, objects: [], renderWith() {}, locate() {} };
     const listeners = sandbox.config.binds.filter(({ port }) => port === 8080).map((bind) => ({ bind }));
@@ -326,7 +326,7 @@ function define(test) {
     }
   });
 
-  test("secrets and keys are only in a sensitive map", ({ rendered }) => {
+  test("OIDC secrets and session keys appear only in one map file marked as secret, and in no Event", ({ rendered }) => {
     const secrets = new RegExp(`the-client-secret|too-short|${COOKIE_SECRET}|${sessionKey(CLIENT).toString("hex")}`);
     const paths = [...rendered.files].filter(([, content]) => secrets.test(content)).map(([path]) => path);
     assert.equal(paths, ["maps/annotation-sign-in.map"]);
@@ -339,7 +339,7 @@ trafficSuite("sign-in", build, define, { HAPTIC_WORKER_SOCKET: join(folder, "wor
 const app = (annotations) => ingress("app", { "app.test/": "web" }, {}, native(annotations));
 
 podSuite("sign-in in a running worker", { extraContext: signInContext }, (test) => {
-  test("a new guard and a changed secret need no reload, and sessions need no sidecar", async (pod) => {
+  test("enabling OIDC and rotating its cookie secret need no reload, and sessions work while the sidecar is down", async (pod) => {
     await pod.deploy(workload(web), app({}));
     const outcomes = () =>
       Promise.all(
@@ -357,7 +357,7 @@ podSuite("sign-in in a running worker", { extraContext: signInContext }, (test) 
   });
 });
 
-plain("without the sidecar, a route with sign-in is closed and the configuration has no part of it", async () => {
+plain("without signIn.enabled, an Ingress with OIDC is routed to 503, gets an Event and is denied at admission", async () => {
   const live = withEdge().put(
     workload(web),
     policies.immutable("client", clientEntries()),

@@ -121,7 +121,7 @@ explainedSuite(
       ]),
     ),
   (test) => {
-    onBothApis(test)("a request that reaches a pod has no reading that is guarded", async (get) => {
+    onBothApis(test)("no randomly encoded path that reaches a pod can be decoded to an access-controlled path", async (get) => {
       const counts = { served: 0, guarded: 0, ambiguous: 0 };
       const property = fc.asyncProperty(requests, async ({ name, path, host, isAbsolute }) => {
         const { echo, status } = await get(name, { host, path: isAbsolute ? `http://${host}${path}` : path });
@@ -135,7 +135,7 @@ explainedSuite(
       assert.ok(Math.min(...Object.values(counts)) > 10, JSON.stringify(counts));
     });
 
-    onBothApis(test)("no path climbs out of a published or a rewritten prefix", async (get) => {
+    onBothApis(test)("no random path traversal reaches a pod outside the route's path prefix or its rewrite target", async (get) => {
       for (const [start, prefix] of Object.entries({ "public/public": "/public/", "rewritten/img": "/static/" })) {
         assert.is((await get(`${start}/../admin`)).status, 400);
         let served = 0;
@@ -150,7 +150,7 @@ explainedSuite(
       }
     });
 
-    onBothApis(test)("the plain spelling of each guarded route is rejected", async (get) => {
+    onBothApis(test)("an unauthorized request for the unencoded path of an access-controlled route reaches no pod", async (get) => {
       for (const [number, each] of hosts.entries())
         for (const { path, match } of each.filter(({ guard }) => guard))
           assert.is((await get(`h${number}${path}${match === "regex" ? "/zz" : ""}`)).echo, undefined, path);

@@ -101,13 +101,13 @@ trafficSuite(
   (test) => {
     const both = onBothApis(test);
 
-    both("a Secret may hold public keys, a certificate or a key set", async (get) => {
+    both("JWTs are verified with keys from a Secret that holds PEM public keys, a certificate or a JWKS", async (get) => {
       for (const name of ["pem", "jwks", "jwks-as-pem"])
         assert.equal(await statuses(get, name, [bearer(), ofKey(0), ofKey(1, "k0")]), [200, 200, 401]);
       assert.equal(await statuses(get, "certificate", [ofCertificate, bearer()]), [200, 401]);
     });
 
-    both("the kid selects a key of the set, whose unusable keys are skipped", async (get, { rendered, api }) => {
+    both("a JWT's kid selects the JWKS key, and tokens signed with an encryption key or a weak RSA key get 401", async (get, { rendered, api }) => {
       const tokens = [
         ofKey(11),
         bearer(),
@@ -122,7 +122,7 @@ trafficSuite(
       assert.equal(reasons(rendered, `${api} default/keys`), []);
     });
 
-    both("surplus keys are reported, and the others work", async (get, { rendered, api }) => {
+    both("JWT keys beyond the maximum count are ignored with a TooManyJWTKeys Event, and the others still work", async (get, { rendered, api }) => {
       assert.equal(await statuses(get, "nine", [ofKey(7), ofKey(8)]), [200, 401]);
       assert.equal(await statuses(get, "many", [ofKey(31), ofKey(32)]), [200, 401]);
       for (const name of ["nine", "many"])
@@ -138,7 +138,7 @@ trafficSuite(
       assert.not.match([...rendered.events, ...rendered.files.values()].join("\n"), /down(\?|%3F)secret/);
     });
 
-    both("an unlisted URL, two sources of keys or none close the route", async (get, { rendered, api }) => {
+    both("a JWT route answers 503 if its JWKS URL is not allowed, or if it has two key sources or none", async (get, { rendered, api }) => {
       const expected = {
         unlisted: "AnnotationNotAllowed",
         both: "InvalidAnnotationValue",
@@ -150,7 +150,7 @@ trafficSuite(
       }
     });
 
-    both("the leeway covers only nbf unless it is set", async (get) => {
+    both("JWT clock skew is tolerated only for nbf by default, and for nbf and exp with a configured leeway", async (get) => {
       const times = [{ nbf: inSeconds(50) }, { exp: inSeconds(-2) }, { nbf: inSeconds(250) }, { exp: inSeconds(-310) }];
       const tokens = times.map((claims) => bearer(claims));
       assert.equal(await statuses(get, "pem", tokens), [200, 401, 401, 401]);
@@ -158,7 +158,7 @@ trafficSuite(
       assert.equal(await statuses(get, "strict", [bearer(), ...tokens]), [200, 401, 401, 401, 401]);
     });
 
-    both("a token needs every scope, as a word or an item of scope or scp", async (get) => {
+    both("a JWT gets 403 unless its scope or scp claim, as a string or an array, has every required scope", async (get) => {
       const all = ["openid", "orders:read", "https://api.test/write"];
       for (const claims of [{ scope: all.join(" ") }, { scope: all }, { scp: all.join(" ") }, { scp: all }])
         assert.is((await get("scopes", bearer(claims))).status, 200);
@@ -169,44 +169,44 @@ trafficSuite(
       }
     });
 
-    both("a nested claim may have dots and other letters in its names", async (get) => {
+    both("JWT claims with dots or non-ASCII letters in their names are forwarded as headers, even when nested", async (get) => {
       const { headers } = (await get("claims", bearer({ "kubernetes.io": { pod: { name: "p" } }, größe: 3 }))).echo;
       assert.equal([headers["x-pod"], headers["x-size"]], ["p", "3"]);
     });
 
-    test("a policy's claim may have spaces and commas in its name", async (context) => {
+    test("a policy can forward and check JWT claims whose names contain spaces or commas", async (context) => {
       const get = clientOf(context, "HTTPRoute");
       const { echo } = await get("spaces", bearer({ "given name, 100%": "Ann", "my groups": ["staff"] }));
       assert.is(echo.headers["x-name"], "Ann");
       assert.is((await get("spaces", bearer({ my: "staff" }))).status, 403);
     });
 
-    test("a policy requires claims with spaces and commas in their names", async (context) => {
+    test("a JWT gets 401 if it lacks a required claim whose name contains spaces or commas", async (context) => {
       const all = { "cost center": 1, "a+b, 100%": 1, ",": 1 };
       const lacking = Object.keys(all).map((name) => ({ ...all, cost: 1, [name]: undefined }));
       const tokens = [all, ...lacking].map((claims) => bearer(claims));
       assert.equal(await statuses(clientOf(context, "HTTPRoute"), "required", tokens), [200, 401, 401, 401]);
     });
 
-    test("a policy that lists several required claims in one item needs each of them", async (context) => {
+    test("if one list item of a policy names several required claims, a JWT that lacks any of them gets 401", async (context) => {
       const all = { sub: "ann", org: { unit: "ops" }, exp: inSeconds(600) };
       const lacking = Object.keys(all).map((name) => ({ ...all, [name]: undefined }));
       const tokens = [all, ...lacking].map((claims) => bearer(claims));
       assert.equal(await statuses(clientOf(context, "HTTPRoute"), "listed", tokens), [200, 401, 401, 401]);
     });
 
-    test("a policy that lists several forwarded claims in one item sends each of them", async (context) => {
+    test("if one list item of a policy names several JWT claims to forward, each reaches the pod as a header", async (context) => {
       const token = bearer({ sub: "ann", role: "ops", "custom:cost center": "7" });
       const { headers } = (await clientOf(context, "HTTPRoute")("pairs", token)).echo;
       assert.equal([headers["x-user"], headers["x-role"], headers["x-cost"]], ["ann", "ops", "7"]);
     });
 
-    test("a policy whose issuer is down stays valid, and its routes answer 503", async (context) => {
+    test("a policy with an unreachable JWKS URL gets a JWTKeysUnavailable Event, and its routes answer 503", async (context) => {
       assert.is((await clientOf(context, "HTTPRoute")("policy-down", bearer())).status, 503);
       assert.equal(reasons(context.rendered, `${KIND} default/policy-down`), ["JWTKeysUnavailable"]);
     });
 
-    test("explain shows the source of the keys and the scopes, and why a route has no keys", async ({ rendered }) => {
+    test("the explain command shows a route's JWT key source and required scopes, or why it has no keys", async ({ rendered }) => {
       const { result, version } = rendered;
       const sandbox = await startSandbox(result.plan, testHaproxy(version), false);
       const nothing = async () => undefined;
@@ -231,7 +231,7 @@ trafficSuite(
       }
     });
 
-    test("a route's own keys replace those of a default", async (context) => {
+    test("an Ingress with its own JWT keys accepts only those, not the default keys it would inherit", async (context) => {
       const get = clientOf(context, "Ingress");
       assert.equal(await statuses(get, "layers/", [bearer(), ofCertificate]), [200, 401]);
       assert.equal(await statuses(get, "layers/own", [bearer(), ofCertificate]), [401, 200]);
@@ -239,7 +239,7 @@ trafficSuite(
   },
 );
 
-plain("admission accepts a listed URL without its keys, and denies an unlisted one", async () => {
+plain("admission accepts a JWKS URL in allowedJWKSURLs before its keys are fetched, and denies any other URL", async () => {
   const live = withEdge({ extraContext: { jwt } });
   const admit = (alias, object) =>
     live
@@ -256,7 +256,7 @@ plain("admission accepts a listed URL without its keys, and denies an unlisted o
     assert.match(await admitPolicy(fields), /secretRef or jwksURL/);
 });
 
-plain("a policy's error names the algorithm that its keys lack, and the range of the leeway", async () => {
+plain("admission errors for a JWT policy name the algorithm that has no key, or the valid range of leeway", async () => {
   const problem = (fields) =>
     withEdge({})
       .put(immutable("pem", { "pubkey.pem": pems(1) }))
@@ -267,7 +267,7 @@ plain("a policy's error names the algorithm that its keys lack, and the range of
   assert.match(await problem({ algorithm: "ES256", leeway: "1h" }), /leeway is invalid.* up to 99m/);
 });
 
-plain("a malformed allow list or interval is an error that names the setting", async () => {
+plain("a malformed jwt.allowedJWKSURLs or jwt.refreshInterval fails the render with the setting's name", async () => {
   const problem = (settings) =>
     withEdge({ extraContext: { jwt: settings } })
       .render()

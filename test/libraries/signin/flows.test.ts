@@ -88,7 +88,7 @@ const metrics = async () => (await send(proxies[0].address, { port: METRICS_PORT
 const toCallback = async (visitor, url = APP) => (await visitor.visit(url, "alice", "/oauth2/callback?")).next;
 
 for (const api of ["Ingress", "HTTPRoute"])
-  test(`a sign-in starts on one pod, ends on the other and returns to the first URL (${api})`, async () => {
+  test(`an OIDC sign-in started on one HAProxy pod finishes on another and returns to the original URL (${api})`, async () => {
     const visitor = newVisitor({ port: api === "Ingress" ? 8080 : podPort(rendered) });
     const { next } = await visitor.request(`${APP}reports?year=2026&q=a%20b`);
     const query = new URL(next).searchParams;
@@ -118,7 +118,7 @@ test("an HAProxyRoutePolicy signs a user in, refreshes the session, checks the g
   assert.is((await visitor.script(url)).status, 401);
 });
 
-test("claims cannot add a header or a group, and an unverified email address is left out", async () => {
+test("OIDC claim values cannot inject a header or a group, and an unverified email address is not forwarded", async () => {
   const visitor = await signedIn("bob");
   const { headers } = (await visitor.script(APP)).echo;
   assert.equal(
@@ -134,7 +134,7 @@ test("UserInfo supplies the claims that the ID token lacks", async () => {
   assert.ok(thin.secrets.includes(headers["x-auth-request-access-token"]));
 });
 
-test("200 groups fit into one cookie, 700 are split, and 2000 get a page that says why", async () => {
+test("an OIDC session with 200 groups fits one cookie, with 700 is split, and with 2000 gets an explanatory 403", async () => {
   for (const [user, expected] of Object.entries({ many: ["", "-r"], more: ["", "-1", "-2", "-r"] })) {
     const visitor = await signedIn(user, {}, `${APP}admin`);
     assert.equal(suffixes(visitor), expected);
@@ -146,7 +146,7 @@ test("200 groups fit into one cookie, 700 are split, and 2000 get a page that sa
   assert.match(body, "do not fit into cookies");
 });
 
-test("a path that looks like another host, or is very long, returns to the same host", async () => {
+test("the redirect after sign-in stays on the same host, even if the path starts with // or is very long", async () => {
   const long = "a".repeat(5_000);
   const paths = { "//other.test/x": "//other.test/x", [`/find?q=${long}`]: "/find", [`/${long}`]: "/" };
   for (const [path, expected] of Object.entries(paths)) {
@@ -165,7 +165,7 @@ test("abandoned sign-ins leave at most ten cookies and 5 kB, and the newest stil
   assert.is((await visitor.visit(APP, "alice")).outcome, "web");
 });
 
-test("a callback is rejected without asking the provider unless this browser recently started it on this host", async () => {
+test("an OIDC callback gets 400 unless the same browser recently started that sign-in on the same host", async () => {
   const visitor = newVisitor();
   const callback = await toCallback(visitor);
   const calls = provider.count("/token");
@@ -181,7 +181,7 @@ test("a callback is rejected without asking the provider unless this browser rec
   assert.is((await visitor.request(callback)).status, 400);
 });
 
-test("a code for another nonce or PKCE challenge opens no session", async () => {
+test("an authorization code issued for another nonce or PKCE challenge gets 403 and no session", async () => {
   for (const name of ["nonce", "code_challenge"]) {
     const visitor = newVisitor();
     const url = new URL((await visitor.request(APP)).next);
@@ -191,13 +191,13 @@ test("a code for another nonce or PKCE challenge opens no session", async () => 
   }
 });
 
-test("a denial and a wrong client secret end in a page, not in a loop", async () => {
+test("a denial by the OIDC provider or a wrong client secret shows an error page instead of a redirect loop", async () => {
   assert.match((await newVisitor().visit(APP, "stranger")).body, "access_denied");
   assert.match((await newVisitor().visit("http://wrong.test/", "alice")).body, "invalid_client");
   assert.match(log, /"policy":"Secret default\/wrong".*"problem":"invalid_client"/);
 });
 
-test("parallel requests to one pod share one refresh, which brings the current groups", async () => {
+test("parallel requests to one HAProxy pod trigger a single token refresh, which updates the user's groups", async () => {
   provider.users["carol"] = { groups: ["admins"] };
   const visitor = await signedIn("carol", { pod: 0 }, `${APP}admin`);
   provider.users["carol"] = { groups: ["staff"] };
@@ -209,7 +209,7 @@ test("parallel requests to one pod share one refresh, which brings the current g
   assert.is(provider.count("/token"), calls + 1);
 });
 
-test("a refresh from both pods at once causes no error, loop or second login", async () => {
+test("refreshing an OIDC session on two HAProxy pods at once causes no error, redirect loop or second login", async () => {
   const visitor = await signedIn("alice");
   const logins = provider.logins;
   for (let round = 0; round < 3; round++) {
@@ -246,14 +246,14 @@ test("sign-out deletes the cookies, revokes the refresh token and names the retu
   assert.is((await visitor.script(APP)).status, 401);
 });
 
-test("sign-out returns only to a path on the same host", async () => {
+test("sign-out redirects to its rd parameter only if that is a path on the same host", async () => {
   const signOut = (rd) => newVisitor().request(`${APP}.haptic/sign-out?rd=${encodeURIComponent(rd)}`);
   assert.is((await signOut("/bye?a=1\r\nb")).next, `${APP}bye?a=1b`);
   for (const rd of ["//other.test", "/\\other.test", "http://other.test/", "@other.test", ".other.test"])
     assert.is((await signOut(rd)).status, 200, rd);
 });
 
-test("a hanging provider holds 64 requests, rejects the rest and delays no other provider", async () => {
+test("with 64 calls pending at a hanging OIDC provider, further callbacks get 503 and other providers still work", async () => {
   const visitors = [];
   for (let i = 0; i < 66; i++) {
     const visitor = newVisitor({ pod: 1 });
@@ -272,7 +272,7 @@ test("a hanging provider holds 64 requests, rejects the rest and delays no other
   assert.equal(new Set((await Promise.all(waiting)).map(({ status }) => status)), new Set([503]));
 });
 
-test("a broken or oversized token response opens no session", async () => {
+test("a malformed or oversized response from the OIDC token endpoint fails the sign-in and sets no cookie", async () => {
   const bodies = [
     [403, '{"access_token": token-in-broken-json}'],
     [503, `{"access_token": "${"a".repeat(2 << 20)}"}`],
@@ -289,7 +289,7 @@ test("a broken or oversized token response opens no session", async () => {
   }
 });
 
-test("in an outage, sessions and sign-out work, the rest gets 503, and afterwards the refresh succeeds", async () => {
+test("while the OIDC provider is down, sessions and sign-out work, but sign-in and refresh get 503", async () => {
   const [valid, expired] = [await signedIn("alice", { pod: 0 }), await signedIn("alice", { pod: 0 })];
   expired.dropSession("app.test");
   provider.fault = (_, response) => response.writeHead(502).end();
@@ -306,7 +306,7 @@ test("in an outage, sessions and sign-out work, the rest gets 503, and afterward
   assert.match(await metrics(), /^haptic_sign_in_requests_total{step="refresh",result="refreshed"} \d+$/m);
 });
 
-test("a discovery document for another issuer is not used", async () => {
+test("sign-in and refresh get 503 if the OIDC discovery document names another issuer", async () => {
   const visitor = await signedIn("alice", { pod: 1 });
   visitor.dropSession("app.test");
   const endpoints = { authorization_endpoint: `${thin.issuer}auth`, token_endpoint: `${thin.issuer}token` };
@@ -317,12 +317,12 @@ test("a discovery document for another issuer is not used", async () => {
   assert.match(log, `its document names the issuer ${thin.issuer}`);
 });
 
-test("an invalid Host header starts no sign-in", async () => {
+test("a request with an invalid Host header gets 400 instead of a sign-in redirect", async () => {
   const { status, headers } = await proxies[0].request({ host: "app.test:99999", headers: { accept: "text/html" } });
   assert.equal([status, headers.location], [400, undefined]);
 });
 
-test("the sidecars have logged no secret, code, token or cookie", () => {
+test("the OIDC sidecar's log contains no client secret, authorization code, token or cookie", () => {
   assert.match(log, "sign_in_provider_unavailable");
   assert.not.match(log, "sign_in_error");
   const secrets = [CLIENT_SECRET, "a mistyped secret", "token-in-", "haptic-sso", ...provider.secrets, ...thin.secrets];

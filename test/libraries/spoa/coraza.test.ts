@@ -132,7 +132,7 @@ for (const version of haproxyVersions) {
       }
   }
 
-  test("Coraza and HAProxy accept the recipe", async () => {
+  test("Coraza starts with the documented WAF configuration, and HAProxy logs no configuration warning", async () => {
     folder = new Folder();
     folder.write({ "config.yaml": agentConfig() });
     agent = spawn(corazaAgent(), [join(folder.path, "config.yaml")]);
@@ -146,14 +146,14 @@ for (const version of haproxyVersions) {
     assert.not.match(proxy.stderr(), /(WARNING|ALERT).* config :/);
   });
 
-  test("ordinary requests pass and are inspected whole", async () => {
+  test("harmless small requests pass the Coraza WAF, which inspects their whole body", async () => {
     await assertPasses("default", SMALL, "");
     await assertPasses("strict", { PUT: SMALL.PUT, DELETE: SMALL.DELETE, upload: SMALL["upload of 10 kB"] }, "");
   });
 
-  test("ordinary large bodies pass", () => assertPasses("default", LARGE, "truncated"));
+  test("harmless large bodies pass the default Coraza policy, and their inspection is logged as truncated", () => assertPasses("default", LARGE, "truncated"));
 
-  test("a multipart upload passes wherever the inspected body is truncated", async () => {
+  test("a harmless multipart upload passes Coraza wherever the inspection size limit cuts its body", async () => {
     const { headers, body } = upload("Icons", ...Array(300).fill(10));
     for (let shift = 0; shift < 120; shift += 7) {
       const { status } = await send("default", { body, headers: { ...headers, cookie: `a=${"c".repeat(shift)}` } });
@@ -161,7 +161,7 @@ for (const version of haproxyVersions) {
     }
   });
 
-  test("attacks are denied, and the log names the rules that scored", async () => {
+  test("Coraza denies attack requests, and the access log lists the IDs of the matching rules", async () => {
     for (const framing of FRAMINGS)
       for (const [name, [rule, request]] of Object.entries(DENIED)) {
         const { echo, log } = await send("default", request, framing);
@@ -171,7 +171,7 @@ for (const version of haproxyVersions) {
       }
   });
 
-  test("broken JSON is denied, even if the client claims that it was cut", async () => {
+  test("Coraza denies malformed JSON even if the client forges the header that marks a truncated body", async () => {
     for (const framing of FRAMINGS) {
       const request = typed("application/json", '{"id": 7', { "x-haptic-truncated": "1" });
       const { status, log } = await send("default", request, framing);
@@ -179,27 +179,27 @@ for (const version of haproxyVersions) {
     }
   });
 
-  test("only the strict policy stops what lies beyond the size or argument limit", async () => {
+  test("attacks beyond Coraza's body size or argument limit pass the default policy, but not the strict one", async () => {
     const hidden = [{ text: prose(30_000), id: SQL }, { text: SCRIPT + prose(30_000) }, [...Array(1_100).fill(1), SQL]];
     const statuses = (policy) => Promise.all(hidden.map(async (value) => (await send(policy, json(value))).status));
     assert.equal(await statuses("default"), [200, 200, 200]);
     assert.equal(await statuses("strict"), [413, 413, 403]);
   });
 
-  test("detect mode passes a request and logs its rules", async () => {
+  test("in detect mode, Coraza lets an SQL injection through and the access log lists the matching rule", async () => {
     const { status, log } = await send("detect", form({ id: SQL, text: prose(30_000) }));
     const { waf, waf_rule_ids } = await log();
     assert.equal([status, waf], [200, "deny"]);
     assert.match(waf_rule_ids, "942100");
   });
 
-  test("the binary policy passes files of any type, and inspects the URL", async () => {
+  test("the Coraza policy for binary uploads passes any file type, but still denies an attack in the URL", async () => {
     const files = { image: typed("image/png", binary(100_000)), untyped: { method: "PUT", body: binary(500) } };
     await assertPasses("binary", files, "");
     assert.is((await send("binary", DENIED["script in the query"][1])).status, 403);
   });
 
-  test("gRPC calls and streams pass, and a denied call gets status 7", async () => {
+  test("gRPC calls and streams pass Coraza, and a denied call gets grpc-status 7 (PERMISSION_DENIED)", async () => {
     const session = connect(`http://${proxy.address}:${podPort(rendered)}`).on("error", () => {});
     const head = { ":method": "POST", ":authority": "grpc.test", ":path": "/shop.Cart/Get", te: "trailers" };
     const call = (more) => session.request({ ...head, "content-type": "application/grpc", ...more });
@@ -214,7 +214,7 @@ for (const version of haproxyVersions) {
     assert.is(denied["grpc-status"], "7");
   });
 
-  test("the recipe's changes to the rules take effect", async () => {
+  test("the documented rule removal, field exemption and paranoia level change which Coraza rules match", async () => {
     const rules = async (policy, fields) => (await (await send(policy, form(fields))).log()).waf_rule_ids;
     assert.not.match(await rules("removed", { comment: SCRIPT }), "941100");
     assert.is(await rules("exempt", { comment: "<b onclick=go>" }), "");
@@ -223,7 +223,7 @@ for (const version of haproxyVersions) {
     assert.match(await rules("paranoid", { color: "0x00ff00" }), "942450");
   });
 
-  test("a larger buffer inspects more of a body", async () => {
+  test("with a 64 kB HAProxy buffer, Coraza finds an attack at the end of a 55 kB body", async () => {
     await start({ timeout: "30s" }, { size: 65_536 });
     await assertPasses("strict", { "JSON of 55 kB": json({ text: prose(55_000) }) }, "");
     await assertPasses("default", { upload: LARGE["upload of 1 MB"] }, "truncated");
@@ -231,7 +231,7 @@ for (const version of haproxyVersions) {
       assert.is((await send("default", json({ text: prose(55_000), id: SQL }), framing)).status, 403);
   });
 
-  test("a policy that the agent does not know gets 503", async () => {
+  test("a route answers 503 if the Coraza agent does not know its WAF policy", async () => {
     await start({});
     assert.is((await send("missing", {})).status, 503);
   });

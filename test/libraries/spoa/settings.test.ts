@@ -13,7 +13,7 @@ const verdict = (before, after) =>
     agentOps: new Set(agentOpsForVersion("3.4")),
   }).verdict;
 
-test("changing the agent's file or a route's policy needs no reload", async () => {
+test("changing the SPOE agent's configuration file or a route's WAF policy needs no HAProxy reload", async () => {
   const [old, live] = ["a", "b"].map((text) => build({ files: { "config.yaml": text } }).put(service("web"), site({})));
   const current = await live.render();
   assert.equal(verdict(await old.render(), current), "file_only");
@@ -23,7 +23,7 @@ test("changing the agent's file or a route's policy needs no reload", async () =
   );
 });
 
-test("admission denies a policy that does not exist or is not a name", async () => {
+test("admission denies a waf-policy annotation with an unknown or malformed policy name", async () => {
   const live = build({});
   for (const policy of ["other", "default=,waf-detect", "default\nx", ""]) {
     live.put(site({ "haproxy-haptic.org/waf-policy": policy }));
@@ -41,7 +41,7 @@ for (const settings of [
   { routes: { "Ingress/shop": "default" } },
   { files: { "../x": "" } },
 ]) {
-  test(`${JSON.stringify(settings)} is rejected by name`, () =>
+  test(`the invalid spoaHub setting ${JSON.stringify(settings)} fails the render with an error that names it`, () =>
     assert.rejects(build(settings).render(), new RegExp(`spoaHub.${Object.keys(settings)[0]} has`)));
 }
 

@@ -63,7 +63,7 @@ for (const version of haproxyVersions) {
   let agent, folder, proxy, rendered;
   const outcome = async (options) => (await proxy.request({ host: "closed.test", ...options })).outcome;
 
-  test("HAProxy starts without warnings", async () => {
+  test("HAProxy starts without configuration warnings when an SPOE agent is configured", async () => {
     folder = new Folder();
     agent = spawn(spopPython(), [join(import.meta.dirname, "agent.py"), join(folder.path, "words")], {
       stdio: ["ignore", "pipe", "ignore"],
@@ -85,7 +85,7 @@ for (const version of haproxyVersions) {
     assert.not.match(proxy.stderr(), /(WARNING|ALERT).* config :/);
   });
 
-  test("only selected routes are inspected, over HTTP and HTTPS", async () => {
+  test("the SPOE agent inspects only routes that have the WAF enabled, over both HTTP and HTTPS", async () => {
     const expected = {
       "plain.test/forbidden": "web",
       "closed.test/": "web",
@@ -107,7 +107,7 @@ for (const version of haproxyVersions) {
   test("with spoaHub.routes, a path gets 400 if it has dot segments or decodes to another route", () =>
     assertRoutes(proxy, { "closed.test/public%2Fa": 400, "plain.test/a/../b": 400, "plain.test/a%2Fb": "web" }));
 
-  test("Gateway routes are selected by the longest key", async () => {
+  test("the most specific spoaHub.routes key decides whether the WAF inspects an HTTPRoute", async () => {
     const paths = ["/", "/forbidden", "/exempt/forbidden"];
     assert.equal(await Promise.all(paths.map((path) => outcome({ port: podPort(rendered), path }))), [
       "web",
@@ -116,12 +116,12 @@ for (const version of haproxyVersions) {
     ]);
   });
 
-  test("the agent gets the policy, the client and the path before rewrites", async () => {
+  test("the SPOE agent receives the WAF policy name, the client IP and the path before any rewrite", async () => {
     const { echo } = await proxy.request({ host: "nginx.test", path: "/old", from: "127.0.0.7" });
     assert.equal([echo.headers["x-seen"], echo.url], ["default 127.0.0.7 /old", "/new"]);
   });
 
-  test("large requests are inspected instead of failing open, and arrive whole", async () => {
+  test("a 100 kB request is inspected by the WAF instead of failing open, and reaches the pod whole if allowed", async () => {
     const padding = "x".repeat(100_000);
     for (const headers of [{}, { cookie: "c".repeat(12_000) }, { "transfer-encoding": "chunked" }]) {
       assert.is(await outcome({ host: "open.test", method: "POST", headers, body: `forbidden${padding}` }), 403);
@@ -130,12 +130,12 @@ for (const version of haproxyVersions) {
     }
   });
 
-  test("a long method does not overflow the frame", async () => {
+  test("a 2,000-character HTTP method cannot bypass the WAF by overflowing the SPOE frame", async () => {
     const request = { host: "open.test", method: "M".repeat(2_000), body: `forbidden${"x".repeat(20_000)}` };
     assert.is(await outcome(request), 403);
   });
 
-  test("a policy can reject the bodies that the agent would not see whole", async () => {
+  test("a WAF policy with largeBodies: reject answers 413 to a body that is too large to inspect whole", async () => {
     for (const framing of FRAMINGS) {
       const send = async (host, body) => {
         const { status, echo, log } = await sendFramed(proxy, framing, { host, body });
@@ -153,7 +153,7 @@ for (const version of haproxyVersions) {
     }
   });
 
-  test("a WebSocket over HTTP/2 is not taken for a large body", async () => {
+  test("a WebSocket over HTTP/2 passes a WAF policy that rejects large bodies", async () => {
     const session = connect(`http://${proxy.address}:8080`).on("error", () => {});
     await once(session, "remoteSettings");
     const head = { ":method": "CONNECT", ":protocol": "websocket", ":authority": "whole.test", ":path": "/" };
@@ -163,17 +163,17 @@ for (const version of haproxyVersions) {
     assert.is(response[":status"], 200);
   });
 
-  test("a policy can skip bodies", async () => {
+  test("a WAF policy with inspectBody: false ignores the request body but still inspects headers", async () => {
     assert.is(await outcome({ host: "stream.test", method: "POST", body: "forbidden" }), "web");
     assert.is(await outcome({ host: "stream.test", headers: { cookie: "forbidden" } }), 403);
   });
 
-  test("detect mode only logs the verdict", async () => {
+  test("a route in WAF detect mode logs a deny verdict but lets the request through", async () => {
     await assertRoutes(proxy, { "detect.test/forbidden": "web" });
     assert.is(JSON.parse(await proxy.logLine("detect.test")).waf, "deny");
   });
 
-  test("a slow or stopped agent closes only the routes that fail closed", async () => {
+  test("if the SPOE agent hangs or stops, fail-closed routes answer 503 and all other routes are served", async () => {
     const names = ["closed", "forced", "open", "detect", "plain"];
     const outcomes = (path) => Promise.all(names.map((name) => outcome({ host: `${name}.test`, path })));
     assert.equal(await outcomes("/hang"), [503, 503, "web", "web", "web"]);

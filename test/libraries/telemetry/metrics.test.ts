@@ -23,7 +23,7 @@ const objects = [
 ];
 
 podSuite("route metrics", { extraContext: { telemetry: { enabled: true, port: PORT } } }, (test) => {
-  test("each route has its own series, which leave with it", async (pod) => {
+  test("each route has its own Prometheus series, which are removed after the route is deleted", async (pod) => {
     await pod.deploy(...objects, httpRoute("shop", "web"));
     const sidecar = await startSidecar(PORT, { mapsDir: join(pod.baseDir, "maps") });
     try {
@@ -77,7 +77,7 @@ trafficSuite(
       assert.equal([entry.server_ip, entry.server_port], [web.address, web.port]);
     });
 
-    test("the request id is the one that the pod gets", async ({ proxy }) => {
+    test("the access log's request_id equals the X-Request-ID header that the pod receives", async ({ proxy }) => {
       const headers = { "x-request-id": "from-client" };
       for (const [name, expected] of Object.entries({ shop: /^from-client$/, blog: /^[\da-f]{32}$/ })) {
         const { echo } = await proxy.request({ host: `${name}.test`, path: `/id-${name}`, headers });
@@ -86,7 +86,7 @@ trafficSuite(
       }
     });
 
-    test("by default, HAProxy does no work for telemetry", ({ rendered }) => {
+    test("the default HAProxy configuration has no directives for route metrics or tracing", ({ rendered }) => {
       assert.not.match(rendered.cfg, /log-format-sd|rfc5424|traceparent/);
     });
   },

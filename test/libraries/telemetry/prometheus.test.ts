@@ -73,7 +73,7 @@ async function checkQueries() {
 
 if (program === undefined) {
   const test = needing(base, "needs prometheus on PATH, or apt-get");
-  test("Prometheus scrapes exact counts", () => assert.unreachable());
+  test("Prometheus scrapes exact request counts for each route", () => assert.unreachable());
   test.run();
 } else
   podSuite("Prometheus", { extraContext: { telemetry: { enabled: true, port: PORT } } }, (test) => {

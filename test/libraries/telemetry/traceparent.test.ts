@@ -46,7 +46,7 @@ explainedSuite(
   },
 );
 
-plain("spans without the sidecar are an error", async () => {
+plain("rendering fails if an OTLP tracing endpoint is set without haproxy.telemetry.enabled", async () => {
   const tracing = { enabled: true, sampleRate: 0.25, otlp: { endpoint: "http://collector:4318" } };
   const outcome = await withEdge({ extraContext: { tracing } }).render().catch(String);
   assert.match(outcome, /haproxy\.telemetry\.enabled/);
