@@ -128,7 +128,7 @@ for (const [what, extra, maxChecks] of [
   ["a bad line of its own", [route("bad", { line: "nonsense" })], 4],
   ["a bad line in the root template", [rule("bad", "nonsense")], 18],
 ]) {
-  test(`150 concurrent requests with ${what} cost at most ${maxChecks} checks`, async () => {
+  test(`150 concurrent admission requests with ${what} need at most ${maxChecks} HAProxy checks`, async () => {
     const world = setUp();
     const objects = many(150).toSpliced(40, 0, ...extra);
     assert.equal(
@@ -139,7 +139,7 @@ for (const [what, extra, maxChecks] of [
   });
 }
 
-test("any mix of requests gets the verdicts that each would get alone", async () => {
+test("batched admission requests are each allowed or denied as they would be alone", async () => {
   const kinds = [
     ["allowed", (name) => route(name)],
     ["allowed", (name) => route(name, { class: "theirs", line: "nonsense" })],
@@ -161,7 +161,7 @@ test("any mix of requests gets the verdicts that each would get alone", async ()
   await fc.assert(property, { numRuns: 10 });
 });
 
-test("one of two conflicting writes is denied, but dry runs conflict with nothing", async () => {
+test("the webhook denies the second of two conflicting writes, but ignores conflicts with dry runs", async () => {
   const [a, b, c] = ["a", "b", "c"].map((name) => route(name, { backend: "same" }));
   assert.equal(results(await setUp().review(a, b)), ["allowed", "denied"]);
   assert.equal(
@@ -170,7 +170,7 @@ test("one of two conflicting writes is denied, but dry runs conflict with nothin
   );
 });
 
-test("unchanged output, finalizer edits, terminating objects and unwatched resources need no check", async () => {
+test("admission skips haproxy -c for unchanged output, finalizer edits, terminating and unwatched objects", async () => {
   const world = setUp([route("a")]);
   const bad = (metadata) => route("bad", { line: "nonsense" }, metadata);
   const decisions = await world.review(
@@ -182,7 +182,7 @@ test("unchanged output, finalizer edits, terminating objects and unwatched resou
   assert.equal([results(decisions), world.checks], [["allowed", "allowed", "allowed", "unregistered"], 0]);
 });
 
-test("stored objects are not held to admission's rules, and invalid ones are quarantined", async () => {
+test("an invalid object already in the cluster is quarantined and does not block the admission of others", async () => {
   const world = setUp([route("lenient", { strict: "1" }), route("broken", { line: "nonsense" })]);
   assert.equal(results(await world.review(route("a"))), ["allowed"]);
   assert.equal(
@@ -191,7 +191,7 @@ test("stored objects are not held to admission's rules, and invalid ones are qua
   );
 });
 
-test("while the existing output is invalid, only requests that add an error are denied", async () => {
+test("while the current haproxy.cfg is invalid, the webhook denies only requests that add an error", async () => {
   const world = setUp([route("broken", { line: "nonsense" })], { isolate: async () => {} });
   const [a, b, c] = await world.review(route("a"), route("b", { silent: "1" }), route("c", { line: "rubbish" }));
   assert.equal(results([a, b, c]), ["allowed", "allowed", "denied"]);
@@ -199,14 +199,14 @@ test("while the existing output is invalid, only requests that add an error are 
   assert.equal(await world.review(route("broken")), [{ result: "allowed", warnings: [] }]);
 });
 
-test("templates that fail without the request deny only requests with faults of their own", async () => {
+test("while rendering already fails, the webhook denies only objects that have an error of their own", async () => {
   const world = setUp([rule("broken", "fail")], { isolate: async () => {} });
   const decisions = await world.review(route("a"), route("b", { class: "theirs" }), route("c", { strict: "1" }));
   assert.equal(results(decisions), ["allowed", "allowed", "denied"]);
   assert.equal(await world.review(rule("broken", "")), [{ result: "allowed", warnings: [] }]);
 });
 
-test("a root template sees each request of a group as admissionSubject", async () => {
+test("in a batch of admission requests, the main template can deny a single one through admissionSubject", async () => {
   const [a, reserved] = await setUp([], { needsSingleSubject: true }).review(route("a"), route("reserved"));
   assert.equal([a.result, reserved.message], ["allowed", "the name is reserved"]);
 });
@@ -236,7 +236,7 @@ test("a denial keeps words from the submitted object and masks other names and a
   );
 });
 
-test("a validator's warning is passed on, and its outage denies only changes of the output", async () => {
+test("the webhook relays a validator's warning, and a validator outage blocks only changes to the output", async () => {
   const warnings = ["validator waf: the mode is deprecated"];
   assert.equal(await setUp([], { check: async () => ({ passed: true, warnings }) }).review(route("a")), [
     { result: "allowed", warnings },
@@ -245,7 +245,7 @@ test("a validator's warning is passed on, and its outage denies only changes of 
   assert.equal(results(await world.review(route("a"), route("b", { silent: "1" }))), ["unavailable", "allowed"]);
 });
 
-test("a check is cancelled when its last request closes", async () => {
+test("a shared admission check is cancelled only when all requests that wait for it have timed out", async () => {
   const aborted = [];
   const world = setUp([], {
     async check(_plan, _comparison, signal) {

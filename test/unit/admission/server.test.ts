@@ -50,7 +50,7 @@ async function call(body = review(), { path = "/validate", method = "POST", ...t
 test.after.each(() => server.close());
 test.after(() => rmSync(certDir, { recursive: true }));
 
-test("bad requests are rejected and leave the server working", async () => {
+test("the webhook rejects malformed, misrouted and oversized requests with 4xx, and keeps serving", async () => {
   await start();
   for (const body of ["", "{", "null", "[]", review({ uid: 1 }), review({ resource: null })])
     assert.is(await call(body), 400);
@@ -63,7 +63,7 @@ test("bad requests are rejected and leave the server working", async () => {
   assert.equal([await call(), errors], [{ uid: "12345678", allowed: true, warnings: [] }, []]);
 });
 
-test("pending request bodies share a memory budget, which is released on response", async () => {
+test("the webhook answers 429 while pending request bodies fill its memory limit, and then recovers", async () => {
   await start();
   const { handler: allow } = server;
   const large = review().padEnd(6.9 * 2 ** 20);
@@ -79,7 +79,7 @@ test("pending request bodies share a memory budget, which is released on respons
   assert.is((await call(large)).allowed, true);
 });
 
-test("missing metadata is filled in, and warnings fit into headers", async () => {
+test("the webhook fills in a missing name and namespace, and returns at most ten truncated warnings", async () => {
   await start();
   let metadata;
   server.handler = (pending) => {
@@ -99,7 +99,7 @@ test("missing metadata is filled in, and warnings fit into headers", async () =>
   assert.equal([warnings[0], warnings[10]], [`0 ${"x".repeat(395)}...`, "2 more warnings are not shown."]);
 });
 
-test("the webhook fails closed before the caller's timeout and without a handler, except for deletions", async () => {
+test("the webhook denies requests on a timeout or before it is ready, but allows deletions", async () => {
   await start();
   server.handler = () => {};
   assert.match((await call(review(), { path: "/validate?timeout=50ms" })).status.message, "within 0.045s");
@@ -124,7 +124,7 @@ test("with failurePolicy Ignore, only an invalid request is denied", async () =>
   assert.match((await call()).warnings[0], "not ready");
 });
 
-test("a new certificate is served at once, and a broken one is reported once and ignored", async () => {
+test("the webhook serves a rotated certificate at once, and keeps it if the next key pair is broken", async () => {
   await start();
   await install(second);
   assert.is((await call(review(), { ca: second.certificate })).allowed, true);
@@ -134,7 +134,7 @@ test("a new certificate is served at once, and a broken one is reported once and
   assert.throws(() => new WebhookServer({ certDir }, {}), /cannot load the webhook's TLS files/);
 });
 
-test("with a client CA only its certificates connect, also after a rotation", async () => {
+test("the webhook accepts only client certificates of the configured CA, also after the CA is rotated", async () => {
   const clientCa = join(certDir, "clients.crt");
   writeFileSync(clientCa, first.certificate);
   await start({ clientCa });

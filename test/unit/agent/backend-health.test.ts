@@ -44,7 +44,7 @@ function backend() {
   return { a, b, health, round, secondsUntilTrial };
 }
 
-test("failed trials double the wait up to a minute, and a response restores the connection limit", () => {
+test("each failed retry of an ejected server doubles its wait, up to a minute, and a response restores it", () => {
   const { a, round, secondsUntilTrial } = backend();
   for (const seconds of [10, 20, 40, 60, 60]) {
     assert.is(secondsUntilTrial(), seconds);
@@ -56,14 +56,14 @@ test("failed trials double the wait up to a minute, and a response restores the 
   assert.equal(round(), ["restore 50"]);
 });
 
-test("a trial ends when sticky requests queue behind it", () => {
+test("an ejected server that is being retried is ejected again as soon as requests queue for it", () => {
   const { a, round, secondsUntilTrial } = backend();
   secondsUntilTrial();
   a.queued = 1;
   assert.equal(round(), ["eject 50"]);
 });
 
-test("a reload during a trial ejects the server again, without a limit to undo", () => {
+test("an ejected server that is being retried is ejected again after an HAProxy reload", () => {
   const { round, secondsUntilTrial } = backend();
   secondsUntilTrial();
   assert.equal(round(true), ["eject"]);
@@ -74,7 +74,7 @@ for (const [name, change] of Object.entries({
   "it becomes unready": ({ a }) => (a.isEnabled = false),
   "the other server fails its health check": ({ b }) => (b.isDown = true),
 }))
-  test(`an ejection ends when ${name}`, () => {
+  test(`an ejected server returns to load balancing when ${name}`, () => {
     const state = backend();
     change(state);
     assert.equal(state.round(), ["restore"]);
@@ -82,11 +82,11 @@ for (const [name, change] of Object.entries({
 
 for (const [name, [ops, expected]] of Object.entries({
   "disables the other server": [[{ kind: "server_disable", server: "b" }], ["restore"]],
-  "takes the other server's weight": [[{ kind: "server_set_weight", server: "b", weight: 0 }], ["restore"]],
+  "sets the other server's weight to 0": [[{ kind: "server_set_weight", server: "b", weight: 0 }], ["restore"]],
   "moves the server": [[{ kind: "server_set_addr", server: "a", address: "::1", port: 80 }], ["restore"]],
   "changes a weight": [[{ kind: "server_set_weight", server: "b", weight: 2 }], []],
 }))
-  test(`an ejection ${expected.length > 0 ? "ends before" : "outlasts"} a deployment that ${name}`, () => {
+  test(`an ejected server ${expected.length > 0 ? "is restored before" : "stays ejected during"} an update that ${name}`, () => {
     const { health } = backend();
     health.anticipate(ops);
     assert.equal(

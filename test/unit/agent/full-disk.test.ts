@@ -105,7 +105,7 @@ test("a short write is continued, so that no file is truncated", async () => {
   assert.equal((await new Tree({ baseDir: base, now: () => 0 }).load())?.damaged, []);
 });
 
-test("a checkpoint on a full disk leaves no partial files and keeps the active set", async () => {
+test("a checkpoint on a full disk leaves no partial files and keeps the current configuration", async () => {
   const base = join(dir, "left");
   const tree = new Tree({ baseDir: base, now: () => 0 });
   const model = await ensureSet(tree, bootstrap(base));
@@ -128,7 +128,7 @@ test("a checkpoint on a full disk leaves no partial files and keeps the active s
   assert.is(model.files.size, tree.lastCheckpoint?.files.size);
 });
 
-test("HAProxy starts from the active set if the disk is too full for a checkpoint", async () => {
+test("a disk too full for a checkpoint does not block HAProxy's start if a configuration is already on disk", async () => {
   const base = join(dir, "start");
   const options = {
     baseDir: base,

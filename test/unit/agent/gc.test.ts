@@ -21,7 +21,7 @@ function begin(): { memory: Memory; asked: string[]; world: { resident: number; 
   return { memory, asked, world };
 }
 
-test("the young generation is always collected, and the whole heap only if the process has grown", () => {
+test("the agent always runs a minor garbage collection, and a full one only if its memory has grown", () => {
   const { memory, asked, world } = begin();
   world.now = 60_000;
   world.resident = 75 * MIB;
@@ -32,7 +32,7 @@ test("the young generation is always collected, and the whole heap only if the p
   assert.equal(asked.splice(0), ["minor", "major"]);
 });
 
-test("a full collection runs at most every ten seconds", () => {
+test("the agent forces a full garbage collection at most every ten seconds", () => {
   const { memory, asked, world } = begin();
   world.resident = 90 * MIB;
   world.now = 9_000;

@@ -13,14 +13,14 @@ function attempts(graceMs: number | undefined, untilMs: number) {
   return made;
 }
 
-test("without a grace period, a removal never cuts streams and is retried about twice a minute", () => {
+test("without a grace period, deleting a busy server is retried about twice a minute and closes no stream", () => {
   const made = attempts(undefined, 86_400_000);
   assert.is(made[0].at, 100);
   assert.not.ok(made.some(({ cut }) => cut));
   assert.ok(made.length > 2_880 && made.length < 2_920, String(made.length));
 });
 
-test("streams are cut exactly when the grace period ends, regardless of the retry interval", () => {
+test("a removed server's streams are closed exactly when the grace period ends, whatever the retry interval", () => {
   assert.is(Math.round(attempts(600_000, 700_000).find(({ cut }) => cut)!.at), 600_000);
 });
 

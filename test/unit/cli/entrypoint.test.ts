@@ -53,7 +53,7 @@ for (const signal of ["SIGTERM", "SIGUSR1"] as const) {
   });
 }
 
-test("The program reads the standard input", async () => {
+test("the image's entrypoint passes standard input on to its program", async () => {
   const child = start("read");
   let said = "";
   child.stdout!.on("data", (part: Buffer) => (said += part.toString()));

@@ -39,13 +39,13 @@ for (const [object, marker, expected] of [
   });
 }
 
-test("a key that only holds anchors gets a warning", () => {
+test("a spec key that only holds YAML anchors loads, with a warning about kubectl apply", () => {
   const { warnings, spec } = loadText(`${toYaml(config())}  _t: &t {template: x}\n  files: {a.txt: *t}\n`);
   assert.is(spec.files["a.txt"].template, "x");
   assert.match(warnings[0].text, /spec\._t: .*kubectl apply/);
 });
 
-test("a configuration overrides single fields of a bundled watch", () => {
+test("overriding one field of a bundled watchedResources entry keeps its other fields", () => {
   const text = toYaml({ ...config(), spec: { watchedResources: { secrets: { labelSelector: "a=b" } } } });
   const { store, labelSelector } = loadText(text, { bundled: ["default"] }).spec.watchedResources.secrets;
   assert.equal([store, labelSelector], ["on-demand", "a=b"]);
@@ -100,7 +100,7 @@ test("a CRD among the files supplies plural, scope, defaults and validation", ()
   assert.throws(() => stored(mice, crd, { ...mouse, weight: "x" }), /weight.*must be of type integer/);
 });
 
-test("missing or empty metadata is defaulted", () => {
+test("an input object with a missing, null or empty namespace is put in the default namespace", () => {
   const pods = [{}, { namespace: null }, { namespace: "", labels: null }].map((metadata, index) =>
     core("Pod", `p${index}`, {}, metadata),
   );
@@ -111,7 +111,7 @@ test("missing or empty metadata is defaulted", () => {
   );
 });
 
-test("only objects that no store holds are noted, once per reason", () => {
+test("input objects that match no selector are reported in one note, with their count and an example", () => {
   const pods = [core("Pod", "a"), core("Pod", "b"), core("Pod", "held", {}, { labels: { app: "haproxy" } })];
   assert.equal(stored(watch("v1", "pods", { fieldSelector: "metadata.name=x" }), ...pods).notes, [
     "Pod of v1: does not match spec.watchedResources.all.fieldSelector; does not match spec.podSelector (2 objects, such as default/a)",

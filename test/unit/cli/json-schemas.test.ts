@@ -10,7 +10,7 @@ const ajv = new Ajv({ strict: false, allErrors: true });
 const errors = (name, value) =>
   ajv.validate(schemas[name], value) ? [] : ajv.errors.map(({ instancePath, keyword }) => `${instancePath} ${keyword}`);
 
-test("the examples and the bundled libraries are valid", () => {
+test("the examples and the bundled libraries validate against the JSON Schemas", () => {
   const { objects } = loadFiles(["examples"], { recursive: true });
   const members = [...objects, ...withBundledLibraries(["default"]).libraries]
     .map(({ object }) => object)
@@ -20,7 +20,7 @@ test("the examples and the bundled libraries are valid", () => {
     assert.equal(errors(`${object.kind.toLowerCase()}.json`, object), [], object.metadata.name);
 });
 
-test("unknown fields and mistyped settings are invalid, also in Helm values", () => {
+test("the JSON Schemas reject unknown fields and wrong types, in a configuration and in Helm values", () => {
   const spec = {
     templateSnipets: {},
     templatingSettings: { extraContext: { hsts: { enabled: "yes" }, region: "eu" } },
@@ -32,7 +32,7 @@ test("unknown fields and mistyped settings are invalid, also in Helm values", ()
   assert.equal(errors("values.json", { controller: { config } }), []);
 });
 
-test("settings with a typo or a wrong type are invalid, and the user's own are valid", () => {
+test("the settings schema rejects typos and wrong types, and accepts user-defined settings", () => {
   const entry = (fields) => ({ migrationCoverage: { acme: { annotations: { a: fields } } } });
   for (const settings of [
     { maxconn: "x" },
@@ -58,7 +58,7 @@ test("settings with a typo or a wrong type are invalid, and the user's own are v
   assert.equal(errors("settings.json", valid), []);
 });
 
-test("a setting has its default and the comment above it", () => {
+test("the settings schema gives maxconn a default and a description", () => {
   const { maxconn } = schemas["settings.json"].properties;
   assert.type(maxconn.default, "number");
   assert.match(maxconn.description, /connections/);

@@ -95,10 +95,10 @@ const find = ({ objects }, name) => objects.find((each) => each.name === name);
 
 for (const [verdict, objects] of Object.entries(cases))
   for (const { name } of objects.map(({ metadata }) => metadata))
-    test(`${name} is ${verdict}`, () =>
+    test(`migrate-check gives the object "${name}" the verdict "${verdict}"`, () =>
       assert.equal(find(report, name).verdict, verdict, JSON.stringify(find(report, name))));
 
-test("the report suggests Helm values for the libraries in use, and lists opt-in values separately", () => {
+test("migrate-check suggests Helm values for the libraries in use, and lists opt-in values separately", () => {
   const { templateLibraries, config } = report.helmValues.controller;
   assert.deepEqual(Object.keys(templateLibraries), ["haproxytech", "nginxIngress"]);
   assert.deepEqual(config.templatingSettings.extraContext.sslRedirect, { enabled: true, code: 308 });
@@ -107,14 +107,14 @@ test("the report suggests Helm values for the libraries in use, and lists opt-in
   });
 });
 
-test("the text names the cause and the mixed classes, but no setting's value", () => {
+test("migrate-check's report names the offending annotation and mixed Ingress classes, but no secret value", () => {
   const text = formatReport(report);
   assert.match(text, /EXPOSED +\S+auth-tls-secret\n +Ingress default\/mtls sets this/);
   assert.match(text, /\["internal","nginx"\] were checked as one release/);
   assert.doesNotMatch(text, /s3cret|migrate-check\.yaml/);
 });
 
-test("values, classes and accepted keys change the verdicts", async () => {
+test("migrate-check's verdicts reflect the given settings, Ingress class filter and accepted findings", async () => {
   const annotations = { allowCrossNamespaceSecrets: true, ignore: [`${NGINX}server-snippet`] };
   const settings = { libraries: ["nginx-ingress", "spoa-hub"], extraContext: { annotations } };
   const checked = await checkMigration(input, rules, { settings, classes: ["nginx"], accept: ["global-auth-url"] });
@@ -134,7 +134,7 @@ const withPaths = (name, count, annotations) => ({
   spec: ingress(name, Object.fromEntries(Array.from({ length: count }, (_, i) => [`${name}.test/${i}`, "web"]))).spec,
 });
 
-test("an Ingress that exceeds the template budget is blocked, and the others are checked", async () => {
+test("migrate-check reports an Ingress over the render step limit as blocked, and still checks the others", async () => {
   const objects = read(
     withPaths("huge", 20_000, office),
     site("invalid", { "proxy-body-size": "big" }),
@@ -149,7 +149,7 @@ test("an Ingress that exceeds the template budget is blocked, and the others are
   assert.equal(find(checked, "invalid").findings[0].status, "lost");
 });
 
-test("a long snippet counts against the budget once, not for each path", async () => {
+test("an Ingress with a 120-line server-snippet and eight paths stays within the render step limit", async () => {
   const snippet = Array.from({ length: 120 }, (_, i) => `if ($arg_a = ${i}) { return 403; }`).join("\n");
   const checked = await checkMigration(
     read(withPaths("long", 8, { "server-snippet": snippet }), service("web")),
@@ -158,7 +158,7 @@ test("a long snippet counts against the budget once, not for each path", async (
   assert.equal(find(checked, "long").verdict, "different", JSON.stringify(find(checked, "long")));
 });
 
-test("an Ingress that would be skipped is an error", () => {
+test("migrate-check rejects an extensions/v1beta1 Ingress and an Ingress that is defined twice", () => {
   assert.throws(() => read({ ...site("old", {}), apiVersion: "extensions/v1beta1" }), /in.json:1: .*Convert it/);
   assert.throws(() => read(site("a", {}), site("a", {})), /defined twice/);
 });

@@ -30,7 +30,7 @@ async function parse(line, env = {}) {
   }
 }
 
-test("a flag overrides its variable, which overrides the default", async () => {
+test("a CLI flag overrides its environment variable, which overrides the default", async () => {
   const env = { TEST_PORT: "2", TEST_FILE: "e" };
   assert.equal(await parse("serve", { TEST_FILE: "" }), { port: 1, file: [], "no-tls": false });
   assert.equal(await parse("serve", env), { port: 2, file: ["e"], "no-tls": false });

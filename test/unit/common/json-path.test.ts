@@ -13,12 +13,12 @@ const object = {
   "a b=c": 4,
 };
 
-test("the configuration accepts negative indexes, but no braces, filters or spaces", () => {
+test("a JSONPath in the configuration may have negative indexes, but no braces, filters or spaces", () => {
   assert.equal(allValues(parseJsonPath("list.[-1].n"), object), [2]);
   for (const path of ["{.list}", "list[?(@.n==1)]", "a b", "$"]) assert.throws(() => parseJsonPath(path), /column/);
 });
 
-test("templates accept braces, spaces and the empty path, but no negative indexes or filters", () => {
+test("a JSONPath in a template may be empty or have braces and spaces, but no negative index or filter", () => {
   assert.equal(jsonPath("{$.a b=c[0]*['x.y']}", "get"), ["a b=c", 0, undefined, "x.y"]);
   assert.equal(jsonPath("$", "get"), []);
   for (const rest of ["[-1]", "[?(@.n==1)]", ".[0]", "]"])
@@ -28,7 +28,7 @@ test("templates accept braces, spaces and the empty path, but no negative indexe
     );
 });
 
-test("printer columns accept filters, and an unsupported path matches nothing", () => {
+test("a printer column's JSONPath may have filters, and an unsupported path matches nothing", () => {
   for (const [path, values] of [
     ['.list[?(@.type=="B")].n', [2]],
     [".list[?(@.n != 2)].type", ["A"]],

@@ -30,7 +30,7 @@ function assembled(...[own, libraries]: Parameters<typeof assemble>): Assembled 
 
 const test = suite("assemble");
 
-test("takes the libraries in the order of libraryRefs, not of the list, and the configuration's own content last", () => {
+test("a later library in libraryRefs overrides an earlier one, and the configuration overrides both", () => {
   const a = library("a", {
     templateSnippets: { one: { template: "a1" }, two: { template: "a2" }, three: { template: "a3" } },
   });
@@ -56,7 +56,7 @@ test("takes the libraries in the order of libraryRefs, not of the list, and the 
   }
 });
 
-test("merges maps key by key and replaces lists and single values", () => {
+test("merging a configuration over a library merges maps by key, and replaces lists and scalars", () => {
   const base = library("base", {
     maps: { "host.map": { template: "x", ordered: false } },
     templatingSettings: { extraContext: { deep: { kept: 1, list: [1, 2] }, other: true } },
@@ -73,7 +73,7 @@ test("merges maps key by key and replaces lists and single values", () => {
   assert.equal(spec.templatingSettings!.extraContext, { deep: { kept: 1, list: [3] }, other: true });
 });
 
-test("assembly waits while a referenced library is missing, in another namespace, or at another revision", () => {
+test("a configuration waits while a referenced library is missing from its namespace or has another revision", () => {
   const own = config({ libraryRefs: refs("base") });
   const missing = assemble(own, [library("base", {}, "elsewhere")]);
   assert.is(missing.state === "hold" && missing.reason, "libraryMissing");
@@ -83,7 +83,7 @@ test("assembly waits while a referenced library is missing, in another namespace
   assert.match(torn.message, /base at revision "r1", but its revision is "r2"/);
 });
 
-test("compares revisions as text and never derives them from the content", () => {
+test("an edited library's new content is used even if its revision string is unchanged", () => {
   const own = config({ libraryRefs: refs("base") });
   const before = assembled(own, [library("base", { templateSnippets: { s: { template: "old" } } })]);
   const after = assembled(own, [library("base", { templateSnippets: { s: { template: "new" } } })]);
@@ -91,7 +91,7 @@ test("compares revisions as text and never derives them from the content", () =>
   assert.is(after.spec.templateSnippets!["s"]!.template, "new");
 });
 
-test("a library cannot set operational fields", () => {
+test("podSelector, watchedResources and dataplane are ignored in a template library", () => {
   const rogue = library("rogue", {
     podSelector: { matchLabels: { app: "other" } },
     watchedResources: { secrets: {} },
@@ -104,7 +104,7 @@ test("a library cannot set operational fields", () => {
   assert.equal(spec, { podSelector: { matchLabels: { app: "mine" } }, templateSnippets: { s: { template: "kept" } } });
 });
 
-test("a validation test of one name in two objects is an error that names both", () => {
+test("a validation test defined by both a library and the configuration is an error that names both", () => {
   const one = library("one", { validationTests: { routes: { assertions: [] } } });
   const { problems } = assembled(
     config({ libraryRefs: refs("one"), validationTests: { routes: { assertions: [] } } }),
@@ -116,7 +116,7 @@ test("a validation test of one name in two objects is an error that names both",
   assert.match(problems[0]!.message, /HAProxyTemplateLibrary demo\/one/);
 });
 
-test("the baseline _global accumulates over the objects", () => {
+test("validationTests._global merges the fixtures and extraContext of libraries and the configuration", () => {
   const one = library("one", {
     validationTests: { _global: { fixtures: { secrets: [{ a: 1 }] }, extraContext: { x: 1 }, assertions: [] } },
   });
@@ -135,7 +135,7 @@ test("the baseline _global accumulates over the objects", () => {
   });
 });
 
-test("haproxyConfig from two objects is an error that names both", () => {
+test("haproxyConfig defined by both a library and the configuration is an error that names both", () => {
   const main = library("main", { haproxyConfig: { template: "a" } });
   const { problems } = assembled(config({ libraryRefs: refs("main"), haproxyConfig: { template: "b" } }), [main]);
   assert.equal(
@@ -145,13 +145,13 @@ test("haproxyConfig from two objects is an error that names both", () => {
   assert.match(problems[0]!.message, /HAProxyTemplateLibrary demo\/main also defines haproxyConfig/);
 });
 
-test("top-level keys that begin with an underscore are dropped", () => {
+test("top-level spec keys that begin with an underscore are dropped from the merged configuration", () => {
   const { spec } = assembled(config({ _anchors: { x: 1 }, templateSnippets: { _kept: { template: "t" } } }));
   assert.equal(Object.keys(spec), ["templateSnippets"]);
   assert.ok("_kept" in spec.templateSnippets!);
 });
 
-test("a key called __proto__ stays data", () => {
+test("a snippet named __proto__ is merged like any other, without prototype pollution", () => {
   const hostile = JSON.parse('{"templateSnippets":{"__proto__":{"template":"t"}}}') as object;
   const { spec } = assembled(config({ libraryRefs: refs("l"), templateSnippets: { a: { template: "a" } } }), [
     library("l", hostile),
@@ -160,7 +160,7 @@ test("a key called __proto__ stays data", () => {
   assert.is(({} as Record<string, unknown>)["template"], undefined);
 });
 
-test("every template becomes a source with its registry name, its owner and the owner that it overrode", () => {
+test("each merged template records its field, the object that defines it and the object that it overrides", () => {
   const base = library("base", {
     templateSnippets: { s: { template: "base" } },
     files: { "503.http": { template: "f" } },

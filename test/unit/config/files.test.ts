@@ -30,7 +30,7 @@ metadata: {name: other}
 
 const test = suite("objects in files");
 
-test("each template's first line is known, whatever the style of its scalar", () => {
+test("a template's first line in a YAML file is located for literal, quoted and folded scalars", () => {
   const { objects, problems } = parseObjects(YAML, "edge.yaml");
   assert.equal(problems, []);
   assert.equal(
@@ -50,7 +50,7 @@ test("each template's first line is known, whatever the style of its scalar", ()
   ]);
 });
 
-test("a source names file and line only while the file still holds the same text", () => {
+test("a template is attributed to a file and line only if its text still matches that file", () => {
   const files = parseObjects(YAML, "edge.yaml").objects;
   const config = files[0]!.object as HAProxyTemplateConfig;
   const assembled = assemble(config);
@@ -62,7 +62,7 @@ test("a source names file and line only while the file still holds the same text
   assert.is(toTemplateSources(edited, files)[0]!.origin.file, undefined);
 });
 
-test("broken YAML is a problem with file and line, and other documents are still read", () => {
+test("invalid YAML is reported with file and line, and the file's other documents are still read", () => {
   const { objects, problems } = parseObjects(`a: [1\n---\n${YAML}`, "x.yaml");
   assert.is(objects.length, 2);
   assert.is(problems.length > 0, true);
@@ -70,12 +70,12 @@ test("broken YAML is a problem with file and line, and other documents are still
   assert.ok(problems[0]!.position!.line <= 2);
 });
 
-test("a key given twice is a problem, not a silent choice", () => {
+test("a duplicate YAML key is reported with its line", () => {
   const { problems } = parseObjects("apiVersion: v1\nkind: A\nkind: B\nmetadata: {name: x}\n", "x.yaml");
   assert.is(problems[0]?.position?.line, 3);
 });
 
-test("a document that is no object is named by its line", () => {
+test("a YAML document that is not a Kubernetes object is reported with its line", () => {
   const { objects, problems } = parseObjects("---\n# nothing\n---\nfoo: 1\n", "x.yaml");
   assert.equal(objects, []);
   assert.equal(

@@ -34,7 +34,7 @@ test("a numeric setting may have decimals, but no unit", () => {
   assert.equal(warnings({ tracing: { sampleRate: "5%" } }), ["tracing.sampleRate: should be a number, such as 100"]);
 });
 
-test("a snippet outside every extension point gets a warning", () => {
+test("a snippet that no template includes gets a warning, with a hint if its name prefix looks misspelled", () => {
   assert.equal(warnings({}, { "frontend-filter-300-a": { template: "#" }, mine: { template: "#" } }), [
     'frontend-filter-300-a: no template refers to this snippet; should its name start with "frontend-filters-"?',
     "mine: no template refers to this snippet",
@@ -51,7 +51,7 @@ test("user-defined settings and helpers, and every documented extension point, g
   assert.equal(warnings({ region: "eu", port: 1, timeouts: { clientFin: "1s" } }, snippets), []);
 });
 
-test("a setting of Go HAPTIC without an equivalent gets its alternative, and an error if it protects routes", () => {
+test("an unsupported Go HAPTIC setting gets a warning with an alternative, or an error if it restricts access", () => {
   const found = warnings({ customResponses: { a: {} }, tls: { additionalCertificates: ["a"] }, ipBlocklists: {} });
   assert.is(found.length, 2);
   assert.match(found[0], /^customResponses: .*fixed-response/);
@@ -66,7 +66,7 @@ test("a setting of Go HAPTIC without an equivalent gets its alternative, and an 
   assert.equal(problems({ "frontend-filters-300-a": { template: "# {{ len(extraContext.ipBlocklists) }}" } }), []);
 });
 
-test("a hook that reads a setting which no annotation has gets a warning", () => {
+test("a snippet that reads an undeclared annotation setting gets a warning with the closest name", () => {
   const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations: { team: { type: "token" } } };
   const read = (code) =>
     warnings({ migrationCoverage: { company } }, { "annotation-backend-700-a": { template: `{%% ${code} %%}` } }).map(
@@ -85,7 +85,7 @@ test("a hook that reads a setting which no annotation has gets a warning", () =>
     assert.equal(read(code), [], code);
 });
 
-test("the bundled hooks read only settings that exist", () => {
+test("the bundled libraries read only annotation settings that are declared", () => {
   const all = withBundledLibraries(
     ["default", "nginx-ingress", "haproxytech", "haproxy-ingress", "spoa-hub"],
     EMPTY_CONFIG,
@@ -114,7 +114,7 @@ test("a template that reads a misspelled setting gets a warning", () => {
   assert.equal(read('{% extraContext["regions"] = 1 %}{{ extraContext.regions }}'), []);
 });
 
-test("a setting of Go HAPTIC without an equivalent names its replacement", () => {
+test("a Go HAPTIC setting that has no effect gets a warning that names its replacement", () => {
   const settings = {
     routing: { regexMatchOrder: "last" },
     governance: { rules: { a: {} } },
@@ -133,7 +133,7 @@ test("a setting of Go HAPTIC without an equivalent names its replacement", () =>
   ]);
 });
 
-test("every renamed setting leads to a setting that exists, and the guide lists it", () => {
+test("every renamed Go HAPTIC setting maps to an existing setting and is in the migration guide", () => {
   const { extraContext } = assembleAndCheck(bundled.config, libraries).assembled.spec.templatingSettings;
   const page = readFileSync(new URL("../../../docs/guides/migrate-from-go-haptic.md", import.meta.url), "utf8");
   for (const [path, { to }] of Object.entries(extraContext.renamedSettings)) {
@@ -150,14 +150,14 @@ test("every renamed setting leads to a setting that exists, and the guide lists 
   }
 });
 
-test("a loop over the Ingresses of all classes gets a warning", () => {
+test("a template that loops over Ingresses without checking their class gets a warning", () => {
   const loop = (body) =>
     warnings({}, { "global-top-500-a": { template: `{% for i in resources.ingresses.List() %}${body}{% end %}` } });
   assert.match(loop("")[0], /every class; test each with IsOurs/);
   assert.equal(loop("{{ IsOurs(i) }}"), []);
 });
 
-test("Go HAPTIC's settings are also translated and reported in the user's own library", () => {
+test("Go HAPTIC settings in a user's library are translated, or get a warning that names the library", () => {
   const extraContext = { tls: { minVersion: "TLSv1.3" }, retryOn: "all" };
   const own = {
     ...libraries[0],
@@ -179,7 +179,7 @@ test("Go HAPTIC's settings are also translated and reported in the user's own li
 const dialect = (entry, rest = {}) => warnings({ migrationCoverage: { acme: { annotations: { a: entry }, ...rest } } });
 const suggestions = (found) => found.map((text) => text.replace(/: .*did you mean "(.*)"\?/, " -> $1"));
 
-test("settings under Go HAPTIC's names are checked too", () => {
+test("typos and wrong types also get a warning in settings that use Go HAPTIC's names", () => {
   assert.equal(
     suggestions(
       warnings({
@@ -214,7 +214,7 @@ test("settings under Go HAPTIC's names are checked too", () => {
   assert.equal(warnings({ tls: { own: 1 } }, { "global-top-500-a": { template: "{{ extraContext.tls.own }}" } }), []);
 });
 
-test("the fields and values of an annotation's entry are checked", () => {
+test("a misspelled field or value in a custom annotation's definition gets a warning with a suggestion", () => {
   const at = "migrationCoverage.acme";
   assert.equal(
     suggestions([
@@ -239,7 +239,7 @@ test("the fields and values of an annotation's entry are checked", () => {
   assert.equal(warnings({ annotationTypes, migrationCoverage: { acme: { annotations } } }), []);
 });
 
-test("misspelled options, maps and groups get a warning", () => {
+test("a misspelled backend option, map name or group in a snippet gets a warning with a suggestion", () => {
   const check = (name, code, incremental) =>
     suggestions(warnings({}, { [name]: { template: `{%%\n${code}\n%%}`, incremental } })).map((text) =>
       text.slice(name.length + 1),
@@ -278,7 +278,7 @@ function lineWarnings(...lines) {
   return checked.warnings.map(({ templateLine, message }) => `${templateLine}: ${message}`);
 }
 
-test("a misspelled marker gets a warning with its line and a suggestion", () => {
+test("a misspelled '# haptic:' comment gets a warning with its line and a suggestion", () => {
   assert.equal(lineWarnings("a # haptic:no-guard", "b # haptic:noguard", "c # haptic:safe", "d #haptic:deferred"), [
     '2: the marker "# haptic:noguard" is unknown; did you mean "no-guard"?',
     '3: the marker "# haptic:safe" is unknown; use one of no-guard, removable, deferred',
@@ -286,7 +286,7 @@ test("a misspelled marker gets a warning with its line and a suggestion", () => 
   ]);
 });
 
-test("a rule that rejects requests gets a warning if it is marked as no guard", () => {
+test("a deny or reject rule that is marked '# haptic:no-guard' gets a warning", () => {
   const found = lineWarnings(
     "http-request deny if { path /a } # haptic:removable",
     "http-request set-header deny a # haptic:no-guard",
@@ -299,7 +299,7 @@ test("a rule that rejects requests gets a warning if it is marked as no guard", 
   );
 });
 
-test("fields of a map that no template has get a warning", () => {
+test("planRegistry.MapFields for a map file that no template produces gets a warning with a suggestion", () => {
   const declare = (name) => `{% planRegistry.MapFields("${name}", map[string]any{}) %}`;
   const names = ["rotues.map", "routes.map", "maps/routes.map", "own.map", "path-exact.map"];
   assert.equal(lineWarnings(...names.map(declare), '{{ fileRegistry.Register("map", "own.map", "") }}'), [
@@ -307,7 +307,7 @@ test("fields of a map that no template has get a warning", () => {
   ]);
 });
 
-test("the bundled libraries follow their own rules", () => {
+test("the bundled libraries pass the lint checks that apply to users' templates", () => {
   const all = withBundledLibraries(readCatalog().map(({ name }) => name));
   const objects = all.libraries.map(({ object }) => object);
   const { assembled } = assembleAndCheck(all.config, objects);

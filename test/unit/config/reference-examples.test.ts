@@ -101,7 +101,7 @@ for (const name of readdirSync(FOLDER).sort()) {
   });
 }
 
-test("a snippet that reads its caller's variable is pointed to inherit_context", async () => {
+test("a snippet that reads its caller's variable fails with an error that suggests inherit_context", async () => {
   const haproxyConfig = { template: USAGE["09"].text.replace(" inherit_context", "") };
   const loaded = loadText(toYaml(config({ ...read("09-snippet.yaml"), watchedResources, haproxyConfig })));
   assert.match(await runTests(loaded).catch(String), /undefined: ingress[^]*inherit_context/);

@@ -35,7 +35,7 @@ const crd = {
   },
 };
 
-test("the first served version wins, and whatever needs an unavailable resource or field is stripped", () => {
+test("a watch uses the first served API version, and snippets and tests that need a missing API are dropped", () => {
   const {
     assembled: { spec, strippedSnippets },
     resolution,
@@ -50,7 +50,7 @@ test("a required resource without a served version is reported as missing", () =
   assert.equal(resolveConfig(assembled, readSchemas([])).resolution.missing, ["routes"]);
 });
 
-test("without a catalog the first candidates are used and nothing is stripped", () => {
+test("without API discovery data, each watch uses its first listed API version and no test is dropped", () => {
   const { resolvedVersions, strippedTests } = resolveConfig(assembled).resolution;
   assert.equal([resolvedVersions, strippedTests], [{ routes: "example.com/v2", gadgets: "example.com/v1" }, {}]);
 });

@@ -39,7 +39,7 @@ const watch = (entry: object) => ({ watchedResources: { routes: { ...ROUTES, ...
 
 const test = suite("structural checks");
 
-test("a minimal configuration has no problem", () => {
+test("a minimal configuration passes structural validation", () => {
   assert.equal(fields({}), []);
 });
 
@@ -108,18 +108,18 @@ const WRONG: readonly [string, object, string][] = [
   ["a duration without a unit", { dataplane: { syncTimeout: "5" } }, "spec.dataplane.syncTimeout"],
   ["a timeout of zero", { dataplane: { deploymentTimeout: "0" } }, "spec.dataplane.deploymentTimeout"],
   [
-    "pacing that agents refuse",
+    "an out-of-range minDeploymentInterval",
     { dataplane: { minDeploymentInterval: "61s" } },
     "spec.dataplane.minDeploymentInterval",
   ],
   [
-    "a reload verdict that agents refuse",
+    "an out-of-range reloadVerificationTimeout",
     { dataplane: { reloadVerificationTimeout: "2m" } },
     "spec.dataplane.reloadVerificationTimeout",
   ],
-  ["directories that lie apart", { dataplane: { sslCertsDir: "/srv/certs" } }, "spec.dataplane.sslCertsDir"],
+  ["an sslCertsDir outside the common parent directory", { dataplane: { sslCertsDir: "/srv/certs" } }, "spec.dataplane.sslCertsDir"],
   [
-    "two directories in one",
+    "one directory used for two kinds of files",
     { dataplane: { generalStorageDir: "/etc/haproxy/maps" } },
     "spec.dataplane.generalStorageDir",
   ],

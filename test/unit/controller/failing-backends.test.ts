@@ -30,12 +30,12 @@ test("a backend is unavailable only if one HAProxy pod can use none of its ready
   assert.match(message, "1 of 2 ready pods refuses connections, and 1 of 2 ready pods fails its health check");
 });
 
-test("reports about servers that are draining, gone or on another port are dropped", () => {
+test("failure reports are ignored for servers that are draining, removed or now on another port", () => {
   assert.is(judge(planOf(1), [report("old"), report("gone"), { ...report("pod-0"), backend: "sidecar" }]), undefined);
   assert.is(judge(planOf(1, 8080), [report("pod-0")]), undefined);
 });
 
-test("explain reports a large backend as unavailable, although the status lists only some servers", () => {
+test("haptic explain predicts 503 for a backend whose 20 servers all fail on one HAProxy pod", () => {
   const { status, conditions } = explainWith(
     planOf(20),
     names(20).map((name) => report(name)),
@@ -45,11 +45,11 @@ test("explain reports a large backend as unavailable, although the status lists 
   assert.match(conditions.join(), "1 of 2 HAProxy pods report this");
 });
 
-test("explain ignores a report from before the port was corrected", () => {
+test("haptic explain ignores a server failure that was reported before the server's port changed", () => {
   assert.is(explainWith(planOf(1, 8080), [report("pod-0")]).outcome, "forwarded");
 });
 
-test("an agent's report outlasts two missed polls, and then the states are unknown", async () => {
+test("an agent's list of failing servers is kept for two failed polls and discarded at the third", async () => {
   let isUp = true;
   const failingServers = async () => (isUp ? [report("pod-0")] : Promise.reject(new Error("404")));
   const states = new ServerStates(() => ({ failingServers, close: async () => {} }));

@@ -36,7 +36,7 @@ const told = (book: FaultReporter): string[] => {
   return texts;
 };
 
-test("a plan that reloads pods causes one Event with its reasons, whichever pods reload and when", () => {
+test("a change that reloads several pods emits one HAProxyReloaded Event with the reasons", () => {
   const book = records();
   book.noteApply(apply({ mode: "scheduled" }));
   book.noteApply(apply({ pod: "q" }));
@@ -46,7 +46,7 @@ test("a plan that reloads pods causes one Event with its reasons, whichever pods
   assert.is(told(book).length, 2);
 });
 
-test("an Event holds as many whole reasons as there is room for, and says how many more there are", () => {
+test("a reload Event lists the reasons that fit in 1,024 characters and counts the rest", () => {
   const book = records();
   const reason = (i: number): string => `backend shop_${i} changed its balance${" and so on".repeat(20)}`;
   book.noteApply(apply({ reasons: [...Array.from({ length: 7 }, (_, i) => reason(i)), "and 13 more"] }));

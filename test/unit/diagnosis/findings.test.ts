@@ -11,14 +11,14 @@ test("every reason that a bundled library names in an Event has a severity and a
   assert.equal([...reasons.difference(new Set(Object.keys(REASONS)))], []);
 });
 
-test("a reason of a user's template is a warning", () => {
+test("an Event with a user-defined reason is diagnosed with severity warning and a suggested fix", () => {
   const object = { kind: "IngressClass", namespace: "", name: "a" };
   const { fix, ...finding } = fromWarning({ object, reason: "constructor", message: "m" });
   assert.equal(finding, { object: "IngressClass a", code: "constructor", severity: "warning", cause: "m" });
   assert.type(fix, "string");
 });
 
-test("failed conditions are found at any depth, and repeats are dropped", () => {
+test("failed conditions nested in a route's status are diagnosed as errors, without duplicates", () => {
   const failed = { type: "ResolvedRefs", status: "False", reason: "BackendNotFound", message: "no Service" };
   const conditions = [
     failed,

@@ -34,7 +34,7 @@ test("sorting and searching 10,000 rows lets other work run between time slices"
   assert.ok(turns > 400, `${turns} turns`);
 });
 
-test("merged warnings keep each distinct problem", () => {
+test("merging warnings drops duplicates and generic summaries, and keeps each distinct problem", () => {
   const merge = (...warnings: string[]) =>
     mergeRepeats(warnings.map((text) => ({ reason: text.split("|")[0], message: text.split("|")[1] }))).map(
       ({ reason, message }) => `${reason}|${message}`,

@@ -43,7 +43,7 @@ const newHost = (): object[] => [
   slice("other", [{ address: "10.0.0.9", pod: "o" }]),
 ];
 
-test("endpoints come, change and go at run time on every version", async () => {
+test("adding, draining, moving and removing endpoints needs no reload on HAProxy 3.0, 3.2 and 3.4", async () => {
   for (const version of ["3.0.11", "3.2.26", "3.4.7"]) {
     const live = cluster();
     const steps: readonly (readonly [object, OpKind])[] = [
@@ -77,7 +77,7 @@ test("endpoints come, change and go at run time on every version", async () => {
   }
 });
 
-test("a change that does not affect an endpoint's traffic changes nothing", async () => {
+test("an EndpointSlice update that changes only metadata causes no HAProxy update", async () => {
   const live = cluster();
   const same = slice("web", [{ address: "10.0.0.1", pod: "a" }]);
   const touched = {
@@ -87,7 +87,7 @@ test("a change that does not affect an endpoint's traffic changes nothing", asyn
   assert.is((await change(live, "3.4.7", touched)).verdict, "noop");
 });
 
-test("a new host on a known Service is a map entry on every version", async () => {
+test("a new host for an already routed Service adds one map entry, without a reload on HAProxy 3.0 and 3.4", async () => {
   for (const version of ["3.0.11", "3.4.7"]) {
     const diff = await change(cluster(), version, ingress("z", "z.example", [{}]));
     assert.is(diff.verdict, "runtime", diff.reasons.join("; "));
@@ -98,7 +98,7 @@ test("a new host on a known Service is a map entry on every version", async () =
   }
 });
 
-test("a new host with a new backend takes no reload on 3.4, and one on 3.2", async () => {
+test("a new host with a new backend needs a reload on HAProxy 3.2, but not on 3.4", async () => {
   const diff = await change(cluster(), "3.4.7", ...newHost());
   assert.is(diff.verdict, "runtime", diff.reasons.join("; "));
   assert.equal(
@@ -108,12 +108,12 @@ test("a new host with a new backend takes no reload on 3.4, and one on 3.2", asy
   assert.is((await change(cluster(), "3.2.26", ...newHost())).verdict, "reload");
 });
 
-test("the first backend needs no reload on 3.4, because its profile is already loaded", async () => {
+test("adding the very first backend needs no reload on HAProxy 3.4", async () => {
   const diff = await change(new Example("ingress/config.yaml"), "3.4.7", ...newHost());
   assert.is(diff.verdict, "runtime", diff.reasons.join("; "));
 });
 
-test("a new host with a certificate of its own takes no reload on 3.4, wherever its name sorts", async () => {
+test("a new host with its own certificate needs no reload on HAProxy 3.4, wherever its name sorts", async () => {
   for (const name of ["a", "z"]) {
     const objects = [certificate(`${name}-tls`), tls(name, `${name}.example`, `${name}-tls`)];
     const diff = await change(cluster(), "3.4.7", ...objects);
@@ -147,7 +147,7 @@ const timed = (timeout: string): object => {
   return { ...web, metadata: { ...web.metadata, annotations: { "haproxy-haptic.org/timeout-server": timeout } } };
 };
 
-test("a Service's timeout is a map entry on every version, and a bad one changes nothing", async () => {
+test("a Service's timeout changes without a reload, and an invalid one is dropped with an Event", async () => {
   const key = "default_web_80";
   for (const version of ["3.0.11", "3.2.26", "3.4.7"]) {
     const live = cluster();

@@ -16,7 +16,7 @@ const test = suite("custom resource example");
 test.after(closeCheckers);
 
 for (const version of installedVersions) {
-  test(`HAProxy ${version} accepts the example, empty and with its demo objects`, async () => {
+  test(`HAProxy ${version} accepts the custom resource example, with and without its demo objects`, async () => {
     assert.is(await verdict(await example().render(), version), "");
     assert.is(
       await verdict(
@@ -30,7 +30,7 @@ for (const version of installedVersions) {
   });
 }
 
-test("each Route is a map entry and a backend, to plain addresses and to the ready endpoints of a Service", async () => {
+test("each custom Route renders a map entry and a backend with its static addresses or ready endpoints", async () => {
   const rendered = await example()
     .put(...demo(), slice("shop", [{ address: "10.0.0.1" }, { address: "10.0.0.2", conditions: { ready: false } }]))
     .render();
@@ -43,7 +43,7 @@ test("each Route is a map entry and a backend, to plain addresses and to the rea
   assert.is(rendered.outcome.result!.plan.backends.get("route_default_shop")!.record.shape, "dynamic");
 });
 
-test("a Route that is not well-formed gets an Event and harms no other", async () => {
+test("a malformed custom Route gets an Event, and valid Routes are still rendered", async () => {
   const rendered = await example()
     .put(route("good", { host: "good.example", targets: [{ address: "10.0.0.1", port: 80 }] }))
     .put(route("host", { host: "bad host\n", targets: [] }), route("path", { host: "x.example", path: "nope" }))

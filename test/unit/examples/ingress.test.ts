@@ -24,7 +24,7 @@ const test = suite("ingress example");
 test.after(closeCheckers);
 
 for (const version of installedVersions) {
-  test(`HAProxy ${version} accepts the example empty, with its demo objects, and with every kind of fault`, async () => {
+  test(`HAProxy ${version} accepts the Ingress example with no objects, demo objects and invalid objects`, async () => {
     const empty = example();
     assert.match(await verdict(await empty.render(), version), /^(\[WARNING\].*no SSL certificate specified.*)?$/s);
     const whole = example().put(
@@ -59,7 +59,7 @@ test("an exact path comes before a prefix of the same text, whichever Ingress is
   }
 });
 
-test("the order of the paths in an Ingress does not matter: prefixes are found by length", async () => {
+test("the Prefix paths / and /api of one host both go into the map that map_beg looks up", async () => {
   const rendered = await example()
     .put(
       ingress("a", "h.example", [
@@ -85,7 +85,7 @@ test("Exact and Prefix rules for / without a host go into separate maps", async 
   assert.equal(rendered.map("path-prefix.map"), ["/ default_be-2_80"]);
 });
 
-test("a trailing slash of a prefix means nothing, and a path that an Ingress repeats is written once", async () => {
+test("the Prefix paths /bar/ and /bar of one Ingress give one map entry, for the first of them", async () => {
   const rendered = await example()
     .put(
       ingress("a", "h.example", [
@@ -98,7 +98,7 @@ test("a trailing slash of a prefix means nothing, and a path that an Ingress rep
   assert.equal(rendered.map("path-prefix.map"), ["h.example/bar/ default_one_80"]);
 });
 
-test("a wildcard host is one key, found by the request's host without its first label only", async () => {
+test("a wildcard host gives one map entry, looked up by replacing the request host's first label with *", async () => {
   const rendered = await example()
     .put(ingress("a", "*.foo.com", [{}]))
     .render();
@@ -155,7 +155,7 @@ test("servers listen on the pods' port, whether the Ingress names the Service's 
   }
 });
 
-test("the only port of a Service need not have a name", async () => {
+test("an unnamed Service port resolves to its EndpointSlice's port without an Event", async () => {
   for (const slicePorts of [[{ port: 8080 }], [{ name: "", port: 8080 }]]) {
     const rendered = await example()
       .put(
@@ -169,7 +169,7 @@ test("the only port of a Service need not have a name", async () => {
   }
 });
 
-test("a headless Service is served like any other, and a port that it lacks is named", async () => {
+test("a headless Service gets servers, and a reference to a port it lacks gets a ServicePortNotFound Event", async () => {
   const rendered = await example()
     .put(
       service("web", [{ port: 80, targetPort: 8080 }], { clusterIP: "None" }),
@@ -183,7 +183,7 @@ test("a headless Service is served like any other, and a port that it lacks is n
   ]);
 });
 
-test("an endpoint without a pod is a server named by its address", async () => {
+test("an endpoint without a pod reference becomes a server named after its IP address", async () => {
   const v6 = {
     ...slice("web", [{ address: "fd00::1" }]),
     addressType: "IPv6",
@@ -198,7 +198,7 @@ test("an endpoint without a pod is a server named by its address", async () => {
   ]);
 });
 
-test("pods that shut down or are not ready are disabled servers; while none is ready, those that still serve are used", async () => {
+test("unready and terminating pods are disabled servers, but serving ones stay enabled if no pod is ready", async () => {
   const going = { ready: false, serving: true, terminating: true };
   const starting = { ready: false, serving: false, terminating: false };
   const some = await example()
@@ -228,7 +228,7 @@ test("pods that shut down or are not ready are disabled servers; while none is r
   assert.equal(none.backend("default_web_80")?.slice(1), ["server b 10.0.0.2:8080", "server c 10.0.0.3:8080 disabled"]);
 });
 
-test("a backend's record matches its text", async () => {
+test("a backend's data for runtime updates has the same GUID and servers as its section in haproxy.cfg", async () => {
   const rendered = await example()
     .put(
       service("web"),
@@ -261,7 +261,7 @@ test("two Ingresses with one Service share a backend, which survives the deletio
   assert.equal(after.map("path-prefix.map"), ["b.example/ default_web_80"]);
 });
 
-test("a certificate is listed for its hosts once its Secret is there; until then the Ingress has an Event", async () => {
+test("an Ingress gets a CertificateNotFound Event until its TLS Secret exists, and then a crt-list entry", async () => {
   const live = example().put(standard(), withTls("a", "demo-tls"));
   const before = await live.render();
   assert.is(before.files.get("general/certificates.list")?.trim(), "certs/default.pem");
@@ -279,7 +279,7 @@ test("a certificate is listed for its hosts once its Secret is there; until then
   assert.is(file?.secret, true);
 });
 
-test("a renewed certificate changes its own file alone", async () => {
+test("renewing a certificate changes only its PEM file in the rendered output", async () => {
   const live = example().put(standard(), withTls("a", "demo-tls"), tlsSecret("demo-tls", ...demo));
   const before = await live.render();
   live.put(tlsSecret("demo-tls", ...pair("default-certificate")));
@@ -304,7 +304,7 @@ test("an invalid certificate gets an Event on its Secret, and the others are ser
   );
 });
 
-test("without any certificate the HTTPS bind is there, and refuses names that it does not know", async () => {
+test("without any certificate, the HTTPS bind is rendered with an empty crt-list and strict-sni", async () => {
   const rendered = await example().render();
   assert.is(rendered.files.get("general/certificates.list")?.trim(), "");
   assert.match(rendered.cfg, /:8443" ssl crt-list general\/certificates\.list strict-sni alpn h2,http\/1\.1$/m);
@@ -312,7 +312,7 @@ test("without any certificate the HTTPS bind is there, and refuses names that it
   assert.match(withDefault.cfg, /:8443" ssl crt-list general\/certificates\.list alpn h2,http\/1\.1$/m);
 });
 
-test("a broken default certificate is named, the others are served, and unknown names are refused", async () => {
+test("an invalid default certificate gets an Event and turns on strict-sni, and other certificates stay", async () => {
   const rendered = await example()
     .put(
       tlsSecret("default-certificate", "rubbish", "rubbish"),
@@ -328,7 +328,7 @@ test("a broken default certificate is named, the others are served, and unknown 
   assert.match(rendered.cfg, /certificates\.list strict-sni /);
 });
 
-test("a rule-less Ingress serves everything that no rule matches", async () => {
+test("an Ingress with only a defaultBackend becomes the catch-all route", async () => {
   const only = {
     ...ingress("d", "", []),
     spec: { defaultBackend: { service: { name: "web", port: { number: 80 } } } },
@@ -359,7 +359,7 @@ test("only Ingresses without a class, or of a class that names this controller, 
   );
 });
 
-test("another controller's name in extraContext divides the classes of two configurations", async () => {
+test("extraContext.ingressController selects only Ingresses whose IngressClass names that controller", async () => {
   const classOf = (name: string, controller: string): object => ({
     apiVersion: "networking.k8s.io/v1",
     kind: "IngressClass",
@@ -505,7 +505,7 @@ test("each invalid TLS Secret is skipped with an Event, and HAProxy accepts the 
   }
 });
 
-test("one changed endpoint runs one component of one Ingress", async () => {
+test("among 20 Ingresses, an endpoint change re-renders only one snippet of the affected Ingress", async () => {
   const live = example().put(service("web"), slice("web", [{ address: "10.0.0.1", pod: "a" }]));
   for (let i = 0; i < 20; i++)
     live.put(ingress(`i${i}`, `h${i}.example`, [{ service: i === 7 ? "web" : `other-${i}` }]));
@@ -516,7 +516,7 @@ test("one changed endpoint runs one component of one Ingress", async () => {
   assert.equal(after.backend("default_web_80")?.at(-1), "server b 10.0.0.2:8080");
 });
 
-test("whatever the order of events, the warm render equals a cold one", async () => {
+test("incremental renders of objects added in reverse order give the same files as one full render", async () => {
   const objects = [
     ...objectsOf("ingress/demo.yaml"),
     slice("web", [{ address: "10.0.0.1", pod: "a" }], [{ name: "http", port: 8080 }]),

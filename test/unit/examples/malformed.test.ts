@@ -35,7 +35,7 @@ for (const object of [
     [{ name: "http", port: 8080 }],
   ),
 ] as readonly { kind: string; metadata: { name: string; namespace?: string } }[]) {
-  test(`whatever a field of ${object.kind} ${object.metadata.name} holds, the others are served`, async () => {
+  test(`malformed fields in ${object.kind} ${object.metadata.name} do not affect an unrelated Ingress`, async () => {
     const live = new Example("ingress/config.yaml").put(...demo, ...others, bystander);
     const { name, namespace } = object.metadata;
     const identity = namespace === undefined ? { name } : { name, namespace };

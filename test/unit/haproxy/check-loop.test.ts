@@ -35,7 +35,7 @@ const processes = () =>
   });
 
 for (const version of haproxyVersions) {
-  test(`a prestarted HAProxy ${version} gives the verdicts of a new one`, async () => {
+  test(`a prestarted HAProxy ${version} validates configurations with the same results as a fresh process`, async () => {
     const [plain, prestarted] = [false, true].map((prestart) =>
       createChecker({ binary: testHaproxy(version), spawner, parent, prestart }),
     );
@@ -58,7 +58,7 @@ for (const version of haproxyVersions) {
   });
 }
 
-test("a check that hangs is killed, and the next one is not disturbed", async () => {
+test("a prestarted HAProxy that hangs during validation is killed, and the next check succeeds", async () => {
   const checker = createChecker({ binary: testHaproxy("3.4"), spawner, parent, prestart: true });
   const script = planFile("loop.lua", "general", cutBlocks("while true do end\n"));
   const hanging = checker.check([...files("global\n lua-load loop.lua\n"), script], AbortSignal.timeout(300));
@@ -68,13 +68,13 @@ test("a check that hangs is killed, and the next one is not disturbed", async ()
   await until("no process is left", () => processes().length === 0);
 });
 
-test("a missing binary is an error, not a verdict", async () => {
+test("with a missing HAProxy binary, a check throws instead of reporting the configuration as invalid", async () => {
   const checker = createChecker({ binary: "/no/such/haproxy", spawner, parent, prestart: true });
   assert.match(await checker.check(files(), never).catch(String), "cannot be started");
   await checker.close();
 });
 
-test("the waiting HAProxy ends when its controller is killed", async () => {
+test("the HAProxy process prestarted for validation exits when the controller is killed", async () => {
   const module = new URL("../../../src/haproxy/index.ts", import.meta.url).href;
   const options = JSON.stringify({ binary: testHaproxy("3.4"), parent, prestart: true });
   const owner = spawn(process.execPath, [

@@ -50,7 +50,7 @@ test("a valid configuration is accepted without a message", async () => {
   assert.is(verdict.message, "");
 });
 
-test("the unmasked rejection quotes the entries of ordinary maps, but not of secret ones", async () => {
+test("HAProxy's detailed error quotes an invalid map entry, unless the map is marked secret", async () => {
   const lookup = config("    http-request deny if { src,map_ip(maps/paths.map) -m found }\n");
   const tokens = map("hunter2 b\n");
   assert.match((await checker.check([lookup, tokens], never)).unmasked(), "'hunter2'");
@@ -58,7 +58,7 @@ test("the unmasked rejection quotes the entries of ordinary maps, but not of sec
   assert.match(unmasked(), /'\*\*\*'.* line 1 of file 'maps\/paths.map'/);
 });
 
-test("a rejection names the production paths and lines, not those of the temporary copy", async () => {
+test("a haproxy -c error names the production path and line, not the temporary copy", async () => {
   const { accepted, message } = await checker.check([config("    retrys here\n"), map("/a b\n")], never);
   assert.is(accepted, false);
   assert.match(message, "/etc/haproxy/haproxy.cfg:14");
@@ -66,7 +66,7 @@ test("a rejection names the production paths and lines, not those of the tempora
   assert.not.match(message, parent);
 });
 
-test("a map that was removed from the set is missing in the next check", async () => {
+test("haproxy -c fails on a removed map file, instead of using the copy from the previous check", async () => {
   assert.is((await checker.check([config(), map("/a b\n")], never)).accepted, true);
   const { accepted, message } = await checker.check([config()], never);
   assert.is(accepted, false);
@@ -74,7 +74,7 @@ test("a map that was removed from the set is missing in the next check", async (
   assert.is((await checker.check([config(), map("/b b\n")], never)).accepted, true);
 });
 
-test("an alert is a refusal even where HAProxy ends with status 0", async () => {
+test("a configuration is rejected if haproxy -c prints an [ALERT], even with exit status 0", async () => {
   const { accepted, message } = await checker.check(
     [config("backend a/b\n    server s 127.0.0.1:1\n"), map("")],
     never,
@@ -84,12 +84,12 @@ test("an alert is a refusal even where HAProxy ends with status 0", async () => 
   assert.is(parseCheckResult(0, "[ALERT]    (12) : config : odd\n", "haproxy").accepted, false);
 });
 
-test("an unresolvable host name does not fail the check", async () => {
+test("a server with an unresolvable host name passes the configuration check", async () => {
   const { accepted, message } = await checker.check([config("    server t nowhere.invalid:80\n"), map("")], never);
   assert.is(accepted, true, message);
 });
 
-test("a configuration without a listener is refused in plain words", async () => {
+test("a configuration without a listener is rejected with a message that says so", async () => {
   const { accepted, message } = await checker.check(
     [planFile("haproxy.cfg", "config", cutBlocks("global\n    maxconn 10\n"))],
     never,
@@ -98,7 +98,7 @@ test("a configuration without a listener is refused in plain words", async () =>
   assert.match(message, "no listener");
 });
 
-test("concurrent checks run one after another, each on its own files", async () => {
+test("concurrent haproxy -c checks each get the result for their own files", async () => {
   const results = await Promise.all([
     checker.check([config(), map("/a b\n")], never),
     checker.check([config("    wrong\n"), map("/a b\n")], never),
@@ -110,7 +110,7 @@ test("concurrent checks run one after another, each on its own files", async () 
   );
 });
 
-test("an aborted check rejects, and the next one is not disturbed", async () => {
+test("an aborted haproxy -c check fails with the abort reason, and the next check succeeds", async () => {
   const controller = new AbortController();
   const running = checker.check([config(), map("/a b\n")], controller.signal);
   controller.abort(new Error("superseded"));
@@ -121,7 +121,7 @@ test("an aborted check rejects, and the next one is not disturbed", async () => 
   assert.is((await checker.check([config(), map("/a b\n")], never)).accepted, true);
 });
 
-test("a check that hangs is given up, and the next one is not disturbed", async () => {
+test("a haproxy -c check that hangs times out, and the next check succeeds", async () => {
   const folder = join(parent, "hangs");
   mkdirSync(folder);
   const slow = join(folder, "haproxy");
@@ -141,7 +141,7 @@ test("a check that hangs is given up, and the next one is not disturbed", async 
   await hanging.close();
 });
 
-test("a running child is killed when its request is aborted", async () => {
+test("aborting a running child process rejects its promise with the abort reason", async () => {
   const controller = new AbortController();
   const running = spawner.run({ command: ["sleep", "30"], cwd: "/", signal: controller.signal });
   setTimeout(() => controller.abort(new Error("enough")), 30);
@@ -161,7 +161,7 @@ test("the spawner returns a child's status and output, and passes arguments unch
   assert.is(output, "a b|$HOME|*|x;y|");
 });
 
-test("a binary that does not exist is reported as missing", async () => {
+test("a configuration check with a nonexistent HAProxy binary fails with HAPTIC_E_HAPROXY_BINARY", async () => {
   const missing = createChecker({ binary: "/nonexistent/haproxy", spawner, parent });
   await missing.check([config()], never).then(
     () => assert.unreachable(),
@@ -170,7 +170,7 @@ test("a binary that does not exist is reported as missing", async () => {
   await missing.close();
 });
 
-test("passwords in a quoted line are not shown, and messages are bounded", () => {
+test("haproxy -c errors have passwords masked and are truncated to under 5,000 characters", () => {
   const secret = parseCheckResult(
     1,
     '[ALERT]    (1) : parsing [f:1]: bad\n  user joe insecure-password hunter2 "\n  ^\n',
@@ -180,7 +180,7 @@ test("passwords in a quoted line are not shown, and messages are bounded", () =>
   assert.ok(parseCheckResult(1, `[ALERT] (1) : ${"x".repeat(100_000)}`, "haproxy").message.length < 5000);
 });
 
-test("a closed checker leaves no folder behind", async () => {
+test("closing the configuration checker removes its temporary directory", async () => {
   const own = createChecker({ binary, spawner, parent });
   await own.check([config(), map("")], never);
   const before = readdirSync(parent).length;
@@ -188,7 +188,7 @@ test("a closed checker leaves no folder behind", async () => {
   assert.is(readdirSync(parent).length, before - 1);
 });
 
-test("the checker reads the binary's version", async () => {
+test("the configuration checker reports the version of its HAProxy binary", async () => {
   const version = await haproxyVersion(binary, spawner, never);
   assert.ok(version.major >= 3, version.fullVersion);
 });

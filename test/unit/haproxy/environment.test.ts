@@ -8,7 +8,7 @@ import { haproxyEnvironment } from "../../../src/haproxy/binary/environment.ts";
 import { createSpawner, summarizeRejection } from "../../../src/haproxy/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 
-test("in a pod only prefixed variables reach HAProxy; elsewhere all do", () => {
+test("in a pod HAProxy gets PATH and HAPTIC_HAPROXY_ENV_* variables, and outside a pod also the others", () => {
   const env = { PATH: "/bin", OTHER: "1", HAPTIC_HAPROXY_ENV_MAXCONN: "10" };
   assert.equal(haproxyEnvironment({ ...env, KUBERNETES_SERVICE_HOST: "api" }), { PATH: "/bin", MAXCONN: "10" });
   assert.is(haproxyEnvironment(env)["OTHER"], "1");

@@ -21,7 +21,7 @@ const systems = [
 ] as const;
 
 for (const [system, commands, advice] of systems) {
-  test(`on ${system} one line gives the commands to run`, () => {
+  test(`on ${system}, install-haproxy.sh without its prerequisites exits with a one-line fix`, () => {
     const PATH = mkdtempSync(join(scratch, "bin-"));
     for (const [name, output] of Object.entries(commands)) {
       writeFileSync(join(PATH, name), `#!/bin/sh\necho "${output}"\n`, { mode: 0o755 });

@@ -34,7 +34,7 @@ async function locate(
   return [found.path, found.source, lines];
 }
 
-test("the flag wins over the environment, the environment over PATH", async () => {
+test("the HAProxy binary is taken from the flag first, then from HAPTIC_HAPROXY, then from PATH", async () => {
   const [newer, older] = [pretending("3.3.1"), pretending("3.1.0")];
   const environment = { HAPTIC_HAPROXY: newer, PATH: dirname(older) };
   assert.equal((await locate(real, environment)).slice(0, 2), [real, "flag"]);
@@ -49,12 +49,12 @@ test("an HAProxy on PATH that is too old is skipped with a message", async () =>
   assert.match(lines.join("\n"), `${old} is HAProxy 2.6.12`);
 });
 
-test("a version is taken from the cache folder", async () => {
+test("a requested HAProxy version is found in the cache under XDG_CACHE_HOME", async () => {
   const cache = dirname(dirname(dirname(dirname(real!))));
   assert.equal((await locate("3.4", { XDG_CACHE_HOME: cache })).slice(0, 2), [real, "cache"]);
 });
 
-test("a named binary that is not HAProxy is an error with its path", async () => {
+test("a configured HAProxy binary that is missing, too old or another program gives an error with its path", async () => {
   for (const [wanted, environment] of [
     ["/nonexistent/haproxy", {}],
     [pretending("2.8.0"), {}],
@@ -70,12 +70,12 @@ test("a named binary that is not HAProxy is an error with its path", async () =>
   }
 });
 
-test("a requested version is taken from PATH if it matches", async () => {
+test("a request for HAProxy 3.2 picks 3.2.4 from PATH and skips 3.20.1", async () => {
   const [other, matching] = [pretending("3.20.1"), pretending("3.2.4")];
   assert.equal(await locate("3.2", { PATH: `${dirname(other)}:${dirname(matching)}` }), [matching, "path", []]);
 });
 
-test("relative paths and bare names are made absolute", async () => {
+test("a relative path or bare name of the HAProxy binary is resolved to an absolute path", async () => {
   const absolute = pretending("3.2.4");
   const path = relative(process.cwd(), absolute);
   assert.is((await locate(path, {}))[0], absolute);

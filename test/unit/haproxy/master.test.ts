@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parseProcesses, parseReloadVerdict } from "../../../src/haproxy/runtime/master.ts";
 
-test("Success=1 without an [ALERT] is the only success", () => {
+test("a reload counts as successful only if the master CLI answers Success=1 without an [ALERT]", () => {
   assert.equal(parseReloadVerdict("Success=1\n--\n[NOTICE]   (1) : Loading success.\n\n"), {
     ok: true,
     output: "[NOTICE]   (1) : Loading success.",

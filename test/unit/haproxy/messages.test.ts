@@ -92,7 +92,7 @@ test.after(async () => {
 
 const TOKENS = ["eyJhbGci.Zq7x-41_k", "correct-horse-battery", "Zq7+k/Wm9=", "804261"];
 
-test("no message repeats a plain word or a token, in any position", async () => {
+test("a reported HAProxy error never reveals a password or token from the rejected line", async () => {
   let quoting = 0;
   for (const [index, line] of LINES.entries())
     for (const secret of ["marmalade", TOKENS[index % TOKENS.length]]) {
@@ -105,7 +105,7 @@ test("no message repeats a plain word or a token, in any position", async () => 
   assert.ok(quoting > LINES.length * 1.5, `HAProxy repeated only ${quoting} of them`);
 });
 
-test("an argument of several words is masked whole, even if some are keywords", async () => {
+test("a quoted multi-word argument is masked whole in an HAProxy error, even if it contains keywords", async () => {
   const { message } = await check('http-request set-header A b "never check the backup"');
   assert.match(
     message,
@@ -131,7 +131,7 @@ test("a misspelled keyword is shown with HAProxy's suggestion, and without the l
   }
 });
 
-test("a keyword with a digit or a capital counts as a password", async () => {
+test("a keyword lookalike with a digit or a capital, such as admin1, is masked in an HAProxy error", async () => {
   for (const word of ["admin1", "Backup", "s3rver"]) assert.match((await check(`retries 3 ${word}`)).message, "'***'");
 });
 

@@ -27,16 +27,16 @@ function frames(stream: string, cuts: readonly number[] = []): string[] {
 const silent = 'type=str, found=yes, key="a", value="b"\n\n\n\n[3]: Key not found.\n\n';
 const prompted = '\n> type=str, found=yes, key="a", value="b"\n\n> \n> \n> [3]: Key not found.\n\n> ';
 
-test("answers are the lines up to the first empty line; an empty answer is a lone line feed", () => {
+test("Runtime API output is split into responses at empty lines, and a lone line feed is an empty response", () => {
   assert.equal(frames(silent), ['type=str, found=yes, key="a", value="b"', "", "", "Key not found."]);
 });
 
-test("on 3.0, prompts and payload continuation marks are stripped from responses", () => {
+test("HAProxy 3.0's prompts and payload continuation marks are stripped from Runtime API responses", () => {
   assert.equal(frames(prompted), ["", 'type=str, found=yes, key="a", value="b"', "", "", "Key not found."]);
   assert.equal(frames("\n> + + + \n> [6]: New server registered.\n\n> "), ["", "", "New server registered."]);
 });
 
-test("wherever the stream is cut into chunks, the answers are the same", () => {
+test("Runtime API responses are parsed the same however the stream is split into chunks", () => {
   fc.assert(
     fc.property(
       fc.constantFrom(silent, prompted, "\n> + + + \n> x\ny\n\n> "),
@@ -48,30 +48,30 @@ test("wherever the stream is cut into chunks, the answers are the same", () => {
   );
 });
 
-test("the severity tag is read and taken off", () => {
+test("a Runtime API response's [3]: prefix is parsed as its severity and removed from the text", () => {
   const [reply] = new ReplyFramer().push("[3]: No such server.\n\n");
   assert.equal(reply, { severity: 3, text: "No such server." });
 });
 
-test("an argument with a separator or a payload marker is rejected", () => {
+test("a Runtime API argument is rejected if it is empty or contains whitespace, a semicolon, a backslash or <<", () => {
   for (const word of ["a b", "a;b", "a\\b", "<<", "a<<b", "a\nb", "a\tb", "a\u0000", "", "\u00a0"])
     assert.throws(() => safeWord("name", word), /is empty|cannot be written/, JSON.stringify(word));
   for (const word of ["be1", "*.example.com/path", "a<b", "näme"]) assert.is(safeWord("name", word), word);
 });
 
-test("a payload key may contain command separators, but no whitespace", () => {
+test("a key in a Runtime API payload may contain semicolons, but no whitespace", () => {
   for (const key of ["^.*\\.example$", "a;b", "a<<b", '"q"']) assert.is(safePayloadKey(key), key);
   for (const key of ["", "a b", "a\tb", "a\nb", "a\u0000", undefined])
     assert.throws(() => safePayloadKey(key), /cannot be written/);
 });
 
-test("a payload line may hold blanks and semicolons, but no line break", () => {
+test("a value in a Runtime API payload may contain spaces and semicolons, but no line break", () => {
   assert.is(safePayloadText("value", "a b; c"), "a b; c");
   assert.throws(() => safePayloadText("value", "a\nb"), /line break/);
   assert.throws(() => safePayloadText("value", "a\rb"), /line break/);
 });
 
-test("joined lines stay below the limit, keep the order and lose nothing", () => {
+test("Runtime API commands are joined into lines below the size limit, complete and in order", () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: LINE_LIMIT - 1 }), { maxLength: 30 }), (sizes) => {
       const commands = sizes.map((size, i) => String.fromCodePoint(97 + (i % 26)).repeat(size));
@@ -89,7 +89,7 @@ test("joined lines stay below the limit, keep the order and lose nothing", () =>
   );
 });
 
-test("a command beyond the byte limit of HAProxy fails locally with its size", () => {
+test("a Runtime API command over HAProxy's size limit fails before it is sent, with its size in the error", () => {
   for (const text of ["", "a".repeat(LINE_LIMIT - 1), "é".repeat(LINE_LIMIT / 2 - 1)])
     assert.is(tooLong(text), undefined);
   for (const text of ["a".repeat(LINE_LIMIT), "é".repeat(LINE_LIMIT / 2), "€".repeat(LINE_LIMIT)]) {

@@ -64,14 +64,14 @@ for (const [path, options, expected] of [
   ["/stalled", { timeout: "100ms" }, /timed out after 100 ms/],
   ["/truncated", {}, /Error/],
 ])
-  test(`${path} yields ${expected}`, async () => assert.match(await outcome(request(path, options)), expected));
+  test(`downloading ${path} gives a body or error that matches ${expected}`, async () => assert.match(await outcome(request(path, options)), expected));
 
-test("a refresh is conditional", async () => {
+test("downloading a URL again reuses the previous content if its ETag is unchanged", async () => {
   const previous = await download(request("/etag"), { allowList, signal });
   assert.is(await download(request("/etag"), { allowList, signal, previous }), previous);
 });
 
-test("the allow-list covers addresses, resolved names and redirects", async () => {
+test("no request reaches a destination outside the allow-list, whether by IP address, host name or redirect", async () => {
   const named = `${other.url.replace("127.0.0.1", "localhost")}/echo`;
   assert.is(await outcome(request(named)), "anonymous");
   other.requests.length = 0;
@@ -95,7 +95,7 @@ test("CLI commands download only with --fetch, and report each URL without conte
   ]);
 });
 
-test("failures back off and are reported after the retries; served content is fetched once", async () => {
+test("a failed download is retried with backoff, reported at the third failure, and not repeated on success", async () => {
   let now = 0;
   const respond = () =>
     now < 7_000 ? Promise.reject(new Error("down")) : Promise.resolve({ body: { digest: "a", data: "a" } });
@@ -139,13 +139,13 @@ for (const [wait, delayMs, isReported] of [
     );
   });
 
-test("a command does not repeat a request that was answered with Retry-After", async () => {
+test("a CLI command does not retry a download that was answered with Retry-After", async () => {
   own.requests.length = 0;
   await directSources(allowList, () => {}).http.load([{ request: request("/busy?wait=60") }], signal);
   assert.is(own.requests.length, 1);
 });
 
-test("a stalled origin leaves slots for others, and unused downloads are cancelled", () => {
+test("a stalled origin takes at most four download slots, and downloads no longer needed are cancelled", () => {
   const signals = [];
   const downloads = new Downloads({ download: (...args) => new Promise(() => signals.push(args[2])), now: () => 0 });
   downloads.schedule([...Array.from({ length: 100 }, (_, i) => request(`/${i}`)), request(other.url)], () => true);

@@ -49,7 +49,7 @@ async function withServer(
 
 const echo = (exchange: Exchange): void => exchange.json(200, thing);
 
-test("Each verb sends the method, path, query and content type that the API wants", async () => {
+test("the Kubernetes client sends the right method, path, query and content type for each verb", async () => {
   await withServer(echo, async (client, server) => {
     await client.get(TARGET, "a");
     await client.create(TARGET, thing);
@@ -188,7 +188,7 @@ test("An aborted request rejects with the signal's reason at once", async () => 
   });
 });
 
-test("A rotated token is read again after a 401 at once, and otherwise after a while", async () => {
+test("a rotated token file is read again at once after a 401, and otherwise periodically", async () => {
   const directory = mkdtempSync(join(tmpdir(), "haptic-token-"));
   const tokenFile = join(directory, "token");
   writeFileSync(tokenFile, "one\n");
@@ -240,7 +240,7 @@ test("half-written credential files during a rotation keep the previous credenti
   rmSync(directory, { recursive: true });
 });
 
-test("A list gathers all pages", async () => {
+test("the Kubernetes client follows continue tokens to the last page of a list", async () => {
   await withServer(
     (exchange) => {
       const next = exchange.url.searchParams.get("continue");
@@ -260,7 +260,7 @@ test("A list gathers all pages", async () => {
   );
 });
 
-test("Discovery reads the aggregated form, and falls back to one document a group version", async () => {
+test("API discovery uses the aggregated format, and falls back to one request per group version", async () => {
   const aggregated = (group: string | undefined, version: string, resource: string): object => ({
     kind: "APIGroupDiscoveryList",
     items: [
@@ -336,7 +336,7 @@ test("Discovery reads the aggregated form, and falls back to one document a grou
   );
 });
 
-test("An open watch holds back no other request", async () => {
+test("30 open watches do not block another request of the Kubernetes client", async () => {
   await withServer(undefined, async (client, server) => {
     const watches = Array.from({ length: 30 }, () =>
       client.listWatch(TARGET).subscribe({ error: () => assert.unreachable() }),
@@ -354,7 +354,7 @@ test("An open watch holds back no other request", async () => {
   });
 });
 
-test("A proxy of the environment carries requests, but not those to this machine", async () => {
+test("the Kubernetes client uses HTTP_PROXY for a remote API server, but not for a loopback address", async () => {
   const proxied: string[] = [];
   const proxy = await scriptedServer();
   const server = await scriptedServer(echo);
@@ -379,7 +379,7 @@ test("A proxy of the environment carries requests, but not those to this machine
   await server.close();
 });
 
-test("Inside a cluster the service account's files are the credentials", async () => {
+test("in a cluster, the client reads its token, CA and namespace from the service account's files", async () => {
   const directory = mkdtempSync(join(tmpdir(), "haptic-sa-"));
   writeFileSync(join(directory, "namespace"), "here\n");
   writeFileSync(join(directory, "ca.crt"), "CA");

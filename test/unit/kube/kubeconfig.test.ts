@@ -62,21 +62,21 @@ test("tokenFile, impersonation and auth-provider become headers", async () => {
   assert.equal(await headersOf({ "auth-provider": provider }), { authorization: "Bearer provided" });
 });
 
-test("a plugin is found relative to the kubeconfig and gets KUBERNETES_EXEC_INFO", async () => {
+test("an exec credential plugin is found relative to the kubeconfig and gets KUBERNETES_EXEC_INFO", async () => {
   const { authorization } = await headersOf(
     plugin(`printf '{"status":{"token":"%s"}}' "$(echo "$KUBERNETES_EXEC_INFO" | base64 -w0)"`),
   );
   assert.is(JSON.parse(atob(authorization.slice("Bearer ".length))).spec.cluster.server, server.url);
 });
 
-test("a failing plugin is reported without its output", async () => {
+test("the error for a failing exec credential plugin does not include the plugin's output", async () => {
   const message = (user: object) => headersOf(user).catch((error: Error) => error.message);
   assert.is(await message(plugin("echo secret; exit 3")), "the credential plugin ./plugin exited with 3");
   assert.match(await message(plugin("echo secret")), /did not print an ExecCredential with a token or key$/);
   assert.match(await message({ exec: { command: "./absent" } }), "ENOENT");
 });
 
-test("a hanging plugin holds up neither a request's timeout nor closing", async () => {
+test("a hanging exec credential plugin delays neither a request's timeout nor closing the client", async () => {
   const client = createKubeClient(await connect(plugin("exec sleep 600")), { requestTimeoutMs: 50 });
   assert.is(
     await client.get({ apiVersion: "v1", resource: "pods" }, "a").catch((error) => error.code),

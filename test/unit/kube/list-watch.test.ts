@@ -101,7 +101,7 @@ async function watching(options: WatchOptions = {}): Promise<{ bench: Bench; wat
   return { bench, watch };
 }
 
-test("A list is read in pages, then watched from its resourceVersion, and its items get the kind that the list names", async () => {
+test("a paginated list is followed by a watch from its resourceVersion, and its items get their kind filled in", async () => {
   const bench = new Bench(await scriptedServer(), {
     labelSelector: "a=b",
     fieldSelector: "metadata.name=x",
@@ -145,7 +145,7 @@ test("A list is read in pages, then watched from its resourceVersion, and its it
   await bench.close();
 });
 
-test("after the server ends a long-lived watch, the next resumes at once from the last version without a fault", async () => {
+test("a long-lived watch that the server ends resumes from the last resourceVersion without an error", async () => {
   const { bench, watch } = await watching();
   watch.event("BOOKMARK", { metadata: { resourceVersion: "20" } });
   await delay(150);
@@ -158,7 +158,7 @@ test("after the server ends a long-lived watch, the next resumes at once from th
   await bench.close();
 });
 
-test("A connection that breaks in the middle of an event resumes from the last whole one", async () => {
+test("a watch that breaks in the middle of an event resumes from the last complete event", async () => {
   const { bench, watch } = await watching();
   watch.event("MODIFIED", thing("a", "11"));
   watch.response.write('{"type":"MODIFIED","object":{"metadata":{"name":"b","resourceVersi');
@@ -178,7 +178,7 @@ test("A connection that breaks in the middle of an event resumes from the last w
   await bench.close();
 });
 
-test("a long-lived watch that breaks is reopened at once without a fault", async () => {
+test("a long-lived watch whose connection breaks is reopened without reporting an error", async () => {
   const { bench, watch } = await watching();
   watch.event("MODIFIED", thing("a", "11"));
   await bench.until(4);
@@ -215,7 +215,7 @@ test("an expired resourceVersion causes a new list, whether reported in an event
   await bench.close();
 });
 
-test("a list restarts if a later page has expired", async () => {
+test("a paginated list restarts from the first page if its continue token has expired", async () => {
   const bench = new Bench(await scriptedServer());
   (await bench.server.take()).json(200, listOf("10", ["a"], "more"));
   (await bench.server.take()).json(410, gone);
@@ -255,7 +255,7 @@ test("after a long backoff, an expired resourceVersion still causes a new list a
   await bench.close();
 });
 
-test("A server that accepts watches and drops them at once is a fault, with growing pauses", async () => {
+test("watches that the server closes immediately are reported as errors and retried with exponential backoff", async () => {
   const server = await scriptedServer((exchange) => {
     if (isList(exchange)) exchange.json(200, listOf("10", []));
     else {
@@ -271,7 +271,7 @@ test("A server that accepts watches and drops them at once is a fault, with grow
   await bench.close();
 });
 
-test("a silent watch is closed and resumed without a fault", async () => {
+test("a watch that exceeds the idle timeout is reopened without reporting an error", async () => {
   const { bench, watch } = await watching({ idleLimitMs: 150 });
   watch.event("MODIFIED", thing("a", "11"));
   (await probe(bench)).json(200, listOf("11", ["a"]));
@@ -283,7 +283,7 @@ test("a silent watch is closed and resumed without a fault", async () => {
   await bench.close();
 });
 
-test("the recovery of a quiet watch after a fault is reported once", async () => {
+test("a watch that reconnects after an error signals its recovery with a bookmark, even without new events", async () => {
   const { bench, watch } = await watching();
   watch.request.socket.destroy();
   (await probe(bench)).json(200, listOf("10", ["a"]));
@@ -292,7 +292,7 @@ test("the recovery of a quiet watch after a fault is reported once", async () =>
   await bench.close();
 });
 
-test("a server with an older resourceVersion after a failure causes a new list", async () => {
+test("a watch relists if the API server comes back with an older resourceVersion", async () => {
   const { bench, watch } = await watching();
   watch.request.socket.destroy();
   (await probe(bench)).json(200, listOf("3", ["z"]));
@@ -306,7 +306,7 @@ test("a server with an older resourceVersion after a failure causes a new list",
   await bench.close();
 });
 
-test("Events keep a stream alive beyond the idle limit", async () => {
+test("a watch that keeps receiving bookmarks reports no error after the idle timeout", async () => {
   const { bench, watch } = await watching({ idleLimitMs: 150 });
   for (let i = 11; i < 18; i++) {
     watch.event("BOOKMARK", { metadata: { resourceVersion: String(i) } });
@@ -316,7 +316,7 @@ test("Events keep a stream alive beyond the idle limit", async () => {
   await bench.close();
 });
 
-test("a resourceVersion that decreases causes a new list", async () => {
+test("a watch relists if an event has a lower resourceVersion than the previous one", async () => {
   const { bench, watch } = await watching();
   watch.event("BOOKMARK", { metadata: { resourceVersion: "9" } });
   (await bench.server.take(isList)).json(200, listOf("9", ["z"]));
@@ -324,7 +324,7 @@ test("a resourceVersion that decreases causes a new list", async () => {
   await bench.close();
 });
 
-test("Forbidden and missing resources are faults; the stream goes on trying and recovers by itself", async () => {
+test("a list or watch that gets 403, 404 or 503 reports the error and retries until it succeeds", async () => {
   const bench = new Bench(await scriptedServer());
   const status = (code: number, reason: string): object => ({
     kind: "Status",
@@ -360,7 +360,7 @@ test("Forbidden and missing resources are faults; the stream goes on trying and 
   await bench.close();
 });
 
-test("An unreachable server is a fault, with pauses that grow up to the cap", async () => {
+test("a watch on an unreachable API server reports errors and retries with capped exponential backoff", async () => {
   const client = createKubeClient(directConnection({ server: "http://127.0.0.1:1" }), {
     backoff: BACKOFF,
     random: () => 0.999,
@@ -378,7 +378,7 @@ test("An unreachable server is a fault, with pauses that grow up to the cap", as
   await client.close();
 });
 
-test("Unsubscribing aborts the open request at once, in the list, in the watch and in a pause", async () => {
+test("unsubscribing from a watch stops all requests, whether it is listing, watching or backing off", async () => {
   for (const phase of ["list", "watch", "pause"]) {
     const bench = new Bench(await scriptedServer());
     let open = await bench.server.take();
@@ -427,7 +427,7 @@ test("a flood of events is delivered in order without blocking the event loop", 
   await bench.close();
 });
 
-test("a response that is not an event stream is a fault, and the watch continues", async () => {
+test("a malformed watch response is reported as a protocol error, and the watch is reopened", async () => {
   const { bench, watch } = await watching();
   watch.response.write("<html>\n");
   (await probe(bench)).json(200, listOf("10", ["a"]));

@@ -22,14 +22,14 @@ function start() {
   };
 }
 
-test("the first list ends when every namespace is listed, and includes the changes meanwhile", () => {
+test("a multi-namespace watch is synced once every namespace is listed, and includes changes made meanwhile", () => {
   const send = start();
   assert.equal(send("a", "RELIST", "PAGE x y", "SYNCED", "DELETED x", "ADDED z"), ["RELIST"]);
   assert.equal(send("b", "RELIST", "PAGE stale", "FAULT", "RELIST", "PAGE w"), ["FAULT"]);
   assert.equal(send("b", "SYNCED"), ["PAGE y z w", "SYNCED"]);
 });
 
-test("a relist affects only its own namespace, and events of other namespaces do not clear a fault", () => {
+test("a relist affects only its own namespace, and other namespaces' events do not clear its watch error", () => {
   const send = start();
   send("a", "RELIST", "PAGE x y", "SYNCED");
   send("b", "RELIST", "PAGE w", "SYNCED");

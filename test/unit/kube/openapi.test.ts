@@ -54,7 +54,7 @@ async function withWorld(body: (world: World) => Promise<void>, requestTimeoutMs
   }
 }
 
-test("only the requested group versions are fetched, and again only when their hash changes", async () => {
+test("OpenAPI documents are fetched only for requested group versions, and again only if their hash changes", async () => {
   await withWorld(async ({ index, asked, read }) => {
     index["api/v1"] = "/openapi/v3/api/v1?hash=A";
     index["apis/apps/v1"] = "/openapi/v3/apis/apps/v1?hash=B";
@@ -70,7 +70,7 @@ test("only the requested group versions are fetched, and again only when their h
   });
 });
 
-test("a group version without a document is reported with the reason and blocks no other", async () => {
+test("a missing OpenAPI document is reported with the reason, and other group versions still load", async () => {
   await withWorld(async ({ index, broken, read }) => {
     index["api/v1"] = "/openapi/v3/api/v1?hash=A";
     index["apis/apps/v1"] = "/openapi/v3/apis/apps/v1?hash=B";
@@ -84,7 +84,7 @@ test("a group version without a document is reported with the reason and blocks 
   });
 });
 
-test("the last documents stay in use while the server does not respond", async () => {
+test("cached OpenAPI documents stay in use while the API server times out or fails", async () => {
   await withWorld(async ({ index, broken, read }) => {
     index["api/v1"] = "/openapi/v3/api/v1?hash=A";
     await read("v1");
@@ -101,7 +101,7 @@ test("the last documents stay in use while the server does not respond", async (
   }, 2_000);
 });
 
-test("index entries that point to another host, or are no paths, are ignored", async () => {
+test("OpenAPI index entries that point to another host or are not paths are never fetched", async () => {
   await withWorld(async ({ index, asked, read }) => {
     index["apis/a/v1"] = "//elsewhere.example/openapi";
     index["apis/b/v1"] = "http://elsewhere.example/openapi";
@@ -112,7 +112,7 @@ test("index entries that point to another host, or are no paths, are ignored", a
   });
 });
 
-test("an aborted request for documents rejects", async () => {
+test("an aborted OpenAPI request fails with the abort reason", async () => {
   await withWorld(async ({ client, broken }) => {
     broken.set("/openapi/v3", 0);
     const abort = new AbortController();
@@ -124,7 +124,7 @@ test("an aborted request for documents rejects", async () => {
   });
 });
 
-test("a compact document has no descriptions, and gives resources the same types", async () => {
+test("compactOpenApi strips descriptions from an OpenAPI document, but keeps a field named description", async () => {
   const kind = { group: "example.com", version: "v1", kind: "Person" };
   const properties = { description: { type: "string", description: "A field with the keyword's name" } };
   const document = {

@@ -21,7 +21,7 @@ async function setUp(script: (exchange: Exchange, index: number) => void) {
   return { client, server, sent: (parameter: string) => server.seen.map(({ url }) => url.searchParams.get(parameter)) };
 }
 
-test("a throttled page is repeated with its continue token, at most ten times", async () => {
+test("a list page that gets 429 is retried with the same continue token, at most ten times", async () => {
   const { client, sent } = await setUp((exchange, index) =>
     index === 0 || index === 2
       ? exchange.json(200, page([thing(`t${index}`)], index === 0 ? "next" : ""))
@@ -42,7 +42,7 @@ test("lists are requested and read with gzip", async () => {
   assert.equal((await client.list(target)).items, [thing("a")]);
 });
 
-test("an optional field selector that the server rejects is dropped without a fault", async () => {
+test("a list is retried without an optional field selector that the server rejects, and reports no error", async () => {
   const { client, sent } = await setUp((exchange, index) => exchange.json(index === 0 ? 400 : 200, page([])));
   const stream = client.listWatch(target, { fieldSelector: "a=b", fieldSelectorOptional: true });
   const signals = await firstValueFrom(
@@ -55,7 +55,7 @@ test("an optional field selector that the server rejects is dropped without a fa
   assert.equal(sent("fieldSelector"), ["a=b", null]);
 });
 
-test("a few objects are read one by one, and many with one list", async () => {
+test("readObjects uses one GET each for a few objects, and a single LIST for many", async () => {
   const all = Array.from({ length: 100 }, (_, index) => thing(`t${index}`));
   const { client } = await setUp((exchange) => {
     const name = exchange.url.pathname.split("/").at(-1);

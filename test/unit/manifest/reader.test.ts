@@ -106,7 +106,7 @@ for (const [name, text, expected] of [
     "f.yaml:4: items[1] is not a Kubernetes object: missing metadata.name",
   ],
 ]) {
-  test(`${name} is reported with its location`, () => assert.match(problemsOf(text), expected));
+  test(`a manifest with ${name} is rejected with an error that explains the cause`, () => assert.match(problemsOf(text), expected));
 }
 
 test("an anchor can be used many times, and __proto__ is an ordinary key", () => {
@@ -132,7 +132,7 @@ test("kustomizations and objects with generateName are skipped with a note", () 
   );
 });
 
-test("fields are located through aliases, dotted keys and Windows line ends", () => {
+test("a YAML field's line number is found despite aliases, dotted keys and CRLF line endings", () => {
   const [{ locate }] = parseDocuments("a: &a\r\n  b.c:\r\n  - 1\r\n  - |\r\n    text\r\nd: *a\r\n", "f").documents;
   assert.equal(
     [locate("d").line, locate('d["b.c"][0]').line, locate("a.b.c[1]").valueLine, locate("d.absent").line],
@@ -169,7 +169,7 @@ test("a YAML List that does not fit the heap is rejected, and the same objects a
   assert.equal(parse(JSON.stringify({ items: configMaps(1_000) })).problems, []);
 });
 
-test("files that fit the heap one by one are rejected together", () => {
+test("manifest files that together exceed the memory limit are rejected with a hint to pass fewer objects", () => {
   const budget = new MemoryBudget(2 ** 21);
   const text = JSON.stringify({ items: configMaps(1_000) });
   const problems = ["a", "b", "c"].flatMap((file) => parseDocuments(text, file, budget).problems);
@@ -177,7 +177,7 @@ test("files that fit the heap one by one are rejected together", () => {
   assert.match(problems.at(-1).hint, "pass fewer objects");
 });
 
-test("render and migrate-check name the memory limit instead of aborting", async () => {
+test("render and migrate-check report the memory limit for oversized input instead of crashing", async () => {
   writeFileSync(join(folder.path, "list.yaml"), yamlList(200_000));
   for (const command of [["render", "--library=default"], ["migrate-check"]]) {
     const { code, err } = await folder.haptic([...command, "-f", "list.yaml"], "", {

@@ -39,7 +39,7 @@ const ask = (model: Model, asked: Manifest, lkgPlanId = "p1", lkgChecksum = ""):
   return verdict.ok ? verdict.way : verdict.conflict.reason;
 };
 
-test("an accepted apply's action follows from its mode and operations", () => {
+test("an apply request's mode and operations select a file write, runtime update, reload or deferred reload", () => {
   assert.is(ask(holding(), manifest()), "file_only");
   assert.is(ask(holding(), manifest({ ops: [op] })), "runtime");
   assert.is(ask(holding(), manifest({ mode: "reload" })), "reload");
@@ -52,7 +52,7 @@ test("an accepted apply's action follows from its mode and operations", () => {
   );
 });
 
-test("an older epoch is stale even if everything else matches, also for the applied plan", () => {
+test("an apply request from a previous leader is refused as stale_epoch, even for the current plan", () => {
   assert.is(ask(holding(), manifest({ token: { leader_epoch: 2, render_seq: 99 } })), "stale_epoch");
   assert.is(ask(holding(), manifest({ plan_id: "p1", token: { leader_epoch: 2, render_seq: 99 } })), "stale_epoch");
   assert.is(
@@ -62,14 +62,14 @@ test("an older epoch is stale even if everything else matches, also for the appl
   assert.is(ask(holding({ maxEpoch: 9 }), manifest()), "stale_epoch", "an epoch seen before a roll back counts");
 });
 
-test("another previous plan, an older render and another previous token are a mismatch", () => {
+test("an apply request that is out of order or expects another previous plan is refused as prev_mismatch", () => {
   assert.is(ask(holding(), manifest({ expected_prev_plan_id: "p0" })), "prev_mismatch");
   assert.is(ask(holding(), manifest({ token: { leader_epoch: 3, render_seq: 6 } })), "prev_mismatch");
   assert.is(ask(holding(), manifest({ expected_prev_token: { leader_epoch: 3, render_seq: 1 } })), "prev_mismatch");
   assert.is(ask(holding(), manifest({ expected_prev_token: { leader_epoch: 3, render_seq: 7 } })), "file_only");
 });
 
-test("an unknown plan takes only the full set with a reload", () => {
+test("an agent that does not know its current plan refuses deltas, and accepts all files with a reload", () => {
   const unknown = holding({ planId: "", runningPlanId: "", workerOpsPlanId: "" });
   const full = manifest({ files: [], expected_prev_plan_id: "", mode: "reload" });
   delete full.changed;
@@ -79,14 +79,14 @@ test("an unknown plan takes only the full set with a reload", () => {
   assert.is(ask(unknown, full), "reload");
 });
 
-test("operations require the worker's baseline, which defaults to the previous plan", () => {
+test("runtime operations are refused unless the worker has the expected plan, by default the previous one", () => {
   const behind = holding({ workerOpsPlanId: "" });
   assert.is(ask(behind, manifest({ ops: [op] })), "worker_ops_mismatch");
   assert.is(ask(holding(), manifest({ ops: [op], expected_worker_ops_plan_id: "p0" })), "worker_ops_mismatch");
   assert.is(ask(behind, manifest()), "file_only");
 });
 
-test("a reload for a lagging worker is skipped once the worker has caught up", () => {
+test("a reload request for an outdated HAProxy worker is refused if the worker has since been updated", () => {
   const difference = manifest({ mode: "reload", expected_worker_ops_plan_id: "p0" });
   assert.is(
     ask(holding({ pendingReload: "scheduled", runningPlanId: "p0", workerOpsPlanId: "p0" }), difference),
@@ -98,7 +98,7 @@ test("a reload for a lagging worker is skipped once the worker has caught up", (
   assert.is(ask(holding(), { ...rest, files: [] }), "reload", "the full set is asked for whatever runs");
 });
 
-test("applying the applied plan again is a noop, and so is reloading it if the worker runs it", () => {
+test("resending the current plan is a no-op, even as a reload request, unless the worker is out of date", () => {
   const again = manifest({ plan_id: "p1", expected_prev_plan_id: "p0" });
   assert.is(ask(holding(), again), "noop");
   assert.is(ask(holding(), { ...again, mode: "reload" }), "noop");
@@ -106,7 +106,7 @@ test("applying the applied plan again is a noop, and so is reloading it if the w
   assert.is(ask(behind, { ...again, mode: "reload", expected_prev_plan_id: "p1" }), "reload");
 });
 
-test("a given plan checksum must match, and an empty one is not checked", () => {
+test("an apply request with a wrong plan checksum is refused, and an empty checksum is not compared", () => {
   const held = {
     path: "haproxy.cfg",
     kind: "config",
@@ -133,12 +133,12 @@ test("a given plan checksum must match, and an empty one is not checked", () => 
   assert.is(ask(model, { ...revert, plan_proof: right }, "p0", other), "prev_mismatch");
 });
 
-test("operations in later batches count as runtime operations and need the worker's baseline", () => {
+test("batched runtime operations are accepted only if the HAProxy worker has the expected plan", () => {
   assert.is(ask(holding(), manifest({ op_batches: [[op]] })), "runtime");
   assert.is(ask(holding({ workerOpsPlanId: "p0" }), manifest({ op_batches: [[op]] })), "worker_ops_mismatch");
 });
 
-test("a revert needs a last known good set and the right previous plan", () => {
+test("a rollback is refused without a last good configuration, or if it expects another current plan", () => {
   const revert = manifest({ mode: "revert_lkg" });
   assert.is(ask(holding(), revert, ""), "unknown_baseline");
   assert.is(ask(holding(), revert, "p0"), "revert");

@@ -53,7 +53,7 @@ const textOf = (file: StoredFile | null | undefined): string =>
 
 const lines = fc.array(fc.constantFrom("a", "b", "c", "d", "e"), { maxLength: 12 });
 
-test("a patch gives the wanted file, and so does its journal entry after a restart", async () => {
+test("a file patch yields the target content, also when it is replayed from the journal after a restart", async () => {
   await fc.assert(
     fc.asyncProperty(lines, lines, async (from, to) => {
       const before = held(from);
@@ -93,7 +93,7 @@ test("a patch gives the wanted file, and so does its journal entry after a resta
   );
 });
 
-test("a patch onto another base asks for the content instead of guessing", async () => {
+test("the agent asks for the whole file if a patch was made against a version that it does not have", async () => {
   const { file, part } = patchTo(["a", "b"], ["a", "c"]);
   const outcome = await stage(
     new Map([["haproxy.cfg", held(["x"])]]),
@@ -124,7 +124,7 @@ test("a patch with wrong content, length, digest or file size is rejected", asyn
   }
 });
 
-test("a full list removes the files that it omits, and a delta only those that it names", async () => {
+test("a full update removes the files that it omits, while a delta update keeps them", async () => {
   const files = new Map([
     ["haproxy.cfg", held(["a"])],
     ["maps/x.map", { ...held(["m"]), path: "maps/x.map" }],
@@ -137,7 +137,7 @@ test("a full list removes the files that it omits, and a delta only those that i
   assert.equal(delta.ok && [...delta.set.changes.keys()], []);
 });
 
-test("a journal entry that does not fit the files makes them untrusted", () => {
+test("journal replay fails if an entry expects another version of a file than the stored one", () => {
   const entry = {
     type: "entry",
     seq: 1,

@@ -45,7 +45,7 @@ const WAYS: Readonly<Record<string, (from: string, to: string) => void>> = {
 for (const [way, turn] of Object.entries(WAYS))
   for (const given of ["", "..data"]) {
     if (given !== "" && way !== "turned by another link") continue;
-    test(`files that are ${way} are noticed, the directory given as ${given === "" ? "itself" : given}`, async () => {
+    test(`TLS files that are ${way} are reloaded from ${given === "" ? "the directory" : given}`, async () => {
       const [dir, next] = [await identity(), await identity()];
       const directory = new CredentialDirectory(join(dir, given));
       assert.not(directory.refresh());
@@ -93,7 +93,7 @@ test("incomplete, truncated or mismatched credentials keep the previous ones in 
   assert.equal(told(directory), told(new CredentialDirectory(next)));
 });
 
-test("an unusable credential directory fails the start with its name", async () => {
+test("loading TLS credentials fails if their directory is empty or the key does not match the certificate", async () => {
   const empty = join(base, "empty");
   mkdirSync(empty);
   assert.throws(() => new CredentialDirectory(empty), /certificates in .*empty cannot be used/);

@@ -9,7 +9,7 @@ import { requestAgent, LocalLock } from "../../../../src/agent/http/control-sock
 const dir = mkdtempSync(join(tmpdir(), "haptic-local-"));
 test.after(() => rmSync(dir, { recursive: true, force: true }));
 
-test("a starting agent waits until the start wrapper releases the lock", async () => {
+test("a starting agent waits until HAProxy's startup wrapper releases their shared lock", async () => {
   const path = join(dir, "wrapper.sock");
   const wrapper = (await LocalLock.tryTake(path))!;
   let taken = false;

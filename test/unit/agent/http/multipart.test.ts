@@ -67,7 +67,7 @@ test("the agent reads the client's multipart body however it is split into chunk
   );
 });
 
-test("line breaks and dashes inside a part are content", async () => {
+test("line breaks and dashes inside a multipart upload are not mistaken for a boundary", async () => {
   const tricky = Buffer.from("\r\n--\r\n\r\n----\r\n--x--\r\n");
   const { body, contentType } = encodeApply(naming(["a"]), new Map([["a", [tricky]]]));
   for (let cut = 0; cut < body.length; cut++)
@@ -75,7 +75,7 @@ test("line breaks and dashes inside a part are content", async () => {
       assert.ok(bytesOf((await read(body, contentType, [cut], undefined, declared)).parts.get("a"))!.equals(tricky));
 });
 
-test("a large part goes to a staged file, a small one stays in memory", async () => {
+test("a large part of a multipart upload is written to disk, and a small one stays in memory", async () => {
   const large = Buffer.alloc(3 * 1024 * 1024, 0x61);
   const { body, contentType } = encodeApply(
     naming(["large", "small"]),
@@ -94,7 +94,7 @@ test("a large part goes to a staged file, a small one stays in memory", async ()
   assert.ok("bytes" in got.parts.get("small")!);
 });
 
-test("a part that the manifest does not list is rejected by name, and so is an endless header", async () => {
+test("a multipart upload is rejected if a part is not in its manifest or has an oversized header", async () => {
   const { body, contentType } = encodeApply(naming(["a"]), new Map([["b", [Buffer.alloc(3 * 1024 * 1024)]]]));
   const long = encodeApply(naming(["a"]), new Map([["x".repeat(5_000), [Buffer.from("x")]]]));
   const before = readdirSync(dir).length;
@@ -109,7 +109,7 @@ test("a part that the manifest does not list is rejected by name, and so is an e
   assert.is(readdirSync(dir).length, before);
 });
 
-test("an upload goes to a new file and does not follow an existing link", async () => {
+test("an uploaded file is not written through a symlink that exists at its temporary path", async () => {
   const target = join(dir, "not-the-agents");
   writeFileSync(target, "as it was");
   symlinkSync(target, join(dir, String(staged + 1)));
@@ -129,7 +129,7 @@ test("the manifest is validated before any file content is stored", async () => 
   );
 });
 
-test("a body that ends early, lacks the manifest or is of another type is refused", async () => {
+test("an upload is rejected if it is truncated, has no manifest or is not multipart", async () => {
   const { body, contentType } = encodeApply(manifest, new Map([["a", [Buffer.from("xyz")]]]));
   for (const [bad, type] of [
     [body.subarray(0, -6), contentType],
@@ -152,7 +152,7 @@ test("a body that ends early, lacks the manifest or is of another type is refuse
   );
 });
 
-test("a body that is refused, or ends early, leaves none of its large parts on disk", async () => {
+test("a rejected or truncated upload leaves no temporary files on disk", async () => {
   const before = readdirSync(dir).length;
   const head = (name: string, filename = ""): string =>
     `--b\r\nContent-Disposition: form-data; name="${name}"${filename}\r\n\r\n`;

@@ -39,14 +39,14 @@ test("paths that leave the directory, are hidden or would break a header are rej
     refused(path);
 });
 
-test("the agent's own names are refused as first component only", () => {
+test("a file path is rejected if it starts with a name that the agent reserves, but may contain it deeper down", () => {
   refused("current");
   refused("current/haproxy.cfg");
   refused("haproxy-worker.sock", new Set(["haproxy-worker.sock"]));
   checkPath("maps/current");
 });
 
-test("a path cannot be a file and a folder at once", () => {
+test("a file list that uses one path as both a file and a directory is rejected", () => {
   checkPathSet(["a/b", "a/c", "ab"]);
   assert.throws(() => checkPathSet(["a/b/c", "a/b"]), /file and a folder/);
 });

@@ -24,7 +24,7 @@ const splice = { index: 0, remove: 1, insert: [block] };
 
 const check = (more: object): void => checkManifest({ ...manifest, ...more } as unknown as Manifest, new Set());
 
-test("a valid manifest is accepted, with blocks, splices and every optional field", () => {
+test("an apply manifest with whole files, patches or optional fields passes validation", () => {
   check({ changed: [{ ...file, blocks: [block] }] });
   check(patch([splice]));
   check({
@@ -40,27 +40,27 @@ const wrong: Record<string, object> = {
   "blocks that are a number": { changed: [{ ...file, blocks: 5 }] },
   "blocks that are an object": { changed: [{ ...file, blocks: {} }] },
   "a block that is null": { changed: [{ ...file, blocks: [null] }] },
-  "a block whose size does not fit its place in the root": {
+  "an out-of-range block size": {
     changed: [{ ...file, blocks: [{ digest, size: 2 ** 32 }] }],
   },
   "a patch without splices": { changed: [{ ...file, patch: {} }] },
   "a patch that is null": { changed: [{ ...file, patch: null }] },
-  "a patch onto no digest": { changed: [{ ...file, patch: { base_digest: 7, splices: [splice] } }] },
+  "a patch whose base digest is a number": { changed: [{ ...file, patch: { base_digest: 7, splices: [splice] } }] },
   "splices that are a number": patch(7),
   "a splice that is null": patch([null]),
   "a splice that inserts no list": patch([{ ...splice, insert: block }]),
   "a splice at a negative index": patch([{ ...splice, index: -1 }]),
-  "a splice that removes less than nothing": patch([{ ...splice, remove: -1 }]),
-  "a splice at half an index": patch([{ ...splice, index: 0.5 }]),
+  "a splice with a negative remove count": patch([{ ...splice, remove: -1 }]),
+  "a splice at a fractional index": patch([{ ...splice, index: 0.5 }]),
   "a file that is a list": { changed: [[]] },
   "a path that is an object": { changed: [{ ...file, path: {} }] },
   "a removed path that is a number": { removed: [5] },
   "a removed path that is null": { removed: [null] },
   "an operation's path that is a number": { ops: [{ kind: "map_add", path: 5, key: "a", value: "b" }] },
   "files that are null": { changed: undefined, removed: undefined, files: null },
-  "a path that is no Unicode": { removed: ["maps/\ud800"] },
-  "a plan of two lines": { plan_id: "a\nb" },
-  "no version of its plan": { plan_schema_version: undefined },
+  "a path that is invalid Unicode": { removed: ["maps/\ud800"] },
+  "a line break in its plan ID": { plan_id: "a\nb" },
+  "no plan_schema_version": { plan_schema_version: undefined },
   "an operation without its server": { ops: [{ kind: "server_enable", backend: "b" }] },
   "an operation whose words are a number": {
     ops: [{ kind: "server_add", backend: "b", server: "s", address: "::1", keywords: 5 }],
@@ -70,14 +70,14 @@ const wrong: Record<string, object> = {
   },
   "batches that are a number": { op_batches: 7 },
   "a batch that is an object": { op_batches: [{}] },
-  "a batch of nothing": { op_batches: [[]] },
+  "an empty batch of operations": { op_batches: [[]] },
   "an operation in a batch that is null": { op_batches: [[null]] },
-  "forty batches more": { op_batches: Array.from({ length: 40 }, () => [{ kind: "map_replace", path: "maps/a" }]) },
-  "a proof that is a number": { plan_proof: 7 },
-  "a proof that is no digest": { expected_prev_plan_proof: "abc" },
-  "a worker's proof that is null": { expected_worker_ops_plan_proof: null },
-  "a worker's next proof that is an object": { worker_ops_plan_proof: {} },
-  "a validated proof that is a list": { validated_plan_proof: [] },
+  "40 extra batches of operations": { op_batches: Array.from({ length: 40 }, () => [{ kind: "map_replace", path: "maps/a" }]) },
+  "a numeric plan_proof": { plan_proof: 7 },
+  "a malformed expected_prev_plan_proof": { expected_prev_plan_proof: "abc" },
+  "a null expected_worker_ops_plan_proof": { expected_worker_ops_plan_proof: null },
+  "an object as worker_ops_plan_proof": { worker_ops_plan_proof: {} },
+  "a list as validated_plan_proof": { validated_plan_proof: [] },
   "a previous token that is null": { expected_prev_token: null },
   "a previous token that is a text": { expected_prev_token: "1" },
   "a worker's plan that is a number": { expected_worker_ops_plan_id: 7 },

@@ -10,7 +10,7 @@ test("each old worker doubles the reload interval, up to the maximum", () => {
   assert.equal(seconds, [5, 10, 20, 40, 80, 600, 600]);
 });
 
-test("small old workers lengthen the interval less, and without memory for another worker it is the maximum", () => {
+test("the reload interval grows with old workers' memory, and is the maximum if no further worker fits", () => {
   assert.is(reloadInterval(rules, { count: 8, bytes: 0 }), 5_000);
   assert.is(reloadInterval(rules, { count: 8, bytes: 128 * MIB }), 10_000);
   assert.is(reloadInterval(rules, { count: 8, bytes: 256 * MIB }), 20_000);
@@ -21,12 +21,12 @@ test("small old workers lengthen the interval less, and without memory for anoth
   assert.is(reloadInterval(rules, { count: 0, bytes: 0 }), 5_000, "the first one is always left behind");
 });
 
-test("an interval of zero stays zero, and a maximum below the minimum counts as the minimum", () => {
+test("a reload interval of zero never grows, and a maximum below the minimum is raised to the minimum", () => {
   assert.is(reloadInterval({ ...rules, leastMs: 0 }, { count: 9, bytes: 900 * MIB }), 0);
   assert.is(reloadInterval({ ...rules, mostMs: 1_000 }, { count: 9, bytes: 900 * MIB }), 5_000);
 });
 
-test("the wait counts from the start of the last reload, and the next reload resets the interval to the minimum", () => {
+test("the reload interval runs from the start of the last reload, and the next reload resets it to the minimum", () => {
   let now = 1_000_000;
   const pacer = new ReloadLimiter(rules, () => now);
   assert.is(pacer.restMs, 0, "the first one is immediate");
@@ -42,7 +42,7 @@ test("the wait counts from the start of the last reload, and the next reload res
   assert.is(pacer.restMs, 5_000);
 });
 
-test("only a worker's private memory counts", () => {
+test("an HAProxy worker's measured memory includes only its private pages", () => {
   const status = (name: string): string =>
     `Name:\t${name}\nVmRSS:\t  173800 kB\nRssAnon:\t  162136 kB\nRssFile:\t 11664 kB\n`;
   assert.is(anonymousMemory(status("haproxy")), 162_136 * 1024);

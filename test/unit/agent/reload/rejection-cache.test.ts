@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { RejectionCache, describeRejection } from "../../../../src/agent/reload/rejection-cache.ts";
 
-test("a rejection is cached for a minute, by the content of its set", () => {
+test("the agent caches HAProxy's rejection of a configuration for one minute", () => {
   const known = new RejectionCache();
   known.remember("a", "[ALERT] no", 1_000);
   assert.is(known.find("a", 60_999)?.output, "[ALERT] no");
@@ -11,7 +11,7 @@ test("a rejection is cached for a minute, by the content of its set", () => {
   assert.is(known.find("a", 1_000), undefined, "what is over is forgotten");
 });
 
-test("a repeated rejection replaces the cached one and restarts its lifetime", () => {
+test("a second rejection of the same configuration replaces the cached message and restarts its TTL", () => {
   const known = new RejectionCache();
   known.remember("a", "first", 0);
   known.remember("a", "second", 50_000);
@@ -25,7 +25,7 @@ test("the oldest rejection is evicted when the cache is full", () => {
   for (let n = 1; n < 17; n++) assert.ok(known.find(String(n), 20), String(n));
 });
 
-test("a cached rejection has its time, its expiry and HAProxy's message", () => {
+test("the error for a cached rejection gives its time, the earliest retry and HAProxy's message", () => {
   const told = describeRejection({ output: "[ALERT] no", at: 0, until: 60_000 });
   assert.match(told, "rejected these files at 1970-01-01T00:00:00.000Z");
   assert.match(told, "not retried before 1970-01-01T00:01:00.000Z: [ALERT] no");

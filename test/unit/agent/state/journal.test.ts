@@ -46,7 +46,7 @@ function entry(seq: number, sizes: readonly number[] = []): EntryRecord {
 
 const bytesOf = (sizes: readonly number[]): Buffer[] => sizes.map((size, i) => Buffer.alloc(size, i + 1));
 
-test("records come back as they were written, with the bytes of their blocks", () => {
+test("journal records and their file content are unchanged after encoding and decoding", () => {
   fc.assert(
     fc.property(fc.array(fc.array(fc.integer({ min: 0, max: 50 }), { maxLength: 5 }), { maxLength: 6 }), (entries) => {
       const written = entries.map((sizes, i) => ({ record: entry(i + 1, sizes), blocks: bytesOf(sizes) }));
@@ -77,7 +77,7 @@ test("a journal truncated anywhere yields the complete records before the cut", 
   }
 });
 
-test("a flipped bit ends the reading before the record that holds it", () => {
+test("reading the journal stops before a record with a flipped bit", () => {
   const bytes = Buffer.concat([encodeRecord(entry(1)), encodeRecord(entry(2, [20]), bytesOf([20]))]);
   const first = encodeRecord(entry(1)).length;
   for (let at = first + 4; at < bytes.length; at += 7) {
@@ -87,7 +87,7 @@ test("a flipped bit ends the reading before the record that holds it", () => {
   }
 });
 
-test("opening a journal drops a torn tail, and truncating it drops checkpointed records", () => {
+test("opening a journal drops a half-written last record, and compacting it drops checkpointed records", () => {
   const path = join(dir, "journal");
   const { journal } = Journal.open(path);
   const done: JournalRecord = { type: "done", seq: 3, entry: 2, worker: { pid: 7, startMicros: 8 } };
@@ -112,7 +112,7 @@ test("opening a journal drops a torn tail, and truncating it drops checkpointed 
   );
 });
 
-test("a journal of garbage is an empty journal", () => {
+test("a journal file that contains arbitrary text opens with no records", () => {
   const path = join(dir, "garbage");
   writeFileSync(path, "this is no journal at all, but some text");
   assert.equal(Journal.open(path).records, []);

@@ -14,7 +14,7 @@ const path = fc.integer({ min: 0, max: 300 }).map((number) => `certs/"${number}"
 const changes = fc.array(fc.tuple(path, fc.option(fc.nat(9), { freq: 3 })), { maxLength: 40 });
 const sorted = (files) => [...files].sort((a, b) => (a.path < b.path ? -1 : 1));
 
-test("each state file describes its checkpoint, whatever changed since the previous one", () => {
+test("the agent's state file lists exactly the current files after any sequence of changes", () => {
   fc.assert(
     fc.property(fc.array(changes, { maxLength: 8 }), (steps) => {
       const [model, encoder] = [emptyModel(), new StateEncoder()];
@@ -32,7 +32,7 @@ test("each state file describes its checkpoint, whatever changed since the previ
   );
 });
 
-test("the difference between two file sets does not depend on their order", () => {
+test("diffFiles finds the added and removed files, whatever the order of its inputs", () => {
   const pool = ["a", "b", "c", "d", "e", "f"].flatMap((name) => [fileOf(name, 1), fileOf(name, 2)]);
   const set = fc.shuffledSubarray(pool).map((files) => new Map(files.map((file) => [file.path, file])));
   const missing = (from, other) => sorted(from.values().filter((file) => other.get(file.path) !== file));

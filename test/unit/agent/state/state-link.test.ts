@@ -39,7 +39,7 @@ test("the state file defaults to .haptic-agent.json in the base directory", () =
   assert.is(agentPaths({ baseDir: "/etc/haproxy", stateFile: "" }).stateFile, undefined);
 });
 
-test("the state link cannot replace a path that the agent or HAProxy uses", () => {
+test("--state-file is rejected if it collides with a path that the agent or HAProxy uses", () => {
   const baseDir = "/etc/haproxy";
   for (const stateFile of [
     ".",
@@ -72,7 +72,7 @@ test("the state link cannot replace a path that the agent or HAProxy uses", () =
   for (const stateFile of ["haproxy.cfg.json", "../state.json", "currents/s.json"]) agentPaths({ baseDir, stateFile });
 });
 
-test("the state link points to the active set's state after each checkpoint, and earlier state stays readable", async () => {
+test("the --state-file symlink shows existing state at once, and the new state after a checkpoint", async () => {
   const baseDir = folder();
   const first = open(baseDir);
   await first.recover();
@@ -94,7 +94,7 @@ test("the state link points to the active set's state after each checkpoint, and
   second.close();
 });
 
-test("the state link can be outside the base directory, and the agent replaces only its own links", () => {
+test("the --state-file symlink can be outside the base directory, and a dangling one of the agent is repaired", () => {
   const baseDir = folder();
   mkdirSync(join(baseDir, "current"));
   writeFileSync(join(baseDir, "current/.haptic-agent.json"), "{}");
@@ -110,7 +110,7 @@ test("the state link can be outside the base directory, and the agent replaces o
   assert.is(readlinkSync(inside), "../current/.haptic-agent.json");
 });
 
-test("a foreign file at the state link's path is kept and reported", () => {
+test("another program's file at the --state-file path is reported and not overwritten", () => {
   const baseDir = folder();
   const file = join(baseDir, ".haptic-agent.json");
   writeFileSync(file, "of another program");

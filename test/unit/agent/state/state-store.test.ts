@@ -66,7 +66,7 @@ async function twoSets(): Promise<string> {
 /** Corrupts a file in place, keeping its inode, as a disk fault or a manual edit would. */
 const spoil = (base: string): void => writeFileSync(join(base, "current", "maps", "b.map"), "spoilt\n");
 
-test("a file changed or deleted outside the agent makes the plan unknown, and its content is requested again", async () => {
+test("a file changed or deleted externally is detected at agent start, and replaced when it is sent again", async () => {
   for (const harm of [spoil, (base: string) => rmSync(join(base, "current", "maps", "b.map"))]) {
     const base = await twoSets();
     harm(base);
@@ -121,7 +121,7 @@ test("files that HAProxy is reading survive a concurrent checkpoint", async () =
   store.close();
 });
 
-test("a running agent detects a lost file and resolves it before the next apply", async () => {
+test("a running agent that finds a file missing drops it from its state and marks its plan as unknown", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();
@@ -141,7 +141,7 @@ test("a running agent detects a lost file and resolves it before the next apply"
   store.close();
 });
 
-test("if the active set is gone, the last good set replaces it with an unknown plan", async () => {
+test("if the current configuration directory is gone, the agent falls back to the last good one", async () => {
   const base = await twoSets();
   const inForce = readlinkSync(join(base, "current"));
   rmSync(join(base, inForce), { recursive: true });
@@ -152,7 +152,7 @@ test("if the active set is gone, the last good set replaces it with an unknown p
   store.close();
 });
 
-test("a restored old copy of the directory is detected, and its plan becomes unknown", async () => {
+test("the agent detects a directory restored from a copy, keeps its files and marks its plan as unknown", async () => {
   const base = await twoSets();
   const copy = `${base}-copy`;
   cpSync(base, copy, { recursive: true, verbatimSymlinks: true });
@@ -165,7 +165,7 @@ test("a restored old copy of the directory is detected, and its plan becomes unk
   store.close();
 });
 
-test("an entry kept for the next worker is dropped once it is in the files", async () => {
+test("a checkpoint drops completed journal entries, even if the agent dies before it truncates the journal", async () => {
   const store = holdingAt(dir);
   await store.recover();
   const worker = { pid: 1, startMicros: 1 };
@@ -263,7 +263,7 @@ test("a checkpoint copies unchanged ranges from the previous file, and fails if 
   store.close();
 });
 
-test("a reload gets its own files although a server's deletion is checkpointed at the same time", async () => {
+test("a reload's files reach the disk even while a checkpoint and a server deletion run concurrently", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();

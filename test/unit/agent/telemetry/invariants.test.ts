@@ -27,7 +27,7 @@ function result(mode: ApplyResult["mode"], more: Partial<ApplyResult> = {}): App
 
 const op = { kind: "server_add" as const, ok: true, output: "" };
 
-test("apply results that match the observed state violate no invariant", () => {
+test("the agent reports no invariant violation if an apply result matches the observed reloads", () => {
   const same: ObservedState = { ...before, generation: 5 };
   assert.equal(findViolations(result("runtime", { op_results: [op] }), before, same), []);
   assert.equal(findViolations(result("file_only"), before, same), []);
@@ -39,7 +39,7 @@ test("apply results that match the observed state violate no invariant", () => {
   assert.equal(findViolations(result("rejected", { ok: false }), before, { ...before, generation: 6 }), []);
 });
 
-test("each apply result that contradicts the observed state names its invariant", () => {
+test("an inconsistent apply result, such as a runtime update that reloaded, is reported as a violation", () => {
   assert.equal(findViolations(result("noop"), before, { ...before, generation: 3 }), ["generation_monotonic"]);
   assert.equal(findViolations(result("runtime", { reload }), before, before), ["runtime_mode_does_not_reload"]);
   assert.equal(findViolations(result("reload"), before, { ...before, worker: another }), ["reload_mode_reloads"]);

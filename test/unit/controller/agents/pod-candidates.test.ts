@@ -12,7 +12,7 @@ const pod = (name: string, status: object, more: object = {}): KubeObject => ({
 });
 const running = { name: "agent", containerID: "c1", state: { running: {} } };
 
-test("running pods with an IP are candidates, sorted by name and with their agent's address", () => {
+test("pod discovery returns running pods that have an IP, sorted by name and with their agent's address", () => {
   const found = candidatesOf(
     [pod("b", { phase: "Running", podIP: "10.0.0.2", containerStatuses: [running] }), pod("a", { podIP: "fd00::1" })],
     5555,
@@ -23,7 +23,7 @@ test("running pods with an IP are candidates, sorted by name and with their agen
   ]);
 });
 
-test("a pod is no candidate without an address, the Running phase or a running agent, or if it terminates without container statuses", () => {
+test("pod discovery skips pods without an IP or a running agent, and terminating ones without container status", () => {
   const found = candidatesOf(
     [
       pod("a", { phase: "Running" }),
@@ -77,7 +77,7 @@ test("a terminating pod gets changes until its agent is unready or one of its co
   assert.is(going({ terminated: { exitCode: 0 } }).length, 0);
 });
 
-test("a restarted agent is a new candidate", () => {
+test("pod discovery gives a pod a new ID when its agent container restarts", () => {
   const id = (containerID: string): string | undefined =>
     candidatesOf([pod("a", { podIP: "10.0.0.1", containerStatuses: [{ ...running, containerID }] })], 5555)[0]?.id;
   assert.is.not(id("c1"), id("c2"));

@@ -8,7 +8,7 @@ const { signal } = new AbortController();
 const hang = (limited: AbortSignal) =>
   new Promise((resolve) => limited.addEventListener("abort", () => resolve(limited.reason.message)));
 
-test("requests end at the timeouts of the active configuration", async () => {
+test("requests to an agent time out after the currently configured deploymentTimeout or syncTimeout", async () => {
   const clock = new SimulatedClock();
   const dataplane = { deploymentTimeout: "3s", syncTimeout: "5s" };
   const port = withTimings(
@@ -26,7 +26,7 @@ test("requests end at the timeouts of the active configuration", async () => {
   );
 });
 
-test("reload timings reach the agent unless they are the CRD's defaults", async () => {
+test("the reload interval and timeout are sent to the agent only if they differ from the CRD's defaults", async () => {
   const send = (dataplane: object) =>
     withTimings(
       () => ({ apply: readReloadTimings }),

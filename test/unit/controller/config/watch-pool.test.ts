@@ -55,7 +55,7 @@ const list = (signals: Subject<WatchSignal>, ...objects: KubeObject[]): void => 
   signals.next({ type: "SYNCED", resourceVersion: "1" });
 };
 
-test("aliases for the same objects share one stream, each with its own index, and a change is reported once", async () => {
+test("watchedResources entries for the same objects share one API watch, and a change is reported once", async () => {
   const { pool, streams, said } = rig();
   const things = request("things");
   const [first, second, ...none] = pool.acquire([things, request("others", { resource: "others" }), byColour]);
@@ -102,7 +102,7 @@ test("aliases for the same objects share one stream, each with its own index, an
   assert.equal(names(watch.store(things).version().list()), ["d"], "what a new list does not hold leaves every store");
 });
 
-test("an open watch is reused only if its stream has the requested store", () => {
+test("an open API watch is reused only for the same selector, ignored fields and debounce interval", () => {
   const { pool, streams } = rig();
   const [both] = pool.acquire([request("things"), byColour]);
   const [one] = pool.acquire([{ ...byColour, alias: "other name" }]);
@@ -125,7 +125,7 @@ test("an open watch is reused only if its stream has the requested store", () =>
   assert.ok(anew!.watch.value !== both!.watch.value && streams[4]!.signals.observed, "the last one has closed it");
 });
 
-test("an unused store is no longer filled and triggers nothing", async () => {
+test("a released cache of a shared API watch gets no more objects and emits no change events", async () => {
   const { pool, streams, said } = rig();
   const things = request("things");
   const [both] = pool.acquire([things, byColour]);
@@ -152,7 +152,7 @@ test("an unused store is no longer filled and triggers nothing", async () => {
   assert.is(streams.length, 3);
 });
 
-test("the order of aliases in a configuration does not cause a new watch", () => {
+test("reordering watchedResources entries does not open a new API watch", () => {
   const { pool, streams } = rig();
   const [there] = pool.acquire([request("things"), byColour]);
   const [back] = pool.acquire([byColour, request("things")]);

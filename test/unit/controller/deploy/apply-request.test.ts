@@ -54,7 +54,7 @@ const line = (number: number): string => `line ${number} ${"x".repeat(60)}\n`;
 const long = (changed = -1): string =>
   Array.from({ length: 3_000 }, (_, i) => (i === changed ? "changed\n" : line(i))).join("");
 
-test("a delta lists changed and removed files, and is fenced by the pod's current plan", () => {
+test("a delta request lists only changed and removed files, and names the plan that the pod must have", () => {
   const before = planWith({ "general/a": long(), "general/gone": "old\n" });
   const after = planWith({ "general/a": long(1_500), "general/new": "new\n" });
   const { manifest, parts, verdict } = deltaDelivery(after, before, podAt(before), token);
@@ -69,7 +69,7 @@ test("a delta lists changed and removed files, and is fenced by the pod's curren
   assert.ok(sent < long().length / 3, `${sent} bytes were sent for one changed line`);
 });
 
-test("a patch applied to the base gives the new file", () => {
+test("applying a delta request's patch to the old file gives the new file's digest", () => {
   const before = planWith({ "general/a": long() });
   const after = planWith({ "general/a": long(1_500) });
   const patched = deltaDelivery(after, before, podAt(before), token).manifest.changed?.[0];
@@ -79,7 +79,7 @@ test("a patch applied to the base gives the new file", () => {
   assert.is(rootDigest(refs), patched?.digest);
 });
 
-test("a patch that only deletes has an empty part", () => {
+test("a file patch that only deletes content is uploaded with an empty body", () => {
   const before = planWith({ "general/a": long() });
   const kept = before.files.get("general/a")?.blocks.slice(0, 2) ?? [];
   const after = assemblePlan({
@@ -96,7 +96,7 @@ test("a patch that only deletes has an empty part", () => {
   );
 });
 
-test("a worker whose operations belong to another plan is reloaded", () => {
+test("a pod whose worker has an unknown runtime state gets a reload instead of runtime operations", () => {
   const before = planWith({ "general/a": "1\n" });
   const after = planWith({ "general/a": "2\n" });
   const { manifest, reasons } = deltaDelivery(after, before, podAt(before, { workerOps: "" }), token);
@@ -106,14 +106,14 @@ test("a worker whose operations belong to another plan is reloaded", () => {
   assert.is(reasons.length, 1);
 });
 
-test("a reload request names the worker's plan, so that the agent can reject it if that reload already happened", () => {
+test("a reload request for an outdated HAProxy worker names the plan that the worker is expected to have", () => {
   const [before, after] = [planWith({ "general/a": "1\n" }), planWith({ "general/a": "2\n" })];
   const { manifest } = deltaDelivery(after, before, podAt(before, { workerOps: "waits" }), token);
   assert.is(manifest.mode, "reload");
   assert.is(manifest.expected_worker_ops_plan_id, "waits");
 });
 
-test("the full set names every file and brings the content of those that the pod lacks", () => {
+test("a full update lists every file, but uploads only those that the pod lacks", () => {
   const held = planWith({ "general/a": "same\n", "general/b": "old\n" });
   const plan = planWith({ "general/a": "same\n", "general/b": "new\n" });
   const { manifest, parts } = fullDelivery(plan, podAt(held), token, ["why"]);
@@ -132,7 +132,7 @@ test("the full set names every file and brings the content of those that the pod
   assert.is(fullDelivery(plan, podAt(held), token, [], true).parts.length, 2);
 });
 
-test("operations go in batches of 1,000 if the agent supports that, otherwise in one batch or as a reload", () => {
+test("2,500 runtime operations are sent in batches of 1,000, or as a reload if the agent cannot batch", () => {
   const agentOps: AgentState["agent_ops"] = ["cert_set", "cert_new"];
   const certs = (content: string): RenderPlan =>
     assemblePlan({
@@ -158,7 +158,7 @@ test("operations go in batches of 1,000 if the agent supports that, otherwise in
   assert.equal([single.verdict, single.manifest.ops.length, single.manifest.op_batches], ["reload", 0, undefined]);
 });
 
-test("a large plan takes more than 8,000 operations without a reload, if the agent can and they fit a manifest", () => {
+test("9,000 certificate updates need no reload if the agent supports many_batches and they fit one request", () => {
   const certs = (content, padding) =>
     assemblePlan({
       ...emptyTrees(),
@@ -182,7 +182,7 @@ test("a large plan takes more than 8,000 operations without a reload, if the age
   );
 });
 
-test("a manifest has the checksum of its target plan and names the plan that the pod should hold", () => {
+test("an apply request carries the checksums of the new plan and of the plan that the pod must have", () => {
   const [before, after] = [planWith({ "general/a": "old\n" }), planWith({ "general/a": "new\n" })];
   const checksums = { applied: planChecksum(before), workerOps: planChecksum(before), lastGood: "" };
   const { manifest } = deltaDelivery(after, before, podAt(before, { checksums }), token);
@@ -192,7 +192,7 @@ test("a manifest has the checksum of its target plan and names the plan that the
   assert.is(manifest.expected_worker_ops_plan_proof, planChecksum(before));
 });
 
-test("an agent without patches gets whole files", () => {
+test("an agent that does not support file patches is sent whole files", () => {
   const before = planWith({ "general/a": long() });
   const after = planWith({ "general/a": long(1_500) });
   const { manifest } = deltaDelivery(after, before, podAt(before, { features: ["worker_fence"] }), token);
@@ -200,7 +200,7 @@ test("an agent without patches gets whole files", () => {
   assert.is(manifest.changed?.[0]?.blocks?.length, after.files.get("general/a")?.blocks.length);
 });
 
-test("an agent of another version is detected", () => {
+test("version skew is reported for an agent with another API version or without a required feature", () => {
   const state = {
     api_version: 1,
     features: ["worker_fence"],
@@ -214,7 +214,7 @@ test("an agent of another version is detected", () => {
   assert.match(podStateOf({ ...state, features: [] }).skew!, "the worker's runtime state");
 });
 
-test("a promotion request has no files or operations, and a revert request names the last known good plan", () => {
+test("a request to mark a plan as validated changes no files, and a rollback names the last good plan", () => {
   const plan = planWith({});
   const promote = promotion(plan.id, podAt(plan), token);
   assert.equal([promote.mode, promote.validated_plan_id, promote.changed, promote.ops], ["auto", plan.id, [], []]);
@@ -222,7 +222,7 @@ test("a promotion request has no files or operations, and a revert request names
   assert.equal([revert.mode, revert.plan_id, revert.expected_prev_plan_id], ["revert_lkg", "good", plan.id]);
 });
 
-test("an agent without large_sets gets small deltas of a large set, but not the whole set", () => {
+test("an older agent limited to 4,096 files can be sent a small delta, but not a full update of 5,001", () => {
   const texts = Object.fromEntries(Array.from({ length: 5_000 }, (_, i) => [`general/${i}`, "x\n"]));
   const [before, after] = [planWith(texts), planWith({ ...texts, "general/new": "y\n" })];
   const old = podAt(before);

@@ -33,21 +33,21 @@ const throwing = (status) => () => {
   throw new AgentClientError("failed", status);
 };
 
-test("a failed reload is a rejected configuration, even if the worker crashed without an alert", async () => {
+test("a failed reload is classified as a rejected configuration, even if the worker crashed without an alert", async () => {
   const output = "[WARNING] Failed to load worker (2) exited with code 139";
   assert.is((await send(rejecting(output, { performed: true, ok: false, output }))).cause, "configRejected");
 });
 
-test("a failure without a reload result blames no configuration, whatever its text", async () => {
+test("an apply that fails without a reload is not classified as a rejected configuration, even with [ALERT]", async () => {
   assert.is((await send(rejecting("cannot write general/[ALERT]"))).cause, "other");
 });
 
-test("status 503 means that HAProxy is unavailable, and other errors are thrown", async () => {
+test("an agent's 503 is classified as HAProxy being unavailable, and its 500 is thrown as an error", async () => {
   assert.is((await send(throwing(503))).cause, "unavailable");
   assert.instance(await send(throwing(500)).catch((error) => error), AgentClientError);
 });
 
-test("a plan is loaded only if the worker runs it and its state is known", async () => {
+test("a pod counts as having loaded a plan only if its worker runs that plan with a known runtime state", async () => {
   const isLoaded = async (change) => (await send((result) => ({ ...result, ...change }))).known.isLoaded;
   assert.is(await isLoaded({}), true);
   assert.is(await isLoaded({ mode: "noop", running_plan_id: "older" }), false);

@@ -6,7 +6,7 @@ import type { Block, RenderPlan } from "../../../../src/plan/types.ts";
 
 const isOpen = (text: string): boolean => hasOpenQuote(Buffer.from(text));
 
-test("a line that ends inside a quote is found, wherever it stands", () => {
+test("an unclosed single or double quote is detected on any line of haproxy.cfg", () => {
   for (const text of [
     `http-request return string "open`,
     `http-request return string 'open\n`,
@@ -41,7 +41,7 @@ const planOf = (blocks: readonly Block[]): RenderPlan => {
   });
 };
 
-test("only new parts of a plan are scanned, and an unclosed quote is reported as long as it remains", () => {
+test("an unclosed quote is reported across incremental changes to haproxy.cfg until its line is removed", () => {
   const lines = Array.from({ length: 4_000 }, (_, i) => `    http-request set-header X-Line "number ${i}"\n`);
   const good = cutBlocks(`frontend x\n${lines.join("")}`);
   const bad = cutBlocks(`frontend x\n    http-request deny if { path "/a }\n`);

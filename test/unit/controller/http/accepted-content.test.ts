@@ -97,7 +97,7 @@ async function start(objects, responses, root = '{{ render "backend" }}') {
   return { ...world, first: first.message ?? textOf(first.plan) };
 }
 
-test("a cold start accepts valid HTTP content, and rejects invalid content and objects separately", async () => {
+test("at startup, valid fetched content is used, while invalid content and invalid objects are each reported", async () => {
   const objects = { a: { path: "/a" }, b: { path: "/b" }, c: { line: "BAD" }, d: { path: "/d", critical: "y" } };
   const world = await start(objects, { "/a": "a", "/b": "BAD", "/d": "d" });
   assert.equal([world.first, world.problems()], ["a;;d;", ["HAProxyValidationFailed", "HTTPContentRejected"]]);
@@ -110,7 +110,7 @@ test("invalid content from one HTTP source blocks no other source and quarantine
   assert.equal([await world.serve({ "/a": "", "/b": undefined }), world.problems()], [";b2;", []]);
 });
 
-test("an object waits for its critical source through an outage and bad content", async () => {
+test("an object is left out of the output until its critical HTTP source returns valid content", async () => {
   const world = await start({ a: { line: "a" } }, { "/b": undefined });
   world.put("b", { path: "/b", critical: "y" });
   await world.deploy();
@@ -118,12 +118,12 @@ test("an object waits for its critical source through an outage and bad content"
   assert.equal([await world.serve({ "/b": "b" }), world.problems()], ["a;b;", []]);
 });
 
-test("content that names another critical source is accepted together with it", async () => {
+test("when fetched content points to a new critical URL, the old output stays until that URL is fetched too", async () => {
   const world = await start({ a: { path: "/a", critical: "y" } }, { "/a": "/v1", "/v1": "1", "/v2": "2" });
   assert.equal([world.first, await world.serve({ "/a": "/v2" }), await world.serve()], ["1;", "1;", "2;"]);
 });
 
-test("new HTTP content that conflicts with a concurrent change is revoked until the conflict ends", async () => {
+test("newly fetched content that conflicts with a new object is rolled back until the object is deleted", async () => {
   const world = await start({ a: { path: "/a" } }, { "/a": "a" });
   await world.refresh({ "/a": "ONCE" });
   world.put("b", { line: "ONCE" });
@@ -143,7 +143,7 @@ test("HTTP content survives a credential rotation, and is not shared with other 
   assert.is(world.http.store.requests.size, 2);
 });
 
-test("admission reads accepted content, requests nothing and tolerates a new critical source", async () => {
+test("an admission render uses cached HTTP content, downloads nothing and tolerates an unfetched critical URL", async () => {
   const { put, service, inputs, http } = await start({ a: { path: "/a" } }, { "/a": "a" });
   put("b", { path: "/b", critical: "y" });
   put("c", { path: "/a" });
@@ -151,7 +151,7 @@ test("admission reads accepted content, requests nothing and tolerates a new cri
   assert.equal([textOf(outcome.result.plan), http.store.requests.size], ["a;;a;", 1]);
 });
 
-test("an error quotes no credentials from the template's source", async () => {
+test("an http.Fetch error reveals no token, header value or password from the template", async () => {
   for (const call of [
     `"${server.url}/down?key=s3cret", options, map[string]any{"type": "bearer", "token": "s3cret"}`,
     `"${server.url}/down", options, map[string]any{"type": "header", "headers": map[string]any{"k": "s3cret"}}`,

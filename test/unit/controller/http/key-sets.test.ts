@@ -39,7 +39,7 @@ function replica(options = {}) {
   };
 }
 
-test("a key set keeps only public keys, in a stable order", async () => {
+test("a fetched JWKS is reduced to its public keys, in a stable order", async () => {
   const keys = [
     { kty: "EC", kid: "b", x5c: ["long"] },
     { kty: "EC", kid: "leaked", d: "private" },
@@ -48,7 +48,7 @@ test("a key set keeps only public keys, in a stable order", async () => {
   assert.is(await replica().refresh(JSON.stringify({ keys, generated: 1 })), keySet("a", "b"));
 });
 
-test("an invalid or oversized response keeps the current keys, but an empty key set clears them", async () => {
+test("an invalid or oversized JWKS response keeps the current keys, but an empty JWKS clears them", async () => {
   const own = replica();
   await own.refresh(keySet("a"));
   for (const text of ["", "<html>", "null", "{}", '{"keys": [1]}'])
@@ -59,7 +59,7 @@ test("an invalid or oversized response keeps the current keys, but an empty key 
   assert.is(await own.refresh(keySet()), keySet());
 });
 
-test("every redirect must lead to a listed URL", async () => {
+test("a JWKS download follows a redirect only to an allowed URL, at every hop", async () => {
   Object.assign(server.routes, { "/moved": keySet("a"), "/hop": redirect("/moved?token=s3cret") });
   const own = replica({ redirects: ["/moved", "/hop"].map((path) => server.url + path) });
   assert.match(await replica().refresh(redirect("/moved")), /not one of the allowed URLs/);
@@ -67,7 +67,7 @@ test("every redirect must lead to a listed URL", async () => {
   assert.is(await own.refresh(redirect("/moved")), keySet("a"));
 });
 
-test("a new leader keeps the newer of its own and the stored keys", async () => {
+test("a new leader uses the newer of its own JWKS and the one that the previous leader stored", async () => {
   const [behind, leader, ahead, fresh] = [replica(), replica(), replica(), replica()];
   await behind.refresh(keySet("1"));
   await leader.refresh(keySet("2"));
@@ -84,7 +84,7 @@ test("a new leader keeps the newer of its own and the stored keys", async () => 
   ]);
 });
 
-test("a key set stays stored until a render confirms that it is unused", async () => {
+test("a JWKS stays persisted until a render confirms that nothing uses it", async () => {
   const own = replica();
   await own.refresh(keySet("a"));
   own.store.used.clear();

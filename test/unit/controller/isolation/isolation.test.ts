@@ -113,7 +113,7 @@ for (const [what, data, reason, most] of [
   ["a failing root template", { owner: "sales" }, "RenderFailed", 1],
   ["a bad line in the root template", { rule: "nonsense" }, "HAProxyValidationFailed", Math.ceil(Math.log2(1_000)) + 3],
 ] as const) {
-  test(`among 1,000 new routes, one with ${what} is found within ${most} checks`, async () => {
+  test(`among 1,000 new routes, one with ${what} is quarantined within ${most} HAProxy checks`, async () => {
     const world = cluster(1_000);
     world.put("r371", data);
     assert.ok("plan" in (await world.load()));
@@ -121,7 +121,7 @@ for (const [what, data, reason, most] of [
     assert.ok(world.checks <= most, `${world.checks} checks`);
   });
 
-  test(`a route changed to ${what} keeps its last revision until it is fixed or deleted`, async () => {
+  test(`a route edited to have ${what} keeps its last valid version until it is fixed or deleted`, async () => {
     const world = cluster(5);
     world.put("r2", { line: "retries 7" });
     await world.load();
@@ -143,7 +143,7 @@ for (const [what, data, reason, most] of [
   });
 }
 
-test("several bad objects at once each get their own cause", async () => {
+test("several invalid objects created at once are each quarantined with their own error, and the rest served", async () => {
   const world = cluster(20);
   await world.load();
   const bad = {
@@ -167,7 +167,7 @@ test("several bad objects at once each get their own cause", async () => {
   assert.not.match(message, "'balanse'");
 });
 
-test("of two objects that fail only together the newer waits until the older is gone", async () => {
+test("of two conflicting objects, the newer is quarantined until the older is deleted", async () => {
   const world = cluster(5);
   world.put("z-older", { host: "same" });
   world.put("a-newer", { host: "same" });
@@ -178,7 +178,7 @@ test("of two objects that fail only together the newer waits until the older is 
   assert.equal(world.rejected(), []);
 });
 
-test("a deletion that breaks another object is held back until that one changes", async () => {
+test("a deleted route's backend stays in haproxy.cfg until no other object refers to it", async () => {
   const world = cluster(5);
   world.put("user", { rule: "use_backend r1 if TRUE" });
   await world.load();
@@ -188,7 +188,7 @@ test("a deletion that breaks another object is held back until that one changes"
   assert.not.match(await world.settle(true), "backend r1");
 });
 
-test("a cold start finds the bad object although the templates require a newer one", async () => {
+test("at startup only the invalid object is quarantined, even if the templates fail without a newer object", async () => {
   const world = cluster(9);
   world.put("r2", { owner: "sales" });
   await world.load((text) =>
@@ -200,7 +200,7 @@ test("a cold start finds the bad object although the templates require a newer o
   assert.equal(world.rejected(), ["r2 RenderFailed"]);
 });
 
-test("a bad configuration blames no object", async () => {
+test("broken templates get the configuration rejected, instead of its objects quarantined", async () => {
   const breakBackends = (text: string) => text.replace("backend {{", "bakend {{");
   const breakSnippet = (text: string) => text.replace("!=", "==");
   for (const edit of [breakBackends, breakSnippet, (text: string) => text.replace("mode http", "mod http")]) {
@@ -212,7 +212,7 @@ test("a bad configuration blames no object", async () => {
   }
 });
 
-test("a configuration change inherits retained revisions and can release them", async () => {
+test("a quarantined object keeps its last valid version across template changes, until one makes it valid", async () => {
   const world = cluster(5);
   await world.load();
   world.put("r1", { owner: "sales" });
@@ -224,7 +224,7 @@ test("a configuration change inherits retained revisions and can release them", 
   assert.match(await world.settle(true), "# sales");
 });
 
-test("a change that breaks another object's snippet is held back, also across configuration changes", async () => {
+test("an EndpointSlice update that breaks a route's template is not applied, even after configuration changes", async () => {
   const world = cluster(3);
   await world.load();
   for (const [name, address] of [
@@ -251,7 +251,7 @@ test("a change that breaks another object's snippet is held back, also across co
   assert.equal(world.rejected(), ["late-1 TemplateFailed"]);
 });
 
-test("a cold start that fails on most objects names them, and its rejection is not final at first", async () => {
+test("if most objects are invalid at startup, the error lists them and is at first marked inconclusive", async () => {
   const world = cluster(4);
   for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
   const { message } = await world.load();
@@ -260,7 +260,7 @@ test("a cold start that fails on most objects names them, and its rejection is n
   assert.is(isInconclusive((await world.load(undefined, true)).message), false);
 });
 
-test("a fixed route is not blamed for the bad certificate that it brings into use", async () => {
+test("when a fixed route's endpoints bring in an invalid certificate, only the EndpointSlice is quarantined", async () => {
   const world = cluster(3);
   const certificate = String.raw` ssl verify none crt {{ fileRegistry.Register(\"cert\", \"c.pem\", \"garbage\") }}`;
   await world.load((text) =>
@@ -276,7 +276,7 @@ test("a fixed route is not blamed for the bad certificate that it brings into us
   assert.equal(world.rejected(), ["new-1 HAProxyValidationFailed"]);
 });
 
-test("a bad edit falls back to the revision before it, although that was never validated", async () => {
+test("an invalid edit falls back to the object's last valid version, even if HAProxy had not yet checked it", async () => {
   const world = cluster(3);
   await world.load();
   for (const line of ["retries 7", "retrys", "balanse"]) {
@@ -287,7 +287,7 @@ test("a bad edit falls back to the revision before it, although that was never v
   assert.match(world.inputs.quarantine.get("routes default/r1")!.message, "'balanse'");
 });
 
-test("a resource that fails closed keeps no earlier revision, and its deletion is not held back", async () => {
+test("a fail-closed object is dropped when invalid, and its deletion applies even if it breaks another object", async () => {
   const world = cluster(5, { failClosed: new Set(["routes"]) });
   world.put("user", { rule: "use_backend r1 if TRUE" });
   await world.load();
@@ -298,7 +298,7 @@ test("a resource that fails closed keeps no earlier revision, and its deletion i
   assert.equal(world.rejected(), ["r2 HAProxyValidationFailed", "user HAProxyValidationFailed"]);
 });
 
-test("a closed form that fails too is left out", async () => {
+test("a rejected object is left out entirely if its runsWhenRejected fallback output is invalid too", async () => {
   const world = cluster(3, { closable: new Set(["routes"]) });
   await world.load((text) => text.replace('"source":"routes"', '$&,"runsWhenRejected":true'));
   world.put("claims", { rule: "nonsense" });
@@ -307,7 +307,7 @@ test("a closed form that fails too is left out", async () => {
   assert.equal((await world.settle()).match(/^backend [^r].*/gm), ["backend claims"]);
 });
 
-test("stored records give a restart the same revisions without a search, unless their object changed", async () => {
+test("a restart restores quarantined objects' last valid versions without checks, and rechecks changed ones", async () => {
   const world = cluster(4);
   for (const name of ["r0", "r1", "r2", "r3"]) world.put(name, { line: `retries 1${name[1]}` });
   await world.load();
@@ -335,7 +335,7 @@ test("a previously validated configuration loads even if most objects are invali
   assert.is(world.rejected().length, 3);
 });
 
-test("a check that cannot run quarantines nothing", async () => {
+test("no object is quarantined when the validation fails because HAProxy cannot start", async () => {
   const world = cluster(3);
   await world.load();
   world.put("new");

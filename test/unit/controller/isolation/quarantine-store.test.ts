@@ -43,20 +43,20 @@ test("a second process reads the stored quarantine records and does not rewrite 
   assert.is(writes(), before);
 });
 
-test("an alert that an earlier release stored is read without the input that it quotes", async () => {
+test("user input quoted in a quarantine record of an earlier release is masked when the record is read", async () => {
   const alert = (word) => `[ALERT] config : parsing [/etc/haproxy/haproxy.cfg:9] : unknown keyword '${word}'`;
   const records = [{ ...record("old"), reason: "HAProxyValidationFailed", message: alert("hunter2") }];
   await open("config").write({ validated: "", records }, uid, signal);
   assert.equal((await open("config").read(signal)).records, [{ ...records[0], message: alert("***") }]);
 });
 
-test("an oversized record is skipped, and a smaller one is still stored", async () => {
+test("a quarantine record too large for the Secret is skipped, and a smaller one is still stored", async () => {
   const records = [record("huge", 1_100_000), record("small")];
   assert.is(await open("config").write({ validated: "", records }, uid, signal), 1);
   assert.equal((await open("config").read(signal)).records, [records[1]]);
 });
 
-test("key sets and records do not displace each other", async () => {
+test("an oversized JWKS or quarantine record does not keep smaller ones out of their shared Secret", async () => {
   const keySets = [600_000, 10].map((size) => ({ source: `${size}`, url: "", body: { data: "k".repeat(size) } }));
   const records = [record("huge", 1_100_000), record("small")];
   assert.is(await open("config").write({ validated: "", records, keySets }, uid, signal), 2);
@@ -64,7 +64,7 @@ test("key sets and records do not displace each other", async () => {
   assert.equal([stored.records, stored.keySets], [[records[1]], [keySets[1]]]);
 });
 
-test("a damaged Secret counts as empty, and its content is not logged", async () => {
+test("a corrupt quarantine Secret is read as empty, with a warning that omits its content", async () => {
   const stringData = { "quarantine.json.gz": "private" };
   api.objects.apply({ apiVersion: "v1", kind: "Secret", metadata: { name: "damaged-quarantine" }, stringData });
   assert.equal((await open("damaged").read(signal)).records, []);
@@ -72,7 +72,7 @@ test("a damaged Secret counts as empty, and its content is not logged", async ()
   assert.not.match(JSON.stringify(warnings), "private");
 });
 
-test("the validation mark differs between HAProxy versions", () => {
+test("the stored fingerprint of a validated configuration changes with the HAProxy version", () => {
   assert.is(open("a").markOf("v1"), open("a").markOf("v1"));
   assert.is.not(open("a", "3.2.0").markOf("v1"), open("a").markOf("v1"));
 });

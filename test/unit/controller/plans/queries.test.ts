@@ -31,7 +31,7 @@ function settled(ports = {}) {
   };
 }
 
-test("a plan is enforced only when every ready pod's worker serves it", () => {
+test("a deployed plan is reported as enforced only after every pod has finished its pending reload", () => {
   const it = settled();
   it.render("p2");
   it.deploy("p2", false);
@@ -44,14 +44,14 @@ test("a plan is enforced only when every ready pod's worker serves it", () => {
   assert.equal(queries.podsAwaitingReload(it.state()), []);
 });
 
-test("a restarted agent's pod is behind, but the enforced plan does not move back", () => {
+test("a pod whose agent restarted is reported as lagging, while the rolled-out plan stays the same", () => {
   const it = settled();
   it.send("PODS.CHANGED", { pods: [podRef("a"), podRef("b", "b2")] });
   it.clock.now = 10_000;
   assert.equal([it.progress()[2], it.lagging(), queries.isConverged(it.state())], ["p1", ["n/b"], false]);
 });
 
-test("a pod that keeps reaching newer plans is not lagging", () => {
+test("a pod that advances to a newer plan is not reported as lagging, but one that makes no progress is", () => {
   const it = settled();
   for (const planId of ["p2", "p3"]) {
     it.render(planId);
@@ -64,7 +64,7 @@ test("a pod that keeps reaching newer plans is not lagging", () => {
   assert.equal(it.lagging(), ["n/b"]);
 });
 
-test("a slow pod's late apply counts as deployed", () => {
+test("a plan counts as deployed when a slow pod applies it after the rollout has ended", () => {
   const it = settled();
   it.render("p2");
   it.schedule("p2");
@@ -74,7 +74,7 @@ test("a slow pod's late apply counts as deployed", () => {
   assert.is(it.progress()[1], "p2");
 });
 
-test("a render with an unchanged plan is validated, deployed and enforced at once", () => {
+test("a render with unchanged output counts as validated and rolled out at once", () => {
   const it = settled();
   it.clock.now = 5;
   it.render("p1");
@@ -83,7 +83,7 @@ test("a render with an unchanged plan is validated, deployed and enforced at onc
   assert.ok(queries.isConverged(it.state()));
 });
 
-test("a rejected plan is withdrawn, and stays so when it is rendered or applied again", () => {
+test("a plan that failed validation is not deployed again when a later render produces it again", () => {
   const it = settled();
   it.render("bad");
   it.deploy("bad");
@@ -96,7 +96,7 @@ test("a rejected plan is withdrawn, and stays so when it is rendered or applied 
   assert.equal(it.lagging(), []);
 });
 
-test("only rejected plans that were sent to pods are reverted", () => {
+test("a plan that fails validation is rolled back only if it was sent to pods", () => {
   const it = settled();
   it.render("bad");
   it.deploy("bad");
@@ -107,7 +107,7 @@ test("only rejected plans that were sent to pods are reverted", () => {
   assert.equal(queries.plansToRevert(it.state()), ["bad"]);
 });
 
-test("the gate is holding after one rejection and pinned after two different ones", () => {
+test("the validation state is 'holding' after one invalid plan, 'pinned' after two, 'open' after a valid one", () => {
   const it = settled();
   const gates = ["bad", "bad", "worse", "good"].map((planId) => {
     it.render(planId);
@@ -117,7 +117,7 @@ test("the gate is holding after one rejection and pinned after two different one
   assert.equal(gates, ["holding", "holding", "pinned", "open"]);
 });
 
-test("a deployment fails only when it fails on every pod", () => {
+test("a rollout is reported as failed only when it fails on every pod", () => {
   const it = settled();
   it.fail("a", "p1", "other");
   assert.is(queries.failureOf(it.state()), undefined);
@@ -127,7 +127,7 @@ test("a deployment fails only when it fails on every pod", () => {
   assert.is(queries.failureOf(it.state()), "render");
 });
 
-test("the fast lane builds on the newest released plan, after a rejection on the loaded one", () => {
+test("fast-path updates build on the newest plan, or on the last loaded one if a pod rejects the newest", () => {
   const it = settled();
   it.render("p2");
   it.deploy("p2");
@@ -143,7 +143,7 @@ test("the fast lane builds on the newest released plan, after a rejection on the
   assert.is(it.base(), "p3");
 });
 
-test("the fast lane keeps a loaded plan that fails its check, until the pods revert", () => {
+test("fast-path updates build on a loaded plan that failed validation until a pod rolls it back", () => {
   const it = settled();
   it.render("bad");
   it.deploy("bad");
@@ -153,7 +153,7 @@ test("the fast lane keeps a loaded plan that fails its check, until the pods rev
   assert.is(it.base(), "p1");
 });
 
-test("a held render becomes the fast lane's base only if it is expedited whole", () => {
+test("fast-path updates build on an unvalidated render only if all of it was sent to the pods", () => {
   const it = startPlanStore(["a"]);
   it.render("p1");
   it.send("PLAN.EXPEDITED", { planId: "p1", seq: 1, isWhole: false });
@@ -163,7 +163,7 @@ test("a held render becomes the fast lane's base only if it is expedited whole",
   assert.is(queries.fastLaneBase(it.state()).planId, "p1");
 });
 
-test("expedited plans need a check after one pod rejected them twice, until the next release", () => {
+test("after one pod rejects fast-path updates twice in a row, they need validation until the next rollout", () => {
   const it = settled();
   it.expedite("p1");
   for (const planId of ["p1", "p1"]) it.fail("a", planId);
@@ -178,7 +178,7 @@ test("expedited plans need a check after one pod rejected them twice, until the 
   assert.equal([it.state().mustCheckExpedited, it.state().expediteFailures], [false, []]);
 });
 
-test("a check that outlasts more renders than the store keeps still validates its plan", () => {
+test("a slow HAProxy check still validates its plan after 4,200 later renders overflow the history", () => {
   const it = settled({ isCached: (planId) => planId === "p2" });
   it.render("p2");
   it.send("CHECK.STARTED", { planId: "p2" });
@@ -191,7 +191,7 @@ test("a check that outlasts more renders than the store keeps still validates it
   assert.equal([it.state().validated.planId, it.state().validated.inputs], ["p2", { seq: 2 }]);
 });
 
-test("renders that every stage has passed are forgotten", () => {
+test("the render history drops older renders once newer ones are validated and deployed", () => {
   const it = settled();
   for (let index = 2; index < 20; index++) {
     it.accept(`p${index}`);

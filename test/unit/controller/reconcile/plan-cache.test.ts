@@ -11,7 +11,7 @@ const plan = (text: string): RenderPlan =>
   });
 const plans = Array.from({ length: 30 }, (_, index) => plan(`${index}\n`));
 
-test("the least recently used plan is evicted first", () => {
+test("a full plan cache evicts the least recently used plan", () => {
   const cache = new PlanCache(2);
   for (const each of plans.slice(0, 2)) cache.put(each);
   assert.is(cache.get(plans[0]?.id ?? ""), plans[0]);
@@ -20,7 +20,7 @@ test("the least recently used plan is evicted first", () => {
   assert.is(cache.get(plans[0]?.id ?? ""), plans[0]);
 });
 
-test("a plan outlives a burst of renders while it is in use", () => {
+test("the plan cache does not evict a plan while it is in use", () => {
   const cache = new PlanCache(4);
   const [first, second] = plans as [RenderPlan, RenderPlan];
   let inUse = first;

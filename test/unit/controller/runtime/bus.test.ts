@@ -26,7 +26,7 @@ test("all subscribers get events in the same order, even if one publishes during
   assert.equal(seen, ["first TERM.BEGAN", "second TERM.BEGAN", "first TERM.ENDED", "second TERM.ENDED"]);
 });
 
-test("a subscriber that throws is counted and named, and the others get the event", () => {
+test("an event bus subscriber's exception is reported with its name, and other subscribers still get the event", () => {
   const { bus, failures } = make();
   let heard = 0;
   bus.subscribe("bad", ["TERM.BEGAN"], () => {
@@ -44,7 +44,7 @@ const turns = async (): Promise<void> => {
   for (let turn = 0; turn < 4; turn++) await new Promise((wake) => setImmediate(wake));
 };
 
-test("a deferred subscriber gets the same events in the same order, after the others and in a later turn", async () => {
+test("a deferred bus subscriber gets events in order, in a later event loop turn than other subscribers", async () => {
   const { bus } = make();
   const seen: string[] = [];
   const hear =
@@ -89,7 +89,7 @@ test("an unsubscribed deferred subscriber gets no events, and an event published
   assert.equal(causes, [began]);
 });
 
-test("a subscription ends at once, also in the middle of a delivery", () => {
+test("a subscriber removed while an event is being delivered does not receive that event", () => {
   const { bus } = make();
   let heard = 0;
   let leave = (): void => {};

@@ -30,19 +30,19 @@ const config = (status?: unknown): HAProxyTemplateConfig =>
     ...(status !== undefined && { status }),
   }) as unknown as HAProxyTemplateConfig;
 
-test("no condition is written before the first verdict", () => {
+test("no status condition is written before the configuration's first validation result", () => {
   assert.is(verdictOf(INITIAL_CONDITION_STATE), undefined);
   assert.is(conditionDiffers(INITIAL_CONDITION_STATE, config()), false);
 });
 
-test("an accepted configuration is True, and the same status again causes no write", () => {
+test("an accepted configuration gets the reason ValidationSucceeded, and an unchanged status is not rewritten", () => {
   const status = conditionStatus(conditionState(accepted), config(), NOW);
   assert.is(conditionDiffers(conditionState(accepted), config()), true);
   assert.is(conditionDiffers(conditionState(accepted), config(status)), false);
   assert.is(verdictOf(conditionState(accepted))?.reason, "ValidationSucceeded");
 });
 
-test("a rejected configuration is False with HAProxy's message, and keeps its transition time", () => {
+test("a rejected configuration's status lists HAProxy's alerts, and a new alert keeps lastTransitionTime", () => {
   const refused: BusEvent = {
     type: "ITERATION.REJECTED",
     version: "v",
@@ -67,7 +67,7 @@ test("a rejected configuration is False with HAProxy's message, and keeps its tr
   assert.is(later.conditions[0]?.message, "[ALERT] third");
 });
 
-test("failed or rejected renders appear in the condition while they last", () => {
+test("a failed or invalid render sets the status condition to False until a render passes validation", () => {
   const failed = conditionState(accepted, { type: "RENDER.FAILED", iteration: 1, message: "bad object" });
   assert.equal(verdictOf(failed), { status: "False", reason: "ConfigInvalid", message: "bad object" });
   const refused = noteEvent(
@@ -83,13 +83,13 @@ test("failed or rejected renders appear in the condition while they last", () =>
   assert.is(verdictOf(noteEvent(refused, { type: "PLAN.PASSED", planId: "r" }))?.status, "True");
 });
 
-test("a held configuration's condition says that the last good one keeps serving", () => {
+test("while a configuration waits for a library, its condition says that the last good one keeps serving", () => {
   const held = conditionState(accepted, { type: "CONFIG.HELD", generation: 5, message: "library at 1" });
   assert.match(verdictOf(held)?.message ?? "", /last-good.*library at 1/);
   assert.is(held.generation, 5);
 });
 
-test("only a final rejection by the intended controller is Stalled, and other failures are Reconciling", () => {
+test("status is Stalled only if the target controller revision rejects the configuration, else Reconciling", () => {
   const invalid = { type: "CONFIG.INVALID", generation: 4, message: "typo" };
   const annotated = (status) => ({
     ...config(status),

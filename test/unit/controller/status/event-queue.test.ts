@@ -21,7 +21,7 @@ test("identical warnings are emitted once, however often they are reported", () 
   assert.is(ledger.hasWork, false);
 });
 
-test("a warning that is no longer reported is resolved once", () => {
+test("a Warning Event whose cause is gone is followed by one Resolved Event", () => {
   const ledger = new EventQueue();
   ledger.state("objects", [bad]);
   drain(ledger);
@@ -37,7 +37,7 @@ test("a new message for the same reason and object replaces the warning without 
   assert.equal(drain(ledger), ["Warning BadPort: port 0", "Warning BadPort: port 70000"]);
 });
 
-test("one source does not resolve another source's warnings", () => {
+test("a Warning Event from one component stays active when another component reports no warnings", () => {
   const ledger = new EventQueue();
   ledger.state("objects", [bad]);
   ledger.state("gate", []);
@@ -46,7 +46,7 @@ test("one source does not resolve another source's warnings", () => {
   assert.is(ledger.hasActiveWarning("gate"), false);
 });
 
-test("a flood of Normal Events is cut off in its own namespace only", () => {
+test("queued Normal Events are capped at 1,000 per namespace, without affecting other namespaces", () => {
   const ledger = new EventQueue();
   for (let count = 0; count < 1_002; count += 1) ledger.note({ ...bad, message: String(count) });
   ledger.note({ ...bad, object: { ...object, namespace: "other" } });
@@ -71,7 +71,7 @@ test("Events are written round-robin by namespace and object, and no active warn
   }
 });
 
-test("a new warning goes before repeats, and a resolved one is not repeated", () => {
+test("a new Warning Event is written before periodic repeats, and a resolved one is not repeated", () => {
   const ledger = new EventQueue();
   ledger.state("objects", [bad]);
   ledger.state("gate", [{ ...bad, reason: "Standing" }]);
@@ -85,7 +85,7 @@ test("a new warning goes before repeats, and a resolved one is not repeated", ()
   ]);
 });
 
-test("a warning that flaps while nothing is written ends in its last state", () => {
+test("a warning that flaps while Events are queued is written as one Resolved Event and one final Warning", () => {
   const ledger = new EventQueue();
   for (const warnings of [[bad], [], [bad], [], [bad]]) ledger.state("objects", warnings);
   assert.equal(drain(ledger), ["Normal Resolved: BadPort is resolved: port 0", "Warning BadPort: port 0"]);

@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { FaultReporter } from "../../../../src/controller/status/fault-reporter.ts";
 import { FaultRegistry } from "../../../../src/observe/index.ts";
 
-test("a deleted configuration is a fault with a hint, until a configuration is accepted", () => {
+test("a deleted configuration is reported as ConfigMissing with a hint, until a new one is accepted", () => {
   const ended: string[] = [];
   const faults = new FaultRegistry(
     () => new Date(0),
@@ -52,7 +52,7 @@ test("repeated apply failures give one Warning Event on the configuration, which
   assert.is(records.eventQueue.next()?.reason, "Resolved");
 });
 
-test("a pod whose HAProxy is still starting is no fault, unless that lasts or it had started before", () => {
+test("an unavailable HAProxy is reported at once if it ran before, but only after seven failures at startup", () => {
   const faults = new FaultRegistry(
     () => new Date(0),
     () => {},

@@ -46,7 +46,7 @@ function rig() {
 }
 const turn = (): Promise<void> => new Promise((done) => setImmediate(done));
 
-test("observations are recorded two turns later, with their original time", async () => {
+test("telemetry events are recorded asynchronously, with their original timestamps and order", async () => {
   const { clock, observation, change, bus } = rig();
   change();
   assert.equal(observation.history.last(10), [], "nobody waits for it");
@@ -77,7 +77,7 @@ test("observations are recorded two turns later, with their original time", asyn
   observation.close();
 });
 
-test("an event outside the deployment path is recorded at once, after all earlier ones", () => {
+test("a leader election event is added to the history at once, after all buffered events", () => {
   const { bus, observation, change } = rig();
   change();
   bus.publish({ type: "TERM.BEGAN", epoch: 7 }, "leaderElection");
@@ -88,7 +88,7 @@ test("an event outside the deployment path is recorded at once, after all earlie
   observation.close();
 });
 
-test("reading the history flushes pending observations", () => {
+test("reading the event history also returns events that were still buffered", () => {
   const { observation, change } = rig();
   change();
   const [newest] = observation.events(10, undefined);
@@ -97,7 +97,7 @@ test("reading the history flushes pending observations", () => {
   observation.close();
 });
 
-test("an observation that fails does not block the others", async () => {
+test("a failure to record one telemetry event is logged, and later events are still recorded", async () => {
   const { observation, change, errors } = rig();
   const add = observation.history.add.bind(observation.history);
   let failed = 0;

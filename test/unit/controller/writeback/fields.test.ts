@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { isApplied } from "../../../../src/controller/writeback/fields.ts";
 import { checkOwnership, withTransitionTimes } from "../../../../src/controller/writeback/status-content.ts";
 
-test("defaults and other managers' fields need no apply; changed, added and dropped fields do", () => {
+test("server-side apply is needed for changed, added or dropped fields, not for defaults or others' fields", () => {
   const live = {
     type: "ClusterIP",
     selector: { a: "1", b: "2" },
@@ -32,7 +32,7 @@ test("defaults and other managers' fields need no apply; changed, added and drop
   }
 });
 
-test("transition times follow their list entry despite reordering and defaults", () => {
+test("an unchanged condition keeps its lastTransitionTime when status parents are reordered or defaulted", () => {
   const parent = (parentRef: object, status: string, lastTransitionTime = "") => ({
     parentRef,
     conditions: [{ type: "Ready", status, lastTransitionTime }],

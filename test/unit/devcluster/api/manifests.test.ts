@@ -99,7 +99,7 @@ test("a deleted object returns when its own file is saved again, but not when an
   }
 });
 
-test("a closed API stops watching its folder and does not keep the process alive", async () => {
+test("a stopped API server stops watching its manifests folder and does not keep the process alive", async () => {
   const folder = await mkdtemp(join(tmpdir(), "haptic-manifests-"));
   await writeFile(join(folder, "a.yaml"), "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n");
   const watchers = (): number => process.getActiveResourcesInfo().filter((name) => /FSEvent/.test(name)).length;

@@ -19,13 +19,13 @@ const bannerWith = (kinds) =>
     options: { environment: {} },
   }).join("\n");
 
-test("the banner suggests scaling only a Deployment that exists", () => {
+test("the haptic dev banner suggests scaling a Deployment only if it exists", () => {
   assert.match(bannerWith(["Service", "Deployment"]), "deployments/web/scale");
   assert.not.match(bannerWith(["Service"]), /scale|replicas/);
   assert.match(bannerWith(["Service"]), "Host: a.localhost");
 });
 
-test("the banner names a backend only if its response does", () => {
+test("the haptic dev banner names the backend pod only if the probe's response identifies it", () => {
   const pod = "haproxy-1";
   assert.is(describeTraffic("a", [{ pod, backend: "web-1" }]), "live traffic: a is served by web-1 through haproxy-1");
   assert.is(describeTraffic("a", [{ pod, backend: "" }]), "live traffic: a is served through haproxy-1");

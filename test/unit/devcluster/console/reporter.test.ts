@@ -21,7 +21,7 @@ function site(): {
 
 const fault = { event: "fault.raised", object: "Pod default/p", reason: "ApplyFailed" };
 
-test("the first deployment is reported by the traffic probe, and later changes once they are deployed", () => {
+test("haptic dev prints a 'deployed' line for later changes, but not for the initial rollout", () => {
   const { reporter, told, logs } = site();
   const reached: number[] = [];
   reporter.onDeployed(({ pods }) => reached.push(pods));
@@ -33,7 +33,7 @@ test("the first deployment is reported by the traffic probe, and later changes o
   assert.equal([told, reached], [["Ingress default/two: deployed on 1 pod after 0.0 ms, no reload"], [1, 1]]);
 });
 
-test("the reasons for reloads are kept, also when an agent reloads by itself", () => {
+test("haptic dev collects the reasons for both controller-requested and agent-initiated reloads", () => {
   const { reporter, logs } = site();
   logs({ event: "pod.applied", pod: "p", plan: "1", mode: "scheduled", reasons: ["global changed"] });
   logs({ event: "pod.reloaded", pod: "p", plan: "1", mode: "reload", reasons: ["the worker differs"] });
@@ -41,7 +41,7 @@ test("the reasons for reloads are kept, also when an agent reloads by itself", (
   assert.equal([...reporter.reloadReasons], ["global changed", "the worker differs"]);
 });
 
-test("a set that HAProxy rejects is reported once, although the agent repeats the error", () => {
+test("haptic dev prints HAProxy's rejection of a configuration once, although the agent repeats the error", () => {
   const { told, logs } = site();
   logs({ event: "pod.apply_rejected", pod: "p", message: "reload: [ALERT] no" });
   logs({ ...fault, message: "reload: [ALERT] no" });

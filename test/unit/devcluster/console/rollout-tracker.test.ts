@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { RolloutTracker } from "../../../../src/devcluster/console/rollout-tracker.ts";
 import { formatRollout } from "../../../../src/devcluster/console/reporter.ts";
 
-test("a change counts as deployed when the last pod has its plan", () => {
+test("a change is reported as deployed, with its duration, only when the last pod has applied it", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Ingress a/x", 1_000);
   ledger.changed("Ingress a/x", 1_001);
@@ -17,7 +17,7 @@ test("a change counts as deployed when the last pod has its plan", () => {
   });
 });
 
-test("a change during a deployment counts for the next plan", () => {
+test("a change made during a rollout is reported with the next rollout", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 5);
@@ -32,7 +32,7 @@ test("a change during a deployment counts for the next plan", () => {
   });
 });
 
-test("a superseded plan passes its changes and their times to the next plan", () => {
+test("the changes of a superseded rollout are reported with the next one, timed from the earliest change", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 5);
@@ -42,7 +42,7 @@ test("a superseded plan passes its changes and their times to the next plan", ()
   assert.equal([reached.objects, reached.tookMs, reached.mode], [["Service a", "Service b"], 20, "reload"]);
 });
 
-test("promotions, plans without a change and changes without effect are not reported", () => {
+test("no rollout is reported for a no-op apply, an apply without a change, or a change without effect", () => {
   const ledger = new RolloutTracker(1);
   assert.is(ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 5), undefined);
   ledger.changed("Pod a", 10);
@@ -51,7 +51,7 @@ test("promotions, plans without a change and changes without effect are not repo
   assert.equal(ledger.applied({ pod: "1", plan: "p2", mode: "runtime" }, 5_003)!.objects, ["Service b"]);
 });
 
-test("a configuration change counts for the first plan after its acceptance, however late", () => {
+test("a configuration change is reported with the first rollout after its acceptance, however late", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.changed("Route b", 1);
@@ -66,7 +66,7 @@ test("a configuration change counts for the first plan after its acceptance, how
   });
 });
 
-test("an in-flight plan of the previous configuration does not count for the new one, but its successor does", () => {
+test("a configuration change is not reported with a rollout of the old configuration, but with the next one", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.changed("Route b", 1);
@@ -77,7 +77,7 @@ test("an in-flight plan of the previous configuration does not count for the new
   assert.equal(overtaking.objects, ["HAProxyTemplateConfig a", "Route c"]);
 });
 
-test("a configuration change that alters no plan is reported once, on acceptance", () => {
+test("a configuration change with unchanged output is reported as deployed once, when it is accepted", () => {
   const ledger = new RolloutTracker(2);
   ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 0);
   ledger.applied({ pod: "2", plan: "p1", mode: "reload" }, 1);
@@ -90,7 +90,7 @@ test("a configuration change that alters no plan is reported once, on acceptance
   assert.equal(ledger.applied({ pod: "2", plan: "p2", mode: "runtime" }, 30_003)!.objects, ["Route b"]);
 });
 
-test("a configuration change that alters no plan waits for a pod that lacks the current plan", () => {
+test("a configuration change with unchanged output is reported only when the running rollout has finished", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Route b", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 2);
@@ -102,13 +102,13 @@ test("a configuration change that alters no plan waits for a pod that lacks the 
   ]);
 });
 
-test("an acceptance without a preceding change is not reported", () => {
+test("accepting a configuration that was not edited reports no rollout", () => {
   const ledger = new RolloutTracker(1);
   ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 0);
   assert.is(ledger.configurationAccepted("p1", 5), undefined);
 });
 
-test("a rejected configuration change is never reported as deployed", () => {
+test("a rollout's duration runs from the accepted configuration change, not from an earlier rejected one", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.configurationRejected();
@@ -117,7 +117,7 @@ test("a rejected configuration change is never reported as deployed", () => {
   assert.is(ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 120)!.tookMs, 20);
 });
 
-test("a reload that one pod has deferred is reported ahead of one that another has finished", () => {
+test("a rollout is reported with a pending reload if one pod deferred it, even if another has reloaded", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "scheduled" }, 5);

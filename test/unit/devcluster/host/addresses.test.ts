@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { takeAddresses } from "../../../../src/devcluster/host/addresses.ts";
 
-test("two clusters at once have no address in common, and a block that was released is taken again", async () => {
+test("two concurrent dev clusters get different IP addresses, and a released address range is reused", async () => {
   const [one, two] = [await takeAddresses(), await takeAddresses()];
   assert.is.not(one.api, two.api);
   assert.is.not(one.pod(0), two.pod(0));
@@ -14,7 +14,7 @@ test("two clusters at once have no address in common, and a block that was relea
   three.release();
 });
 
-test("an address that was given back is the last to be used again", async () => {
+test("a released backend IP address is reused only after all other free addresses", async () => {
   const block = await takeAddresses();
   const first = block.take();
   block.give(first);

@@ -84,7 +84,7 @@ async function cluster(): Promise<{
 const readyOf = (slice: Slice): string[] =>
   slice.endpoints.filter(({ conditions }) => conditions.ready).map(({ addresses }) => addresses[0]!);
 
-test("replicas become serving backends, ready pods and endpoints, and scaling down stops them", async () => {
+test("a dev cluster Deployment gets ready pods and endpoints that serve HTTP, and scaling down stops them", async () => {
   const { api, slice, close } = await cluster();
   api.objects.create(service);
   api.objects.create(deployment(3));
@@ -143,7 +143,7 @@ test("a new pod template moves every pod to a new address, starting the new pods
   await close();
 });
 
-test("a pod that is deleted is replaced, and a Deployment that is deleted takes its pods along", async () => {
+test("a deleted pod is replaced, and deleting a Deployment deletes its pods", async () => {
   const { api, slice, free, close } = await cluster();
   api.objects.create(service);
   api.objects.create(deployment(1));
@@ -161,7 +161,7 @@ test("a pod that is deleted is replaced, and a Deployment that is deleted takes 
   await close();
 });
 
-test("a backend whose Pod cannot be created, or that starts after the close, is stopped and frees its port", async () => {
+test("a dev backend is stopped and frees its port if its Pod cannot be created or the cluster has shut down", async () => {
   const api = await startEmbeddedApi({ host: "127.61.3.2" });
   const client = createKubeClient(directConnection({ server: api.url }));
   const free = ["127.61.3.3", "127.61.3.4"];

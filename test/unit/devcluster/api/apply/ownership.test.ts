@@ -97,7 +97,7 @@ test("a field that a manager drops is removed unless another manager owns it", (
   assert.equal(less.object, { spec: { tags: ["b"], ports: [{ port: 80 }, { port: 81, name: "x" }] } });
 });
 
-test("an update takes the fields that it changes from their owner", () => {
+test("an Update transfers ownership of the fields that it changes to its field manager", () => {
   const one = apply({}, { color: "red", tags: ["a"] }, "one", none);
   const changed = { spec: { color: "blue", tags: ["a"] } };
   const managers = updateManagers(one.object, changed, write("editor", one.managers, "Update"));
@@ -105,7 +105,7 @@ test("an update takes the fields that it changes from their owner", () => {
   assert.equal(setOf(managers, "editor"), { "f:spec": { "f:color": {} } });
 });
 
-test("repeating any apply changes nothing", () => {
+test("repeating a server-side apply changes neither the object nor its field ownership", () => {
   const port = fc.record(
     {
       port: fc.integer({ min: 1, max: 4 }),
@@ -135,7 +135,7 @@ test("repeating any apply changes nothing", () => {
   );
 });
 
-test("fieldsV1 is read as it was written", () => {
+test("a managedFields fieldsV1 value is unchanged after parsing and serializing", () => {
   const text = { "f:spec": { ".": {}, "f:a": {}, 'k:{"port":80}': { ".": {}, "f:port": {} } } };
   assert.equal(toFieldsV1(fromFieldsV1(text)), text);
 });

@@ -15,7 +15,7 @@ test.before.each(async (context) => {
 });
 test.after.each(({ api }) => api.close());
 
-test("a status fault fails the matching requests with the server's message, the given number of times", async ({
+test("an injected HTTP error fails matching API requests the given number of times, with the server's message", async ({
   api,
 }) => {
   await call(api, "POST", maps, map("a"));
@@ -36,7 +36,7 @@ test("a status fault fails the matching requests with the server's message, the 
   assert.equal(api.faults.list(), []);
 });
 
-test("a 429 fault sets Retry-After, and spares other namespaces, verbs and resources", async ({ api }) => {
+test("an injected 429 sets Retry-After, and affects only the given namespace, verb and resource", async ({ api }) => {
   api.faults.add({
     fault: { type: "status", code: 429, retryAfter: 3 },
     verbs: ["list"],
@@ -51,7 +51,7 @@ test("a 429 fault sets Retry-After, and spares other namespaces, verbs and resou
   assert.is(api.faults.list()[0]?.hits, 1);
 });
 
-test("a lost write is stored, but its client gets no response", async ({ api }) => {
+test("with an injected lost response, a create fails for the client but the object is stored", async ({ api }) => {
   api.faults.add({ fault: { type: "lost" }, verbs: ["create"], count: 1 });
   await call(api, "POST", maps, map("a")).then(
     () => assert.unreachable(),
@@ -60,7 +60,7 @@ test("a lost write is stored, but its client gets no response", async ({ api }) 
   assert.is((await call(api, "GET", `${maps}/a`)).status, 200);
 });
 
-test("a stale read returns the objects and resourceVersion of an earlier revision", async ({ api }) => {
+test("an injected stale read returns the objects and resourceVersion of an earlier revision", async ({ api }) => {
   await call(api, "POST", maps, map("a", { x: "1" }));
   await call(api, "PATCH", `${maps}/a`, { data: { x: "2" } }, merge);
   await call(api, "POST", maps, map("b"));
@@ -75,7 +75,7 @@ test("a stale read returns the objects and resourceVersion of an earlier revisio
   assert.equal(names((await call(api, "GET", maps)).body), ["a", "b"]);
 });
 
-test("a stalled watch gets its events when the rule is removed, and other watches continue", async ({ api }) => {
+test("a watch stalled by fault injection gets its events when the fault is removed, and others continue", async ({ api }) => {
   const id = api.faults.add({ fault: { type: "stall" }, resources: ["configmaps"] });
   const stalled = await watch(api, `${maps}?watch=true`);
   const other = await watch(api, "/api/v1/namespaces/default/secrets?watch=true");
@@ -89,7 +89,7 @@ test("a stalled watch gets its events when the rule is removed, and other watche
   other.close();
 });
 
-test("faults can drop one watch after a delay, all watches at once, or a request", async ({ api }) => {
+test("fault injection can drop one watch after a delay, all watches at once, or a request", async ({ api }) => {
   api.faults.add({ fault: { type: "drop", afterMs: 30 }, count: 1 });
   await (
     await watch(api, `${maps}?watch=true`)
@@ -106,7 +106,7 @@ test("faults can drop one watch after a delay, all watches at once, or a request
   );
 });
 
-test("delays add up, and random faults repeat for the same seed", async ({ api }) => {
+test("injected API delays add up, and random faults repeat for the same seed", async ({ api }) => {
   api.faults.add({ fault: { type: "slow", ms: 40 } });
   api.faults.add({ fault: { type: "slow", ms: 40 } });
   const begun = performance.now();

@@ -42,7 +42,7 @@ test("a watch from a list's revision delivers every later change in order", asyn
   open.close();
 });
 
-test("an object that leaves a selector is deleted with its old state and the new revision", async ({ api }) => {
+test("a watch sends DELETED, with the old labels, for an object that stops matching its selector", async ({ api }) => {
   api.objects.create(map("a", { app: "x" }));
   const open = await watch(api, `${maps}?watch=true&resourceVersion=${await revision(api)}&labelSelector=app%3Dx`);
   const target = { apiVersion: "v1", kind: "ConfigMap", name: "a" };
@@ -87,7 +87,7 @@ test("a watch from an expired resourceVersion gets one ERROR event with 410 and 
   assert.is(open.lines[0]?.object["code"], 410);
 });
 
-test("expired history refuses old watches and old pages with 410", async ({ api }) => {
+test("an expired continue token gets 410 with a new token that lists the remaining objects", async ({ api }) => {
   for (const name of ["a", "b", "c"]) api.objects.create(map(name));
   const first = await call(api, "GET", `${maps}?limit=1`);
   api.faults.expireHistory();
@@ -118,7 +118,7 @@ test("a dropped watch ends, and a stalled watch delivers its events when it resu
   stalled.close();
 });
 
-test("a Table watch carries its columns once", async ({ api }) => {
+test("a list requested as a Table returns one row per object", async ({ api }) => {
   api.objects.create(map("a"));
   api.objects.create(map("b"));
   const answer = await call(api, "GET", maps, undefined, undefined, "application/json;as=Table;v=v1;g=meta.k8s.io");
@@ -133,7 +133,7 @@ test("a Table watch carries its columns once", async ({ api }) => {
   );
 });
 
-test("an outage closes all connections and keeps the stored objects", async ({ api }) => {
+test("a simulated API server outage closes all connections and keeps the stored objects", async ({ api }) => {
   api.objects.create(map("kept"));
   const open = await watch(api, `${maps}?watch=true`);
   const outage = api.outage(50);

@@ -88,7 +88,7 @@ test("finalizers delay a deletion, and dependents are deleted with their owner",
   assert.is(api.objects.get({ apiVersion: "v1", kind: "ConfigMap", name: "child" }), undefined);
 });
 
-test("a deleted namespace takes its content along", async ({ api }) => {
+test("a deleted namespace refuses new objects while Terminating, and is removed with its objects", async ({ api }) => {
   api.objects.create({ apiVersion: "v1", kind: "Namespace", metadata: { name: "team" } });
   api.objects.create(map("a", { namespace: "team" }));
   api.objects.delete({ apiVersion: "v1", kind: "Namespace", name: "team" });
@@ -169,7 +169,7 @@ test("an Event is the same object in the core and events.k8s.io APIs", async ({ 
   assert.is(found["reportingComponent"], "haproxy-haptic.org/controller");
 });
 
-test("injected failures hit the requests they are meant for, once", async ({ api }) => {
+test("faults.failNext fails only the next matching API request, with a status or a closed connection", async ({ api }) => {
   api.faults.failNext({ status: 503, match: /^PATCH .*configmaps/, reason: "ServiceUnavailable", retryAfter: 2 });
   assert.is((await call(api, "POST", maps, map("a"))).status, 201);
   const failed = await call(api, "PATCH", `${maps}/a`, { data: { x: "1" } }, "application/merge-patch+json");
@@ -182,7 +182,7 @@ test("injected failures hit the requests they are meant for, once", async ({ api
   assert.ok(cut);
 });
 
-test("requests are counted by verb and resource", async ({ api }) => {
+test("the development API server counts requests by verb and resource", async ({ api }) => {
   api.counters.reset();
   await call(api, "POST", maps, map("a"));
   await call(api, "GET", maps);

@@ -7,13 +7,13 @@ import { builtinType } from "../../../../../src/schema/builtin/compact-types.ts"
 
 const test = suite("patches");
 
-test("a merge patch sets, replaces and deletes, and leaves the target alone", () => {
+test("a merge patch sets, replaces and deletes fields without mutating its input", () => {
   const target = { a: { b: 1, c: 2 }, list: [1, 2] };
   assert.equal(mergePatch(target, { a: { b: null, d: 3 }, list: [3] }), { a: { c: 2, d: 3 }, list: [3] });
   assert.equal(target, { a: { b: 1, c: 2 }, list: [1, 2] });
 });
 
-test("a JSON patch works on lists and maps and keeps the target", () => {
+test("all six JSON Patch operations give the expected document without mutating their input", () => {
   const target = { list: ["a", "b"], map: { "x/y": 1 } };
   const patched = jsonPatch(target, [
     { op: "add", path: "/list/1", value: "n" },
@@ -41,7 +41,7 @@ test("a JSON patch whose test or path fails is refused as a whole", () => {
 
 const service = builtinType("Service");
 
-test("a strategic merge patch merges service ports by number and puts patched ones first", () => {
+test("a strategic merge patch merges Service ports by number and puts a new port first", () => {
   const target = {
     spec: {
       ports: [
@@ -70,7 +70,7 @@ test("a strategic merge patch merges service ports by number and puts patched on
   );
 });
 
-test("a strategic merge patch deletes, replaces and orders on demand", () => {
+test("a strategic merge patch supports $patch: delete, $patch: replace and $setElementOrder", () => {
   const target = { spec: { ports: [{ port: 1 }, { port: 2 }, { port: 3 }], selector: { a: "b" } } };
   const run = (patch: unknown): unknown => strategicMerge(target, { spec: patch }, service);
   assert.equal(run({ ports: [{ port: 2, $patch: "delete" }] }), {

@@ -21,7 +21,7 @@ const envelope = (apiVersion: string, kind: string, raw: Buffer): Buffer =>
     field(4, ""),
   );
 
-test("a secret's map of bytes arrives as base64", () => {
+test("a protobuf Secret is decoded with its data values in base64", () => {
   const metadata = join(field(1, "token"), field(2, ""), field(3, "default"), field(8, ""));
   const entry = join(field(1, "password"), field(2, Buffer.from([0, 255, 65])));
   const body = envelope("v1", "Secret", join(field(1, metadata), field(2, entry), field(3, "Opaque")));
@@ -32,7 +32,7 @@ test("a secret's map of bytes arrives as base64", () => {
   assert.is(decoded["type"], "Opaque");
 });
 
-test("nested lists and an int-or-string are read", () => {
+test("a protobuf Service is decoded with its list of ports and an IntOrString targetPort", () => {
   const target = join(integer(1, 0), integer(2, 8080));
   const port = join(field(1, "http"), field(2, "TCP"), integer(3, 80), field(4, target));
   const body = envelope("v1", "Service", join(field(1, field(1, "web")), field(2, field(1, port))));

@@ -8,7 +8,7 @@ const test = suite("selectors");
 const matches = (selector: string, labels?: Record<string, string>): boolean =>
   parseLabelSelector(selector)?.(labels) ?? true;
 
-test("every operator of a label selector selects what it says", () => {
+test("label selectors match by equality, set membership, existence and numeric comparison", () => {
   const labels = { app: "shop", tier: "web", size: "5" };
   for (const selector of [
     "app=shop",

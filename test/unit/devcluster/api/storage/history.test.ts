@@ -21,7 +21,7 @@ const object = (name: string, value: number): ApiObject => ({
 const shown = (store: ResourceStore): readonly string[] =>
   store.records().map((record) => `${record.key}@${record.revision}`);
 
-test("lists stay in the order of keys and any remembered revision can be read again", () => {
+test("the object store lists in key order, and can reproduce the list at any retained revision", () => {
   const operation = fc.record({ name: fc.constantFrom("a", "b", "b.c", "b-c", "d"), remove: fc.boolean() });
   fc.assert(
     fc.property(fc.array(operation, { maxLength: 40 }), (operations) => {
@@ -45,7 +45,7 @@ test("lists stay in the order of keys and any remembered revision can be read ag
   );
 });
 
-test("a list that was handed out does not change with later writes", () => {
+test("a list returned by the object store is not changed by later writes", () => {
   const store = newStore(10);
   store.put("a/x", object("x", 1));
   const before = store.records();
@@ -58,7 +58,7 @@ test("a list that was handed out does not change with later writes", () => {
   assert.is(store.records().length, 2);
 });
 
-test("an expired revision is rejected, and the later history is complete", () => {
+test("the watch history refuses an expired revision, and returns every change since a retained one", () => {
   const store = newStore(3);
   for (let i = 0; i < 10; i++) store.put("a/x", object("x", i));
   assert.is(store.history.since(6), undefined);

@@ -45,7 +45,7 @@ async function bareServer(act: (n: number) => string | undefined): Promise<{ por
 
 const plain = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
-test("keep-alive workers use one connection each, one-shot requests one each", async () => {
+test("the load generator opens one connection per worker with keep-alive, and one per request without", async () => {
   let [connections, posted] = [0, ""];
   const server = createServer((request, response) => {
     request.on("data", (chunk: Buffer) => (posted += chunk.toString()));
@@ -64,7 +64,7 @@ test("keep-alive workers use one connection each, one-shot requests one each", a
   server.close();
 });
 
-test("a response with Connection: close does not count as a failure", async () => {
+test("the load generator does not count a response with Connection: close as a failure", async () => {
   const closing = plain.replace("OK\r\n", "OK\r\nConnection: close\r\n");
   const server = await bareServer((n) => (n % 3 === 0 ? closing : plain));
   const report = await startLane(plan(server.port, {})).done;
@@ -72,7 +72,7 @@ test("a response with Connection: close does not count as a failure", async () =
   server.close();
 });
 
-test("chunked bodies and bodies after an interim response are read completely", async () => {
+test("the load generator reads chunked bodies and bodies after a 1xx response completely", async () => {
   const bodies: string[] = [];
   const chunked =
     "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n1\r\nd\r\n0\r\n\r\n";
@@ -83,7 +83,7 @@ test("chunked bodies and bodies after an interim response are read completely", 
   server.close();
 });
 
-test("a connection that is cut, an unexpected status and silence are failures with their reasons", async () => {
+test("the load generator reports a closed connection, a 503, a timeout and a non-HTTP reply as failures", async () => {
   const answers = [
     plain,
     undefined,
@@ -103,13 +103,13 @@ test("a connection that is cut, an unexpected status and silence are failures wi
   server.close();
 });
 
-test("a port where nobody listens fails each request", async () => {
+test("the load generator counts every request to a closed port as failed", async () => {
   const report = await startLane(plan(9, { limit: 3 })).done;
   assert.equal([report.requests, report.failed], [3, 3]);
   assert.match(report.failures[0]!, "ECONNREFUSED");
 });
 
-test("h2 streams that the server refuses are repeated and counted", async () => {
+test("the load generator retries and counts HTTP/2 streams that the server refuses", async () => {
   let n = 0;
   const server = createHttp2Server();
   server.on("stream", (stream) => {
@@ -144,7 +144,7 @@ test("after an HTTP/2 GOAWAY a new session opens, and no request is lost", async
   server.close();
 });
 
-test("an h2 stream that is reset after it began is a failure", async () => {
+test("the load generator counts an HTTP/2 stream that is reset midway as failed", async () => {
   const server = createHttp2Server();
   server.on("stream", (stream) => {
     stream.on("error", () => undefined);
