@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { isLocalConnection } from "../../../src/observe/debug-server.ts";
 
-test("a port-forward is local, and a connection that a mesh sidecar forwards is not", () => {
+test("the debug server treats a port-forward as local, but not a connection forwarded by a mesh sidecar", () => {
   for (const [remoteAddress, localAddress, expected] of [
     ["127.0.0.1", "127.0.0.1", true],
     ["::ffff:127.0.0.1", "::ffff:127.0.0.1", true],

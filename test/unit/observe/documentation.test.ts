@@ -56,7 +56,7 @@ test("docs/reference/metrics.md lists exactly the registered metrics, with their
   assert.equal(documented.toSorted(), existing.toSorted());
 });
 
-test("metrics from other components are read at scrape time", async () => {
+test("a scrape of the controller reports the event bus, resource count, publishing and build metrics", async () => {
   const text = await metrics().registry.metrics();
   for (const line of [
     "haptic_events_published_total 7",
@@ -74,7 +74,7 @@ test("metrics from other components are read at scrape time", async () => {
     assert.ok(text.split("\n").includes(line), line);
 });
 
-test("the agent's gauges are read at scrape time, and its actions are counted", async () => {
+test("a scrape of the agent reports its gauges and counts its applies, rejections and reloads", async () => {
   const figures = agentMetrics();
   const result = { mode: "rejected", error: { stage: "reload", message: "" } };
   figures.recordResponse({ status: 200, body: { mode: "runtime" } });
@@ -118,7 +118,7 @@ test("the agent's gauges are read at scrape time, and its actions are counted", 
     assert.ok(lines.includes(line), line);
 });
 
-test("old workers that cannot be queried have no samples instead of zeros", async () => {
+test("metrics of old HAProxy workers are omitted, not zero, if the workers cannot be queried", async () => {
   const sources = {
     generation: () => 0,
     isReady: () => false,
@@ -134,7 +134,7 @@ test("old workers that cannot be queried have no samples instead of zeros", asyn
   assert.not.match(unseen, /^haptic_agent_old_workers_memory_bytes/m);
 });
 
-test("a pod that is gone leaves no series behind", async () => {
+test("the metric series of an HAProxy pod are removed when the pod is gone", async () => {
   const figures = metrics();
   const pod = { id: "u1@c1", namespace: "n", name: "one", address: "10.0.0.1:5555", version: "3.4.7" };
   figures.note({ type: "PODS.CHANGED", pods: [pod] });
@@ -148,7 +148,7 @@ test("a pod that is gone leaves no series behind", async () => {
   assert.not.match(await figures.registry.metrics(), 'pod="n/one"');
 });
 
-test("the component map shows the controller's state machines, and an edge for every event that one reads", async () => {
+test("the component diagram shows every controller state machine, with an edge for each event it consumes", async () => {
   const charts = (await loadMachines()).filter(
     ({ file }) => !/^(agent|dev|ratelimit|signin|telemetry)|supervisor/.test(file),
   );
@@ -164,7 +164,7 @@ test("the component map shows the controller's state machines, and an edge for e
   }
 });
 
-test("no two components overlap on the map, in the wide or the tall layout", () => {
+test("no two boxes of the component diagram overlap, in the wide or the tall layout", () => {
   for (const layout of ["wide", "tall"] as const)
     assert.is(new Set(nodes.map((node) => node[layout].join())).size, nodes.length, layout);
 });

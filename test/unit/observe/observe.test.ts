@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { EventHistory, FaultRegistry, startDebugServer } from "../../../src/observe/index.ts";
 
-test("a fault keeps its start time while it lasts, and ends when its source no longer reports it", () => {
+test("an object's fault keeps its start time when reported again, and is cleared once no longer reported", () => {
   let now = 0;
   const changes: string[] = [];
   const faults = new FaultRegistry(
@@ -26,7 +26,7 @@ test("a fault keeps its start time while it lasts, and ends when its source no l
   assert.equal(changes, ["Thing a Bad began", "Thing a Bad began", "Thing b Refused began", "Thing a Bad ended"]);
 });
 
-test("the history shows renamed events and fields under their released names", () => {
+test("the event history keeps the public names of internally renamed events and fields, such as PLAN.REFUSED", () => {
   const history = new EventHistory();
   history.add(1, { type: "PLAN.REJECTED" });
   history.add(2, { type: "WATCH.FAULTED", isRejected: true });
@@ -39,7 +39,7 @@ test("the history shows renamed events and fields under their released names", (
   );
 });
 
-test("the history gives the newest events first and forgets the oldest", () => {
+test("the event history lists the newest events first and drops the oldest when full", () => {
   const history = new EventHistory(3);
   for (let number = 1; number <= 5; number += 1) {
     history.add(number, { type: "TERM.BEGAN", epoch: number, pods: [{ secret: "x" }], reasons: ["a"] } as {

@@ -44,7 +44,7 @@ function plan(count: number, address = "10.0.0.1"): RenderPlan {
   });
 }
 
-test("a plan read back has the same id and the same differences", async () => {
+test("a serialized and decoded plan has the same id and gives the same diff as the original", async () => {
   const before = plan(2000);
   const blob = (await encodePlan(before, pause)) as Buffer;
   const back = await decodePlan(blob, pause);
@@ -54,13 +54,13 @@ test("a plan read back has the same id and the same differences", async () => {
   assert.is(diffPlans(plan(2000, "10.0.0.9"), back, options).ops.length, 1);
 });
 
-test("a blob holds no content of certificates", async () => {
+test("a serialized plan omits the content of certificates, but keeps that of maps", async () => {
   const back = await decodePlan((await encodePlan(plan(3), pause)) as Buffer, pause);
   assert.is(back.files.get("ssl/a.pem")?.blocks[0]?.bytes.length, 0);
   assert.is(back.files.get("maps/m")?.blocks[0]?.bytes.length, back.files.get("maps/m")?.size);
 });
 
-test("a truncated, corrupted or foreign blob is rejected", async () => {
+test("decoding a plan rejects data that is truncated, corrupted or in another format", async () => {
   const blob = (await encodePlan(plan(50), pause)) as Buffer;
   const refused = async (bytes: Uint8Array): Promise<void> => {
     try {
@@ -78,7 +78,7 @@ test("a truncated, corrupted or foreign blob is rejected", async () => {
   await refused(other);
 });
 
-test("a backend's source and a crt-list's missing default are read back, and the source is not part of the plan id", async () => {
+test("serializing a plan keeps crt-list flags and a backend's source object, which does not affect the plan id", async () => {
   const trees = emptyTrees();
   const backend = planBackend({ name: "a", servers: [], shape: "dynamic" }, "backend a\n");
   const of = (origin: string): RenderPlan =>

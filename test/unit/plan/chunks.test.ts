@@ -7,7 +7,7 @@ import { type Block, blockOf, cutBlocks, joinBlocks, rootDigest, splices, totalS
 const lines = (count: number, seed = 0): string =>
   Array.from({ length: count }, (_, i) => `host${(i * 7919 + seed) % 100_003}.example.com backend_${i}\n`).join("");
 
-test("blocks concatenated give the text, byte for byte", () => {
+test("splitting a text into blocks and joining them gives the same bytes", () => {
   fc.assert(
     fc.property(fc.array(fc.string({ unit: "grapheme", maxLength: 300 }), { maxLength: 400 }), (parts) => {
       const text = parts.join("\n");
@@ -17,7 +17,7 @@ test("blocks concatenated give the text, byte for byte", () => {
   );
 });
 
-test("every block but the last ends at a line end and is not small", () => {
+test("a long text is split at line ends into blocks of about 8 to 64 KiB, except for the last block", () => {
   const blocks = cutBlocks(lines(20_000));
   assert.ok(blocks.length > 20);
   for (const block of blocks.slice(0, -1)) {
@@ -26,7 +26,7 @@ test("every block but the last ends at a line end and is not small", () => {
   }
 });
 
-test("a block does not keep the whole text alive", () => {
+test("a block split from a long text does not retain the whole text's buffer in memory", () => {
   for (const block of cutBlocks(lines(20_000)).slice(1, 3)) assert.ok(block.bytes.buffer.byteLength < 100_000);
 });
 
@@ -50,7 +50,7 @@ test("a file's digest is the SHA-256 over raw block digests and big-endian sizes
   assert.is(rootDigest(blocks), expected.digest("hex"));
 });
 
-test("applying splices to the old blocks gives the new blocks", () => {
+test("applying the diff of two block lists to the old list gives the new list", () => {
   const pool = Array.from({ length: 12 }, (_, i) => blockOf(Buffer.from(`block ${i}\n`)));
   const list = fc
     .array(fc.integer({ min: 0, max: 11 }), { maxLength: 14 })
@@ -93,7 +93,7 @@ test("a block list derived from another has the same digest and size as one buil
   );
 });
 
-test("equal block lists give no splices", () => {
+test("the diff of two equal block lists is empty", () => {
   const blocks = cutBlocks(lines(5000));
   assert.equal(splices(blocks, cutBlocks(lines(5000))), []);
 });

@@ -16,7 +16,7 @@ import {
 import { blockOf } from "../../../src/plan/tree/chunks.ts";
 import { ALL_OPS, diff, kinds, OPTIONS, plan, PROFILE, server, type World } from "./worlds.ts";
 
-test("equal plans are a noop, and an unknown baseline needs all files and a reload", () => {
+test("an unchanged configuration is a no-op, and a pod in an unknown state needs all files and a reload", () => {
   const world: World = { backends: { a: { servers: [server("s1")] } } };
   assert.is(diff(world, world).verdict, "noop");
   const unknown = diffPlans(plan(world), undefined, OPTIONS);
@@ -51,7 +51,7 @@ test("a new server is added with the keywords of default-server, then enabled wi
   ]);
 });
 
-test("address, weight and disabled of a server change at run time, its keywords do not", () => {
+test("a server's address, weight and disabled flag change at run time, but its other keywords need a reload", () => {
   const before: World = { backends: { a: { servers: [server("s1", "10.0.0.1", { weight: 3, extra: "check" })] } } };
   const moved = diff(
     { backends: { a: { servers: [server("s1", "10.0.0.2", { disabled: true, extra: "check" })] } } },
@@ -69,7 +69,7 @@ test("address, weight and disabled of a server change at run time, its keywords 
   assert.equal(keywords.reasons, ["backend a, server s1 changed its keywords"]);
 });
 
-test("new servers serve before the old ones stop, so that no backend is without one in between", () => {
+test("new servers are enabled before old ones are disabled, so that a backend always has a server", () => {
   const { ops } = diff(
     { backends: { a: { servers: [server("s1", "10.0.0.1", { disabled: true }), server("s2")] } } },
     { backends: { a: { servers: [server("s1")] } } },
@@ -77,7 +77,7 @@ test("new servers serve before the old ones stop, so that no backend is without 
   assert.equal(kinds(ops), ["server_add", "server_enable", "server_set_state"]);
 });
 
-test("a server with a name for an address, or with a keyword that the runtime refuses, needs a reload", () => {
+test("a server with a DNS name as its address, or a keyword that the Runtime API refuses, needs a reload", () => {
   const before: World = { backends: { a: {} } };
   assert.match(
     diff({ backends: { a: { servers: [server("s", "db.example")] } } }, before).reasons[0] as string,
@@ -93,7 +93,7 @@ test("a server with a name for an address, or with a keyword that the runtime re
   assert.is(diff(later, before, { haproxyVersion: "3.2.26" }).verdict, "reload");
 });
 
-test("an algorithm that takes no dynamic server needs a reload, unless it is consistent", () => {
+test("adding a server needs a reload with balance static-rr or source, but not with consistent hashing", () => {
   const change = (fields: Partial<BackendRecord>) =>
     diff({ backends: { a: { ...fields, servers: [server("s")] } } }, { backends: { a: fields } });
   assert.is(change({ balance: "static-rr" }).verdict, "reload");
@@ -102,7 +102,7 @@ test("an algorithm that takes no dynamic server needs a reload, unless it is con
   assert.is(change({ balance: "random(3)" }).verdict, "runtime");
 });
 
-test("on 3.4 a new backend is built before entries point to it, and a removed one goes after them", () => {
+test("on HAProxy 3.4 a backend is added before its map entries, and deleted after them, without a reload", () => {
   const one: World = { backends: { a: { servers: [server("s1")] } }, maps: { "maps/host.map": "a.example a\n" } };
   const two: World = {
     backends: { b: { guid: "g", servers: [server("s1")] } },
@@ -127,7 +127,7 @@ test("on 3.4 a new backend is built before entries point to it, and a removed on
   assert.equal(ops[0], { kind: "backend_add", backend: "b", profile: "haptic-be-1", guid: "g" });
 });
 
-test("before 3.4, for a structural backend and for a profile that is not loaded, a new backend needs a reload", () => {
+test("a new backend needs a reload before HAProxy 3.4, with a stick-table, or with a new defaults section", () => {
   const next: World = { backends: { a: {} } };
   assert.is(diff(next, {}, { haproxyVersion: "3.2.1" }).verdict, "reload");
   assert.is(
@@ -159,11 +159,11 @@ test("with a reload pending, servers of existing backends change in place, nothi
   assert.equal(diffPlans(after, before, { ...OPTIONS, agentOps: poor }).inPlaceOps, [], "all of them or none");
 });
 
-test("a profile that nothing uses any more does not force a reload", () => {
+test("removing an unused defaults section only rewrites the file, without a reload", () => {
   assert.is(diff({ profiles: [] }, {}).verdict, "file_only");
 });
 
-test("every fixed field and every text outside servers needs a reload that names the backend", () => {
+test("changing a backend's mode, balance, guid, directives or default-server gives a reload reason naming it", () => {
   const base: Partial<BackendRecord> = { servers: [server("s1")] };
   for (const change of [
     { mode: "tcp" },
@@ -194,7 +194,7 @@ test("comments and blank lines in a backend's text cause no change", () => {
   assert.is(of("backend a\n    server s 10.0.0.2:80\n", "backend a\n    server s 10.0.0.1:80\n"), "reload");
 });
 
-test("a balance algorithm in the backend's own text is taken into account", () => {
+test("adding a server needs a reload if the backend's raw directives contain balance source", () => {
   const body = "    balance source";
   const { reasons } = diff({ backends: { a: { body, servers: [server("s")] } } }, { backends: { a: { body } } });
   assert.match(reasons[0] as string, "balance source");
@@ -205,7 +205,7 @@ test("changed text under a section header needs a reload that names the section"
   assert.equal(reasons, ["frontend http changed"]);
 });
 
-test("an operation that the agent does not know turns the difference into a reload", () => {
+test("a change needs a reload if the agent does not support its runtime operation", () => {
   const known = new Set(ALL_OPS);
   known.delete("map_add");
   const { verdict, reasons } = diff({ maps: { "maps/m": "a b\n" } }, { maps: { "maps/m": "" } }, { agentOps: known });
@@ -213,7 +213,7 @@ test("an operation that the agent does not know turns the difference into a relo
   assert.match(reasons[0] as string, "map_add");
 });
 
-test("entries of an unordered map change one by one; duplicates and values with blanks replace the whole", () => {
+test("a map is updated per entry, but replaced whole for duplicate keys or a changed value with spaces", () => {
   const change = (before: string, after: string, ordered = false) =>
     diff({ maps: { "maps/m": after }, ordered }, { maps: { "maps/m": before }, ordered }).ops;
   assert.equal(change("a 1\nb 2\nc 3\n", "a 1\nb 4\nd x y\n"), [
@@ -243,7 +243,7 @@ test("a map that the worker has not loaded is only written to disk", () => {
   assert.is(diff({ maps: { "maps/m": "a 2\n" } }, { maps: { "maps/m": "a 1\n" } }, { loaded }).verdict, "file_only");
 });
 
-test("certificates are updated, or created before a crt-list names them, and removed ones only leave the disk", () => {
+test("certificates are updated or created before a crt-list uses them; removed ones are only deleted from disk", () => {
   const before: World = { certs: { "ssl/a.pem": "1" }, crtList: "ssl/a.pem a.example\nssl/z.pem z.example\n" };
   const { verdict, ops } = diff(
     {
@@ -271,7 +271,7 @@ test("certificates are updated, or created before a crt-list names them, and rem
   assert.is(diff({}, { certs: { "ssl/a.pem": "1" } }).verdict, "file_only");
 });
 
-test("a crt-list whose order or default certificate would differ needs a reload", () => {
+test("changing a crt-list's order or default certificate needs a reload", () => {
   const list = (crtList: string): World => ({ crtList });
   const before = list("d.pem *\na.pem a.example\nb.pem b.example\n");
   const shared = list("d.pem *\na.pem a.example\nb.pem a.example\n");
@@ -332,7 +332,7 @@ test("a server that was added disabled gets its health checks when it is enabled
   ]);
 });
 
-test("removing a backend needs a reload before HAProxy 3.4, or if it is structural", () => {
+test("removing a backend needs a reload before HAProxy 3.4, or if the backend is not dynamic", () => {
   assert.equal(diff({}, { backends: { a: {} } }, { haproxyVersion: "3.2.1" }).reasons, [
     "backend a is gone, which requires a reload before HAProxy 3.4",
   ]);
@@ -341,7 +341,7 @@ test("removing a backend needs a reload before HAProxy 3.4, or if it is structur
   ]);
 });
 
-test("a server's own keywords stand in for those of default-server", () => {
+test("the keywords of a server added at run time override those of default-server", () => {
   const { ops } = diff(
     { backends: { a: { servers: [server("s", "10.0.0.1", { extra: "inter 5s maxconn 9" })] } } },
     { backends: { a: {} } },
@@ -383,7 +383,7 @@ test("a certificate or crt-list that the worker has not loaded is only written t
   assert.is(diff(world("2", "ssl/a.pem b\n"), world("1", "ssl/a.pem a\n"), { loaded }).verdict, "file_only");
 });
 
-test("a general file reloads only if it is declared to", () => {
+test("a changed auxiliary file, such as an error page, causes a reload only if it is declared to need one", () => {
   const general = (content: string, reload: boolean): World => ({
     general: { "general/503.http": { text: content, reload } },
   });
@@ -392,7 +392,7 @@ test("a general file reloads only if it is declared to", () => {
   assert.equal(diff({}, general("1", false)).removed, ["general/503.http"]);
 });
 
-test("too many operations, or too many backends at once, become a reload", () => {
+test("a change with too many runtime operations or too many backends falls back to a reload", () => {
   const many = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`b${i}`, { servers: [server("s")] }]));
   assert.is(diff({ backends: many }, {}).verdict, "runtime");
   assert.is(diff({ backends: many }, {}, { maxOps: 100 }).verdict, "reload");
@@ -494,7 +494,7 @@ function run(model: Model, op: Op, next: World): void {
   }
 }
 
-test("a diff's operations turn the baseline into the next plan, and no map entry ever lacks its backend", () => {
+test("runtime operations turn the old configuration into the new one, and no map entry ever lacks its backend", () => {
   const record = fc.uniqueArray(
     fc.record({
       name: fc.constantFrom("s1", "s2", "s3", "s4"),
@@ -538,7 +538,7 @@ test("a diff's operations turn the baseline into the next plan, and no map entry
   );
 });
 
-test("a map of many blocks is compared by its changed blocks", () => {
+test("adding one line and removing another in a 20,000-line map gives only one map_add and one map_del", () => {
   const lines = Array.from({ length: 20_000 }, (_, i) => `host${i}.example.com backend_${i}`);
   const before = lines.join("\n");
   lines.splice(7000, 1);
@@ -550,7 +550,7 @@ test("a map of many blocks is compared by its changed blocks", () => {
   ]);
 });
 
-test("a baseline map whose content is not known is replaced as a whole", () => {
+test("a changed map is replaced whole if its previous content is unknown", () => {
   const block = blockOf(Buffer.from("a 1\n"));
   const trees = emptyTrees();
   const blind = planFile("maps/m", "map", [{ ...block, bytes: new Uint8Array(0) }]);

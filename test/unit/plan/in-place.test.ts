@@ -24,7 +24,7 @@ const standIn = (loaded: object, planned: object, shared: World = {}) =>
     { ...shared, backends: { loaded, planned }, maps: { ...shared.maps, [ROUTES]: "new planned\n" } },
   );
 
-test("a backend of the same upstream stands in only with the same guards and the same kind of connection", () => {
+test("until a reload, a new route borrows a loaded backend only if upstream, access rules and protocol match", () => {
   const [deny, marked] = [{ body: "http-request deny" }, { body: "http-request set-header a b # haptic:no-guard" }];
   const connecting = (extra: string) => app({ servers: [server("s", "10.0.0.1", { extra })] });
   assert.is(standIn(app(), app(marked)), "loaded");
@@ -41,7 +41,7 @@ test("a backend of the same upstream stands in only with the same guards and the
   }
 });
 
-test("a relay is not added before the backend behind it, and gets a stand-in", () => {
+test("a backend that forwards to one awaiting a reload is not added; its route uses a loaded equivalent", () => {
   const [relay, structural] = [{ forwardsTo: "planned" }, app({ shape: "structural" })];
   const before = plan({ backends: { loaded: app() }, maps: { [ROUTES]: "" } });
   const after = plan({ backends: { loaded: app(), relay, planned: structural }, maps: { [ROUTES]: "new relay\n" } });
@@ -49,7 +49,7 @@ test("a relay is not added before the backend behind it, and gets a stand-in", (
   assert.equal(ops, [{ kind: "map_add", path: ROUTES, key: "new", value: "loaded" }]);
 });
 
-test("a stand-in needs the map entries that may guard the planned backend", () => {
+test("until a reload, a new route borrows a loaded backend only if their access-control map entries match", () => {
   const path = "maps/haptic-setting-limit.map";
   const lookUp = `http-request set-var(txn.limit) be_name,map_str(${path})`;
   const profiles = (rule: string) => [planProfile(PROFILE.name, `mode http\n${lookUp}\n${rule}\n`)];
@@ -63,7 +63,7 @@ test("a stand-in needs the map entries that may guard the planned backend", () =
   assert.is(standIn(app(), app(), { maps: { "maps/sizes.map": "planned 1\n" } }), CLOSED);
 });
 
-test("a route to another application keeps its previous value only while its guards are the same", () => {
+test("until a reload, a retargeted route keeps its old backend only if its access rules are unchanged", () => {
   const move = (from: string, to: string, more: World = {}) =>
     valueAfter(
       { ...more, backends: { old: app() }, maps: { [ROUTES]: `new old${from}\n` } },
@@ -77,7 +77,7 @@ test("a route to another application keeps its previous value only while its gua
   assert.is(move(",x", ",y"), `${CLOSED},y`);
 });
 
-test("only declared fields are replaced, and in an undeclared map every word", () => {
+test("names of unloaded backends are replaced in a map's declared fields, or everywhere if none are declared", () => {
   const change = (more: World) =>
     valueAfter(
       { ...more, backends: { loaded: app() }, maps: { [ROUTES]: "" } },
@@ -86,7 +86,7 @@ test("only declared fields are replaced, and in an undeclared map every word", (
   assert.equal([change({ fields }), change({})], ["loaded:planned", `loaded:${CLOSED}`]);
 });
 
-test("a stand-in keeps its revocation list for new servers, but takes no route that never had it", () => {
+test("until a reload, a backend with an outdated CRL gets new servers with that CRL, but no new routes", () => {
   const verified = (crl: string, ...names: string[]) =>
     app({ servers: names.map((name) => server(name, "10.0.0.1", { extra: `ssl crl-file ${crl}` })) });
   const [before, after] = [
@@ -113,7 +113,7 @@ test("a stand-in keeps its revocation list for new servers, but takes no route t
   );
 });
 
-test("a stored view gives the same operations, and only for its own worker and plan", () => {
+test("saved worker state gives the same runtime operations when restored, but not for another worker or plan", () => {
   const world = (name: string, address: string): World => ({
     backends: { [name]: app({ servers: [server("s", address)] }) },
     maps: { [ROUTES]: `new ${name}\n` },

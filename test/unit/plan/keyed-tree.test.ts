@@ -83,7 +83,7 @@ test("an update without changes returns the same tree, and changing one key reus
   assert.ok(tree.chunks.length > 150 && tree.chunks.length < 400, `${tree.chunks.length} chunks`);
 });
 
-test("entries that differ only in where the key ends have different digests", () => {
+test("trees whose keys concatenate to the same string (ab, c and a, bc) have different digests", () => {
   const a = ChunkedTree.from(
     [
       ["ab", 1],
@@ -101,7 +101,7 @@ test("entries that differ only in where the key ends have different digests", ()
   assert.is.not(a.digest, b.digest);
 });
 
-test("differences name exactly the keys that differ", () => {
+test("the diff of two trees lists exactly the keys that differ, with their old and new values", () => {
   const content = fc.dictionary(key, fc.integer({ min: 0, max: 3 }), { maxKeys: 200 });
   fc.assert(
     fc.property(content, step, (entries, changes) => {

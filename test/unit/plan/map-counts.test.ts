@@ -67,7 +67,7 @@ test("per-entry operations turn the old map into the new file's content", () => 
   assert.ok(single > 1_000);
 });
 
-test("a map's operations do not depend on earlier comparisons", () => {
+test("diffing two versions of a map gives the same runtime operations regardless of earlier diffs", () => {
   fc.assert(
     fc.property(fc.array(block, { maxLength: 6 }), fc.array(change, { maxLength: 6 }), (first, changes) => {
       // Equal blocks are the same object in every list, as in a real render.

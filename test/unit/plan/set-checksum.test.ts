@@ -13,7 +13,7 @@ const file = (more: Partial<ChecksumFile & { reloads: boolean }> = {}) => ({
 const proof = (...files: ReturnType<typeof file>[]): string =>
   formatChecksum(files.reduce((sum, each) => sum + checksumTerm(each, each.reloads), 0n));
 
-test("a set's checksum does not depend on the order of its files", () => {
+test("the combined checksum of several files does not depend on their order", () => {
   const [a, b] = [file(), file({ path: "maps/b.map" })];
   assert.match(proof(a, b), /^[0-9a-f]{64}$/);
   assert.is(proof(a, b), proof(b, a));
@@ -28,7 +28,7 @@ for (const more of [
   { size: 6 },
   { reloads: true },
 ]) {
-  test(`a different ${Object.keys(more)[0]} of a file gives a different checksum`, () => {
+  test(`changing the ${Object.keys(more)[0]} field of a file changes the combined checksum of all files`, () => {
     assert.is.not(proof(file(more)), proof(file()));
     assert.is(proof(file(more)), proof(file(more)), "of equal files it is the same");
   });

@@ -8,7 +8,7 @@ const digests = (text: string): string =>
     .pieces.map((piece) => piece.digest)
     .join();
 
-test("text is cut at section headers, which are lines without indentation", () => {
+test("haproxy.cfg is split into sections at unindented header lines", () => {
   assert.equal(headers("# head\nglobal\n    maxconn 1\nfrontend  web\n    bind :80\n    backend_like word\n"), [
     "global",
     "frontend web",
@@ -17,13 +17,13 @@ test("text is cut at section headers, which are lines without indentation", () =
   assert.is(structurePieces("frontend web\n", PREAMBLE).header, "frontend web");
 });
 
-test("the digest ignores blank lines, comments and trailing spaces, but not a changed directive", () => {
+test("a section's digest ignores blank lines, comments and trailing spaces, but not a changed directive", () => {
   const base = "frontend web\n    bind :80\n";
   assert.is(digests("# words\n\nfrontend web\n    bind :80   \n    # more\n"), digests(base));
   assert.is.not(digests("frontend web\n    bind :81\n"), digests(base));
 });
 
-test("a continuation line that begins with # is part of the digest", () => {
+test("a continuation line that begins with # counts in a section's digest, unlike a comment", () => {
   assert.is.not(
     digests("frontend web\n    log-format a\\\n  #b\n"),
     digests("frontend web\n    log-format a\\\n  #c\n"),
@@ -35,7 +35,7 @@ const guards = (text: string): string =>
     .pieces.map((piece) => piece.guardDigest)
     .join();
 
-test("a line marked as no guard changes the digest, but not the guard digest", () => {
+test("a line marked haptic:no-guard changes its section's digest, but not the digest of access rules", () => {
   const base = "frontend web\n    bind :80\n";
   const marked = `${base}    bind :81 # haptic:no-guard\n`;
   assert.is.not(digests(marked), digests(base));
@@ -43,7 +43,7 @@ test("a line marked as no guard changes the digest, but not the guard digest", (
   assert.is.not(guards(`${marked}    http-request deny\n`), guards(base));
 });
 
-test("a marked header covers its section up to the next header, even an indented one", () => {
+test("haptic:no-guard on a section header excludes lines from the access-rule digest up to the next header", () => {
   const users = (name: string) => `userlist all # haptic:no-guard\n    user ${name}\n`;
   assert.equal(headers(users("a")), ["userlist all"]);
   assert.is(guards(users("a")), guards(users("b")));
@@ -51,11 +51,11 @@ test("a marked header covers its section up to the next header, even an indented
     assert.is.not(guards(`${users("a")}${header}\n`), guards(`${users("a")}${header}\n    http-request deny\n`));
 });
 
-test("a line marked haptic:deferred does not change the digest", () => {
+test("a line marked haptic:deferred does not change its section's digest", () => {
   assert.is(digests("peers all\n    table a size 1 # haptic:deferred\n"), digests("peers all\n"));
 });
 
-test("a structure key identifies its section", () => {
+test("sectionOf() returns the section header that was passed to structureKey()", () => {
   assert.is(sectionOf(structureKey("frontend web", "mount 1 x")), "frontend web");
 });
 

@@ -51,7 +51,7 @@ for (const [what, before, after, kind] of [
   });
 }
 
-test("another weight needs a reload where the algorithm takes none at run time", () => {
+test("a changed server weight needs a reload if the balance algorithm has no dynamic weights", () => {
   const world = (weight: number): World => ({
     backends: { a: { balance: "static-rr", shape: "structural", servers: [server("s", "10.0.0.1", { weight })] } },
   });
@@ -125,14 +125,14 @@ test("while a reload is pending, a server whose CA file is not loaded is not add
   );
 });
 
-test("a removed server is disabled, awaited and deleted", () => {
+test("a removed server is disabled, then deleted once it is removable, without a reload", () => {
   for (const haproxyVersion of ["3.0.1", "3.2.1", "3.4.7"]) {
     const { verdict, ops } = diff({ backends: { a: {} } }, withServer({}), { haproxyVersion });
     assert.equal([verdict, kinds(ops)], ["runtime", ["server_disable", "wait_srv_removable", "server_del"]]);
   }
 });
 
-test("any other keyword change on an existing server needs a reload", () => {
+test("adding a keyword such as inter to an existing server needs a reload", () => {
   reloads(
     diff(withServer({ extra: "check" }), withServer({ extra: "check inter 9s" })),
     /backend a, server s changed its keywords/,
@@ -140,7 +140,7 @@ test("any other keyword change on an existing server needs a reload", () => {
   );
 });
 
-test("a dynamic backend with a loaded profile is added and removed at run time from 3.4 on, and by a reload before", () => {
+test("a dynamic backend with loaded defaults is added and removed without a reload only from HAProxy 3.4 on", () => {
   const one: World = { backends: { a: { servers: [server("s")] } } };
   const added = diff(one, {});
   assert.equal(
@@ -181,7 +181,7 @@ for (const [field, value] of Object.entries({
   defaultServer: "check",
   body: "    option httpchk",
 })) {
-  test(`a change of a backend's fixed field needs a reload: ${field}`, () => {
+  test(`changing the ${field} field of an existing backend needs a reload`, () => {
     const profiles = [PROFILE, planProfile("haptic-be-2", "    mode http\n")];
     reloads(
       diff({ profiles, backends: { a: { [field]: value } } }, { profiles, backends: { a: {} } }),
@@ -191,7 +191,7 @@ for (const [field, value] of Object.entries({
   });
 }
 
-test("a new defaults profile needs a reload, and an unused one stays in the worker", () => {
+test("a new defaults section needs a reload, but removing an unused one does not", () => {
   reloads(diff({ profiles: [PROFILE] }, { profiles: [] }), "profile haptic-be-1 is new");
   assert.is(diff({ profiles: [] }, { profiles: [PROFILE] }).verdict, "file_only");
   const other = diff({ profiles: [planProfile(PROFILE.name, "x")] }, { profiles: [PROFILE] });
@@ -212,7 +212,7 @@ test("a change of any section's text needs a reload", () => {
   reloads(diff({ structure: { ...order, "listen l": "1" } }, {}), "listen l is new");
 });
 
-test("backend text that its record does not account for needs a reload", () => {
+test("a backend needs a reload if its rendered text changes while its declared fields and servers do not", () => {
   const of = (text: string): RenderPlan => {
     const record: BackendRecord = { name: "a", servers: [server("s")], shape: "structural" };
     const backend = { ...planBackend(record, text), origin: "Route default/web" };
@@ -242,7 +242,7 @@ test("an unordered map changes entry by entry, or is replaced if that is cheaper
   assert.equal(kinds(diff(map(lines(5000)), map(lines(0)), { loaded }).ops), ["map_replace"]);
 });
 
-test("an ordered map is replaced atomically when the order matters", () => {
+test("an ordered map is replaced whole on a reorder or prepend, but per entry on an append or new value", () => {
   assert.equal(kinds(diff(map("b 2\na 1\n", true), map("a 1\nb 2\n", true)).ops), ["map_replace"]);
   assert.equal(kinds(diff(map("c 3\na 1\nb 2\n", true), map("a 1\nb 2\n", true)).ops), ["map_replace"]);
   assert.equal(kinds(diff(map("a 1\nb 2\nc 3\n", true), map("a 1\nb 2\n", true)).ops), ["map_add"]);
@@ -337,7 +337,7 @@ test("a new crt-list entry's certificate is loaded first, and one that the plan 
   reloads(diff(after, before, options), /names a.pem, which HAProxy has not loaded/);
 });
 
-test("a crt-list without a default certificate: its first entry comes and goes at run time, also as the only one", () => {
+test("the first entry of a crt-list without a default certificate is added and removed without a reload", () => {
   const one = list("a.pem a.example\n", true);
   assert.equal(kinds(diff(one, list("", true), inList).ops), ["crtlist_add"]);
   assert.equal(kinds(diff(list("", true), one, inList).ops), ["crtlist_del"]);
@@ -359,7 +359,7 @@ test("a changed or removed general file reloads only with reloadOnPush", () => {
     assert.is(diff(next, before).verdict, "file_only");
 });
 
-test("an unknown baseline, another schema or an unknown operation needs the full set and a reload", () => {
+test("a pod is reloaded if its plan is unknown or of another schema version, or its agent lacks an operation", () => {
   const next = plan(withServer({}));
   const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
   assert.equal(diffPlans(next, undefined, options).reasons, ["the pod's current plan is unknown"]);
@@ -371,7 +371,7 @@ test("an unknown baseline, another schema or an unknown operation needs the full
   assert.equal([verdict, told[0]?.text], ["reload", "the agent does not know the operation server_set_weight"]);
 });
 
-test("a baseline read back from the pod's stored plan gives the same difference as one that was kept", async () => {
+test("a diff against a pod's serialized plan gives the same operations as one against the in-memory plan", async () => {
   const before: World = { ...withServer({}), ...map("a 1\nb 2\n"), ...list("d.pem *\n") };
   const after: World = { ...withServer({ weight: 9 }), ...map("a 1\nb 3\n"), ...list("d.pem *\ne.pem e.example\n") };
   const pause = async (): Promise<void> => {};
@@ -381,14 +381,14 @@ test("a baseline read back from the pod's stored plan gives the same difference 
   assert.equal(kinds(diff(after, before).ops), ["crtlist_add", "server_set_weight", "map_set"]);
 });
 
-test("seven reload reasons are listed, with a count of the rest", () => {
+test("only the first seven reload reasons are listed, followed by a count of the rest", () => {
   const backends = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`b${10 + i}`, { body: "    x" }]));
   const { reasons } = diff({ backends }, { backends: Object.fromEntries(Object.keys(backends).map((n) => [n, {}])) });
   assert.is(reasons.length, 8);
   assert.is(reasons.at(-1), "and 13 more");
 });
 
-test("the reason for a new backend that reloads points to the list of such edits", () => {
+test("the reload hint for a new backend refers to the documentation section 'Edits that still reload'", () => {
   for (const backend of [{ body: "cookie a insert", shape: "structural" as const }, { profile: "unloaded" }]) {
     const { reloads: told } = diff({ backends: { a: backend } }, {});
     assert.match(told[0]!.hint, '"Edits that still reload"');

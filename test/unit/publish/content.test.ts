@@ -33,7 +33,7 @@ const refused = async (work: Promise<unknown>): Promise<PublishError> => {
   throw new Error("nothing was refused");
 };
 
-test("the checksum depends only on the bytes, and computing it yields to the event loop", async () => {
+test("a file's checksum depends only on its bytes, and computing it yields to the event loop", async () => {
   const content = lines(40_000);
   let pauses = 0;
   const sum = await checksumOf(text(content), async () => void (pauses += 1));
@@ -41,13 +41,13 @@ test("the checksum depends only on the bytes, and computing it yields to the eve
   assert.ok(pauses >= 2, `${pauses} pauses over ${content.length} bytes`);
 });
 
-test("a plan that was read back without contents has no checksum", async () => {
+test("computing the checksum of a file whose content was not retained fails with reason Outdated", async () => {
   const file = text("global\n");
   const hollow = { ...file, blocks: file.blocks.map((block) => ({ ...block, bytes: new Uint8Array(0) })) };
   assert.is((await refused(checksumOf(hollow, () => Promise.resolve()))).reason, "Outdated");
 });
 
-test("content up to the threshold stays text; above it is compressed and reads back the same", async () => {
+test("published content stays plain text up to the size threshold, and is compressed losslessly above it", async () => {
   const content = lines(1_000);
   assert.equal(await storedContent(text(content), content.length), { content, compressed: false });
   const packed = await storedContent(text(content), content.length - 1);
@@ -64,7 +64,7 @@ test("text that does not shrink stays uncompressed, and binary content is always
   assert.equal(zstdDecompressSync(Buffer.from(stored.content, "base64")), broken);
 });
 
-test("a configuration too large for an object is compressed even below the threshold", async () => {
+test("a configuration too large for a Kubernetes object is compressed even below the compression threshold", async () => {
   const content = lines(40_000);
   assert.ok(content.length > MAX_STORED_BYTES);
   const stored = await storedContent(text(content), 100 * MAX_STORED_BYTES);
@@ -72,20 +72,20 @@ test("a configuration too large for an object is compressed even below the thres
   assert.is(readBack(stored), content);
 });
 
-test("text whose escapes would not fit is compressed", async () => {
+test("text is compressed if JSON escaping would make it too large for a Kubernetes object", async () => {
   const content = '"\n'.repeat(MAX_STORED_BYTES / 2 - 10);
   const stored = await storedContent(text(content), 100 * MAX_STORED_BYTES);
   assert.is(stored.compressed, true);
 });
 
-test("a file that no object can hold is refused with its name, its sizes and what to do", async () => {
+test("a file too large for a Kubernetes object even when compressed is refused with its name, sizes and a hint", async () => {
   const error = await refused(storedContent(bytes(randomBytes(MAX_STORED_BYTES + 10)), 1_000));
   assert.is(error.reason, "TooLarge");
   assert.match(error.message, /^general\/b has 1\.3 MB, compressed 1\.7 MB; one object holds 1\.3 MB$/);
   assert.match(error.hint ?? "", /split it/);
 });
 
-test("a file beyond 64 MiB is refused before any work is put into it", async () => {
+test("publishing refuses a file over 64 MiB without trying to compress it", async () => {
   const file = { ...text("a"), size: MAX_FILE_BYTES + 1, blocks: [] };
   assert.match((await refused(storedContent(file, 1))).message, /at most 64 MiB/);
   assert.match((await refused(storedBytes(file, 1))).message, /at most 64 MiB/);

@@ -50,7 +50,7 @@ const ready = (status: FileStatus | undefined): string => {
   return `${condition?.status} ${condition?.reason} ${condition?.message}`;
 };
 
-test("a pod has a file if its plan has the same content at that path", () => {
+test("a file's status is Ready if every pod's configuration has the same content at that path", () => {
   const status = lacking(file(), [pod("a", "now"), pod("b", "same")]);
   assert.equal(had(status), [`a ${OWN}`, `b ${OWN}`]);
   assert.is(ready(status), "True OnEveryPod 2 of 2 HAProxy pods run it");
@@ -62,19 +62,19 @@ test("a pod with another version of a file is listed with its checksum, if that 
   assert.is(ready(status), "False NotOnEveryPod 1 of 4 HAProxy pods run it");
 });
 
-test("a pod that has the file but awaits its reload is reported as such", () => {
+test("a file's Ready condition is False with reason ReloadDue while a pod has the file but has not reloaded", () => {
   const status = lacking(file(), [pod("a", "now", { runningPlanID: "other" }), pod("b", "now")]);
   assert.is(ready(status), "False ReloadDue 1 of 2 HAProxy pods run it");
 });
 
-test("for a plan that is no longer known, each file keeps its status", () => {
+test("a file's status stays unchanged if its pods report a plan id that the controller no longer knows", () => {
   const before = lacking(file(), [pod("a", "other"), pod("b", "now")]);
   assert.is(lacking(file(before), [pod("a", "forgotten"), pod("b", "forgotten")], LATER), undefined);
   const fresh = lacking(file(), [pod("a", "forgotten")]);
   assert.equal(had(fresh), ["a -"]);
 });
 
-test("a pod's error appears only on the files that it lacks", () => {
+test("a pod's error appears only in the status of the files that the pod lacks", () => {
   const problem = { lastError: "connection refused", consecutiveErrors: 3 };
   const status = lacking(file(), [pod("a", "other", problem), pod("b", "now", problem)]);
   assert.equal(
@@ -102,7 +102,7 @@ test("a superseded file that is about to be deleted gets no status", () => {
   assert.is(lackingStatuses([["k", { reported: { ...unneeded, key: "" } }]], news, NOW).size, 0);
 });
 
-test("many pods with long errors still fit next to a large content", () => {
+test("a file's status stays below 250 kB with 1,000 pods that report long errors", () => {
   const many = Array.from({ length: 1_000 }, (_, index) =>
     pod(`haproxy-${index}`, "other", { lastError: "x".repeat(1_000), consecutiveErrors: 1 }),
   );

@@ -6,7 +6,7 @@ const parent = { name: "main-haproxycfg", uid: "u1" };
 const map = carrierOf("map", false);
 const SUM = `sha256:${"1".repeat(64)}`;
 
-test("an object's name identifies its file, and differs with content, path, use and owner", () => {
+test("a published file's object name identifies the file, and differs by content, path, use and owner", () => {
   const name = fileObjectName(map, "maps/Host_1.map", SUM, parent);
   assert.match(name, /^haproxy-map-host-1-map-[0-9a-f]{20}$/);
   assert.is(fileObjectName(map, "maps/Host_1.map", SUM, parent), name);
@@ -21,7 +21,7 @@ test("an object's name identifies its file, and differs with content, path, use 
   assert.is(new Set([name, ...others]).size, others.length + 1);
 });
 
-test("names drop the extension except for maps, and contain only valid characters", () => {
+test("object names of published files are valid Kubernetes names, without the extension except for maps", () => {
   assert.match(
     fileObjectName(carrierOf("cert", true), "ssl/example_com.pem", SUM, parent),
     /^haproxy-cert-example-com-/,
@@ -32,7 +32,7 @@ test("names drop the extension except for maps, and contain only valid character
   assert.ok(fileObjectName(map, `maps/${"x".repeat(240)}.map`, SUM, parent).length <= 253);
 });
 
-test("certificates and authorities are Secrets, and so is any file that holds key material", () => {
+test("certificates, CA files and any file with key material are published as Secrets", () => {
   assert.is(carrierOf("cert", true).kind, "Secret");
   assert.is(carrierOf("cert", false).kind, "Secret");
   assert.is(carrierOf("ca", false).kind, "Secret");
@@ -42,7 +42,7 @@ test("certificates and authorities are Secrets, and so is any file that holds ke
   assert.equal([carrierOf("map", true).kind, carrierOf("map", true).list], ["Secret", "mapFiles"]);
 });
 
-test("a long name is shortened to a unique label", () => {
+test("a name over 63 characters is shortened to a unique label value with a hash suffix", () => {
   assert.is(labelValue("main"), "main");
   const long = `${"a".repeat(43)}-${"b".repeat(100)}`;
   assert.ok(labelValue(long).length <= 63);

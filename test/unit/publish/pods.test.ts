@@ -16,7 +16,7 @@ const silent = (): { applied: string; running: string } => ({ applied: "", runni
 const entries = (from: PodTracker, published: readonly DeployedToPod[] = []): readonly DeployedToPod[] =>
   from.entries(published, silent, (planId) => (planId === "" ? undefined : `sum of ${planId}`));
 
-test("an apply is reported with its mode, reasons, plan and time", () => {
+test("a pod's status entry shows the mode, reload reasons, plan id and time of its last update", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "reload", ok: true, reasons: ["section x changed"] });
   made.applied(pod("a").id, "p1", "reload");
@@ -36,7 +36,7 @@ test("an apply is reported with its mode, reasons, plan and time", () => {
   ]);
 });
 
-test("an agent-initiated reload replaces the apply's mode and reason", () => {
+test("a reload that the agent starts itself replaces the mode and reasons in the pod's status entry", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "runtime", ok: true, reasons: [] });
   made.applied(pod("a").id, "p1", "runtime");
@@ -50,14 +50,14 @@ test("an agent-initiated reload replaces the apply's mode and reason", () => {
   assert.equal([entry?.appliedPlanID, entry?.deployedAt], ["p1", NOW]);
 });
 
-test("a pod's last reported state takes precedence over what it was sent", () => {
+test("a pod's status entry shows the plan that the pod reports as running, even if a newer one was sent", () => {
   const made = book("a");
   made.applied(pod("a").id, "p2", "scheduled");
   const [entry] = made.entries([], () => ({ applied: "p2", running: "p1" }), nothing);
   assert.equal([entry?.appliedPlanID, entry?.runningPlanID, entry?.checksum], ["p2", "p1", undefined]);
 });
 
-test("a probe that finds the expected plan keeps the mode, reasons and time", () => {
+test("a no-op check of an up-to-date pod leaves its status entry unchanged", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "runtime", ok: true, reasons: ["why"] });
   made.applied(pod("a").id, "p1", "runtime");
@@ -67,7 +67,7 @@ test("a probe that finds the expected plan keeps the mode, reasons and time", ()
   assert.equal(entries(made), before);
 });
 
-test("a new leader that finds the expected plan reports the same status as the previous one", () => {
+test("a new leader reports the same status for an up-to-date pod as the previous leader", () => {
   const former = book("a");
   former.answered({ pod: pod("a").id, planId: "p1", mode: "reload", ok: true, reasons: ["why"] });
   former.applied(pod("a").id, "p1", "reload");
@@ -81,7 +81,7 @@ test("a new leader that finds the expected plan reports the same status as the p
   assert.equal(entries(next, published)[0]?.mode, "noop", "what another one brought there is not known");
 });
 
-test("failures in a row are counted, the first one's time is kept, and a success ends them", () => {
+test("a pod's status counts consecutive failures and keeps the first one's time, until a success clears them", () => {
   const made = book("a");
   made.failed(pod("a").id, "connection refused");
   made.failed(pod("a").id, "x".repeat(5_000));
@@ -110,7 +110,7 @@ test("a deleted pod loses its status entry, and an unreachable pod keeps it", ()
   );
 });
 
-test("a new pod with the same name starts with a fresh entry", () => {
+test("a recreated pod with the same name starts with a fresh status entry", () => {
   const former = book("a");
   former.failed(pod("a").id, "refused");
   const published = entries(former);
@@ -125,7 +125,7 @@ test("a new pod with the same name starts with a fresh entry", () => {
   }
 });
 
-test("nothing is stored for an unknown pod", () => {
+test("an update result for an unknown pod creates no status entry", () => {
   const made = book("a");
   made.applied("stranger", "p", "runtime");
   made.failed("stranger", "no");
@@ -136,7 +136,7 @@ test("nothing is stored for an unknown pod", () => {
   assert.is(entries(made)[0]?.appliedPlanID, undefined, "it was away meanwhile");
 });
 
-test("a pod has at most eight reasons, the last of which counts the rest", () => {
+test("a pod's status lists at most eight reload reasons, the last of which counts the rest", () => {
   assert.equal(fewReasons(["a"]), ["a"]);
   assert.is(fewReasons(Array.from({ length: 8 }, (_, index) => `r${index}`)).at(-1), "r7");
   const many = fewReasons(Array.from({ length: 20 }, (_, index) => `r${index}`));
@@ -145,7 +145,7 @@ test("a pod has at most eight reasons, the last of which counts the rest", () =>
   assert.is(fewReasons(["x".repeat(600)])[0]?.length, 512);
 });
 
-test("the status of many pods with long messages leaves room for the configuration", () => {
+test("the status entries of 200 pods with long messages stay below 200 kB in total", () => {
   const names = Array.from({ length: 200 }, (_, index) => `pod-${index}`);
   const made = book(...names);
   for (const name of names) {
@@ -159,7 +159,7 @@ test("the status of many pods with long messages leaves room for the configurati
   assert.ok(Buffer.byteLength(JSON.stringify(all)) < 200_000);
 });
 
-test("a large fleet keeps the first reason of each pod, and how many more there are", () => {
+test("with 200 pods, each status entry keeps only its first reload reason and a count of the rest", () => {
   const names = Array.from({ length: 200 }, (_, at) => `p${100 + at}`);
   const reasons = Array.from({ length: 8 }, (_, at) => `reason ${at} ${"x".repeat(200)}`);
   const of = (count: number): readonly DeployedToPod[] => {

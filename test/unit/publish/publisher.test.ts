@@ -116,7 +116,7 @@ const failing = async (work: Promise<unknown>): Promise<unknown> => {
   throw new Error("it did not fail");
 };
 
-test("nothing is published before HAProxy has accepted something", async () => {
+test("nothing is written to the Kubernetes API until HAProxy has accepted a rendered configuration", async () => {
   const { desk, store, api, plans } = await scene();
   const refused = plan("bad");
   plans.set(refused.id, refused);
@@ -127,7 +127,7 @@ test("nothing is published before HAProxy has accepted something", async () => {
   assert.equal(api.counters.writes, {});
 });
 
-test("every kind of file gets an owned object, and private keys appear only in Secrets", async () => {
+test("each kind of rendered file is published as an owned Kubernetes object, with private keys only in Secrets", async () => {
   const it = await scene();
   const { api } = it;
   it.accept(plan("global\n", WHOLE));
@@ -177,7 +177,7 @@ test("every kind of file gets an owned object, and private keys appear only in S
   assert.is(condition(it.cfg(), "Ready"), "True OnEveryPod");
 });
 
-test("publishing the same set again writes nothing, also after a leader change", async () => {
+test("publishing the same files again causes no API write, even after a leader change", async () => {
   const it = await scene();
   it.accept(plan("global\n", WHOLE));
   await it.pass();
@@ -190,7 +190,7 @@ test("publishing the same set again writes nothing, also after a leader change",
   assert.equal(it.writes(), before);
 });
 
-test("another plan with the same content writes nothing", async () => {
+test("publishing a new render with identical file contents causes no API write", async () => {
   const it = await scene();
   it.accept(plan("global\n", [planFile("general/a", "general", cutBlocks("a"), { reloadOnChange: true })]));
   await it.pass();
@@ -202,7 +202,7 @@ test("another plan with the same content writes nothing", async () => {
   assert.equal({ ...it.writes(), "haproxycfgs/status": 0 }, { ...before, "haproxycfgs/status": 0 });
 });
 
-test("an unchanged file keeps its object, and changed content replaces the object", async () => {
+test("an unchanged file keeps its published Kubernetes object, and a changed file gets a new one", async () => {
   const it = await scene();
   it.accept(plan("global\n", [file("maps/host.map", "map", "a b\n"), file("maps/path.map", "map", "c d\n")]));
   await it.pass();
@@ -217,7 +217,7 @@ test("an unchanged file keeps its object, and changed content replaces the objec
   assert.equal(it.names(), [], "what belongs to no file is gone");
 });
 
-test("files are created before the configuration names them, and deleted only after it stops", async () => {
+test("file objects are created before the HAProxyCfg refers to them, and deleted only once it no longer does", async () => {
   const it = await scene();
   it.accept(plan("one\n", [file("maps/host.map", "map", "a b\n")]));
   await it.pass();
@@ -255,7 +255,7 @@ test("a new leader completes an interrupted publication and removes its leftover
   assert.is(it.desk.differs(), false);
 });
 
-test("a deleted or modified object is restored at the next check", async () => {
+test("a published object that someone deletes or modifies is restored at the next drift check", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -293,7 +293,7 @@ test("above the threshold content is compressed, and the checksum stays that of 
   assert.is(other.cfg().spec.checksum, checksum);
 });
 
-test("HAProxy's rejection and the pinned state are reported, and the accepted set stays published", async () => {
+test("repeated HAProxy rejections show in status conditions, and the last valid configuration stays published", async () => {
   const it = await scene();
   it.accept(plan("good\n"));
   await it.pass();
@@ -313,7 +313,7 @@ test("HAProxy's rejection and the pinned state are reported, and the accepted se
   assert.is(condition(it.cfg(), "ConfigPinned"), "False NotPinned");
 });
 
-test("an oversized set is reported and leaves the previous one untouched, until a smaller one follows", async () => {
+test("an oversized file sets Synced to TooLarge, and the old configuration stays published until one fits", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -344,7 +344,7 @@ for (const [status, reason, what] of [
   [409, "Conflict", "apply haproxycfgs"],
   [503, "Unavailable", "create secrets"],
 ] as const) {
-  test(`status ${status} for ${what} is reported as ${reason}, and the next attempt recovers`, async () => {
+  test(`HTTP ${status} from the API server on ${what} sets Synced to ${reason}, and a retry recovers`, async () => {
     const it = await scene();
     it.accept(plan("one\n", []));
     await it.pass();
@@ -404,7 +404,7 @@ test("a rejected plan that is rendered repeatedly does not block status updates"
   assert.is(it.desk.differs(), true);
 });
 
-test("a former leader has no pending work or state", async () => {
+test("the publisher reports no pending work, lag or objects after it loses leadership", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -449,7 +449,7 @@ test("each file's status lists its pods in one write, and an unchanged file is n
   assert.is(it.desk.differs(), false);
 });
 
-test("a pod with other content is reported on the files that it lacks, with its error, until it has them", async () => {
+test("a pod that fails to update shows its error in the status of each file it lacks, until it catches up", async () => {
   const it = await scene();
   const first = plan("one\n", WHOLE);
   it.accept(first);
@@ -553,7 +553,7 @@ test("bundles of large certificates stay below the size limit of a Secret", asyn
   assert.ok(sizes.length < 10 && Math.max(...sizes) < 2 ** 20 && sizes.reduce((a, b) => a + b) > 2_200_000);
 });
 
-test("a published set is read back, compressed or not, unless it was edited", async () => {
+test("a published configuration reads back the same, even compressed, but an edited file fails its checksum", async () => {
   const it = await scene();
   const read = () => readPublished(it.api, NAMESPACE, "main", signal);
   assert.is(await read(), undefined);
@@ -580,7 +580,7 @@ test("a private key in any output is published only in Secrets", async () => {
   assert.match(s.cfg().spec.content, "published as a Secret");
 });
 
-test("currentFiles starts from the publication, follows renders and drops rejected ones", async () => {
+test("currentFiles holds the published files after a leader change, then those of the last unrejected render", async () => {
   const s = await scene();
   const withKey = (key) => plan("global\n", [file("general/key", "general", key)]);
   const [store, term] = [startPlanStore(), { epoch: 0 }];

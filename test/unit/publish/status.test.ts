@@ -37,7 +37,7 @@ test("in a healthy state every condition reports success for the current generat
   assert.is(status.observedGeneration, 3);
 });
 
-test("a rejection is reported with HAProxy's message, and so are repeated rejections", () => {
+test("a rejected configuration sets ConfigValidated to False with HAProxy's message; repeats set ConfigPinned", () => {
   const status = made({ gate: { rejection: "[ALERT] unknown keyword", isPinned: true } });
   assert.match(said(status, "ConfigValidated"), /^False HAProxyRefused .*\[ALERT\] unknown keyword$/);
   assert.match(said(status, "ConfigPinned"), /^True RefusedRepeatedly /);
@@ -45,7 +45,7 @@ test("a rejection is reported with HAProxy's message, and so are repeated reject
   assert.ok(said(long, "ConfigValidated").length < 5_000, "it must fit beside the configuration");
 });
 
-test("a new term keeps the previous term's status until it has its own data", () => {
+test("a new leader keeps the ConfigValidated and ConfigPinned conditions until it has its own result", () => {
   const before = made({ gate: { rejection: "no", isPinned: true } });
   const after = made({ gate: undefined }, before, LATER);
   assert.equal(
@@ -55,7 +55,7 @@ test("a new term keeps the previous term's status until it has its own data", ()
   assert.is(said(made({ gate: undefined }), "ConfigPinned"), "");
 });
 
-test("Ready names the first five pods that do not run the configuration", () => {
+test("the Ready condition names the first five pods that do not run the configuration", () => {
   assert.match(said(made({ pods: [] }), "Ready"), /^False NoPods /);
   for (const other of [
     running("b", "p0"),
@@ -71,7 +71,7 @@ test("Ready names the first five pods that do not run the configuration", () => 
   assert.match(said(made({ pods: many }), "Ready"), /not b0, b1, b2, b3, b4 and 3 more$/);
 });
 
-test("a condition's time changes only with its status, and nothing else causes a write", () => {
+test("a condition's lastTransitionTime changes only with its status, and an unchanged status is not rewritten", () => {
   const before = made();
   const same = made({}, before, LATER);
   assert.ok(sameStatus(before, same));
@@ -84,7 +84,7 @@ test("a condition's time changes only with its status, and nothing else causes a
   assert.is(time("Synced"), NOW);
 });
 
-test("a transient error is reported once even if its message changes, and an oversized set with its current message", () => {
+test("a changed error message updates the Synced condition for reason TooLarge, but not for Unreachable", () => {
   const before = made({ problem: { reason: "Unreachable", message: "no answer after 1 ms" } });
   assert.is(said(before, "Synced"), "False Unreachable no answer after 1 ms");
   assert.ok(sameStatus(before, made({ problem: { reason: "Unreachable", message: "no answer after 2 ms" } }, before)));
@@ -92,7 +92,7 @@ test("a transient error is reported once even if its message changes, and an ove
   assert.is(said(made({ problem: { reason: "TooLarge", message: "b" } }, large), "Synced"), "False TooLarge b");
 });
 
-test("the published set's status stays while a new set cannot be written", () => {
+test("the status keeps its file list and metadata while a new configuration cannot be published", () => {
   const before = made();
   const after = made({ set: undefined }, before);
   assert.equal([after.auxiliaryFiles, after.metadata], [before.auxiliaryFiles, before.metadata]);
@@ -100,7 +100,7 @@ test("the published set's status stays while a new set cannot be written", () =>
   assert.equal([auxiliaryFiles, metadata], [undefined, undefined]);
 });
 
-test("foreign conditions and the order of conditions cause no write", () => {
+test("conditions added by another controller, or reordered conditions, cause no status write", () => {
   const status = made();
   const foreign = {
     type: "example.com/Audited",

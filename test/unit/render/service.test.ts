@@ -51,7 +51,7 @@ function filled(): World {
   return on;
 }
 
-test("files hold the templates' output, with backends in place and profiles in their group", async () => {
+test("a render produces haproxy.cfg with its declared backends and defaults sections, plus maps and files", async () => {
   const plan = await planOf(service(), filled());
   const config = text(plan, "haproxy.cfg") as string;
   const profile = [...plan.profiles.entries()][0]?.[0] as string;
@@ -89,7 +89,7 @@ test("a render without changes returns the previous result and runs no template"
   assert.is(second.result?.stats.executed, 0);
 });
 
-test("a changed object reruns only its readers, and the diff holds only that change", async () => {
+test("a changed object reruns only the templates that read it, and the diff holds only that change", async () => {
   const on = filled();
   const rendering = service();
   const before = await planOf(rendering, on);
@@ -102,7 +102,7 @@ test("a changed object reruns only its readers, and the diff holds only that cha
   ]);
 });
 
-test("a new route is a runtime change: comments that components write do not count", async () => {
+test("a new route is applied without a reload, even though snippets add comments to haproxy.cfg for it", async () => {
   const on = filled();
   const rendering = service();
   const before = await planOf(rendering, on);
@@ -216,7 +216,7 @@ test("a plan with more files than the agent accepts is rejected", async () => {
   assert.match(problems[0]?.message as string, "files exceed the agent's limit of 32768");
 });
 
-test("a failing root template gives problems and no result, and the next valid state renders", async () => {
+test("a failing top-level template fails the whole render, and the next valid state renders", async () => {
   const templates = {
     ...TEMPLATES,
     "file:error.http": `{% if len(resources.routes.List()) > 2 %}{% fail("too many") %}{% end %}fine`,
@@ -243,7 +243,7 @@ test("compile errors are reported with their location", () => {
   assert.match(problems[0]?.message as string, "itm");
 });
 
-test("profiles that no template places are an error with a hint", async () => {
+test("declaring defaults sections without rendering planRegistry.ProfileGroup() fails the render", async () => {
   const templates = {
     ...TEMPLATES,
     "haproxy.cfg": (TEMPLATES["haproxy.cfg"] as string).replace("{{ planRegistry.ProfileGroup() }}\n", ""),
@@ -254,7 +254,7 @@ test("profiles that no template places are an error with a hint", async () => {
   assert.is((await render(service(templates), world())).problems.length, 0);
 });
 
-test("registered files are in the plan, and a conflict with a template's own file is a problem", async () => {
+test("fileRegistry.Register adds a file to the output, and fails if a template already renders that path", async () => {
   const register = (name: string): Record<string, string> => ({
     ...TEMPLATES,
     "map:host.map": `{% fileRegistry.Register("cert", "a.b.pem", "PEM") %}{{ fileRegistry.Register("file", "${name}", "x", false) }} y\n`,
@@ -267,7 +267,7 @@ test("registered files are in the plan, and a conflict with a template's own fil
   assert.match(problems[0]?.message as string, "general/error.http is registered, but file:error.http also renders it");
 });
 
-test("a root that captures snippet output as a string equals a fresh render after each change", async () => {
+test("a template that captures snippet output in a variable matches a fresh render after each change", async () => {
   const config = (TEMPLATES["haproxy.cfg"] as string).replace(
     `{{ render "backends" }}`,
     `{% var text = render "backends" %}{{ text }}\n{{ render "aaa" }}`,
@@ -291,7 +291,7 @@ test("a root that captures snippet output as a string equals a fresh render afte
   }
 });
 
-test("a root that starts to share values reruns the roots that already share", async () => {
+test("when a template starts to call shared.ComputeIfAbsent, others that use the key rerun with its value", async () => {
   const templates = {
     ...TEMPLATES,
     "file:a": `{% if len(resources.services.List()) > 1 %}{% var n, first = shared.ComputeIfAbsent("n", func() any { return "a" }) %}{{ n }} {{ first }}{% end %}`,
@@ -357,7 +357,7 @@ test("backend settings live in a map, where a changed value updates one entry at
   assert.is((await planOf(service(SETTINGS), on)).id, none.id);
 });
 
-test("a backend's settings are added before it and removed after it", async () => {
+test("a backend's settings are added to their map before the backend is added, and removed after it is deleted", async () => {
   const on = filled();
   on.put("services", timed("web", "5s"));
   const rendering = service(SETTINGS);
@@ -396,7 +396,7 @@ test("if two routes declare one backend with different settings, the first route
   assert.is((await planOf(service(perRoute), on)).id, plan.id);
 });
 
-test("a profile that crashes HAProxy is rejected with its template location", async () => {
+test("a defaults section that would crash HAProxy is rejected with its template location", async () => {
   const body = "retries 3\\nhttp-request cache-use c";
   const templates = {
     ...TEMPLATES,
@@ -411,7 +411,7 @@ test("a profile that crashes HAProxy is rejected with its template location", as
   assert.equal([problems[0]!.template, problems[0]!.line, problems[0]!.column], ["haproxy.cfg", 2, 24]);
 });
 
-test("a reload says which object made the backend", async () => {
+test("the reload reason for a backend names the object that it was rendered for", async () => {
   const on = filled();
   const rendering = service();
   const before = await planOf(rendering, on);
@@ -425,7 +425,7 @@ test("a reload says which object made the backend", async () => {
   );
 });
 
-test("a crt-list that is declared to have no default certificate says so in the plan", async () => {
+test("planRegistry.CrtListMeta(path, false) marks the rendered crt-list as having no default certificate", async () => {
   const templates = (flag: string) => ({
     ...TEMPLATES,
     "file:error.http": `{% path := fileRegistry.Register("crt-list", "l", "a.pem a.example\\n") %}{% planRegistry.CrtListMeta(path, ${flag}) %}x`,
@@ -435,7 +435,7 @@ test("a crt-list that is declared to have no default certificate says so in the 
   assert.is((await of("true"))?.defaultFirst, undefined);
 });
 
-test("roots that share values run together, the others do not", async () => {
+test("templates that share a value by shared.ComputeIfAbsent rerun together, and other templates stay cached", async () => {
   const templates = {
     ...TEMPLATES,
     "file:one": `{% var n, first = shared.ComputeIfAbsent("n", func() any { return len(resources.services.List()) }) %}{{ n }} {{ first }}`,
@@ -480,7 +480,7 @@ test("templates are profiled from the first request for a profile until a minute
   assert.equal(rendering.profile().rows, [], "it has ended meanwhile, and begins again");
 });
 
-test("roots and components see the pods' capabilities, and a change of them renders everything again", async () => {
+test("templates and incremental snippets see the HAProxy capabilities, and rerun when those change", async () => {
   const templates = {
     ...TEMPLATES,
     "file:can": `{{ capabilities.supports_crt_list }} {{ capabilities["unheard_of"] }}`,
@@ -580,7 +580,7 @@ for (const [what, templates] of [
   ["a plain configuration", TEMPLATES],
   ["one that uses everything", VARIANT],
 ] as const)
-  test(`incremental equals full: after any sequence of changes, bytes and identity are those of a fresh service (${what})`, async () => {
+  test(`after any changes, an incremental render has the same bytes and id as a full render (${what})`, async () => {
     const namespace = fc.constantFrom("n1", "n2");
     const small = (prefix: string) => fc.integer({ min: 0, max: 2 }).map((i) => `${prefix}${i}`);
     const address = fc.integer({ min: 1, max: 9 }).map((i) => `10.0.0.${i}`);

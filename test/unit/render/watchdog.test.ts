@@ -7,7 +7,7 @@ import { context, never, options, route, service, TEMPLATES, texts, world } from
 /** A frozen clock: the render never notices that its time slice is over, like a function that never returns. */
 const STUCK = { now: () => 0, watchdogMs: 400 };
 
-test("a root template that never returns is stopped and reported, and nothing else is lost", async () => {
+test("the watchdog stops a top-level template in an endless loop, and the render fails with a limit error", async () => {
   const on = world();
   on.put("routes", route("ns", "a", "a.example", "web"));
   const made = service(
@@ -66,7 +66,7 @@ for (const [what, stuck] of [
   });
 }
 
-test("work that never gets CPU time is reported as such after three attempts", async () => {
+test("a render that is starved of CPU time fails with an error that points to the CPU limit", async () => {
   const on = world();
   on.put("routes", route("ns", "a", "a.example", "web"));
   const made = service(
@@ -78,7 +78,7 @@ test("work that never gets CPU time is reported as such after three attempts", a
   assert.is(message, "the render is starved of CPU; check the CPU limit and the node's load");
 });
 
-test("templates are compiled in slices, with the same result", async () => {
+test("time-sliced compilation yields to the event loop and renders the same as uninterrupted compilation", async () => {
   const on = world();
   on.put("routes", route("ns", "a", "a.example", "web"));
   let pauses = 0;

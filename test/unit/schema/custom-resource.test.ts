@@ -79,7 +79,7 @@ test("a CEL rule computes with integers, and is skipped after a blocking schema 
   assert.is(texts(schema, { min: "x", max: 2 }).length, 2);
 });
 
-test("a transition rule applies only to updates", () => {
+test("a CEL transition rule is checked on update, but not on create", () => {
   const schema: StructuralSchema = {
     type: "object",
     properties: {
@@ -102,7 +102,7 @@ test("an old value that a tightened schema refuses stays allowed while it is unc
   assert.is(texts(schema, { a: "longer" }, { a: "long" }).length, 1);
 });
 
-test("a schema that is not structural is refused with the place", () => {
+test("a non-structural CRD schema is rejected with the path of the violation", () => {
   const faults = (schema: object): readonly string[] =>
     structuralErrors({ type: "object", properties: { x: schema } }, "s").map((e) => `${e.field}: ${e.message}`);
   assert.equal(faults({}), ["s.properties[x].type: Required value: must not be empty for specified object fields"]);
@@ -134,7 +134,7 @@ test("CEL rules handle map keys that are names of JavaScript built-ins", () => {
   assert.match(texts(schema, spec(0))[0] ?? "", "n must be positive");
 });
 
-test("has() tests a field of a list element", () => {
+test("has() in a CEL rule tells whether an indexed list element has a field", () => {
   const rule = "has(self[0].a) && !has(self[size(self) - 1].b.c) && self.all(x, has([x][0].b))";
   const b: StructuralSchema = { type: "object", properties: { c: { type: "string" } } };
   const schema: StructuralSchema = {
@@ -147,7 +147,7 @@ test("has() tests a field of a list element", () => {
     assert.match(texts(schema, value).join(), /: rejected$/);
 });
 
-test("the format library validates names", () => {
+test("format.dns1123Label() in a CEL rule accepts a valid label and rejects one with a dot", () => {
   const rule = "!format.dns1123Label().validate(self).hasValue()";
   const schema: StructuralSchema = { type: "string", "x-kubernetes-validations": [{ rule, message: "rejected" }] };
   assert.equal(texts(schema, "web-1"), []);

@@ -183,7 +183,7 @@ const checked = needing(
 const spawner = createSpawner();
 base.after(() => spawner.close());
 
-base("there are ten template sets of at least 100 lines each", () => {
+base("test/sets holds at least ten sample configurations, each of 100 to 600 lines", () => {
   assert.ok(names.length >= 10, names.join());
   for (const name of names) {
     const { lines } = new TemplateSet(name);
@@ -192,7 +192,7 @@ base("there are ten template sets of at least 100 lines each", () => {
 });
 
 for (const name of names) {
-  base(`the set ${name} renders as asserted`, async () => {
+  base(`the sample configuration ${name} renders output that matches its golden files and asserts.yaml`, async () => {
     const set = new TemplateSet(name);
     const outcome = await render(set.service(), set.stores(set.objects));
     golden(set.folder, filesOf(outcome));
@@ -201,7 +201,7 @@ for (const name of names) {
     for (const expected of asserts) judgeAssertion(expected, outcome);
   });
 
-  base(`the set ${name} renders the same bytes in any order of objects, also incrementally`, async () => {
+  base(`the sample configuration ${name} renders the same bytes when objects are reordered or arrive late`, async () => {
     const set = new TemplateSet(name);
     const wanted = textsOf(await render(set.service(), set.stores(set.objects)));
     const mixed = await render(set.service(), set.stores(turned(set.objects, 2)));
@@ -226,7 +226,7 @@ for (const name of names) {
     assert.equal(textsOf(await render(service, stores)), wanted);
   });
 
-  checked(`HAProxy accepts what the set ${name} renders`, async () => {
+  checked(`HAProxy accepts the rendered output of the sample configuration ${name}`, async () => {
     const set = new TemplateSet(name);
     const outcome = await render(set.service(), set.stores(set.objects));
     const checker = createChecker({ binary: haproxy!, spawner, nice: 0 });

@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { blame, complaints, trends } from "../../e2e/soak/samples.ts";
 
-test("growth is computed from medians after the warm-up, so one outlier does not count", () => {
+test("the soak test computes memory growth from medians after the warm-up, so one outlier does not count", () => {
   const rss = [50, 90, 100, 100, 300, 100, 101, 100, 102, 110, 110, 110];
   const samples = rss.map((value, at) => ({ at, memory: { controller: { rss: value, heapUsed: 1 } } }));
   const [trend] = trends(samples, 3, (memory) => memory.rss);
@@ -12,7 +12,7 @@ test("growth is computed from medians after the warm-up, so one outlier does not
   assert.is(trend!.growth.toFixed(3), "0.100");
 });
 
-test("failures are attributed to the machine only during and shortly after its pauses", () => {
+test("the soak test blames a failed request on the host only during or shortly after a host stall", () => {
   const failures = ["a: +500 ms: status 502", "b: +2400 ms: status 502", "c: +5000 ms: status 502"];
   assert.equal(blame(failures, [{ at: 2_000, ms: 200 }]), {
     product: [failures[0], failures[2]],
@@ -20,7 +20,7 @@ test("failures are attributed to the machine only during and shortly after its p
   });
 });
 
-test("warnings are counted by source and message, and healthy log lines are ignored", () => {
+test("the soak test counts logged warnings by source and message, and ignores healthy log lines", () => {
   const lines = [
     '1 controller {"level":30,"msg":"Applied"}',
     '2 controller {"level":40,"msg":"Fault","reason":"WatchFailed"}',

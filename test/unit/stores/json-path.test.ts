@@ -16,7 +16,7 @@ const object = {
 };
 const read = (path: string): unknown => firstValue(parseJsonPath(path), object);
 
-test("Every documented form of an expression reads its value", () => {
+test("every documented form of JSONPath expression selects the expected value", () => {
   assert.is(read("metadata.namespace"), "n");
   assert.is(read("$.metadata.namespace"), "n");
   assert.is(read(".metadata.namespace"), "n");
@@ -30,7 +30,7 @@ test("Every documented form of an expression reads its value", () => {
   assert.is(read("metadata.labels.*"), "q");
 });
 
-test("missing paths and prototype properties read as undefined", () => {
+test("a JSONPath to a missing field or a prototype property gives undefined", () => {
   for (const path of [
     "a.b",
     "spec.rules[7].host",
@@ -46,7 +46,7 @@ test("missing paths and prototype properties read as undefined", () => {
   assert.is(firstValue(parseJsonPath("a.b"), null), undefined);
 });
 
-test("A wrong expression is refused with its column", () => {
+test("an invalid JSONPath expression is rejected with the column of the error", () => {
   const wrong: [string, number][] = [
     ["", 1],
     ["a..b", 3],
@@ -74,7 +74,7 @@ test("A wrong expression is refused with its column", () => {
   }
 });
 
-test("trimming copies only the path to removed fields, and returns the same object if there are none", () => {
+test("removing a field by JSONPath copies only its ancestors, and returns the same object if nothing matches", () => {
   const trimmed = withoutPath(object, parseJsonPath("metadata.labels"));
   assert.equal(trimmed, { metadata: { namespace: "n" }, spec: object.spec });
   assert.is(trimmed.spec, object.spec);
@@ -112,7 +112,7 @@ test("a wildcard path returns its values in document order", () => {
   assert.equal(allValues(parseJsonPath("spec.rules[5]"), object), []);
 });
 
-test("An ignored field that an index needs is recognised", () => {
+test("an ignoreFields path that would remove a field used by an index is detected", () => {
   const pair = (a: string, b: string): boolean => trims(parseJsonPath(a), parseJsonPath(b));
   assert.ok(pair("metadata.labels", "metadata.labels.app"));
   assert.ok(pair("metadata.labels.app", "metadata.labels.app"));

@@ -217,7 +217,7 @@ test("A tree of many objects stays ordered through growth, shrinking and interle
   );
 });
 
-test("An identical relist changes nothing, whatever the resource versions say", () => {
+test("a relist whose objects differ only in their versions leaves the store unchanged", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   const list = (version: string): KubeObject[] =>
     ["a", "b", "c"].map((name) => objectOf("n", name, { key: "k", on: "yes", value: 1 }, version, Number(version)));
@@ -256,7 +256,7 @@ test("an object that loses an indexed field is removed and listed as unindexed u
   assert.is(store.unindexed.size, 0);
 });
 
-test("A field selector turns leaving into a deletion and entering into an addition", () => {
+test("an object is removed from the store when it stops matching the field selector, and added when it matches", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   const set = createStoreSet([["things", store]]);
   assert.not(store.upsert(objectOf("n", "a", { key: "k", on: "no", value: 1 })));
@@ -268,7 +268,7 @@ test("A field selector turns leaving into a deletion and entering into an additi
   assert.equal(set.snapshot().changesSince(s1), [{ alias: "things", id: "n/a", before: ["n", "k"], after: undefined }]);
 });
 
-test("Stored objects are frozen through and through, without the ignored fields, and hostile keys stay plain data", () => {
+test("stored objects are deeply frozen, lose their ignored fields, and keep keys like __proto__ as plain data", () => {
   const store = new ObjectStore(
     { indexBy: ["metadata.name"], ignoreFields: ["metadata.managedFields", "spec.__proto__.x"], fieldSelector: "" },
     "v1",
@@ -292,7 +292,7 @@ test("Stored objects are frozen through and through, without the ignored fields,
   assert.not(store.upsert(changed));
 });
 
-test("An object nested deeper than calls can go is stored, compared and trimmed", () => {
+test("a very deeply nested object is stored, compared and trimmed without a stack overflow", () => {
   const depth = 50_000;
   const deep = (leaf: number): KubeObject => {
     let value: unknown = leaf;
@@ -325,7 +325,7 @@ test("An overlay replaces, moves, adds and hides objects without changing the st
   assert.is(overlay.alias("things")!.fetch(["n", "moved"])[0], overlay.alias("things")!.get("n/o1"));
 });
 
-test("a store set returns the same snapshot until it changes, and replaced stores are compared by content", () => {
+test("the snapshot of all stores is reused until one changes, and swapping in an equal store reports no change", () => {
   const options = { indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" };
   const store = new ObjectStore(options, "v1");
   const set = createStoreSet([["things", store]]);
@@ -343,7 +343,7 @@ test("a store set returns the same snapshot until it changes, and replaced store
   assert.equal(set.snapshot().changesSince(s1), []);
 });
 
-test("A fetch with no key or more keys than the index has finds nothing", () => {
+test("a store lookup with no key, or more keys than the index has, finds nothing", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   store.upsert(objectOf("n", "a", { key: "k", on: "yes", value: 1 }));
   assert.equal(store.version().fetch([]), []);

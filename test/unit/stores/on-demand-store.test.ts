@@ -22,7 +22,7 @@ function setUp(cacheBytes?: number) {
   return { store, loader: store.loader!, stubs: store.version().fetch(["g"]) };
 }
 
-test("stubs are indexed but hold no content; loading trims and caches it", async () => {
+test("an on-demand store indexes objects without content, then loads and caches them without ignored fields", async () => {
   const { loader, stubs } = setUp();
   assert.not.match(JSON.stringify(stubs), "hidden");
   assert.is(loader.peek(stubs[0]), undefined);
@@ -32,7 +32,7 @@ test("stubs are indexed but hold no content; loading trims and caches it", async
   assert.is(loader.peek(object), object);
 });
 
-test("an update counts as a change only if the content differs, and old and new content stay cached", async () => {
+test("an on-demand store reports an update only if the content differs, and caches both versions", async () => {
   const { store, loader, stubs } = setUp();
   await loader.load(stubs);
   assert.equal([store.upsert(secret("a", "hidden", "2")), store.upsert(secret("a", "new", "3"))], [false, true]);
@@ -42,7 +42,7 @@ test("an update counts as a change only if the content differs, and old and new 
   );
 });
 
-test("the cache is bounded by size", async () => {
+test("an on-demand store's cache evicts the oldest object when it exceeds its size limit", async () => {
   const { loader, stubs } = setUp(250);
   await loader.load(stubs);
   assert.equal(

@@ -12,7 +12,7 @@ const datagram = (name, { reason = "-", status = 200 } = {}) =>
   `<134>1 2026-01-01T00:00:00Z - haproxy 7 - haptic1 ingress/ns/${name}/0 ns_web_80 ${reason} ${status} 7 80 90 - {}`;
 const lines = (metrics, pattern) => [...metrics.format()].join("").match(pattern) ?? [];
 
-test("routes beyond the limit are counted together, until others leave", () => {
+test("routes beyond the cardinality limit share one overflow series, until other routes' series expire", () => {
   const metrics = new RouteMetrics(2);
   for (const name of ["a", "b", "c", "d", "a"]) metrics.observe(parseRecord(datagram(name)));
   const counts = () =>
@@ -23,7 +23,7 @@ test("routes beyond the limit are counted together, until others leave", () => {
   assert.equal(counts(), ["overflow/ 2", "ingress/c 1"]);
 });
 
-test("reasons are bounded, redirects are no rejections, and WebSockets have no duration", () => {
+test("route metrics cap rejection reasons at 32, count no redirect as rejected, and do not time WebSockets", () => {
   const metrics = new RouteMetrics(2);
   metrics.observe(parseRecord(datagram("a", { reason: "redirect", status: 302 })));
   metrics.observe(parseRecord(datagram("a", { status: 101 })));
@@ -55,7 +55,7 @@ test("a Prometheus that starts late does not see old counts as an increase", () 
   assert.match([...metrics.format({ id: "late", isPrometheus: true })].join(""), 'code="2xx"} 1');
 });
 
-test("every record is counted, as a request or as dropped", async () => {
+test("a flooded telemetry sidecar counts every log record, either as a request or as dropped", async () => {
   const sidecar = await startSidecar(PORT);
   // The sidecar cannot read while this process waits. 20 MB exceed its buffer.
   const flood = `

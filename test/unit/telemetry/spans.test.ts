@@ -38,7 +38,7 @@ test("spans that a collector rejects in a partial success count as failed", asyn
   assert.equal(counts, { exported: 1, failed: 3, dropped: 0 });
 });
 
-test("the queue is bounded", async () => {
+test("spans that overflow the export queue are counted as dropped", async () => {
   assert.is((await countSpans(200, Array(2_050).fill(recordWith("01")))).dropped, 4);
 });
 

@@ -149,7 +149,7 @@ function attacks(word: string): string[] {
 
 const harmless = /^(|\d+|"1"|k|x|p|m|str|got|own-[a-z-]+|deep|v|ten|true|false|\[object Object\])$/;
 
-test("no attack reaches a global, a prototype or the host", () => {
+test("no sandbox escape attempt by a template reaches a JavaScript global, a prototype or the host", () => {
   const prototypes = [Object.prototype, Array.prototype, Function.prototype, String.prototype, Map.prototype].map(
     (prototype) => Object.getOwnPropertyNames(prototype).join(),
   );
@@ -190,7 +190,7 @@ test("templates cannot reach V8's gc function even if it is exposed", () => {
   assert.is(stdout, "undefinedNaNInfinityundefined", stderr);
 });
 
-test("even raw JavaScript in the realm finds no globals and cannot make code", () => {
+test("even raw JavaScript in the template sandbox finds no globals and cannot generate code", () => {
   for (const name of [
     "process",
     "globalThis",
@@ -249,7 +249,7 @@ test("template text is never evaluated as JavaScript", () => {
   }
 });
 
-test("own members with hostile names are read, written and listed like any other", () => {
+test("templates read, write and list map keys such as __proto__ and constructor like any other key", () => {
   const data = { h: hostileData() };
   assert.is(
     render(
@@ -267,14 +267,14 @@ test("own members with hostile names are read, written and listed like any other
   assert.is(render("{% for k, v := range h.kids %}{{ k }}{% end %}", { data }), "constructor");
 });
 
-test("a list cannot be grown through its length", () => {
+test("a template that assigns to a list's 'length' key fails instead of growing the list", () => {
   assert.throws(
     () => render('{% var k any = "length" %}{% var a any = []any{1} %}{% a[k] = 400000000 %}'),
     /is not an integer/,
   );
 });
 
-test("regular expressions take linear time", () => {
+test("regular expressions in templates match in linear time, without catastrophic backtracking", () => {
   const before = performance.now();
   render('{{ regex_search(x, "^(a+)+$") }}{{ regex_search(x, "(x+x+)+y") }}', {
     data: { x: `${"a".repeat(20_000)}!` },

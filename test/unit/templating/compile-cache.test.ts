@@ -83,7 +83,7 @@ const code = (set) => set.emitted().toSorted((a, b) => (a.key < b.key ? -1 : 1))
 const pieces = (set) => set.pieces.map(({ source, offset }) => `${source.name}:${offset}`).sort();
 
 for (const place of ["memory", "a file"])
-  test(`after any edits, units from ${place} behave like freshly compiled ones`, () => {
+  test(`after any edits, compiled templates cached in ${place} behave like freshly compiled ones`, () => {
     const edit = fc.constantFrom(
       ...Object.entries(VERSIONS).flatMap(([name, texts]) => texts.map((text) => ({ [name]: text }))),
     );
@@ -110,7 +110,7 @@ function misses(texts) {
   return cache.misses;
 }
 
-test("a second process compiles only the units whose text, snippet names or used fields changed", () => {
+test("a second process recompiles only the templates whose text, snippet names or used fields changed", () => {
   const texts = { ...first, "part-c": VERSIONS["part-c"][3] };
   assert.is(misses(texts), 6);
   assert.is(misses(texts), 0);
@@ -121,7 +121,7 @@ test("a second process compiles only the units whose text, snippet names or used
   assert.is(misses({ ...texts, "part-e": "e" }), 2);
 });
 
-test("a truncated cache file loses only its last unit", () => {
+test("a truncated compile cache file loses only its last entry", () => {
   misses(first);
   const file = join(folder, readdirSync(folder)[0]);
   writeFileSync(file, readFileSync(file).subarray(0, -40));
@@ -129,7 +129,7 @@ test("a truncated cache file loses only its last unit", () => {
   assert.is(misses(first), 0);
 });
 
-test("a unit whose code was damaged is compiled again, although it still parses", () => {
+test("a template whose cached code is corrupted is recompiled, even if that code still parses", () => {
   const texts = { ...first, "part-b": "deny" };
   misses(texts);
   const file = join(folder, readdirSync(folder)[0]);
@@ -138,7 +138,7 @@ test("a unit whose code was damaged is compiled again, although it still parses"
   assert.is(misses(texts), 0);
 });
 
-test("a cache folder that others can write to is not read", () => {
+test("a compile cache folder that other users can write to is not read", () => {
   const all = misses(first);
   chmodSync(folder, 0o777);
   assert.is(misses(first), all);

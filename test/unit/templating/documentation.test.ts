@@ -81,7 +81,7 @@ for (const [, options, template, kind, expected] of examples) {
   });
 }
 
-test("every template on the page has its output", () => {
+test("every example template in the language reference is shown with its output", () => {
   assert.is(examples.length, language.split("```template").length - 1);
   assert.ok(examples.length >= 12);
 });

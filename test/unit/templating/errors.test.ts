@@ -106,7 +106,7 @@ const compileCases: readonly (readonly [template: string, ...problems: string[]]
   ],
 ];
 for (const [template, ...expected] of compileCases) {
-  test(`${JSON.stringify(template)} is refused: ${expected[0]}`, () => {
+  test(`the template ${JSON.stringify(template)} fails to compile: ${expected[0]}`, () => {
     assert.equal(problems(template), expected);
   });
 }
@@ -132,7 +132,7 @@ test("a compile error shows the line, a caret, a hint, the call chain and the so
   );
 });
 
-test("all problems of the set are found at once, each once", () => {
+test("one compilation reports the errors of all templates and snippets, each error once", () => {
   const files = { a: "{{ one }}{{ two }}", b: "{% if %}{% end %}" };
   assert.equal(
     problems(
@@ -148,7 +148,7 @@ test("all problems of the set are found at once, each once", () => {
   );
 });
 
-test("cycles of render, import and inherit_context are named", () => {
+test("a cycle through render, import or inherit_context is reported with the templates in it", () => {
   assert.equal(problems('{{ render "a" }}', { files: { a: '{{ render "b" }}', b: '{{ render "a" }}' } }), [
     "b:1:4: render cycle: a → b → a",
   ]);
@@ -329,7 +329,7 @@ test("an error as JSON has its template location, file location, source line and
   assert.match(String(text), /\n {2}from main:2:4 \(config\.yaml:11\)\n {2}in HAProxyTemplateConfig default\/c spec/);
 });
 
-test("a run-time error names the file as well", () => {
+test("a run-time template error gives the YAML file and line where the template is written", () => {
   const { problem } = failure('a\n{{ fail("no port") }}', {
     origin: {
       object: "HAProxyTemplateConfig default/c",
@@ -341,7 +341,7 @@ test("a run-time error names the file as well", () => {
   assert.equal([problem.message, problem.hint, problem.file], ["no port", undefined, { file: "c.yaml", line: 6 }]);
 });
 
-test("every problem says what to do", () => {
+test("compile errors and run-time errors of templates come with a hint on how to fix them", () => {
   const templates = [
     "{{ a",
     "{% if x",

@@ -107,7 +107,7 @@ const cases: readonly (readonly [expression: string, output: string])[] = [
   ['[]any{1, 2, 3, 4}[1:3] | join(",")', "2,3"],
 ];
 for (const [expression, output] of cases) {
-  test(`${expression} is ${JSON.stringify(output)}`, () => {
+  test(`the template expression ${expression} renders as ${JSON.stringify(output)}`, () => {
     assert.is(render(`{{ ${expression} }}`, { data }), output);
   });
 }
@@ -116,7 +116,7 @@ test("integers wrap at 64 bits when multiplied", () => {
   assert.is(render("{% x := 4611686018427387904 %}{{ x * 2 < 0 }}"), "true");
 });
 
-test("shown floats have no exponent and negative zero is zero", () => {
+test("floats render without an exponent, and negative zero renders as 0", () => {
   assert.is(
     render('{% x := 1.0 %}{% x = x / 3 %}{{ x }} {% y := 0.0 %}{{ -y }} {{ tofloat("1e300") | tostring() | len() }}'),
     "0.3333333333333333 0 301",

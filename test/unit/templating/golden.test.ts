@@ -17,7 +17,7 @@ interface Input {
 
 for (const file of globSync(join(folder, "*.in.yaml"))) {
   const name = basename(file, ".in.yaml");
-  test(`golden: ${name.replaceAll("-", " ")}`, () => {
+  test(`the template's output or error matches its golden file: ${name.replaceAll("-", " ")}`, () => {
     const { template, snippets = {}, data = {} } = parse(readFileSync(file, "utf8")) as Input;
     const setup = { files: snippets, data };
     const set = compile(template, setup);

@@ -31,7 +31,7 @@ function output(set: ReturnType<typeof createEngine>, template: string, more: Pa
   return out;
 }
 
-test("each kind of entry point sees its own names, and the error says where a name belongs", () => {
+test("using a snippet-only global in a top-level template, or the reverse, is a compile error with a hint", () => {
   const set = engine({ main: "{{ item }}{{ files }}", "inc-a": "{{ item }}{{ files }}" });
   assert.equal(
     set.problems.map((problem) => `${problem.template}:${problem.column}: ${problem.message} (${problem.hint})`),
@@ -50,14 +50,14 @@ test("an incremental snippet cannot render another one", () => {
   );
 });
 
-test("a shared snippet is compiled for each kind that renders it", () => {
+test("a plain snippet can be rendered from both a top-level template and an incremental snippet", () => {
   const set = engine({ main: '{{ render "plain" }}', plain: "p", "inc-a": '{{ render "plain" }}{{ item }}' });
   assert.equal(set.problems, []);
   assert.is(output(set, "main"), "p");
   assert.is(output(set, "inc-a", { globals: { item: "i" } }), "pi");
 });
 
-test("a mounted snippet keeps its position between the surrounding text, also in loops and branches", () => {
+test("an incremental snippet's output keeps its place in the surrounding text, also in loops and branches", () => {
   const set = engine({
     main: 'a{% for i in seq(2) %}{% if true %}[{{ render "inc-a" }}]{% end %}{% end %}b',
     "inc-a": "",
@@ -74,7 +74,7 @@ test("using an incremental snippet's text as a value fails if the host does not 
   assert.is(output(set, "main", { renderIncremental: () => "text" }), "text");
 });
 
-test("runs of one set do not see each other", () => {
+test("imported variables and first_seen state are reset between two renders of a compiled template", () => {
   const set = engine({
     main: '{% import "lib" for Next %}{{ Next() }}{{ Next() }}{{ first_seen("k") }}',
     lib: "{% var n = 0 %}{% macro Next %}{% n++ %}{{ n }}{% end %}",
@@ -84,13 +84,13 @@ test("runs of one set do not see each other", () => {
   assert.is(output(set, "main"), "12true");
 });
 
-test("fail cannot be caught, errors of functions can", () => {
+test("a template can catch an error of sort_by, but fail() in its callback ends the render", () => {
   const sort = "{% v, err := sort_by([]any{1, 2}, func(a any, b any) any { return F }) %}{{ err }}";
   assert.match(output(engine({ main: sort.replace("F", '"x"') }), "main"), /^sort_by: the function returned string/);
   assert.throws(() => output(engine({ main: sort.replace("F", 'fail("no")') }), "main"), /no$/);
 });
 
-test("a host function without an effect is not a statement", () => {
+test("discarding the result of a function without side effects is a compile error", () => {
   const set = createEngine({
     sources: [{ name: "main", text: "{% seen(1) %}{% note(1) %}" }],
     entries: [{ template: "main", kind: "root" }],
@@ -107,7 +107,7 @@ test("a host function without an effect is not a statement", () => {
   );
 });
 
-test("running a template that is no entry point, or a set with errors, is rejected", () => {
+test("running a template is rejected if it is not an entry point or if compilation had errors", () => {
   assert.throws(() => engine({ main: "", other: "" }).start("other", {} as RunEnvironment), /not an entry point/);
   assert.throws(
     () => engine({ main: "{{ nope }}" }).start("main", {} as RunEnvironment),

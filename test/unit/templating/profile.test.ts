@@ -35,7 +35,7 @@ const NESTED = [
   { name: "leaf", text: "{{ work(100) }}" },
 ];
 
-test("a profile counts runs, and separates a template's own time from that of its snippets", () => {
+test("the template profiler counts runs, and separates a template's own time from that of its snippets", () => {
   const { profile, start } = measured(NESTED);
   runSync(start());
   assert.equal(profile.rows(), [
@@ -45,7 +45,7 @@ test("a profile counts runs, and separates a template's own time from that of it
   ]);
 });
 
-test("time in which a run is suspended does not count", () => {
+test("the template profiler excludes the time in which a render is suspended", () => {
   const { profile, start, pass } = measured([
     { name: "main", text: "{% for i := 0; i < 4000; i++ %}{{ work(1) }}{% end %}" },
   ]);
@@ -59,7 +59,7 @@ test("time in which a run is suspended does not count", () => {
   assert.is(profile.rows()[0]!.totalMs, 4_000);
 });
 
-test("a run that fails or is given up leaves the profile usable", () => {
+test("the template profiler keeps correct counts and times after failed or abandoned renders", () => {
   const { profile, start } = measured([
     { name: "main", text: '{{ work(1) }}{{ render "inner" }}' },
     { name: "inner", text: '{% for i := 0; i < 400; i++ %}{{ work(1) }}{% end %}{{ fail("no") }}' },
@@ -75,7 +75,7 @@ test("a run that fails or is given up leaves the profile usable", () => {
   assert.is(main!.maxMs, 401);
 });
 
-test("the trace shows nesting and times", () => {
+test("the template profiler's trace shows nested templates with their durations", () => {
   const trace: string[] = [];
   runSync(measured(NESTED.with(0, { name: "main", text: '{{ render "inner" }}' }), trace).start());
   assert.equal(trace, [

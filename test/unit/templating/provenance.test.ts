@@ -52,7 +52,7 @@ function explained(files: Readonly<Record<string, string>>): { readonly lines: s
   };
 }
 
-test("each line names the line of the template that made it, and the loop's object", () => {
+test("each output line is traced to its template line and to the object of the enclosing loop", () => {
   const { lines } = explained({
     main: [
       "global",
@@ -116,7 +116,7 @@ test("text that a template captures and changes renders unchanged, and is attrib
   ]);
 });
 
-test("a set compiled without provenance contains no provenance code", () => {
+test("templates compiled with source tracking off contain no source tracking code", () => {
   const sources = [{ name: "main", text: "a {{ 1 }}{% macro M %}b{% end %}{{ M() }}" }];
   const options = {
     sources,

@@ -13,7 +13,7 @@ import { compile, render } from "./engine.ts";
  * between two pauses instead.
  */
 for (const [name, template, message] of runaways) {
-  test(`${name} is stopped`, async () => {
+  test(`a runaway template is stopped with an error: ${name}`, async () => {
     const set = compile(template, { files: runawayFiles });
     assert.equal(
       set.problems.map((problem) => problem.text),
@@ -46,7 +46,7 @@ for (const [name, template, message] of runaways) {
   });
 }
 
-test("straight-line code counts against the budget by its length, wherever it is", () => {
+test("loop-free code counts toward the render's work limit by its length, also in snippets, macros and functions", () => {
   const limited = { environment: { limits: { fuel: 10_000 } } };
   const long = `{% macro E %}{% end %}${"{{ E() }}".repeat(2000)}`;
   const many = '{% for i in seq(300) %}{{ render "part" }}{% end %}';
@@ -65,7 +65,7 @@ test("straight-line code counts against the budget by its length, wherever it is
   }
 });
 
-test("operations on a long string or a large map consume fuel by its size", () => {
+test("operations on a long string or a large map count toward the render's work limit by its size", () => {
   const text = '{% s := "aaaaaaaé" %}{% for i in seq(10) %}{% s = s + s %}{% end %}';
   const map = '{% m := map[string]any{} %}{% for i in seq(2000) %}{% m["k" + i] = 1 %}{% end %}{% var v any = m %}';
   const limited = { environment: { limits: { fuel: 20_000 } } };

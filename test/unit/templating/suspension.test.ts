@@ -128,7 +128,7 @@ test("the callback of a suspendable host method can loop and read stores", () =>
   assert.is(asked.length, 100);
 });
 
-test("output comes in chunks of about 16 KiB, in the order of the text", () => {
+test("a template emits its output in order, in chunks of about 16 KiB", () => {
   const files = { snip: "S" };
   const { run, chunks } = start('a{% for i in seq(3000) %}0123456789abcdef{% end %}{{ render "snip" }}b', {}, files);
   runSync(run);
@@ -137,7 +137,7 @@ test("output comes in chunks of about 16 KiB, in the order of the text", () => {
   assert.is(chunks.join(""), `a${"0123456789abcdef".repeat(3000)}Sb`);
 });
 
-test("an incremental snippet is mounted at the top level of a root and is text elsewhere", () => {
+test("an incremental snippet emits a placeholder when rendered directly, but text in a macro, pipe or variable", () => {
   const files = { "inc-a": "A", "inc-b": "B", plain: '{{ render "inc-a" }}' };
   const text =
     '1{{ render "inc-a" }}2{{ render_glob "inc-*" }}3{{ render "plain" }}4{% macro M %}{{ render "inc-a" }}{% end %}{{ M() }}{{ render "inc-b" | toLower() }}{% s := render "plain" %}{{ s }}';
@@ -194,13 +194,13 @@ test("a template error keeps its location under the watchdog", () => {
   assert.throws(() => watched(60_000, () => run.next()), /main:2:8: no/);
 });
 
-test("host functions are called with checked arguments", () => {
+test("a function provided by the host can be called in a template expression or as a statement", () => {
   const { run, out } = start('{{ note("abc") }}{% note("x") %}');
   runSync(run);
   assert.is(out(), "ABC");
 });
 
-test("a host function is not a value", () => {
+test("assigning or passing a host-provided function without calling it is a compile error", () => {
   const set = createEngine({
     sources: [{ name: "main", text: '{% var f any = note %}{{ map([]any{1}, note) | join("") }}' }],
     entries: [{ template: "main", kind: "root" }],
@@ -214,7 +214,7 @@ test("a host function is not a value", () => {
   );
 });
 
-test("an error in the host is not reported as a template error", () => {
+test("an exception in host-provided code is not reported as a template error", () => {
   const { run } = start("{% v, err := shared.Try(false) %}");
   assert.throws(
     () => runSync(run),

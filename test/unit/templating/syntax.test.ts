@@ -12,7 +12,7 @@ const tokens = (code: string, close: "}}" | "%}" | "%%}" = "%%}"): string[] =>
     (token) => `${token.kind[0]}:${token.text === "\n" ? "\\n" : token.text}`,
   );
 
-test("code is cut into Go's tokens", () => {
+test("the lexer splits template code into the same tokens as Go", () => {
   assert.equal(tokens("a_1 := 0x1F+.5e3 // c\n&^= <<= ... => 'x' `r\nw` /* c */ 1_0"), [
     "n:a_1",
     "o::=",
@@ -47,18 +47,18 @@ test("semicolons are inserted at line ends as in Go", () => {
   assert.equal(tokens("x\n", "%}"), ["n:x", "s:\\n"]);
 });
 
-test("strings are unquoted, bytes are joined to characters", () => {
+test("the lexer decodes escapes in string literals and joins escaped UTF-8 bytes into characters", () => {
   assert.equal(tokens('"a\\tb\\"\\u00e9\\xc3\\xa9\\U0001F600"', "}}"), ['s:a\tb"éé😀']);
 });
 
-test("a show tag does not end at nested closing braces", () => {
+test("a {{ }} tag does not end at closing braces nested in its expression", () => {
   const text = "{{ m{{}}.x }} }}";
   const [show, rest] = lexTemplate(text);
   assert.is(show!.end, text.indexOf(" }}", 12));
   assert.equal(rest, { kind: "text", at: show!.end, end: text.length, text: " }}" });
 });
 
-test("segments keep their offsets", () => {
+test("the lexer records the start and end offset of each text, tag and comment", () => {
   const text = "a {%- if x -%} b {{ y }}{# c #}{%% z() %%}";
   assert.equal(
     lexTemplate(text).map((segment) => [segment.kind, segment.at, segment.end]),
@@ -124,7 +124,7 @@ const precedence: readonly (readonly [string, string])[] = [
   ["a &^ b << c", "((a &^ b) << c)"],
 ];
 for (const [code, expected] of precedence) {
-  test(`${code} groups as ${expected}`, () => {
+  test(`operator precedence parses ${code} as ${expected}`, () => {
     const { body, faults } = parseTemplate(`{{ ${code} }}`);
     assert.equal(faults, []);
     const [statement] = body;
@@ -132,7 +132,7 @@ for (const [code, expected] of precedence) {
   });
 }
 
-test("tags and braces give the same tree", () => {
+test("a statement parses to the same syntax tree in tag syntax and in brace syntax", () => {
   const pairs = [
     [
       "{% if a; b %}{% x() %}{% else if c %}{% y() %}{% else %}{% z() %}{% end %}",
@@ -157,7 +157,7 @@ test("tags and braces give the same tree", () => {
   }
 });
 
-test("a faulty tag does not hide the faults of later ones", () => {
+test("a syntax error in one tag does not hide the errors of later tags", () => {
   assert.equal(
     parseTemplate("{{ 1 + }}\n{% if %}{{ ) }}{% end %}{{ ok }}").faults.map((fault) => fault.offset),
     [7, 16, 21],
@@ -174,11 +174,11 @@ test("extreme nesting is rejected instead of overflowing the stack", () => {
   assert.match(parseTemplate(`{{ x${" + x".repeat(5000)} }}`).faults[0]!.message, /too many operators/);
 });
 
-test("columns count code points", () => {
+test("column numbers in template locations count Unicode code points", () => {
   assert.equal(lineColumn("a\né😀x", 5), { line: 2, column: 3, lineStart: 2 });
 });
 
-test("a similar name is suggested only if it is close", () => {
+test("a 'did you mean' suggestion is made only for a closely matching name", () => {
   assert.is(nearestName("toLowr", ["toUpper", "toLower"]), "toLower");
   assert.is(nearestName("hots", ["host"]), "host");
   assert.is(nearestName("xyz", ["host"]), undefined);

@@ -38,13 +38,13 @@ git("add", ".");
 git("commit", "-qm", "first");
 
 for (const [title, changed, expected] of [
-  ["a module affects the tests that import it, also through a cycle", "lib/b.ts", ["imports"]],
-  ["a module that is imported for its types affects no test", "lib/types.ts", []],
-  ["a file that is deleted from a folder affects the tests that name the folder", "data/gone.yaml", ["reads"]],
-  ["a script affects the tests that spawn it", "lib/main.ts", ["spawns"]],
-  ["a test file affects only itself", "t/reads.ts", ["reads"]],
-  ["a file that no test names affects none", "notes.md", []],
-  ["package.json affects every test", "package.json", ["imports", "reads", "spawns"]],
+  ["changing a module selects the tests that import it, also through an import cycle", "lib/b.ts", ["imports"]],
+  ["changing a module that is imported only for its types selects no test", "lib/types.ts", []],
+  ["deleting a file selects the tests that refer to its folder", "data/gone.yaml", ["reads"]],
+  ["changing a script selects the tests that spawn it", "lib/main.ts", ["spawns"]],
+  ["changing a test file selects only that test", "t/reads.ts", ["reads"]],
+  ["changing a file that no test refers to selects no test", "notes.md", []],
+  ["changing package.json selects every test", "package.json", ["imports", "reads", "spawns"]],
 ] as const) {
   test(title, () => {
     const tests = ["imports", "reads", "spawns"].map((name) => join(root, `t/${name}.ts`));
@@ -53,7 +53,7 @@ for (const [title, changed, expected] of [
   });
 }
 
-test("in this repository, a bundled library affects traffic tests, and a command affects the tests that run it", () => {
+test("a change to a bundled library selects the traffic and CLI tests, and one to main.ts only the CLI tests", () => {
   const path = (file: string) => resolve(import.meta.dirname, "../../..", file);
   const tests = ["libraries/core/routing", "e2e/cli/render", "model/watcher"].map((name) =>
     path(`test/${name}.test.ts`),
@@ -66,7 +66,7 @@ test("in this repository, a bundled library affects traffic tests, and a command
   assert.deepEqual(affectedBy("src/main.ts"), [false, true, false]);
 });
 
-test("changed files include untracked ones, and with a revision also the branch's commits", () => {
+test("test selection counts untracked files as changed, and with a base revision also the branch's commits", () => {
   git("checkout", "-qb", "branch");
   write({ "notes.md": "committed" });
   git("commit", "-qam", "second");
@@ -76,7 +76,7 @@ test("changed files include untracked ones, and with a revision also the branch'
   assert.throws(() => listChanged(root, "nonesuch"), /valid revision/);
 });
 
-test("the watch reports replaced, new and deleted files once, and no ignored file", async () => {
+test("watch mode reports each replaced, new or deleted file once, and no ignored file", async () => {
   const waitForSave = watchFiles(root);
   write({ swap: "replaced", ignored: "again" });
   renameSync(join(root, "swap"), join(root, "notes.md"));

@@ -53,26 +53,26 @@ const door = ({
 
 const compare = (change: Difference): string[] => compareMachines(door(), door(change));
 
-test("equal machines have no differences", () => {
+test("the diff of two equal state machines is empty", () => {
   assert.equal(compare({}), []);
 });
 
-test("a changed delay is reported with both values", () => {
+test("the state machine diff reports a changed delay with its old and new value", () => {
   assert.equal(compare({ pause: 250 }), ["delay pause is 250 ms, was 100 ms"]);
 });
 
-test("a guard and an action whose code changed are named", () => {
+test("the state machine diff names guards and actions whose code changed", () => {
   assert.equal(compare({ limit: 5 }), ["guard often: code changed"]);
   assert.equal(compare({ step: 2 }), ["action count: code changed"]);
 });
 
-test("added states are reported with their transitions, and removed states by name", () => {
+test("the state machine diff lists added states with their transitions, and removed states by name", () => {
   const wider = { extra: { locked: { on: { KNOCK: "open" } } } };
   assert.equal(compareMachines(door(), door(wider)), ["state added: locked", "locked: transition added: KNOCK → open"]);
   assert.equal(compareMachines(door(wider), door()), ["state removed: locked"]);
 });
 
-test("added, removed, retargeted and reordered transitions are reported, as are changed guards and actions", () => {
+test("the state machine diff lists added, removed, retargeted, reordered and otherwise changed transitions", () => {
   assert.equal(compare({ on: { CLOSE: "open" } }), ["closed: transition added: CLOSE → open"]);
   assert.equal(compareMachines(door({ on: { CLOSE: "open" } }), door()), ["closed: transition removed: CLOSE → open"]);
   const knock = (...transitions: object[]): string[] => compare({ on: { KNOCK: transitions } });
@@ -90,11 +90,11 @@ test("added, removed, retargeted and reordered transitions are reported, as are 
   ]);
 });
 
-test("a changed entry action is reported", () => {
+test("the state machine diff reports a changed entry action", () => {
   assert.equal(compare({ entry: "sing" }), ["closed: on entry: sing instead of ring"]);
 });
 
-test("the command compares the working tree with a revision, and fails for an unknown one", () => {
+test("the state machine diff command compares the working tree with a Git revision, and rejects an unknown one", () => {
   const root = resolve(import.meta.dirname, "../../..");
   const folder = mkdtempSync(join(tmpdir(), "haptic-machine-diff-"));
   try {

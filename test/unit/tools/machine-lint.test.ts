@@ -9,7 +9,7 @@ const rules = (machine: unknown): string[] =>
   lintMachine(machine as AnyStateMachine).map(({ rule, detail }) => `${rule} ${detail}`);
 const work = fromPromise(() => Promise.resolve(1));
 
-test("a correct machine has no problems", () => {
+test("the state machine linter reports nothing for a correct machine", () => {
   const machine = setup({
     actors: { work },
     delays: { later: 10 },
@@ -26,7 +26,7 @@ test("a correct machine has no problems", () => {
   assert.equal(rules(machine), []);
 });
 
-test("an unknown delay, action, guard or actor is reported", () => {
+test("the state machine linter reports an unknown delay, action, guard or actor", () => {
   const machine = createMachine({
     id: "unknown",
     initial: "a",
@@ -43,7 +43,7 @@ test("an unknown delay, action, guard or actor is reported", () => {
   ]);
 });
 
-test("inline actions, guards and actors, an invoke without name or onError, and a bare number of ms are reported", () => {
+test("the state machine linter reports inline code, numeric delays, and an invoke without name or onError", () => {
   const machine = createMachine({
     id: "inline",
     initial: "a",
@@ -63,7 +63,7 @@ test("inline actions, guards and actors, an invoke without name or onError, and 
   ]);
 });
 
-test("an unreachable state is reported, but not the ancestor of a reachable one", () => {
+test("the state machine linter reports an unreachable state, but not the ancestor of a reachable one", () => {
   const machine = createMachine({
     id: "reach",
     initial: "a",
@@ -76,13 +76,13 @@ test("an unreachable state is reported, but not the ancestor of a reachable one"
   assert.equal(rules(machine), ["unreachable first", "unreachable c"]);
 });
 
-test("a declared input event that no state handles is reported", () => {
+test("the state machine linter reports a declared input event that no state handles", () => {
   const machine = createMachine({ id: "deaf", initial: "a", states: { a: { on: { "A.HEARD": {} } } } });
   const found = lintMachine(machine, ["A.HEARD", "B.MISSED"]);
   assert.equal(found, [{ state: "deaf", rule: "unhandled-event", detail: "B.MISSED" }]);
 });
 
-test("a machine with too many states is reported", () => {
+test("the state machine linter reports a machine with too many states", () => {
   const names = Array.from({ length: 31 }, (_, index) => `s${index}`);
   const states = Object.fromEntries(
     names.map((name, index) => [name, index < 30 ? { on: { GO: names[index + 1]! } } : {}]),
@@ -91,7 +91,7 @@ test("a machine with too many states is reported", () => {
   assert.equal(rules(machine), ["too-large 31 states; split a machine that has more than 25"]);
 });
 
-test("Mermaid text shows guards, actions and the initial state, and escapes its separators", () => {
+test("a state machine's Mermaid diagram shows guards, actions and the initial state, and escapes separators", () => {
   const machine = setup({ guards: { fit: () => true }, actions: { note: () => {} } }).createMachine({
     id: "draw",
     initial: "a",

@@ -22,7 +22,7 @@ const machine = setup({
   },
 }) as AnyStateMachine;
 
-test("every guard is negated; every transition is dropped, retargeted and stripped of its actions", () => {
+test("state machine mutation negates each guard, and drops, retargets and strips actions from each transition", () => {
   assert.equal(
     mutantsOf(machine)
       .map(({ description }) => description)
@@ -62,7 +62,7 @@ test("every guard is negated; every transition is dropped, retargeted and stripp
   );
 });
 
-test("a mutant matches its description, and the original machine is unchanged", () => {
+test("a mutated state machine behaves as its description says, and the original machine is unchanged", () => {
   const before = JSON.stringify(machine.config);
   for (const mutant of mutantsOf(machine)) {
     const changed = mutant.make();

@@ -7,7 +7,7 @@ import { splitIntoPictures } from "../../../tools/machines/pictures.ts";
 
 const flatten = (node: StateModel): StateModel[] => [node, ...node.states.flatMap(flatten)];
 
-test("the pictures of a machine show all its states and transitions, and stay narrow", async () => {
+test("the diagrams of a state machine show all its states and transitions within a width limit", async () => {
   for (const { machine } of await loadMachines()) {
     const model = toModel(machine);
     const drawn = splitIntoPictures(model).flatMap(flatten);

@@ -51,7 +51,7 @@ test.before.each((context) => {
 });
 test.after.each(({ copy }) => rmSync(copy.folder, { recursive: true, force: true }));
 
-test("the check fails for a missing, outdated or orphaned diagram", ({ copy }) => {
+test("the state machine diagram check fails for a missing, outdated or orphaned diagram", ({ copy }) => {
   const missing = copy.run("machines/diagrams", "--check");
   assert.is(missing.code, 1);
   assert.match(missing.text, "machines/diagrams/podProbe.md is missing");
@@ -68,7 +68,7 @@ test("the check fails for a missing, outdated or orphaned diagram", ({ copy }) =
   assert.is(copy.run("machines/diagrams", "--check").code, 0);
 });
 
-test("the lint fails on an unknown delay, and on a transition or an initial state that does not exist", ({ copy }) => {
+test("the state machine lint command fails on an unknown delay, transition target or initial state", ({ copy }) => {
   assert.is(copy.run("lint/machine-lint").code, 0);
   copy.edit("machines/controller/podProbe.ts", 'backoff: "probing"', 'bakcoff: "probing"');
   const unknown = copy.run("lint/machine-lint");

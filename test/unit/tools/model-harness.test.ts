@@ -11,24 +11,24 @@ const machine = setup({ actions: { ring: () => {} } }).createMachine({
 });
 const model = { machine, events: [{ type: "OPEN" }, { type: "CLOSE" }], invariants: {} };
 
-test("an invariant also sees ignored events, and its failure shows the path", () => {
+test("the model checker also checks invariants on ignored events, and shows the event path of a violation", () => {
   const invariants = { rings: whenever("on OPEN", "does ring") };
   assert.throws(() => explore({ ...model, invariants }), /violated: rings.*on OPEN.*does ring.*on OPEN/s);
 });
 
-test("an invariant that never applies fails", () => {
+test("the model checker fails an invariant whose precondition never holds", () => {
   assert.throws(
     () => explore({ ...model, invariants: { typo: whenever("on OPNE", "in open") } }),
     /never applies: typo/,
   );
 });
 
-test("uncovered transitions are reported", () => {
+test("the model checker reports state machine transitions that it never took", () => {
   assert.equal(explore(model), []);
   assert.equal(explore({ ...model, events: [{ type: "OPEN" }] }), ["transition never taken: door.open CLOSE #0"]);
 });
 
-test("a scenario fails on a wrong state, a missing effect or an extra effect", () => {
+test("a state machine test scenario fails on a wrong state, a missing effect or an extra effect", () => {
   assert.throws(() => runScenario(model, [["OPEN", "closed"]]), /expected state closed/);
   assert.throws(() => runScenario(model, [["OPEN", "open", "does knock"]]), /missing effect: does knock/);
   assert.throws(() => runScenario(model, [["OPEN", "open"]]), /unexpected effect: does ring/);

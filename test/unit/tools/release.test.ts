@@ -19,9 +19,9 @@ test.before.each(() => {
 });
 test.after.each(() => rmSync(copy, { recursive: true }));
 
-test("every file states the package's version", () => assert.deepEqual(setVersion(copy, manifest.version), []));
+test("every file that states the release version agrees with package.json", () => assert.deepEqual(setVersion(copy, manifest.version), []));
 
-test("a new version reaches every file and changes nothing else", () => {
+test("setting a release version updates every file that states it, and changes nothing else", () => {
   const version = "98.7.6-rc.1";
   assert.deepEqual(setVersion(copy, version), files);
   const [chart, lock] = [parse(read("charts/haptic/Chart.yaml")), JSON.parse(read("package-lock.json"))];
@@ -31,18 +31,18 @@ test("a new version reaches every file and changes nothing else", () => {
   assert.equal(read("package-lock.json").split(version).length, 3);
 });
 
-test("an invalid version is rejected", () => {
+test("the release tool rejects an invalid version number", () => {
   for (const version of ["", "v1.2.3", "1.2", "01.2.3", "1.2.3+build", "1.2.3-", "1.2.3-01", "1.2.3\n", "$&"])
     assert.throws(() => setVersion(copy, version), /is not a version/, version);
 });
 
-test("a file without a version is named, and no file changes", () => {
+test("setting a release version fails with the name of a file that lacks one, and changes no file", () => {
   writeFileSync(join(copy, "Dockerfile"), "FROM scratch\n");
   assert.throws(() => setVersion(copy, "98.7.6"), /Dockerfile states no version/);
   assert.equal(read("package.json"), read("package.json", root));
 });
 
-test("the command names bad input before it creates anything", () => {
+test("the release command reports a bad platform, a bad output folder or missing tools before it writes files", () => {
   const output = join(copy, "new");
   const cases = [
     [["--output", output, "--platform", "linux/amd64,linux/sparc"], /"linux\/sparc" is not supported/],
@@ -59,7 +59,7 @@ test("the command names bad input before it creates anything", () => {
   }
 });
 
-test("the image build gets every tool that the bundler runs", () => {
+test("the Dockerfile and .dockerignore include every script that the bundler runs", () => {
   const tools = ["tools/bundle.ts", ...read("tools/bundle.ts", root).match(/tools\/[\w/-]+\.ts/g)];
   const copied = read("Dockerfile")
     .match(/^COPY .*/gm)

@@ -30,7 +30,7 @@ function run(missing: string, args: readonly string[], environment = {}) {
   return [status, String(stdout).trim().split("\n").at(-1)];
 }
 
-test("a missing part fails the ci tier, unless the flag names it", () => {
+test("with --tier=ci, a test that lacks a required tool fails, unless --allow-missing names the tool", () => {
   const missing = '"needs Chromium"';
   const skipped = [0, "1 passed, 0 failed, 1 skipped"];
   assert.equal(run(missing, []), skipped);
@@ -38,7 +38,7 @@ test("a missing part fails the ci tier, unless the flag names it", () => {
   assert.equal(run(missing, ["--tier=ci", "--allow-missing=helm,chromium"]), skipped);
 });
 
-test("--strict fails a test that lacks a part or root, which the full tier otherwise skips", () => {
+test("with --strict, a test that lacks a required tool or root privileges fails instead of being skipped", () => {
   const [skipped, failed] = [
     [0, "1 passed, 0 failed, 1 skipped"],
     [1, "1 passed, 1 failed, 0 skipped"],

@@ -26,7 +26,7 @@ test("the workflows, .ci/run and the scripts call only scripts that exist", () =
   for (const [, script] of calls) assert.ok(script in manifest.scripts, script);
 });
 
-test("a release is built only after the checks and the full tier, in which no test may be skipped", () => {
+test("the release workflow builds only after the checks and the full test suite, with no skips allowed", () => {
   const read = (path: string) => parse(readFileSync(resolve(root, path), "utf8"));
   const { jobs } = read(".github/workflows/release.yml");
   const commands = jobs.build.needs

@@ -71,14 +71,14 @@ const suite = { ...spec, validationTests: { all: { fixtures, assertions: cases.m
 const result = await run(suite);
 
 for (const [index, [assertion, error]] of cases.entries()) {
-  test(`${JSON.stringify(assertion)} ${error === undefined ? "passes" : "fails"}`, () => {
+  test(`the validation test assertion ${JSON.stringify(assertion)} ${error === undefined ? "passes" : "fails"} on the sample output`, () => {
     const actual = result.tests[0].assertions[index];
     assert.is(actual.passed, error === undefined, actual.error);
     assert.match(actual.error ?? "", error ?? "");
   });
 }
 
-test("a failure shows the test, the assertion, its line and the nearby output, but no key material", () => {
+test("a failed validation test shows its name, assertion, line and nearby output, but no key material", () => {
   const line = toYaml(config(suite))
     .split("\n")
     .findIndex((text) => text.includes("pattern: backend three"));
@@ -89,7 +89,7 @@ test("a failure shows the test, the assertion, its line and the nearby output, b
   assert.not.match(JSON.stringify(result), "PRIVATE-MATERIAL");
 });
 
-test("haproxy_valid points to the rejected line, and identical outputs are checked once", async () => {
+test("a failed haproxy_valid assertion shows the rejected line, and identical outputs are checked once", async () => {
   const valid = { assertions: [{ type: "haproxy_valid" }] };
   const outcome = await run({
     haproxyConfig: { template: `${HEAD}  bogus <&>\n` },
@@ -104,7 +104,7 @@ test("haproxy_valid points to the rejected line, and identical outputs are check
   assert.match(xml, "bogus &#60;&#38;&#62;");
 });
 
-test("deterministic detects random output", async () => {
+test("the 'deterministic' assertion fails for a template with random output", async () => {
   const outcome = await run({
     files: { key: { template: "{{ base64(randBytes(16)) }}" } },
     validationTests: { a: { assertions: [{ type: "deterministic" }] } },

@@ -34,7 +34,7 @@ test("an exported merged configuration gives the same test results as its source
   assert.equal(Object.keys(failures(await runTests(merged, { patterns: ["own-*", "ingress-*"] }))), ["own-tls"]);
 });
 
-test("an own test must mock the URLs that it reads", async () => {
+test("a user's validation test fails if a template fetches a URL that httpResources does not mock", async () => {
   const loaded = load({
     templateSnippets: { "global-top-500-remote": { template: '# {{ http.Fetch("https://lists.test/a") }}\n' } },
     validationTests: { own: check({ type: "contains", pattern: "global" }) },
@@ -58,7 +58,7 @@ const ingress = (spec = {}) => ({
 });
 const services = [{ metadata: { name: "web" }, spec: { ports: [{ port: 80 }] } }];
 
-test("an error of HAProxy points to the innermost snippet, in any extension point", async () => {
+test("an HAProxy error is traced to the innermost snippet that wrote the line, in any extension point", async () => {
   for (const [name, line] of [
     ["frontend-filters-300-region", "http-response set-heder X-Region eu"],
     ["global-settings-500-mine", "maxcon 5"],
@@ -80,7 +80,7 @@ test("an error of HAProxy points to the innermost snippet, in any extension poin
   }
 });
 
-test("a failed test shows the Events of its render", async () => {
+test("a failed validation test shows the Kubernetes Events that its render recorded", async () => {
   const own = {
     ...check({ type: "contains", pattern: "backend default_web_80" }),
     fixtures: { ingresses: [ingress({ ingressClassName: "hatpic" })], services },
@@ -89,7 +89,7 @@ test("a failed test shows the Events of its render", async () => {
   assert.match(summary, /Event: Warning IngressClassNotFound .* default\/shop: IngressClass "hatpic" does not exist/);
 });
 
-test("a fixture of the class haptic is served, and Go HAPTIC's resource names work in tests and snippets", async () => {
+test("an Ingress fixture of class haptic is routed, and the legacy name 'endpoints' refers to EndpointSlices", async () => {
   const endpoints = [
     {
       metadata: { name: "web-1", labels: { "kubernetes.io/service-name": "web" } },

@@ -21,12 +21,12 @@ const request = (validationTests) => ({
 const passing = request({ a: { assertions: [{ type: "haproxy_valid" }] } });
 const started = () => new Promise((resolve) => setImmediate(resolve));
 
-test("a configuration without tests starts no process", async () => {
+test("a configuration without validation tests starts no test process", async () => {
   assert.is(await new TestGate(() => {}).check(request({ _global: { assertions: [] } }), signal), undefined);
   assert.is(children.length, 0);
 });
 
-test("a failure names the assertion without quoting output, and an unchanged suite runs once", async () => {
+test("a failed validation test names the assertion but no output, and an unchanged suite is not run again", async () => {
   const gate = new TestGate(() => {});
   const failing = request({ a: { assertions: [{ type: "not_contains", pattern: "bind" }] } });
   const message = await gate.check(failing, signal);
@@ -38,7 +38,7 @@ test("a failure names the assertion without quoting output, and an unchanged sui
   assert.is(children.length, 1);
 });
 
-test("an aborted or killed run gives no verdict, and the next run does", async () => {
+test("an aborted or killed validation test run ends in an error that is not cached, so the next run passes", async () => {
   const gate = new TestGate(() => {});
   const abort = new AbortController();
   const aborted = gate.check(passing, abort.signal).catch(String);

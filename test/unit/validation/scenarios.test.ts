@@ -12,7 +12,7 @@ const service = (name, type) => ({ metadata: { name }, spec: { type } });
 const libraryRefs = [{ name: "base", revision: "1" }];
 const valid = { assertions: [{ type: "haproxy_valid" }] };
 
-test("_global accumulates across objects, a test's fixture replaces its namesake, and tests share no state", async () => {
+test("_global fixtures of libraries and config merge, and a test's same-named fixture overrides for it alone", async () => {
   const result = await run(
     {
       ...printing(
@@ -34,7 +34,7 @@ test("_global accumulates across objects, a test's fixture replaces its namesake
   assert.equal([failures(result), result.totalTests], [{}, 2]);
 });
 
-test("fixtures get their kind, lose ignored fields and bypass selectors", async () => {
+test("validation test fixtures get their kind filled in, lose ignored fields and bypass watch selectors", async () => {
   const result = await run({
     ...printing("{{ toJSON(resources.slices.List()) }} {{ len(controller.haproxy_pods.List()) }}"),
     watchedResources: {
@@ -59,7 +59,7 @@ test("fixtures get their kind, lose ignored fields and bypass selectors", async 
   assert.equal(failures(result), {});
 });
 
-test("extraContext layers library defaults, testExtraContext, _global and the test", async () => {
+test("a test's extraContext overrides _global, which overrides testExtraContext and library defaults", async () => {
   const result = await run(
     {
       ...printing('{{ toJSON(extraContext["v"]) }}'),
@@ -76,7 +76,7 @@ test("extraContext layers library defaults, testExtraContext, _global and the te
   assert.equal(failures(result), {});
 });
 
-test("a deployed extraContext that breaks the output fails although the assertions pass", async () => {
+test("validation fails if the real extraContext breaks the output, even though the test assertions pass", async () => {
   const { tests } = await run({
     haproxyConfig: { template: `${HEAD}  mode {{ extraContext["mode"] }}\n` },
     templatingSettings: { extraContext: { mode: "bogus" }, testExtraContext: { mode: "http" } },
@@ -91,7 +91,7 @@ test("a deployed extraContext that breaks the output fails although the assertio
   );
 });
 
-test("templates see the previous deployment", async () => {
+test("a validation test passes its currentServers, currentConfig or currentFiles to the templates", async () => {
   const currentServers = { web: { s1: { address: "10.0.0.1", port: 80 } } };
   const currentConfig = "backend web\n  server s1 10.0.0.1:80 check\n";
   const expected = '{"ServerIndex":{"web":{"s1":{"Address":"10.0.0.1","Port":80}}}}';
@@ -146,7 +146,7 @@ test("a malformed test fails without affecting the other tests", async () => {
   });
 });
 
-test("unmet requirements skip a test", async () => {
+test("a validation test is skipped if its required resource, field or HAProxy version is unavailable", async () => {
   const text = toYaml(
     config({
       watchedResources: {
@@ -200,7 +200,7 @@ test("64-bit integers reach templates exactly", async () => {
   assert.equal(failures(result), {});
 });
 
-test("a template processor with scope file sees the whole output", async () => {
+test("a template post-processor with scope 'file' gets the whole output as its input", async () => {
   const processed = (params) => ({
     haproxyConfig: {
       template: `${HEAD}backend a\n`,
@@ -218,7 +218,7 @@ test("a template processor with scope file sees the whole output", async () => {
   assert.match(await run(processed({ scope: "all" })).catch(String), 'unknown scope "all"');
 });
 
-test("secret files have their own directory, targets and deployed state", async () => {
+test("secret files render into secretsDir, and validation tests can assert on them and mock their old content", async () => {
   const template = `{% path := fileRegistry.Register("secret", "token", currentSensitiveFiles["token"] + "!") %}
 {% fileRegistry.Register("file", "token", "public") %}{% planRegistry.SensitiveMap("keys.map") %}
 # {{ path }} {{ len(currentFiles) }}

@@ -41,7 +41,7 @@ test.after.each(() => {
 });
 test.after(() => rmSync(folder, { recursive: true }));
 
-test("every run sends each matching file with the data files, over a reused connection", async () => {
+test("each check sends a validator sidecar the matching config and data files, over one reused connection", async () => {
   await start(undefined, { dataFiles: ["*/*.conf"] });
   const files = plan(["haproxy.cfg", "general/a.toml", "general/b.conf", "general/sub/c.toml"]);
   for (let run = 0; run < 2; run++) assert.is((await validators.check(files, signal)).passed, true);
@@ -56,7 +56,7 @@ for (const [maxConnections, expected] of [
   [3, 3],
   [32, 16],
 ]) {
-  test(`concurrent runs with maxConnections ${maxConnections} open ${expected} connections`, async () => {
+  test(`concurrent validator sidecar checks with maxConnections ${maxConnections} open ${expected} connections`, async () => {
     await start(undefined, { maxConnections });
     const files = plan(Array.from({ length: 40 }, (_, index) => `general/${index}`));
     await Promise.all([validators.check(files, signal), validators.check(files, signal)]);
@@ -64,7 +64,7 @@ for (const [maxConnections, expected] of [
   });
 }
 
-test("a lost connection is retried, and a response may arrive byte by byte", async () => {
+test("a lost connection to a validator sidecar is retried, and its response may arrive byte by byte", async () => {
   const errors = [{ path: "general/a.toml", line: 3, column: 2, message: "bad\nkey" }];
   await start(async (socket, count) => {
     if (count === 1) return socket.destroy();
@@ -89,7 +89,7 @@ for (const [problem, bytes] of [
   ["closed before a complete response", frame().subarray(0, 9)],
   ["timed out after 0.05s", undefined],
 ]) {
-  test(`there is no verdict after: ${problem}`, async () => {
+  test(`a faulty validator sidecar causes an error instead of a pass or fail result: ${problem}`, async () => {
     await start((socket) => bytes && socket.end(bytes), bytes ? {} : { timeoutMs: 50 });
     const error = await validators.check(plan(), signal).catch((thrown) => thrown);
     assert.equal([error.code, validators.wasInterrupted], ["HAPTIC_E_VALIDATOR", true]);
@@ -97,7 +97,7 @@ for (const [problem, bytes] of [
   });
 }
 
-test("a file that exceeds a frame is rejected unsent, and a missing socket fails the probe", async () => {
+test("a file too large for a validator sidecar is rejected unsent, and a missing socket fails the health probe", async () => {
   await start();
   assert.match(
     (await validators.check(plan(undefined, Buffer.alloc(5 * 2 ** 20, "\n")), signal)).message,
@@ -108,7 +108,7 @@ test("a file that exceeds a frame is rejected unsent, and a missing socket fails
   assert.equal(await validators.probe(), [`validator waf: connect ${socketPath}: ENOENT`]);
 });
 
-test("patterns follow filepath.Match, and unusable ones invalidate the configuration", () => {
+test("a validator's file globs match as Go's filepath.Match does, and unusable ones are configuration errors", () => {
   for (const [pattern, match, other] of [
     ["*.c", ".c", "a/b.c"],
     ["a?b", "a😀b", "a/b"],

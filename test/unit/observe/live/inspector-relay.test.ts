@@ -28,7 +28,7 @@ const createFeed = (actors, ticks) =>
     ticks,
   });
 
-test("a relay that starts later gets definitions, transitions and real times, but no data", async () => {
+test("an XState inspector relay that starts late gets machine definitions and transitions, but no payloads", async () => {
   const relay = await reserveRelay();
   const room = createActor(createMachine({ invoke: { id: "lamp", src: lamp, input: SECRET } }), { id: "room" }).start();
   const child = room.getSnapshot().children.lamp;
@@ -75,7 +75,7 @@ test("a relay that starts later gets definitions, transitions and real times, bu
   await until("inspection stops", () => feed.actors().length === 0);
 });
 
-test("a client that joins after the relay's buffer has overflowed gets the definitions, with named actors", async () => {
+test("an XState inspector client that joins after the relay's buffer overflowed still gets machine definitions", async () => {
   const relay = await reserveRelay();
   const { messages, stop } = relay.start();
   const supervisor = createActor(createMachine({ id: "supervisor", invoke: { id: "component", src: lamp } })).start();

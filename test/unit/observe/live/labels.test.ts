@@ -12,7 +12,7 @@ function causeOf(...changes) {
   return cause(traces.list()[0]);
 }
 
-test("a render names its first objects and counts the rest", () => {
+test("the live view labels a render with the first three changed objects and a count of the rest", () => {
   const hello = { alias: "ingresses", count: 1, objects: ["Ingress default/hello"] };
   assert.is(causeOf(hello), "Ingress default/hello");
   assert.is(
@@ -22,7 +22,7 @@ test("a render names its first objects and counts the rest", () => {
   assert.is(causeOf({ alias: "services", count: 2, objects: [] }), "services ×2");
 });
 
-test("components describe their states in an operator's terms", () => {
+test("the live view translates state machine states into short labels such as 'serving' or 'leader'", () => {
   const serving = ["features.running", "serving.iteration", "term.leading"];
   for (const [machine, actors, label] of [
     ["controller", [[...serving, "configuration.accepted"]], "serving"],

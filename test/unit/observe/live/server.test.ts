@@ -94,7 +94,7 @@ const ask = (port: number, path: string, headers: Record<string, string> = {}): 
   });
 
 test(
-  "the page and its assets are served with a restrictive content security policy",
+  "the live view's page and assets are served with a restrictive Content-Security-Policy",
   withServer(async ({ url }) => {
     const page = await fetch(`${url}/live`);
     assert.is(page.url, `${url}/live/`);
@@ -118,7 +118,7 @@ test(
 );
 
 test(
-  "only the page's own files are served",
+  "the live view serves no file other than its own assets",
   withServer(async ({ port }) => {
     for (const path of [
       "/live/../package.json",
@@ -137,7 +137,7 @@ test(
 );
 
 test(
-  "a DNS rebinding host name gets neither the page nor variables",
+  "a foreign Host header (DNS rebinding) gets 403 for /live and /debug, but not for /readyz",
   withServer(async ({ port }) => {
     for (const path of ["/live/", "/live/stream", "/debug/vars", "/debug/events"]) {
       assert.is((await ask(port, path, { host: "evil.example:80" }))[0], 403, path);
@@ -149,7 +149,7 @@ test(
 );
 
 test(
-  "events can be queried by count and by correlation id",
+  "the debug server returns past events by count or by correlation id",
   withServer(async ({ url, history }) => {
     for (let number = 1; number <= 5; number += 1)
       history.add(number, { type: `N${number}` }, "someone", number % 2 === 0 ? "even" : "odd");
@@ -182,7 +182,7 @@ test(
 );
 
 test(
-  "the stream sends the current state, then changes, and ends when the page closes",
+  "the live view's stream sends the current state, then changes, and ends when the client disconnects",
   withServer(async ({ url, feed, actor, ticks }) => {
     const leave = new AbortController();
     const answer = await fetch(`${url}/live/stream`, { signal: leave.signal });
@@ -205,7 +205,7 @@ test(
 );
 
 test(
-  "Stately's messages go over a WebSocket, without context or an event's content",
+  "the XState inspector WebSocket sends transitions without machine context or event payloads",
   withServer(async ({ port, actor, feed }) => {
     const socket = new WebSocket(`ws://${HOST}:${port}/live/inspect`);
     const messages: string[] = [];
@@ -230,7 +230,7 @@ test(
 );
 
 test(
-  "a page of another origin gets no WebSocket",
+  "the debug server rejects a cross-origin WebSocket upgrade",
   withServer(async ({ port }) => {
     for (const options of [{ origin: "https://evil.example" }, { headers: { host: "evil.example" } }]) {
       const socket = new WebSocket(`ws://${HOST}:${port}/live/inspect`, options);

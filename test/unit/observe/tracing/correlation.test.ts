@@ -7,7 +7,7 @@ const triggered = () => ({ type: "RECONCILE.TRIGGERED", reason: "resource_change
 const rendered = (planId: string, seq: number) =>
   ({ type: "PLAN.RENDERED", planId, seq, iteration: 1, reasons: ["resource_change"] }) as const;
 
-test("an event published during another's delivery inherits its id, and any other gets a new one", () => {
+test("an event published while another is handled inherits its correlation id, and others get a new one", () => {
   const correlator = new Correlator("t");
   const first = changed();
   assert.is(correlator.note(first, undefined), "t-1");
@@ -27,7 +27,7 @@ test("a render keeps its trigger's correlation id when other triggers arrive whi
   assert.equal(correlator.renderStarted(), { id: "t-2", merged: [] });
 });
 
-test("later events of pods, the gate and deployments get the id of the render that they name", () => {
+test("deployment, pod and validation events get the correlation id of the render that they refer to", () => {
   const correlator = new Correlator("t");
   const first = changed();
   correlator.note(first, undefined);
@@ -42,7 +42,7 @@ test("later events of pods, the gate and deployments get the id of the render th
   assert.is(correlator.note({ type: "PLAN.PASSED", planId: "p" }, undefined), "t-1");
 });
 
-test("an apply result gets the id of the deployed render, not of a later render of the same plan", () => {
+test("an apply result gets the correlation id of the deployed render, not of a later identical render", () => {
   const correlator = new Correlator("t");
   const { id } = correlator.renderStarted();
   correlator.note(rendered("p", 1), undefined);
@@ -52,7 +52,7 @@ test("an apply result gets the id of the deployed render, not of a later render 
   assert.is(correlator.note({ type: "POD.APPLIED", pod: "x", planId: "p", mode: "reload" }, undefined), id);
 });
 
-test("triggers that cause no render are not kept forever", () => {
+test("only the newest 512 correlation ids are kept while triggers pile up without a render", () => {
   const correlator = new Correlator("t");
   for (let number = 0; number < 5_000; number += 1) correlator.note(triggered(), undefined);
   const { id, merged } = correlator.renderStarted();

@@ -50,7 +50,7 @@ function begin(limit?: number) {
   };
 }
 
-test("a trace has the time of each step since its trigger, and each pod's result", () => {
+test("a render's trace records the time from its trigger to each step, and each pod's result", () => {
   const { traces, ended, at, render, schedule, complete, trace } = begin();
   render(1_000, "c1", "p1", 1);
   schedule(1_006, "c1", "p1", 1);

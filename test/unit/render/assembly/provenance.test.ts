@@ -78,7 +78,7 @@ test("a reload reason names the changed object, the template line and the value,
   );
 });
 
-test("a line continued with a backslash counts as one directive", async () => {
+test("a reload reason treats a line continued with a backslash as one directive", async () => {
   const objects = world();
   const on = sourced({
     ...TEMPLATES,
@@ -95,7 +95,7 @@ test("a line continued with a backslash counts as one directive", async () => {
   assert.not.match(told, /sesame|nobody/);
 });
 
-test("files, profiles and backends of the main template name the objects that were changed, added or removed", async () => {
+test("the reload reason for a changed or removed file or a new defaults section names the object behind it", async () => {
   const objects = world();
   const on = sourced({
     ...templates,
@@ -128,7 +128,7 @@ test("files, profiles and backends of the main template name the objects that we
   );
 });
 
-test("a configuration change is named, with the object that a backend was rendered for", async () => {
+test("after a template edit, reload reasons name the HAProxyTemplateConfig and a backend's source object", async () => {
   const objects = world();
   objects.put("routes", route("shop", "web", "web.example", "web"));
   const before = await planOf(sourced(TEMPLATES), objects);
@@ -157,7 +157,7 @@ test("a configuration change is named, with the object that a backend was render
   assert.match(reasons(next, stored).join("\n"), /^defaults base changed \(haproxyConfig\.template line 3\); /m);
 });
 
-test("a change by many objects names the first and counts the rest", async () => {
+test("a reload reason caused by several objects names the first and counts the rest", async () => {
   const objects = world();
   const on = sourced(templates);
   const put = (page: string): void => {
@@ -172,7 +172,7 @@ test("a change by many objects names the first and counts the rest", async () =>
   for (const each of told) assert.match(each, /\(from Service shop\/a and 3 more, content\)/);
 });
 
-test("an alert of HAProxy gets the template line that wrote its line", async () => {
+test("an HAProxy alert is traced to the template line that rendered the rejected line", async () => {
   const objects = world();
   objects.put(...object("services", "shop", "web", { secret: "open", page: "a", limit: 100 }));
   const plan = await planOf(sourced(templates), objects);

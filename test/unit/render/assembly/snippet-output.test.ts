@@ -18,7 +18,7 @@ const value = fc.oneof(
 );
 const step = fc.array(fc.tuple(key, value), { minLength: 1, maxLength: 80 });
 
-test("blocks derived from a previous tree equal those built from scratch", async () => {
+test("a snippet's incrementally updated output blocks equal those built from scratch, after any changes", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 8 }), async (steps) => {
       let tree = emptyMount();

@@ -26,7 +26,7 @@ async function problemOf(template: string): Promise<string> {
   return problems.map(({ message, hint }) => (hint === undefined ? message : `${message}; ${hint}`)).join("\n");
 }
 
-test("a status patch is recorded with the object's identity", async () => {
+test("statusPatch() in a template records a patch that identifies its target object", async () => {
   const patch = `{% statusPatch(r, map[string]any{"rendered": map[string]any{"ok": true}, "deployFailed": map[string]any{"ok": false}}) %}`;
   const { effects } = await resultOf(ROUTE + patch + patch);
   assert.is(effects.statusPatches.size, 1);
@@ -43,7 +43,7 @@ test("a status patch is recorded with the object's identity", async () => {
   });
 });
 
-test("a fetch is recorded with its options; its credentials are not written", async () => {
+test("an http.Fetch call is recorded with its options, and its credentials do not appear in its JSON form", async () => {
   const { effects } = await resultOf(
     '{{ http.Fetch("https://x.example/list", map[string]any{"interval": "5m", "retries": 0, "acceptStatus": []any{200, 404}}, map[string]any{"type": "bearer", "token": "s3cret"}) }}',
   );
@@ -56,7 +56,7 @@ test("a fetch is recorded with its options; its credentials are not written", as
   assert.not.match(JSON.stringify(call), "s3cret");
 });
 
-test("a component may do only what it declares", async () => {
+test("an incremental snippet fails if it calls statusPatch without declaring that effect", async () => {
   const templates = {
     "haproxy.cfg": '{{ planRegistry.ProfileGroup() }}\n{{ render "rules" }}',
     rules: '{% statusPatch(item, map[string]any{"rendered": map[string]any{}}) %}',
@@ -119,7 +119,7 @@ const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
 for (const [template, problem] of refusals)
   test(`${template} fails: ${problem.source}`, async () => assert.match(await problemOf(template), problem));
 
-test("root templates see the time of their render, and incremental snippets do not depend on it", async () => {
+test("top-level templates see the time of their render, and incremental snippets do not depend on it", async () => {
   let now = Date.UTC(2026, 10, 30);
   const rendering = service(main('# {{ now().Format("2006-01-02") }} {{ transitionTime(nil, "a", "True") }}'), {
     wallClock: () => now,
@@ -134,14 +134,14 @@ test("root templates see the time of their render, and incremental snippets do n
   assert.match(problems[0]?.message ?? "", "now is not available in an incremental snippet");
 });
 
-test("bytes that are no UTF-8 reach files as they are", async () => {
+test("bytes that are not valid UTF-8 reach rendered files unchanged", async () => {
   const { "haproxy.cfg": config } = main('# {{ fileRegistry.Register("file", "a.bin", b64decode("/wDIgAo=")) }}');
   const plan = await planOf(service({ "haproxy.cfg": config, "file:b.bin": '{{ b64decode("/sMo") }}' }), filled());
   const bytes = (path: string): string => joinBlocks(plan.files.get(path)?.blocks ?? []).toString("hex");
   assert.equal([bytes("general/a.bin"), bytes("general/b.bin")], ["ff00c8800a", "fec3280a"]);
 });
 
-test("resources with a schema have types in roots", () => {
+test("a misspelled resource field in a top-level template is a compile error only if a schema is known", () => {
   const schemas = readSchemas([
     {
       "x-kubernetes-group-version-kind": [{ group: "example.org", version: "v1", kind: "Route" }],

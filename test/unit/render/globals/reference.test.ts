@@ -56,7 +56,7 @@ test("every method of planRegistry has an example", () => {
   for (const { name, examples } of registry) assert.is.not(examples.length, 0, name);
 });
 
-test("every global and every method is documented", () => {
+test("every template global and each of its methods is documented", () => {
   const documented = new Set(providedFamilies.flatMap((family) => family.functions.map((fn) => fn.name)));
   const types = hostTypes(new Map());
   for (const [name, { type }] of Object.entries({ ...GLOBALS.root, ...GLOBALS.component })) {

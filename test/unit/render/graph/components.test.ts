@@ -43,7 +43,7 @@ test("a long-running snippet yields between time slices without repeating its ou
   assert.ok(pauses > 1000, `${pauses} pauses`);
 });
 
-test("an Event carries the severity error, and another severity fails the render", async () => {
+test("recordEvent accepts the severity 'error', and an unknown severity fails the render", async () => {
   const renderWith = (severity) => {
     const template = `{{ recordEvent(resources.routes.List()[0], "Closed", "no key", "${severity}") }}`;
     return render(serviceOf({ "haproxy.cfg": template }), cluster(1));
@@ -52,7 +52,7 @@ test("an Event carries the severity error, and another severity fails the render
   assert.match((await renderWith("fatal")).problems[0].message, 'invalid severity "fatal"');
 });
 
-test("shared.Unique picks the first by snippet, source, name and call, or the next after a deletion", async () => {
+test("shared.Unique emits only the first value for a key, and the next one once the first's object is deleted", async () => {
   const unique =
     '{{ shared.Unique("c", "k", source + " " + tostring(item.metadata.name)) }}{{ shared.Unique("c", "k", "late") }}';
   const entries = {
@@ -62,7 +62,7 @@ test("shared.Unique picks the first by snippet, source, name and call, or the ne
   assert.equal(await outputs(entries, drop("r0"), drop("r1")), ["routes r0", "routes r1", "endpoints e0"]);
 });
 
-test("the smallest rank wins; fragments are in rank order and values in owner order", async () => {
+test("shared.PublishRanked keeps the lowest rank per key; joined text is ordered by rank, values by object", async () => {
   const entries = {
     "haproxy.cfg": `{{ toJSON(incremental_values("g", "c")) }} {{ incremental_ranked_text_fragment_join("g", "c", "+") }}${ALL}`,
     "c-a": [
@@ -77,7 +77,7 @@ test("the smallest rank wins; fragments are in rank order and values in owner or
   ]);
 });
 
-test("whenAnyPathExists sees derived fields, array elements and null", async () => {
+test("whenAnyPathExists runs a snippet for objects with the path, even if it is derived, in an array or null", async () => {
   const entries = {
     "c-a": ["{{ item.metadata.name }} ", { whenAnyPathExists: ["spec.rules[*].filters", "spec['a.b']"] }],
     "c-z": [`{% if item.spec.opt == true %}{% _ = deriveResource(source, item, "spec['a.b']", 1) %}{% end %}`, DERIVE],
@@ -86,7 +86,7 @@ test("whenAnyPathExists sees derived fields, array elements and null", async () 
   assert.equal(await outputs(entries, ...changes), ["", "r0", "r0 r1", "r0"]);
 });
 
-test("a root's derivation is visible to its later reads and to later roots", async () => {
+test("a field set by deriveResource in a top-level template is visible to later reads and later templates", async () => {
   const host = '{{ resources.routes.GetSingle("ns", "r0").spec.host }}';
   const derive = '{% _ = deriveResource("routes", routes[0], "spec.host", len(services)) %}';
   const service = serviceOf({ "haproxy.cfg": `${host} ${derive}${host}`, "file:later": host });
@@ -96,7 +96,7 @@ test("a root's derivation is visible to its later reads and to later roots", asy
   assert.is(text(await planOf(service, on), "general/later"), "1\n");
 });
 
-test("inherit_context still renders a component once per object", async () => {
+test("an incremental snippet rendered with inherit_context still runs once per object", async () => {
   const entries = {
     "haproxy.cfg": '{% x := 1 %}{{ render_glob "c-*" inherit_context }}',
     "c-a": ["{{ item.spec.host }} ", {}],
@@ -105,7 +105,7 @@ test("inherit_context still renders a component once per object", async () => {
   assert.equal(await outputs(entries), ["h0 h1 1"]);
 });
 
-test("a preview shows one member of a group, with the values it consumes", async () => {
+test("previewing a snippet shows only its own output, computed with the values that other snippets publish", async () => {
   const entries = {
     a: ['{{ shared.Count("g", "c") }}', { group: "h", consumes: ["g"] }],
     b: ["hidden", { group: "h" }],
@@ -117,7 +117,7 @@ test("a preview shows one member of a group, with the values it consumes", async
   assert.equal(await outputs({ ...entries, "haproxy.cfg": previewTemplate({ templateSnippets }, "a") }), ["22"]);
 });
 
-test("a projected value appears and disappears with its object", async () => {
+test("incremental_values lists an object selected by a resource projection only while the object exists", async () => {
   const entries = {
     "haproxy.cfg": `${ALL}{% for r in incremental_values("g", "c") %}{{ r.kind }}{% end %}`,
     "c-a": projection({ keys: ["ns", "x"] }),
@@ -125,7 +125,7 @@ test("a projected value appears and disappears with its object", async () => {
   assert.equal(await outputs(entries, put("x", {}), drop("x")), ["", "Route", ""]);
 });
 
-test("snippets rendered twice run once, and only optionalConsumes tolerates a stripped producer", async () => {
+test("a snippet included twice runs once per object; consuming from a disabled snippet needs optionalConsumes", async () => {
   const strippedSnippets = { gone: { incremental: { source: "other", ...PUBLISH } } };
   const entries = (field) => ({
     "haproxy.cfg": ALL + ALL,
@@ -136,7 +136,7 @@ test("snippets rendered twice run once, and only optionalConsumes tolerates a st
   assert.match(compile(entries("consumes"), { strippedSnippets }).problems[0].text, "list it in optionalConsumes");
 });
 
-test("the structure digest depends on a fragment's lines, not on the object that emits them", async () => {
+test("the digest that triggers reloads depends on the rendered directives, not on which object emits them", async () => {
   const on = cluster(0);
   const service = serviceOf(LIBRARY);
   const structure = async (change) => (change(on), (await planOf(service, on)).structure.digest);
@@ -145,7 +145,7 @@ test("the structure digest depends on a fragment's lines, not on the object that
   assert.is.not(await structure(put("a", { rule: "option b" })), before);
 });
 
-test("status patches of one object merge by field, and roots come last", async () => {
+test("status patches for one object merge by field, and top-level templates override incremental snippets", async () => {
   const patch = (fields) => `{% statusPatch(services[0], map[string]any{"deployed": map[string]any{${fields}}}) %}`;
   const service = serviceOf({
     "haproxy.cfg": patch('"a": "root"') + ALL,
@@ -158,7 +158,7 @@ test("status patches of one object merge by field, and roots come last", async (
   );
 });
 
-test("Kubernetes objects are delivered as deltas, and an invalid one names its source", async () => {
+test("rendered Kubernetes objects are reported as changes since the last render; invalid YAML names its source", async () => {
   const on = cluster(3);
   const service = serviceOf({
     "haproxy.cfg": "",
@@ -196,16 +196,16 @@ for (const [message, entries] of [
   ["undefined: resources", { "c-a": ["", { bindingsTemplate: "{{ len(resources.routes.List()) }}" }] }],
   ["undefined: incremental_values", { "c-a": ['{{ len(incremental_values("g", "c")) }}', PUBLISH] }],
 ]) {
-  test(`rejected at load time: ${message}`, () => {
+  test(`an invalid incremental snippet setup is rejected at load time: ${message}`, () => {
     assert.match(compile({ "haproxy.cfg": ALL, ...entries }).problems[0].text, message);
   });
 }
 
-test("backendPlan outside haproxy.cfg is a warning", () => {
+test("rendering a snippet with the backendPlan effect outside haproxy.cfg gives a compile warning", () => {
   assert.match(compile({ "haproxy.cfg": "", "map:m": ALL, "c-a": ["", PLAN] }).warnings[0].text, "no effect outside");
 });
 
-test("a field pattern outside a list is an error that says how to write one", async () => {
+test("planRegistry.MapFields rejects a pattern that is not in a list, with a hint that shows the list syntax", async () => {
   const service = serviceOf({
     "haproxy.cfg": '{{ planRegistry.MapFields("a.map", map[string]any{"backends": "(.+)"}) }}',
   });
@@ -261,7 +261,7 @@ for (const [message, entries] of [
     { "k8s:a": "{% for i in seq(2) %}---\n{apiVersion: v1, kind: A, metadata: {name: a}, i: {{ i }} }\n{% end %}" },
   ],
 ]) {
-  test(`rejected while rendering: ${message}`, async () => {
+  test(`a misused template feature is rejected while rendering: ${message}`, async () => {
     const { problems, isolated } = await render(serviceOf({ "haproxy.cfg": ALL, ...entries }), cluster(2));
     assert.match((problems[0] ?? isolated[0].problem).text, message);
   });

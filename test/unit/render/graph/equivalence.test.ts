@@ -96,7 +96,7 @@ for (const [size, runs] of [
   [0, 4],
   [40, 1],
 ]) {
-  test(`incremental output equals a fresh render, with overlapping and discarded trials (${size} other routes)`, async () => {
+  test(`incremental output equals a fresh render despite overlapping and discarded dry runs (${size} other routes)`, async () => {
     let tick = 0;
     // Short slices make the transactions interleave.
     const program = compile(TEMPLATES, { now: () => tick++, sliceMs: 40, pause: async () => {}, watchdogMs: 60_000 });

@@ -24,7 +24,7 @@ async function warm(size, templates = LIBRARY, more = {}) {
 }
 
 for (const size of [10, 300]) {
-  test(`a change reruns only its readers (${size} routes)`, async () => {
+  test(`a changed object reruns only the templates that read it (${size} routes)`, async () => {
     const { on, next, first } = await warm(size);
     const executed = async () => (await next()).stats.executed;
     on.put("endpoints", slice("ns", "e1", "s1", ["10.0.0.2"]));
@@ -48,7 +48,7 @@ for (const size of [10, 300]) {
     );
   });
 
-  test(`a trial reruns only its readers, and nothing reruns after it is discarded (${size} routes)`, async () => {
+  test(`an admission dry run reruns only affected templates and leaves the render cache intact (${size} routes)`, async () => {
     const { next, propose, first } = await warm(size);
     const { result } = (await propose(route("ns", "r3", "moved", "s3"))).outcome;
     assert.is(result.stats.executed, 2);
@@ -64,7 +64,7 @@ for (const size of [10, 300]) {
   });
 }
 
-test("only the proposed object and the roots see admission mode", async () => {
+test("renderMode is 'admission' only in top-level templates and in snippets for the object under review", async () => {
   const { propose } = await warm(2, {
     "haproxy.cfg": '{{ render "modes" }}',
     "file:subject": "{{ renderMode }} {{ toJSON(admissionSubject) }}",
@@ -79,7 +79,7 @@ test("only the proposed object and the roots see admission mode", async () => {
   assert.is(stats.executed, 2);
 });
 
-test("a root depends on the deployed files that it reads, and its writes to extraContext do not last", async () => {
+test("a template reruns only for currentFiles entries that it reads, and its extraContext writes do not last", async () => {
   const { next } = await warm(0, {
     "haproxy.cfg":
       '{% extraContext["greeting"] = tostring(extraContext.greeting) + currentFiles["a"] %}{{ extraContext.greeting }}',
@@ -90,7 +90,7 @@ test("a root depends on the deployed files that it reads, and its writes to extr
   assert.is(text((await deploy({ a: "3" })).plan, "haproxy.cfg"), "hello3\n");
 });
 
-test("a root reruns when its time bucket ends", async () => {
+test("a template that calls cycleTimeBucket stays cached until the interval ends, then reruns", async () => {
   let now = 0;
   const { next } = await warm(0, { "haproxy.cfg": '{{ cycleTimeBucket(60, "15:04") }}' }, { wallClock: () => now });
   now = 59_999;
@@ -146,7 +146,7 @@ for (const postProcessing of [[], [{ type: "template", params: { source: "# sect
   });
 }
 
-test("every line of a file with many chunks leads to its object", async () => {
+test("every line of a large rendered file is traced to its source object", async () => {
   const { propose } = await warm(200);
   const trial = await propose(route("ns", "r7", "h7", "s7"));
   for (const [path, pattern, prefix] of [
@@ -161,7 +161,7 @@ test("every line of a file with many chunks leads to its object", async () => {
   }
 });
 
-test("failures name their source object or the stores they listed", async () => {
+test("a template failure names the object being rendered, or the resource types that the template listed", async () => {
   const { propose } = await warm(2, {
     ...LIBRARY,
     "file:loop": '{% for r in routes %}{% if r.spec.broken == true %}{% fail("no") %}{% end %}{% end %}',
@@ -213,7 +213,7 @@ for (const [reader, templates, rounds] of [
     12,
   ],
 ]) {
-  test(`on-demand reads of ${reader} are batched`, async () => {
+  test(`objects that ${reader} reads from an on-demand store are fetched in batches`, async () => {
     const on = cluster(200);
     const batches = loadOnDemand(on);
     const { result } = await render(serviceOf(templates), on);
@@ -222,7 +222,7 @@ for (const [reader, templates, rounds] of [
   });
 }
 
-test("a waiting trial does not block a reconcile, and a failed load changes nothing", async () => {
+test("a dry run waiting for an object does not block a reconcile, and its failure leaves the cache intact", async () => {
   const { on, next, propose } = await warm(3);
   const waiting = Promise.withResolvers();
   const response = Promise.withResolvers();
@@ -236,7 +236,7 @@ test("a waiting trial does not block a reconcile, and a failed load changes noth
   assert.is((await next()).cacheState, "replay");
 });
 
-test("external content is loaded in one batch, and a change reruns its readers", async () => {
+test("http.Fetch URLs are loaded in one batch, and changed content reruns only the snippets that fetched it", async () => {
   const { on, next } = await warm(3, {
     "haproxy.cfg": EACH,
     each: ['{{ http.Fetch("https://lists.example/" + tostring(item.spec.host)) }}', {}],

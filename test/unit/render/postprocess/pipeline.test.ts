@@ -56,7 +56,7 @@ function processed(
   };
 }
 
-test("replacements are expanded as Go expands them", () => {
+test("a regex post-processor expands $1, $name and $$ in its replacement as Go's regexp does", () => {
   assert.is(one("(a)(b)", "$2$1", "xaby"), "xbay");
   assert.is(one("(?P<first>a)", "<${first}$first>", "a"), "<aa>");
   assert.is(one("(a)", "$1x", "a"), "", "the longest name counts");
@@ -69,7 +69,7 @@ test("replacements are expanded as Go expands them", () => {
   assert.is(one("a", "$0$0", "a"), "aa");
 });
 
-test("all matches in a line are replaced, except an empty match directly after another match", () => {
+test("a regex post-processor replaces all matches in a line, except an empty one directly after another", () => {
   assert.is(one("a*", "-", "baac"), "-b-c-");
   assert.is(one("a|b", "x", "abc"), "xxc");
   assert.is(one("", "-", "ab"), "-a-b-");
@@ -78,7 +78,7 @@ test("all matches in a line are replaced, except an empty match directly after a
   assert.is(one("$", ";", "a"), "a;");
 });
 
-test("lines exclude the carriage return, and the final newline is kept", () => {
+test("a regex post-processor drops the carriage return of CRLF lines and keeps the final newline", () => {
   assert.is(replaceLines("a \r\nb\r\n\nc", [lineProcessor(" +$", "").rule]), "a\nb\n\nc");
   assert.is(replaceLines("a\n", [lineProcessor("a", "b").rule]), "b\n");
   assert.is(replaceLines("a\n\n", [lineProcessor("^$", "#").rule]), "a\n#\n");
@@ -86,7 +86,7 @@ test("lines exclude the carriage return, and the final newline is kept", () => {
   assert.is(replaceLines("ab\nba\n", [lineProcessor("^a", "b").rule, lineProcessor("^bb$", "c").rule]), "c\nba\n");
 });
 
-test("fast paths give what the engine of regular expressions gives", () => {
+test("post-processor fast paths for whitespace and literal patterns give the same output as the regex engine", () => {
   const classes = [" ", "[ ]", "\\t", "[ \\t]", "\\s", "[[:space:]]", "[[:blank:]]"];
   const borders = classes.flatMap((set) =>
     ["+", "*"].flatMap((times) => [`^${set}${times}`, `${set}${times}$`, `^${set}${times}$`, `(?m)^${set}${times}$`]),
@@ -111,7 +111,7 @@ test("fast paths give what the engine of regular expressions gives", () => {
   assert.ok(RE2JS.compile("a"));
 });
 
-test("text is cut at section headers only", () => {
+test("post-processing splits haproxy.cfg only at unindented section keywords", () => {
   const text = "# head\nglobal\n  log x\nbackend a\n  server s 1\nbackends b\n backend c\nlisten d\n";
   const cut = cutSections(text);
   assert.is(cut.head, "# head\n");
@@ -121,7 +121,7 @@ test("text is cut at section headers only", () => {
   assert.equal(cutSections("").head, "");
 });
 
-test("processors run in order, and a template processor handles haproxy.cfg by section and other files whole", async () => {
+test("post-processors run in order, and a template one gets haproxy.cfg by section and other files whole", async () => {
   const on = world();
   on.put("services", target("n", "s"));
   on.put("endpoints", slice("n", "e", "s", ["10.0.0.1"]));
@@ -144,7 +144,7 @@ test("processors run in order, and a template processor handles haproxy.cfg by s
   assert.is(text(plan, "general/error.http"), "HTTP/1.0 503 Unavailable\n\nlater\n");
 });
 
-test("a backend whose meaning a processor changes needs reloads, but whitespace changes keep it dynamic", async () => {
+test("an endpoint change needs a reload if a post-processor alters server lines beyond whitespace", async () => {
   const on = world();
   on.put("services", target("n", "s"));
   on.put("endpoints", slice("n", "e", "s", ["10.0.0.1"]));
@@ -167,7 +167,7 @@ test("a backend whose meaning a processor changes needs reloads, but whitespace 
   assert.is(await verdict(source('{{ replace(input, ":8080", ":8081") }}')), "reload");
 });
 
-test("changed processors cause a reload, but changed whitespace rules only rewrite files", async () => {
+test("changing post-processors causes a reload, unless they alter only whitespace", async () => {
   const on = world();
   on.put("routes", route("n", "r", "a.example", "s"));
   const plan = (...list: ProcessorSpec[]): Promise<RenderPlan> =>
@@ -180,7 +180,7 @@ test("changed processors cause a reload, but changed whitespace rules only rewri
   assert.match(reasons.join(), "postProcessing of haproxy.cfg");
 });
 
-test("a processor that does not compile is reported with object, field, index and location", () => {
+test("a post-processor that does not compile is reported with object, field, index and location", () => {
   const more = processed({
     "haproxy.cfg": [
       regex("a(?=b)", ""),
@@ -222,7 +222,7 @@ test("a processor that does not compile is reported with object, field, index an
     assert.ok(found.includes(part), `${part}\n${found}`);
 });
 
-test("a failing processor template is reported with its location, and the next valid text renders", async () => {
+test("a failing post-processor template is reported with its location, and the next valid text renders", async () => {
   const on = world();
   on.put("routes", route("n", "bad", "a.example", "s"));
   const rendering = service(
@@ -242,7 +242,7 @@ test("a failing processor template is reported with its location, and the next v
   assert.is(text(await planOf(rendering, on), "maps/names.map"), "other s\n");
 });
 
-test("a change of one object processes only its own block again", async () => {
+test("changing one of 600 Services reuses all but at most four post-processed blocks of haproxy.cfg", async () => {
   const on = world();
   for (let i = 0; i < 600; i++) {
     on.put("services", target("n", `s${i}`));
@@ -264,7 +264,7 @@ test("a change of one object processes only its own block again", async () => {
   assert.match(joinBlocks(after.blocks).toString(), "# The route r300\n");
 });
 
-test("incremental equals full with processors, after any sequence of changes", async () => {
+test("with post-processors, an incremental render equals a full render after any sequence of changes", async () => {
   const namespace = fc.constantFrom("n1", "n2");
   const small = (prefix: string) => fc.integer({ min: 0, max: 3 }).map((i) => `${prefix}${i}`);
   const change = fc.oneof(

@@ -14,7 +14,7 @@ const FOLDERS = {
 const recorder = (tokens = new Tokens("n"), latest = true): PlanRecorder =>
   new PlanRecorder(tokens, { profiles: new ProfileCache(), mapPath: (setting) => `maps/${setting}.map`, latest });
 
-test("paths follow the configured folders, and names of certificates are made safe", () => {
+test("file names resolve into the configured folders, and certificate and crt-list names are sanitized", () => {
   const paths = new PathResolver(FOLDERS);
   assert.is(paths.resolve("host.map", "map"), "maps/host.map");
   assert.is(paths.resolve("503.http", "file"), "general/503.http");
@@ -29,7 +29,7 @@ test("paths follow the configured folders, and names of certificates are made sa
   assert.is(sanitizeName("a..b  c.pem"), "a_b_c.pem");
 });
 
-test("a path cannot leave its folder, be hidden, or have an unknown type", () => {
+test("a file path is rejected if it leaves its folder, names a hidden file or has an unknown file type", () => {
   const paths = new PathResolver(FOLDERS);
   for (const name of ["../x", "a/../b", ".hidden", "a b", "x\n"])
     assert.throws(() => paths.resolve(name, "map"), /is not a valid file name/);
@@ -53,7 +53,7 @@ test("a registered file may be registered again only with the same content", () 
   );
 });
 
-test("a profile is named by its content, and rejects directives that crash HAProxy", () => {
+test("a generated defaults section is named by its content, and directives that crash HAProxy are rejected", () => {
   const plan = recorder();
   const name = plan.profile({ mode: "http", balance: "roundrobin", body: "timeout server 5s\n  retries 3\n" });
   assert.match(name, /^haptic-be-[0-9a-f]{16}$/);
@@ -79,7 +79,7 @@ test("a profile is named by its content, and rejects directives that crash HAPro
   assert.throws(() => plan.profile({ balnace: "x" }), /unknown/);
 });
 
-test("a setting that a rule can express is read from a map, so that all values share a profile", () => {
+test("backends with different server timeouts share one defaults section that reads the value from a map", () => {
   const plan = recorder();
   const of = (backend: string, value: string, more: object = {}): string =>
     plan.profile({ backend, body: "timeout server 60s", settings: { "timeout server": value, ...more } });
@@ -103,7 +103,7 @@ test("a setting that a rule can express is read from a map, so that all values s
   assert.equal([...plan.declared().settings], ["timeout-server"]);
 });
 
-test("a template's own rules get the value at $value, and keep their conditions", () => {
+test("custom rules of a backend setting get its variable in place of $value, and keep their own conditions", () => {
   const plan = recorder();
   const rules = "http-response set-header X-Frame-Options %[$value]\nhttp-request deny if { $value -m str NO }";
   const name = plan.profile({ backend: "a", settings: { "frame-options": { value: "DENY all", rules } } });
@@ -117,7 +117,7 @@ test("a template's own rules get the value at $value, and keep their conditions"
   assert.throws(() => plan.profile({ backend: "a", settings: { x: { value: "1", rule: "$value" } } }), /key "rule"/);
 });
 
-test("a setting becomes profile text for other directives, in TCP mode, or before HAProxy 3.4", () => {
+test("a backend setting is a plain directive if no rule can set it: retries, TCP mode, or an older HAProxy", () => {
   const text = (record: object, latest = true): string => {
     const plan = recorder(new Tokens("n"), latest);
     return plan.declared().profiles.get(plan.profile(record))?.text ?? [...plan.declared().profiles.values()][0]!.text;
@@ -130,7 +130,7 @@ test("a setting becomes profile text for other directives, in TCP mode, or befor
   assert.equal(lines({ settings: { retries: "" } }), []);
 });
 
-test("a setting value that could inject a directive is rejected", () => {
+test("a backend setting whose value could inject a directive is rejected", () => {
   const of = (settings: object, backend?: string) => () => recorder().profile({ settings, backend });
   for (const value of ["5 s", "-1s", "1y", "0", "25d", "5s\nerrorfiles x"])
     assert.throws(of({ "timeout server": value }, "a"), /has the value/, value);
@@ -143,7 +143,7 @@ test("a setting value that could inject a directive is rejected", () => {
   assert.throws(of([]), /must be a map/);
 });
 
-test("a backend with text beyond its profile is structural, whatever shape it declares", () => {
+test("a backend declared dynamic is treated as needing reloads if it has directives beyond servers and guid", () => {
   const shape = (record: object, text: string): string | undefined => {
     const plan = recorder();
     plan.backend(
@@ -160,7 +160,7 @@ test("a backend with text beyond its profile is structural, whatever shape it de
   assert.match(shape({ balance: "leastconn" }, "backend b from p\n") as string, "balance");
 });
 
-test("records are checked key by key", () => {
+test("a backend declaration is rejected for an unknown key, a bad name, port or weight, or duplicate servers", () => {
   const backend = (record: object) => () => recorder().backend({ name: "b", ...record }, "backend b\n");
   assert.throws(backend({ sever: [] }), /unknown/);
   assert.throws(backend({ name: "a b" }), /name/);
@@ -180,7 +180,7 @@ test("records are checked key by key", () => {
   assert.throws(() => recorder().backend({ name: "b" }, "backend other\n"), /no section header/);
 });
 
-test("a declaration's text replaces its token, and a losing declaration leaves no empty line", () => {
+test("a backend's text replaces its placeholder in the output, and an omitted backend leaves no empty line", () => {
   const tokens = new Tokens("secret");
   const plan = recorder(tokens);
   const one = plan.backend({ name: "one" }, "backend one\n    server s 10.0.0.1:80\n");
@@ -195,7 +195,7 @@ test("a declaration's text replaces its token, and a losing declaration leaves n
   assert.is(text("one"), "# head\n  backend two\n# tail\n");
 });
 
-test("text that imitates a token stays literal", () => {
+test("output that imitates an internal placeholder without the right nonce stays literal text", () => {
   const tokens = new Tokens("secret");
   tokens.make({ kind: "profiles" });
   assert.equal(tokens.split("a \u0001haptic:guess:0\u0001 b"), ["a \u0001haptic:guess:0\u0001 b"]);
@@ -209,7 +209,7 @@ test("a section may be declared twice only with the same text", () => {
   assert.is(plan.declared().backends.length, 1);
 });
 
-test("a crt-list has a default certificate or has none, not both", () => {
+test("declaring a crt-list both with and without a default certificate is an error", () => {
   const plan = recorder();
   plan.crtListMeta("general/l", false);
   plan.crtListMeta("general/l", false);
@@ -217,7 +217,7 @@ test("a crt-list has a default certificate or has none, not both", () => {
   assert.equal([...plan.declared().crtLists], [["general/l", false]]);
 });
 
-test("a map's fields are patterns with one group, and are declared once", () => {
+test("MapFields rejects conflicting declarations, unknown keys and patterns without exactly one capture group", () => {
   const plans = recorder();
   plans.mapFields("maps/a.map", { backends: ["^(\\w+)", ["=(.*)", "(\\w+)"]] });
   assert.equal(plans.declared().mapFields.get("maps/a.map"), {

@@ -52,7 +52,7 @@ const renderText = async (template, options) =>
 const groups = parse(readFileSync(new URL("./globals.yaml", import.meta.url), "utf8"));
 for (const group of Object.keys(groups)) {
   for (const { template, output, contains, ...options } of groups[group]) {
-    test(`${group}: ${JSON.stringify(template)}`, async () => {
+    test(`${group}: the template ${JSON.stringify(template)} renders its expected output`, async () => {
       const rendered = await renderText(template, options);
       if (contains === undefined) assert.is(rendered, output);
       else assert.match(rendered, contains);
@@ -64,7 +64,7 @@ test("a misspelled field in a lambda is a compile error", async () => {
   assert.match(await renderText('{{ apps | map(o => o.Spec.Hots) | join("") }}').catch(String), "has no field Hots");
 });
 
-test("profiles inherit from haptic-base only when that section is rendered", async () => {
+test("generated defaults sections inherit from haptic-base only when that section is rendered", async () => {
   const config = (base) =>
     renderText(
       `{% if ${base} %}defaults haptic-base\n  default-server check\n{% end %}{{ planRegistry.ProfileGroup() }}{% planRegistry.Profile(map[string]any{}) %}`,
@@ -73,7 +73,7 @@ test("profiles inherit from haptic-base only when that section is rendered", asy
   assert.not.match(await config(false), "haptic-base");
 });
 
-test("a server template makes its backend structural", async () => {
+test("a backend with a server-template line is treated as needing reloads, even if declared dynamic", async () => {
   const plan = await renderPlan(`{{ planRegistry.ProfileGroup() }}{% p := planRegistry.Profile(map[string]any{}) %}
 {% s := map[string]any{"name": "s", "address": "a.example", "template": 3, "extra": []any{map[string]any{"name": "check"}}} %}
 {{ planRegistry.Backend(map[string]any{"name": "w", "profile": p, "shape": "dynamic", "servers": []any{s}}, "backend w from " + p + "\\n server-template s 3 a.example check\\n") }}`);
@@ -95,7 +95,7 @@ backend web
   server b unix@b.sock
 `;
 
-test("declared files and files with a private key are secret", async () => {
+test("a rendered file is marked secret if it is declared sensitive or contains a private key", async () => {
   const files = [...(await renderPlan(FILES)).files.values()];
   assert.equal(
     files.filter((file) => file.secret).map((file) => file.path),

@@ -11,13 +11,13 @@ import { compile, render } from "../engine.ts";
 const groups = parse(readFileSync(new URL("./language.yaml", import.meta.url), "utf8"));
 for (const group of Object.keys(groups)) {
   for (const { template, snippets, output } of groups[group]) {
-    test(`${group}: ${JSON.stringify(template)}`, () => {
+    test(`${group}: the template ${JSON.stringify(template)} renders its expected output`, () => {
       assert.is(render(template, { files: snippets }), output);
     });
   }
 }
 
-test("constructs that Scriggo rejects render with a warning", () => {
+test("lax constructs that Go's Scriggo engine rejects, such as an empty tag, render with a warning", () => {
   for (const [template, output, warning] of [
     ['{{ []int{7} contains "x" }}', "false", "mismatched types"],
     ["{% var n int = 1 %}{% if missing default n > 0 %}x{% end %}", "x", "default is not valid"],
@@ -32,7 +32,7 @@ test("constructs that Scriggo rejects render with a warning", () => {
   assert.equal(compile("{{ []int{7} contains 7 }}").warnings, []);
 });
 
-test("join_tokens drops white space, and locates other text in the snippet that printed it", () => {
+test("join_tokens drops whitespace between tokens, and rejects other text with its snippet and line", () => {
   for (const context of ["", " inherit_context"]) {
     const join = (last) =>
       render(`{{ join_tokens(render_glob "s-*"${context}, "^a;$", "Print a.") }}`, {
@@ -79,7 +79,7 @@ test("assigning an inherited variable is a warning, changing an inherited map is
   );
 });
 
-test("appending to an inherited list reaches the caller", () => {
+test("a snippet rendered with inherit_context that appends to a list also changes the caller's list", () => {
   const files = { s: "{% l = append(l, 2) %}" };
   assert.is(render('{% l := []int{1} %}{{ render "s" inherit_context }}{{ join(l, "") }}', { files }), "12");
 });
@@ -102,7 +102,7 @@ test("marshalYAML output parses back to its input", () => {
   );
 });
 
-test("jwks_public_keys returns verification keys by ID and rejects unsafe sets", () => {
+test("jwks_public_keys returns verification keys by ID and rejects an unsafe JWKS", () => {
   const read = (algorithm, ...keys) =>
     render("{% pems, err := jwks_public_keys(document, algorithm) %}{{ err }}{{ pems.k }}", {
       data: { algorithm, document: JSON.stringify({ keys }) },
@@ -165,7 +165,7 @@ test("text in a snippet whose output is discarded gets a warning at its line", (
   assert.equal(warnings('# note {{ 1 }} more\n{{ "" }}\n{% macro M() %}text{% end %}\n'), []);
 });
 
-test("unnamed results keep their order when a plain type precedes a composite one", () => {
+test("a template function declared to return (int, []string) returns its values in that order", () => {
   assert.is(
     render('{%% f := func() (int, []string) { return 1, []string{"a"} }; n, l := f() %%}{{ n + 1 }}{{ l[0] }}'),
     "2a",

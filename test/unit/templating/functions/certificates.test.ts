@@ -75,7 +75,7 @@ test("a matching certificate and key are valid, and all their details are return
   });
 });
 
-test("a chain and a key in SEC1 form are read too", () => {
+test("certificate_info accepts a certificate chain and parses a key in SEC1 form", () => {
   assert.ok(certificateInfo(good.crt + other.crt, good.key, now).valid);
   const sec1 = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "sec1", format: "pem" });
   assert.is(
@@ -84,7 +84,7 @@ test("a chain and a key in SEC1 form are read too", () => {
   );
 });
 
-test("expiry is computed from the given time, and does not make a pair invalid", () => {
+test("certificate expiry is computed from the given time, and an expired key pair still counts as valid", () => {
   const late = certificateInfo(good.crt, good.key, Date.parse("2027-01-02T00:00:00Z"));
   assert.ok(late.expired && late.valid);
   assert.ok(certificateInfo(good.crt, good.key, Date.parse("2025-01-01T00:00:00Z")).expired);

@@ -19,7 +19,7 @@ const names = families.flatMap((family) => family.functions.map((fn) => fn.name)
 const missing = (wanted: readonly string[], present: readonly string[]) =>
   wanted.filter((name) => !present.includes(name));
 
-test("no function of the reference is missing", () => {
+test("every template function listed in reference.json is defined", () => {
   assert.equal(missing(reference.functions, [...names, ...Object.keys(GLOBALS.root)]), []);
 });
 
@@ -27,18 +27,18 @@ test("functions that were taken out of the language are undefined", () => {
   for (const name of reference.removed) assert.match(problems(`{{ ${name}("a") }}`)[0] ?? "", `undefined: ${name}`);
 });
 
-test("no builtin of the reference is missing", () => {
+test("every template builtin listed in reference.json is defined", () => {
   for (const name of reference.builtins)
     assert.not.match(problems(`{% var s = []any{} %}{{ ${name}(s) }}`).join("\n"), `undefined: ${name}`);
 });
 
-test("no global of the reference is missing where it belongs", () => {
+test("every global listed in reference.json is defined for the kinds of template that it is listed under", () => {
   const { both, root, component } = reference.globals;
   assert.equal(missing([...both, ...root], Object.keys(GLOBALS.root)), []);
   assert.equal(missing([...both, ...component], Object.keys(GLOBALS.component)), []);
 });
 
-test("no method of the reference is missing", () => {
+test("every method listed in reference.json is defined on its template type", () => {
   const types = hostTypes(new Map());
   for (const [type, methods] of Object.entries(reference.methods))
     assert.equal(missing(methods, Object.keys(types[type]?.methods ?? {})), [], type);

@@ -76,7 +76,7 @@ const cases: readonly (readonly [expression: string, output: string])[] = [
   ["seq(-1) | len()", "0"],
 ];
 for (const [expression, output] of cases) {
-  test(`${expression} is ${JSON.stringify(output)}`, () => {
+  test(`the template expression ${expression} renders as ${JSON.stringify(output)}`, () => {
     assert.is(render(`{{ ${expression} }}`, { data }), output);
   });
 }
@@ -130,7 +130,7 @@ for (const [pattern, names, matched] of globs) {
     assert.equal(globMatches(pattern, names.split(" ")), matched.split(" "));
   });
 }
-test("malformed patterns are detected", () => {
+test("a malformed glob pattern, such as an unclosed bracket, is rejected", () => {
   for (const pattern of ["[", "[]", "[a", "[a-", "a\\", "[-a]"])
     assert.is(globMatches(pattern, ["a"]), undefined, pattern);
 });

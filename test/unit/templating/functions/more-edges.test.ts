@@ -162,7 +162,7 @@ const cases: readonly (readonly [expression: string, output: string])[] = [
   ["len(randBytes(0))", "0"],
 ];
 for (const [expression, output] of cases) {
-  test(`${expression} is ${JSON.stringify(output)}`, () => {
+  test(`the template expression ${expression} renders as ${JSON.stringify(output)}`, () => {
     assert.is(render(`{{ ${expression} }}`, { data, environment }), output);
   });
 }
@@ -210,7 +210,7 @@ for (const [expression, message] of failures) {
   });
 }
 
-test("bytes that are no UTF-8 come back as they were", () => {
+test("invalid UTF-8 bytes survive a round trip through a template string", () => {
   for (const hex of [
     "",
     "ff",
@@ -232,13 +232,13 @@ test("bytes that are no UTF-8 come back as they were", () => {
   assert.is(bytesOfText("a\uD800b").toString(), "a\uFFFDb");
 });
 
-test("render_glob in on_own_lines gives each snippet lines of its own", () => {
+test("render_glob wrapped in on_own_lines puts each snippet's output on separate lines", () => {
   const files = { "s-b": "two", "s-a": "\n one\n\n", "s-c": " " };
   assert.is(render('{{ on_own_lines(render_glob "s-*") }}end', { files }), "\n one\n\ntwo end");
   assert.is(render('{{ on_own_lines(render_glob "none-*") }}end', { files }), "end");
 });
 
-test("values with methods may be kept, shown and passed on", () => {
+test("a time value can be assigned and printed, but arithmetic or an unknown method on it is a compile error", () => {
   assert.is(
     render("{% var t = unixTime(0, 0) %}{% u := t.AddDate(1, 0, 0) %}{{ u.Year() }} {{ t }}"),
     "1971 1970-01-01 00:00:00 +0000 UTC",
@@ -251,12 +251,12 @@ test("without a clock now() fails, and certificates never expire", () => {
   assert.throws(() => render("{{ now() }}"), /this run has no clock/);
 });
 
-test("random bytes come from the environment", () => {
+test("randBytes takes its bytes from the random source that the render environment provides", () => {
   const random = (n: number): Uint8Array => new Uint8Array(n).fill(7);
   assert.is(render("{{ hex(randBytes(3)) }}", { environment: { random } }), "070707");
 });
 
-test("now() returns the time of each run without recompiling the set", () => {
+test("now() returns the time of each render without recompiling the templates", () => {
   const set = compile('{{ now().Format("05") }}');
   assert.is(run(set, { environment: { now: 5000 } }) + run(set, { environment: { now: 9000 } }), "0509");
 });

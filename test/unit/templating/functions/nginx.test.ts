@@ -15,14 +15,14 @@ test("the NGINX parser splits words as NGINX does", () => {
   assert.equal(words(`if ($a = "b"){}`), [["if", "($a", "=", "b", ")"]]);
 });
 
-test("errors have their line, and size and nesting are bounded", () => {
+test("the NGINX parser reports errors with their line, and limits input size and nesting", () => {
   assert.throws(() => parseNginx('a;\nb "c\n'), /line 2: the quote is not closed/);
   assert.throws(() => parseNginx("a;\n\nb"), /line 3: .*does not end/);
   assert.throws(() => parseNginx("a {".repeat(9)), /more than 8 nested/);
   assert.throws(() => parseNginx(" ".repeat(65_537)), /longer than/);
 });
 
-test("quoted arguments parse back to their original text", () => {
+test("the NGINX parser reads a quoted argument back as its original text", () => {
   const quote = (word) => `"${word.replaceAll(/["\\]/g, "\\$&")}"`;
   const lists = fc.array(fc.string({ unit: "binary-ascii" }), { minLength: 1 });
   fc.assert(
@@ -31,7 +31,7 @@ test("quoted arguments parse back to their original text", () => {
   );
 });
 
-test("any text gives directives or an error with one of its lines", () => {
+test("for any input, the NGINX parser returns directives or an error with a valid line number", () => {
   const unit = fc.constantFrom(..."a;{}\"'\\$# \n)\0é".split(""), "a;", "b {");
   const property = fc.property(fc.string({ unit, maxLength: 40, size: "max" }), (text) => {
     let lines;

@@ -17,7 +17,7 @@ test("cached regular expression results stay correct for more texts than the cac
   }
 });
 
-test("results stay correct for more patterns than the cache holds", () => {
+test("regular expression results stay correct for more patterns than the cache holds", () => {
   for (let pass = 0; pass < 2; pass++) {
     for (let i = 0; i < 700; i++) {
       assert.ok(regexTest(`^x+${i}$`)(`xx${i}`));
@@ -26,12 +26,12 @@ test("results stay correct for more patterns than the cache holds", () => {
   }
 });
 
-test("the result for a long text is not cached", () => {
+test("the result of a regular expression on a long text is not cached", () => {
   const long = `${"a".repeat(300)}b`;
   for (let i = 0; i < 2; i++) assert.equal([regexTest("a+b$")(long), regexTest("a+c$")(long)], [true, false]);
 });
 
-test("a cached result for a substring does not retain the whole text", () => {
+test("a cached regular expression result for a substring does not keep the whole text in memory", () => {
   setFlagsFromString("--expose-gc");
   const gc = runInNewContext("gc") as () => void;
   gc();

@@ -29,24 +29,24 @@ function kinds(): string[] {
   return [...new Set([...found, ...typeKinds])].filter((kind) => !NEVER_RUN.has(kind) && kind !== "type named");
 }
 
-test("generated programs call every function that the oracle models", () => {
+test("the random template generator covers every function of the reference interpreter", () => {
   const uncalled = functionNames.filter((name) => !Object.hasOwn(CALLS, name) && !Object.hasOwn(WHOLE, name));
   assert.equal(uncalled, []);
 });
 
-test("edge cases of all operators, conversions and guards match the oracle", () => {
+test("edge cases of operators, conversions and run-time checks match the reference interpreter", () => {
   assert.is(brokenCorner(isFullTier ? 1 : 7), undefined);
 });
 
-test("features outside the oracle give their known results", () => {
+test("template features that the reference interpreter lacks give their fixed expected results", () => {
   assert.is(wrongKnownResult(), undefined);
 });
 
-test("runs stop at their limits, yield between time slices and emit bounded chunks", () => {
+test("renders stop at their resource limits, yield between time slices and emit chunks of bounded size", () => {
   assert.is(brokenBound(), undefined);
 });
 
-test("generated programs give the same output or the same error as the oracle, for every construct", () => {
+test("random templates give the same output or error as the reference interpreter, for every construct", () => {
   const coverage = new Coverage();
   const tally: Tally = { programs: 0, compiled: 0, agreed: 0, left: 0 };
   const wanted = [

@@ -11,7 +11,7 @@ import { isFullTier, testSeed } from "../../../support/tier.ts";
 const corpus = join(import.meta.dirname, "../../../fuzz/corpus");
 const SECONDS = 30;
 
-test("every input of the fuzzing corpus still passes", () => {
+test("no template in the saved fuzzing corpus crashes the engine or modifies global state", () => {
   const intact = fingerprint();
   const pool = inputPool(1);
   for (const file of globSync(join(corpus, "*.json"))) {
@@ -23,7 +23,7 @@ test("every input of the fuzzing corpus still passes", () => {
   assert.is(fingerprint(), intact);
 });
 
-test("generated programs on hostile inputs give output or a template error, and modify no global state", () => {
+test("random templates on hostile inputs give output or a template error, and modify no global state", () => {
   const seed = testSeed(1);
   const tally = fuzz({ programs: isFullTier ? 10_000 : 100, inputs: 5, seed: seed * 100_000, seconds: SECONDS });
   const [first] = tally.failures;

@@ -123,64 +123,64 @@ const refused = (template: string): string[] =>
 const each = (body: string): string => `{% for _, w := range widgets %}${body}{% end %}`;
 
 const outputs: readonly (readonly [what: string, template: string, output: string])[] = [
-  ["the bare alias is the list of its objects", "{{ len(widgets) }}{{ len(plain) }}", "11"],
+  ["a watched resource's name, used as a template variable, is the list of its objects", "{{ len(widgets) }}{{ len(plain) }}", "11"],
   [
-    "JSON names and Go-style names name the same fields",
+    "a resource field can be read by its JSON name (spec.size) or its Go-style name (Spec.Size)",
     each("{{ w.spec.size }}{{ w.Spec.Size }} {{ w.Metadata.Name }}"),
     "00 a",
   ],
-  ["a character that is none of a name is _ in the Go-style name", each("{{ w.spec.Max_conn }}"), "0"],
+  ["a hyphen in a resource field's name becomes an underscore in its Go-style name", each("{{ w.spec.Max_conn }}"), "0"],
   [
-    "an absent field gives its zero value",
+    "an absent resource field reads as the zero value of its schema type",
     each("[{{ w.spec.class }}][{{ w.spec.ratio }}][{{ w.spec.paused }}]"),
     "[][0][false]",
   ],
-  ["an absent object gives the zero values of its fields", each("[{{ w.spec.template.note }}]"), "[]"],
+  ["fields of an absent nested object in a resource read as zero values", each("[{{ w.spec.template.note }}]"), "[]"],
   [
-    "lists and maps in objects have types",
+    "elements of lists and maps in a resource get their types from the schema",
     each("{% for l in w.spec.listeners %}{{ l.Port + 1 }}{{ l.hostname }} {% end %}{{ w.metadata.labels.team }}"),
     "81 82h x",
   ],
-  ["what a schema leaves open is any", each('{{ w.spec.free.any.thing }}{{ w.spec.port | fallback("-") }}'), "1-"],
+  ["a field that the schema leaves untyped can be read like a value of type any", each('{{ w.spec.free.any.thing }}{{ w.spec.port | fallback("-") }}'), "1-"],
   [
-    "dig keeps an explicit zero in optional and required fields",
+    "dig() returns an explicit 0 of an optional or required field, so fallback() does not apply",
     each('{{ dig(w, "spec", "max-conn") | fallback("-") }}{{ dig(w, "spec", "size") | fallback("-") }}'),
     "00",
   ],
-  ["dig takes Go-style names where they are known", each('{{ dig(w, "Spec", "Listeners") | toSlice() | len() }}'), "2"],
+  ["dig() accepts Go-style field names on a resource with a schema", each('{{ dig(w, "Spec", "Listeners") | toSlice() | len() }}'), "2"],
   [
-    "an object whose members are all zero is false",
+    "an absent nested object of a resource is false in a condition and equals nil",
     each("{% if w.spec %}s{% end %}{% if w.spec.template %}t{% end %}{% if w.spec.template == nil %}n{% end %}"),
     "sn",
   ],
   [
-    "a type assertion knows a resource by its kind",
+    "a type assertion to a resource type succeeds only for an object of that kind",
     "{% for w in things %}{% if v, ok := w.(*resources.widgets.T); ok %}{{ v.spec.size }}{% end %}{% if _, ok := w.(*resources.policies.T); ok %}p{% end %}{% end %}",
     "0",
   ],
   [
-    "a type switch knows a resource by its kind",
+    "a type switch picks the case that matches a Kubernetes object's kind",
     "{% for w in things %}{% switch v := w.(type) %}{% case *resources.policies.T %}p{% case *resources.widgets.T %}{{ v.metadata.name }}{% end %}{% end %}",
     "a",
   ],
   [
-    "a macro takes typed parameters, nested types too",
+    "a macro parameter can have a resource's schema type or one of its nested types",
     "{% macro M(w *resources.widgets.T, l resources.widgets.SpecListeners) %}{{ w.metadata.name }}{{ l.port }}{% end %}" +
       each("{{ M(w, w.spec.listeners[1]) }}"),
     "a81",
   ],
   [
-    "a typed object goes where a map is wanted",
+    "an object with a schema type can be passed as a map[string]any parameter",
     "{% macro M(m map[string]any) %}{{ len(m) }}{% end %}" + each("{{ M(w.spec) }}"),
     "4",
   ],
-  ["without a schema objects are any", "{% for p in plain %}[{{ p.spec.nothing.there }}]{% end %}", "[]"],
+  ["an unknown field of a resource without a schema renders as empty instead of failing", "{% for p in plain %}[{{ p.spec.nothing.there }}]{% end %}", "[]"],
   [
-    "a schema may refer to itself",
+    "a template that reads nested fields of a recursive schema compiles",
     "{% for p in policies %}{{ p.spec.rule.rule.rule.weight }}{% end %}{{ len(policies) }}",
     "0",
   ],
-  ["a local name hides an alias", "{% var widgets = 5 %}{{ widgets }}", "5"],
+  ["a local variable shadows a watched resource of the same name", "{% var widgets = 5 %}{{ widgets }}", "5"],
 ];
 for (const [what, template, output] of outputs) test(what, () => assert.is(shown(template), output));
 
@@ -217,23 +217,23 @@ const refusals: readonly (readonly [template: string, problem: string])[] = [
 for (const [template, problem] of refusals)
   test(`${template} is refused: ${problem}`, () => assert.equal(refused(template), [problem]));
 
-test("a value that contradicts its schema fails the run with its location", () => {
+test("a resource field that contradicts its schema fails the render with the template location", () => {
   const wrong = { ...widgets[0]!, spec: { size: { a: 1 } } };
   const data = { ...setup.data, resources: hostObject("Stores", {}, { widgets: store("Widgets", [wrong]) }) };
   const set = compile(each("{{ w.spec.size }}"), setup);
   assert.throws(() => run(set, { ...setup, data }), /main:1:\d+: cannot use a value of type map\[string\]any as int/);
 });
 
-test("documents without a schema are reported", () => {
+test("the schema reader lists input documents that contain no schema as unused", () => {
   assert.equal(schemas.unused, [2]);
 });
 
-test("a resource without schema, or of another version, has no type", () => {
+test("looking up a resource's type gives undefined if no schema matches its name and API version", () => {
   assert.is(schemas.resource("example.org/v2", "widgets", "w"), undefined);
   assert.is(schemas.resource("v1", "pods", "pods"), undefined);
 });
 
-test("definitions in files are found", () => {
+test("CRD files loaded from a folder give template types for their resources and nested fields", () => {
   const { documents, problems, files } = loadSchemaFiles([new URL("../../../../crds", import.meta.url).pathname]);
   assert.equal(problems, []);
   assert.is(documents.length, files.length);
