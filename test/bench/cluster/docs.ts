@@ -10,7 +10,7 @@ const PROXIES = { haptic: "HAPTIC", traefik: "Traefik", haproxy: "HAProxy by han
 
 const digits = (value: number): string => Number(value.toPrecision(value < 100 ? 2 : 3)).toLocaleString("en-US");
 const time = (ms: number): string => (ms < 1000 ? `${digits(ms)} ms` : `${digits(ms / 1000)} s`);
-const mib = (value: number): string => `${digits(value)} MiB`;
+const mib = (value: number): string => `${Math.round(value).toLocaleString("en-US")} MiB`;
 const micro = (value: number): string => `${digits(value)} µs`;
 
 /** The label, the name of the comparison in targets.ts, and its unit. */
