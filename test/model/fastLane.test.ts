@@ -43,7 +43,12 @@ modelTests({
       [5, "expediting", "starts expedite"],
       [expedited("partial"), "idle", "emits PLAN.EXPEDITED planId=partial seq=7"],
     ],
-    "a render that arrives while a server and map update is being built schedules another": [rendered, 5, [rendered, "expediting"], [expedited(""), "waiting"]],
+    "a render that arrives while a server and map update is being built schedules another": [
+      rendered,
+      5,
+      [rendered, "expediting"],
+      [expedited(""), "waiting"],
+    ],
     "a failed render, a rejected configuration and a pod's rollback each trigger a server and map update": [
       [podFailed("other"), "idle"],
       ...[podFailed("configRejected"), "RENDER.FAILED", "PLAN.REJECTED", "POD.REVERTED"].flatMap((event) => [

@@ -29,6 +29,10 @@ modelTests({
       [stop, "flushing", "starts flush"],
       [done("flush"), "stopped", "finishes"],
     ],
-    "the telemetry sidecar exits after five seconds if its final flush to the collector hangs": [stop, [4_999, "flushing"], [1, "stopped", "finishes"]],
+    "the telemetry sidecar exits after five seconds if its final flush to the collector hangs": [
+      stop,
+      [4_999, "flushing"],
+      [1, "stopped", "finishes"],
+    ],
   },
 });

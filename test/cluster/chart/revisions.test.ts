@@ -92,21 +92,24 @@ for (const [title, program] of HELMS) {
     }
   });
 
-  scenario("a user's certificate in the old chart's default Secret survives upgrades, rollback and uninstall", (release) => {
-    const { upgrade, helm, kubectl, certificate } = release;
-    upgrade({}, [], released);
-    kubectl("replace -f -", {
-      apiVersion: "v1",
-      kind: "Secret",
-      metadata: { name: SECRET },
-      type: "kubernetes.io/tls",
-      data: issued,
-    });
-    for (const step of [upgrade, upgrade, upgrade, () => helm("rollback"), release.uninstall]) {
-      step();
-      assert.deepEqual(certificate(), issued);
-    }
-  });
+  scenario(
+    "a user's certificate in the old chart's default Secret survives upgrades, rollback and uninstall",
+    (release) => {
+      const { upgrade, helm, kubectl, certificate } = release;
+      upgrade({}, [], released);
+      kubectl("replace -f -", {
+        apiVersion: "v1",
+        kind: "Secret",
+        metadata: { name: SECRET },
+        type: "kubernetes.io/tls",
+        data: issued,
+      });
+      for (const step of [upgrade, upgrade, upgrade, () => helm("rollback"), release.uninstall]) {
+        step();
+        assert.deepEqual(certificate(), issued);
+      }
+    },
+  );
 
   scenario("a rollback fails rather than overwrite a user's default certificate with the generated one", (release) => {
     const { upgrade, helm, certificate, putCertificate } = release;

@@ -80,7 +80,11 @@ const REFUSED: readonly [string, object, RegExp][] = [
   ["a configuration without podSelector", object(withoutSelector), /podSelector is required/],
   ["a configuration without watchedResources", object(withoutWatches), /watchedResources needs at least one entry/],
   ["empty watchedResources", object({ ...BASE, watchedResources: {} }), /watchedResources needs at least one entry/],
-  ["a configuration without haproxyConfig", object(withoutMain), /haproxyConfig is required: inline, or through libraryRefs/],
+  [
+    "a configuration without haproxyConfig",
+    object(withoutMain),
+    /haproxyConfig is required: inline, or through libraryRefs/,
+  ],
   ["empty libraryRefs without haproxyConfig", object({ ...withoutMain, libraryRefs: [] }), /haproxyConfig is required/],
   ["a podSelector without labels", object({ ...BASE, podSelector: { matchLabels: {} } }), /matchLabels/],
   [
@@ -89,7 +93,11 @@ const REFUSED: readonly [string, object, RegExp][] = [
     /exactly one of apiVersion and apiVersions/,
   ],
   ["a watched resource without apiVersion or apiVersions", watch({}), /exactly one of apiVersion and apiVersions/],
-  ["a watched resource with an unknown store type", watch({ apiVersion: "v1", store: "half" }), /supported values: "full", "on-demand"/],
+  [
+    "a watched resource with an unknown store type",
+    watch({ apiVersion: "v1", store: "half" }),
+    /supported values: "full", "on-demand"/,
+  ],
   ["a port out of range", object({ ...BASE, dataplane: { port: 70_000 } }), /less than or equal to 65535/],
   [
     "a validator's timeout out of range",
@@ -97,7 +105,11 @@ const REFUSED: readonly [string, object, RegExp][] = [
     /timeoutMs/,
   ],
   ["an unknown log level", object({ ...BASE, logging: { level: "loud" } }), /spec\.logging\.level/],
-  ["an unsupported template engine", object({ ...BASE, templatingSettings: { engine: "eta" } }), /supported values: "scriggo"/],
+  [
+    "an unsupported template engine",
+    object({ ...BASE, templatingSettings: { engine: "eta" } }),
+    /supported values: "scriggo"/,
+  ],
   ["an empty template", object({ ...BASE, haproxyConfig: { template: "" } }), /at least 1 chars long/],
   [
     "an unknown value in incremental.effects",

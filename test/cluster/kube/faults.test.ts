@@ -115,7 +115,10 @@ for (const [name, rule, meets] of readingFaults) {
   });
 }
 
-test("the watch cache converges on the API server's objects after dropped watches and a compaction", async ({ api, client }) => {
+test("the watch cache converges on the API server's objects after dropped watches and a compaction", async ({
+  api,
+  client,
+}) => {
   const follower = follow(client);
   await churn(api, 0);
   await untilEqual(follower.held, () => stored(api));
@@ -137,7 +140,10 @@ async function failure(promise: Promise<unknown>): Promise<KubeError> {
   return error as KubeError;
 }
 
-test("the Kubernetes client reports a write's 409 as a conflict, and 429 or 500 as unavailable", async ({ api, client }) => {
+test("the Kubernetes client reports a write's 409 as a conflict, and 429 or 500 as unavailable", async ({
+  api,
+  client,
+}) => {
   await client.create(maps, map("a", { x: "1" }));
   const refuse = (code: number, more: object = {}): void =>
     void api.faults.add({ fault: { type: "status", code, ...more }, verbs: ["patch", "update"], count: 1 });
@@ -151,7 +157,10 @@ test("the Kubernetes client reports a write's 409 as a conflict, and 429 or 500 
   assert.equal((await client.get(maps, "a"))["data"], { x: "1" });
 });
 
-test("a write whose response is lost fails as unreachable and is not retried automatically", async ({ api, client }) => {
+test("a write whose response is lost fails as unreachable and is not retried automatically", async ({
+  api,
+  client,
+}) => {
   await client.create(maps, map("a", { x: "1" }));
   api.counters.reset();
   api.faults.add({ fault: { type: "lost" }, verbs: ["patch"], count: 1 });

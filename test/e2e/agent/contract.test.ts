@@ -129,75 +129,84 @@ check34("after a runtime operation fails, the agent skips later batches and relo
   assert.match(await pod.runtime("get map maps/host.map two.example"), 'value="one"');
 });
 
-check34("the agent rejects an update with an empty batch, over 1,000 operations per batch or over 40 batches", async () => {
-  const { controller, files } = await start("3.4", "127.107.13.2");
-  const many = Array.from({ length: 1_001 }, (_, n) => entry(`h${n}.example`));
-  for (const [batches, why] of [
-    [[many], /more than 1000 operations/],
-    [[[]], /a batch is empty/],
-    [Array.from({ length: 40 }, () => [entry("a.example")]), /more than 40 batches/],
-  ] as const) {
-    const reason = await controller.change(files(), [], { op_batches: batches as Op[][] }).then(
-      () => "nothing",
-      (error: unknown) => String(error),
-    );
-    assert.match(reason, why);
-  }
-});
+check34(
+  "the agent rejects an update with an empty batch, over 1,000 operations per batch or over 40 batches",
+  async () => {
+    const { controller, files } = await start("3.4", "127.107.13.2");
+    const many = Array.from({ length: 1_001 }, (_, n) => entry(`h${n}.example`));
+    for (const [batches, why] of [
+      [[many], /more than 1000 operations/],
+      [[[]], /a batch is empty/],
+      [Array.from({ length: 40 }, () => [entry("a.example")]), /more than 40 batches/],
+    ] as const) {
+      const reason = await controller.change(files(), [], { op_batches: batches as Op[][] }).then(
+        () => "nothing",
+        (error: unknown) => String(error),
+      );
+      assert.match(reason, why);
+    }
+  },
+);
 
-check34("the agent reports a checksum of its configuration files, and rejects an update that expects another", async () => {
-  const { pod, controller, hosts, files } = await start("3.4", "127.107.14.1");
-  const before = await pod.client.state();
-  const proof = before.applied_plan_proof!;
-  assert.match(proof, /^[0-9a-f]{64}$/);
-  assert.equal([before.running_plan_proof, before.worker_ops_plan_proof, before.lkg_plan_proof], [proof, proof, proof]);
-  const send = (set: ReturnType<typeof setOf>, extra: object) => {
-    const { manifest, parts } = deltaShipment(controller.set, set, {
+check34(
+  "the agent reports a checksum of its configuration files, and rejects an update that expects another",
+  async () => {
+    const { pod, controller, hosts, files } = await start("3.4", "127.107.14.1");
+    const before = await pod.client.state();
+    const proof = before.applied_plan_proof!;
+    assert.match(proof, /^[0-9a-f]{64}$/);
+    assert.equal(
+      [before.running_plan_proof, before.worker_ops_plan_proof, before.lkg_plan_proof],
+      [proof, proof, proof],
+    );
+    const send = (set: ReturnType<typeof setOf>, extra: object) => {
+      const { manifest, parts } = deltaShipment(controller.set, set, {
+        planId: "next",
+        prev: controller.planId,
+        token: { leader_epoch: 1, render_seq: 50 },
+        extra,
+      });
+      return pod.client.apply(manifest, parts);
+    };
+    hosts["two.example"] = "one";
+    const next = setOf(files());
+    const other = sha256(Buffer.from("another set"));
+    assert.is(conflictOf(await send(next, { expected_prev_plan_proof: other })).reason, "prev_mismatch");
+    assert.is(
+      conflictOf(await send(next, { ops: [entry("two.example")], expected_worker_ops_plan_proof: other })).reason,
+      "worker_ops_mismatch",
+    );
+    const conflict = conflictOf(await send(next, { plan_proof: other }));
+    assert.equal([conflict.reason, conflict.applied_plan_proof], ["unknown_baseline", proof]);
+    const full = fullShipment(next, {
       planId: "next",
       prev: controller.planId,
-      token: { leader_epoch: 1, render_seq: 50 },
-      extra,
+      token: { leader_epoch: 1, render_seq: 51 },
+      mode: "reload",
+      extra: { plan_proof: other },
     });
-    return pod.client.apply(manifest, parts);
-  };
-  hosts["two.example"] = "one";
-  const next = setOf(files());
-  const other = sha256(Buffer.from("another set"));
-  assert.is(conflictOf(await send(next, { expected_prev_plan_proof: other })).reason, "prev_mismatch");
-  assert.is(
-    conflictOf(await send(next, { ops: [entry("two.example")], expected_worker_ops_plan_proof: other })).reason,
-    "worker_ops_mismatch",
-  );
-  const conflict = conflictOf(await send(next, { plan_proof: other }));
-  assert.equal([conflict.reason, conflict.applied_plan_proof], ["unknown_baseline", proof]);
-  const full = fullShipment(next, {
-    planId: "next",
-    prev: controller.planId,
-    token: { leader_epoch: 1, render_seq: 51 },
-    mode: "reload",
-    extra: { plan_proof: other },
-  });
-  const reason = await pod.client.apply(full.manifest, full.parts).then(() => "nothing", String);
-  assert.match(reason, "does not match its files");
-  assert.equal((await pod.client.state()).applied_plan_proof, proof, "nothing has changed so far");
-  const result = await controller.change(files(), [entry("two.example")], { expected_prev_plan_proof: proof });
-  assert.is(result.mode, "runtime");
-  const { applied_plan_proof: grown, lkg_plan_proof: good, running_plan_proof: running } = result;
-  assert.is.not(grown, proof);
-  assert.equal([running, good], [grown, proof]);
-  // Storing the plan blob and promoting the plan to last known good both require the matching checksum.
-  const blob = Buffer.from("blob");
-  assert.is((await pod.client.putPlan(controller.planId, blob, undefined, other)).kind, "moved");
-  assert.is((await pod.client.putPlan(controller.planId, blob, undefined, grown)).kind, "stored");
-  const promote = { validated_plan_id: controller.planId, ops: [] };
-  await controller.change(files(), [], { ...promote, plan_id: controller.planId, validated_plan_proof: other });
-  assert.is((await pod.client.state()).lkg_plan_proof, proof);
-  // The checksums survive an agent restart.
-  await pod.agent().close();
-  await pod.startAgent();
-  const after = await pod.client.state();
-  assert.equal([after.applied_plan_proof, after.worker_ops_plan_proof, after.lkg_plan_proof], [grown, grown, proof]);
-});
+    const reason = await pod.client.apply(full.manifest, full.parts).then(() => "nothing", String);
+    assert.match(reason, "does not match its files");
+    assert.equal((await pod.client.state()).applied_plan_proof, proof, "nothing has changed so far");
+    const result = await controller.change(files(), [entry("two.example")], { expected_prev_plan_proof: proof });
+    assert.is(result.mode, "runtime");
+    const { applied_plan_proof: grown, lkg_plan_proof: good, running_plan_proof: running } = result;
+    assert.is.not(grown, proof);
+    assert.equal([running, good], [grown, proof]);
+    // Storing the plan blob and promoting the plan to last known good both require the matching checksum.
+    const blob = Buffer.from("blob");
+    assert.is((await pod.client.putPlan(controller.planId, blob, undefined, other)).kind, "moved");
+    assert.is((await pod.client.putPlan(controller.planId, blob, undefined, grown)).kind, "stored");
+    const promote = { validated_plan_id: controller.planId, ops: [] };
+    await controller.change(files(), [], { ...promote, plan_id: controller.planId, validated_plan_proof: other });
+    assert.is((await pod.client.state()).lkg_plan_proof, proof);
+    // The checksums survive an agent restart.
+    await pod.agent().close();
+    await pod.startAgent();
+    const after = await pod.client.state();
+    assert.equal([after.applied_plan_proof, after.worker_ops_plan_proof, after.lkg_plan_proof], [grown, grown, proof]);
+  },
+);
 
 check34(
   "while a reload is pending, runtime operations run only if they expect the worker's current state",
@@ -269,33 +278,39 @@ check34("the agent reloads if HAProxy accepted an operation that had no effect",
   assert.not.match(log, "nobody");
 });
 
-check34("while the agent waits to reload a drifted worker, its state and update responses give the reason", async () => {
-  const { pod, controller, hosts, files } = await start("3.4", "127.107.18.1", 60_000);
-  await pod.runtime("add map maps/host.map two.example nobody");
-  hosts["two.example"] = "one";
-  assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
-  await until("it was read back", async () => (await pod.client.state()).reload_owed !== undefined);
-  const reason = "the worker was read back: map maps/host.map: an entry has another value";
-  assert.is((await pod.client.state()).reload_owed, reason);
-  const next = await controller.change(files("# another text\n"), []);
-  assert.equal([next.mode, next.reload_owed], ["scheduled", reason]);
-});
+check34(
+  "while the agent waits to reload a drifted worker, its state and update responses give the reason",
+  async () => {
+    const { pod, controller, hosts, files } = await start("3.4", "127.107.18.1", 60_000);
+    await pod.runtime("add map maps/host.map two.example nobody");
+    hosts["two.example"] = "one";
+    assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
+    await until("it was read back", async () => (await pod.client.state()).reload_owed !== undefined);
+    const reason = "the worker was read back: map maps/host.map: an entry has another value";
+    assert.is((await pod.client.state()).reload_owed, reason);
+    const next = await controller.change(files("# another text\n"), []);
+    assert.equal([next.mode, next.reload_owed], ["scheduled", reason]);
+  },
+);
 
-check34("runtime operations from before a reload are not seen as drift in the new worker, so no reload follows", async () => {
-  const { pod, controller, hosts, files } = await start("3.4", "127.107.17.1");
-  hosts["two.example"] = "one";
-  assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
-  delete hosts["two.example"];
-  const { reload } = await controller.load(files());
-  hosts["three.example"] = "one";
-  const result = await controller.change(files(), [entry("three.example")]);
-  assert.is(result.mode, "runtime");
-  // Give the agent time to compare HAProxy's runtime state with the files.
-  await new Promise((resolve) => setTimeout(resolve, 1_500));
-  const { haproxy, worker_ops_plan_id: ops, applied_plan_id: applied } = await pod.client.state();
-  assert.is(haproxy?.worker_pid, reload?.worker_pid, "no further reload");
-  assert.is(ops, applied);
-});
+check34(
+  "runtime operations from before a reload are not seen as drift in the new worker, so no reload follows",
+  async () => {
+    const { pod, controller, hosts, files } = await start("3.4", "127.107.17.1");
+    hosts["two.example"] = "one";
+    assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
+    delete hosts["two.example"];
+    const { reload } = await controller.load(files());
+    hosts["three.example"] = "one";
+    const result = await controller.change(files(), [entry("three.example")]);
+    assert.is(result.mode, "runtime");
+    // Give the agent time to compare HAProxy's runtime state with the files.
+    await new Promise((resolve) => setTimeout(resolve, 1_500));
+    const { haproxy, worker_ops_plan_id: ops, applied_plan_id: applied } = await pod.client.state();
+    assert.is(haproxy?.worker_pid, reload?.worker_pid, "no further reload");
+    assert.is(ops, applied);
+  },
+);
 
 check34("the agent verifies an added backend by querying HAProxy for that backend only", async () => {
   const { pod } = await start("3.4", "127.107.19.1");

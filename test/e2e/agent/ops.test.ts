@@ -391,42 +391,45 @@ check34("the agent acknowledges a server's removal at once, and lets its in-flig
   await slow.close();
 });
 
-check34("a request to a removed server is cut after the grace period, even while more servers are removed", async () => {
-  const slow = await startServers("127.93.0.3", [9009], 60_000);
-  const { pod, controller, world } = await start("3.4", "127.93.8.1", { removalGraceMs: 1_000 });
-  const at = { backend: "one", server: "slow" };
-  await controller.change(filesOf(world), [
-    { kind: "server_add", ...at, address: "127.93.0.3", port: 9009 },
-    { kind: "server_enable", ...at },
-    { kind: "server_disable", backend: "one", server: "s1" },
-  ]);
-  const running = get(pod.address, "one.example").then(
-    ({ status }) => status,
-    () => 0,
-  );
-  await until("the request runs", async () => (await pod.runtime("show sess")).includes("srv=slow"));
-  await controller.change(filesOf(world), [
-    { kind: "server_enable", backend: "one", server: "s1" },
-    { kind: "server_disable", ...at },
-    { kind: "server_del", ...at },
-  ]);
-  let ended = false;
-  void running.then(() => (ended = true));
-  // Each further removal restarts the agent's processing of pending removals.
-  const deadline = Date.now() + 20_000;
-  for (let turn = 0; !ended; turn++) {
-    assert.ok(Date.now() < deadline, `the request still runs after ${turn} removals`);
-    const other = { backend: "two", server: `t${turn}` };
-    await controller.change(filesOf(world), [{ kind: "server_add", ...other, address: upstream, port: 9002 }]);
+check34(
+  "a request to a removed server is cut after the grace period, even while more servers are removed",
+  async () => {
+    const slow = await startServers("127.93.0.3", [9009], 60_000);
+    const { pod, controller, world } = await start("3.4", "127.93.8.1", { removalGraceMs: 1_000 });
+    const at = { backend: "one", server: "slow" };
     await controller.change(filesOf(world), [
-      { kind: "server_disable", ...other },
-      { kind: "server_del", ...other },
+      { kind: "server_add", ...at, address: "127.93.0.3", port: 9009 },
+      { kind: "server_enable", ...at },
+      { kind: "server_disable", backend: "one", server: "s1" },
     ]);
-  }
-  assert.is.not(await running, 200);
-  await until("the server is removed", async () => !(await pod.runtime("show servers state one")).includes(" slow "));
-  await slow.close();
-});
+    const running = get(pod.address, "one.example").then(
+      ({ status }) => status,
+      () => 0,
+    );
+    await until("the request runs", async () => (await pod.runtime("show sess")).includes("srv=slow"));
+    await controller.change(filesOf(world), [
+      { kind: "server_enable", backend: "one", server: "s1" },
+      { kind: "server_disable", ...at },
+      { kind: "server_del", ...at },
+    ]);
+    let ended = false;
+    void running.then(() => (ended = true));
+    // Each further removal restarts the agent's processing of pending removals.
+    const deadline = Date.now() + 20_000;
+    for (let turn = 0; !ended; turn++) {
+      assert.ok(Date.now() < deadline, `the request still runs after ${turn} removals`);
+      const other = { backend: "two", server: `t${turn}` };
+      await controller.change(filesOf(world), [{ kind: "server_add", ...other, address: upstream, port: 9002 }]);
+      await controller.change(filesOf(world), [
+        { kind: "server_disable", ...other },
+        { kind: "server_del", ...other },
+      ]);
+    }
+    assert.is.not(await running, 200);
+    await until("the server is removed", async () => !(await pod.runtime("show servers state one")).includes(" slow "));
+    await slow.close();
+  },
+);
 
 check34("the agent falls back to a reload if HAProxy refuses a runtime operation", async () => {
   const { pod, controller, world } = await start("3.4", "127.93.6.1");

@@ -68,22 +68,25 @@ async function start(options: Partial<PodOptions> = {}): Promise<{ pod: Pod; con
 
 const current = (pod: Pod, path = "haproxy.cfg"): string => readFileSync(join(pod.baseDir, "current", path), "utf8");
 
-check("a configuration that HAProxy rejects is rolled back with its error, and the old worker keeps serving", async () => {
-  const { pod, controller } = await start();
-  const first = await controller.load(one);
-  const refused = await controller.load(broken);
-  assert.is(refused.ok, false);
-  assert.is(refused.mode, "rejected");
-  assert.is(refused.error?.stage, "reload");
-  assert.match(refused.error?.message ?? "", "unknown keyword 'this'");
-  assert.equal(refused.rollback, { performed: true, reloaded: false });
-  assert.is(refused.applied_plan_id, first.plan_id);
-  assert.is(current(pod), one["haproxy.cfg"]);
-  assert.equal(await get(pod.address, "one.example"), { status: 200, body: "9001" });
-  const mended = await controller.load(two, { expected_prev_plan_id: first.plan_id });
-  assert.ok(mended.ok);
-  assert.equal(await get(pod.address, "one.example"), { status: 200, body: "9002" });
-});
+check(
+  "a configuration that HAProxy rejects is rolled back with its error, and the old worker keeps serving",
+  async () => {
+    const { pod, controller } = await start();
+    const first = await controller.load(one);
+    const refused = await controller.load(broken);
+    assert.is(refused.ok, false);
+    assert.is(refused.mode, "rejected");
+    assert.is(refused.error?.stage, "reload");
+    assert.match(refused.error?.message ?? "", "unknown keyword 'this'");
+    assert.equal(refused.rollback, { performed: true, reloaded: false });
+    assert.is(refused.applied_plan_id, first.plan_id);
+    assert.is(current(pod), one["haproxy.cfg"]);
+    assert.equal(await get(pod.address, "one.example"), { status: 200, body: "9001" });
+    const mended = await controller.load(two, { expected_prev_plan_id: first.plan_id });
+    assert.ok(mended.ok);
+    assert.equal(await get(pod.address, "one.example"), { status: 200, body: "9002" });
+  },
+);
 
 check("the agent treats a configuration as rejected if HAProxy prints an [ALERT] but exits with 0", async () => {
   const { controller } = await start();
@@ -164,26 +167,29 @@ check("an external reload is detected, and the new worker gets every acknowledge
   assert.is((await pod.client.state()).running_plan_id, changed.plan_id);
 });
 
-check("of two concurrent updates based on the same configuration, the agent applies one and rejects the other", async () => {
-  const { pod, controller } = await start();
-  await controller.load(one);
-  const make = (planId: string, seq: number) =>
-    deltaShipment(setOf(one), setOf(two), {
-      planId,
-      prev: controller.planId,
-      token: { leader_epoch: 1, render_seq: seq },
-      ops: [{ kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9002 }],
-    });
-  const outcomes = await Promise.all(
-    ["a", "b"].map((name, i) => {
-      const shipment = make(name, 10 + i);
-      return pod.client.apply(shipment.manifest, shipment.parts);
-    }),
-  );
-  assert.equal(outcomes.map((outcome) => outcome.kind).toSorted(), ["conflict", "result"]);
-  const lost = outcomes.find((outcome) => outcome.kind === "conflict");
-  assert.is(conflictOf(lost!).reason, "prev_mismatch");
-});
+check(
+  "of two concurrent updates based on the same configuration, the agent applies one and rejects the other",
+  async () => {
+    const { pod, controller } = await start();
+    await controller.load(one);
+    const make = (planId: string, seq: number) =>
+      deltaShipment(setOf(one), setOf(two), {
+        planId,
+        prev: controller.planId,
+        token: { leader_epoch: 1, render_seq: seq },
+        ops: [{ kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9002 }],
+      });
+    const outcomes = await Promise.all(
+      ["a", "b"].map((name, i) => {
+        const shipment = make(name, 10 + i);
+        return pod.client.apply(shipment.manifest, shipment.parts);
+      }),
+    );
+    assert.equal(outcomes.map((outcome) => outcome.kind).toSorted(), ["conflict", "result"]);
+    const lost = outcomes.find((outcome) => outcome.kind === "conflict");
+    assert.is(conflictOf(lost!).reason, "prev_mismatch");
+  },
+);
 
 check("an agent that has no configuration yet rejects an incremental update", async () => {
   const { pod } = await start();
@@ -481,18 +487,21 @@ check(
   },
 );
 
-check("the agent serves state and health on its Unix socket, and a second agent in its directory fails to start", async () => {
-  const { pod, controller } = await start();
-  await controller.load(one);
-  const { localSocket } = agentPaths({ baseDir: pod.baseDir });
-  assert.equal(await requestAgent(localSocket, "GET", "/health"), { ok: true, ready: true });
-  const state = (await requestAgent(localSocket, "GET", "/state?verify=1")) as { applied_plan_id: string };
-  assert.is(state.applied_plan_id, controller.planId);
-  await pod.startAgent().then(
-    () => assert.unreachable("two agents on one tree"),
-    (error: Error) => assert.match(error.message, "another agent owns"),
-  );
-});
+check(
+  "the agent serves state and health on its Unix socket, and a second agent in its directory fails to start",
+  async () => {
+    const { pod, controller } = await start();
+    await controller.load(one);
+    const { localSocket } = agentPaths({ baseDir: pod.baseDir });
+    assert.equal(await requestAgent(localSocket, "GET", "/health"), { ok: true, ready: true });
+    const state = (await requestAgent(localSocket, "GET", "/state?verify=1")) as { applied_plan_id: string };
+    assert.is(state.applied_plan_id, controller.planId);
+    await pod.startAgent().then(
+      () => assert.unreachable("two agents on one tree"),
+      (error: Error) => assert.match(error.message, "another agent owns"),
+    );
+  },
+);
 
 check("the agent rejects a file path outside its directory, or one that names its own internal files", async () => {
   const { pod, controller } = await start();

@@ -145,16 +145,22 @@ ofRelease.before(async (context) => {
   Object.assign(context, JSON.parse((await convert("-f", "release.json", ...flags, "-o", "json")).out));
 });
 
-ofRelease("convert puts the release's Ingress defaults into one policy that a namespace's HTTPRoutes share", ({ objects }) => {
-  assert.deepEqual(
-    objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
-    ["Gateway haptic", "HAProxyRoutePolicy haptic-defaults", "HTTPRoute a", "HTTPRoute b"],
-  );
-});
+ofRelease(
+  "convert puts the release's Ingress defaults into one policy that a namespace's HTTPRoutes share",
+  ({ objects }) => {
+    assert.deepEqual(
+      objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
+      ["Gateway haptic", "HAProxyRoutePolicy haptic-defaults", "HTTPRoute a", "HTTPRoute b"],
+    );
+  },
+);
 
-ofRelease("convert copies an Ingress's labels, except those by which a deployment tool would prune the route", ({ objects }) => {
-  assert.deepEqual(objects.at(-1).metadata.labels, { team: "shop" });
-});
+ofRelease(
+  "convert copies an Ingress's labels, except those by which a deployment tool would prune the route",
+  ({ objects }) => {
+    assert.deepEqual(objects.at(-1).metadata.labels, { team: "shop" });
+  },
+);
 
 ofRelease("if a global NGINX server snippet blocks a conversion, the reason names that setting", ({ ingresses }) => {
   assert.match(ingresses.at(-1).reasons.join(), /^extraContext\.nginxIngress\.serverSnippet: .*template snippet/);

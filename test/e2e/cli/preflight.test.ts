@@ -40,11 +40,23 @@ const preflight = (status, ...args) =>
   );
 
 for (const [title, status, args, exitCode, pattern] of [
-  ["preflight passes and prints the Event if a template records one for an object", "418", [], 0, /Teapot ConfigMap haptic\/shop[^]*HAProxy accepted/],
+  [
+    "preflight passes and prints the Event if a template records one for an object",
+    "418",
+    [],
+    0,
+    /Teapot ConfigMap haptic\/shop[^]*HAProxy accepted/,
+  ],
   ["preflight --strict exits with 1 if a template records an Event for an object", "418", ["--strict"], 1, /Teapot/],
   ["preflight exits with 1 if an object makes a template fail", "0", [], 1, /status 0 is not allowed/],
   ["preflight exits with 1 if HAProxy rejects the rendered configuration", "nonsense", [], 1, /HAProxy rejected/],
-  ["preflight rejects --resources-from-cluster and suggests `kubectl get` instead", "418", ["--resources-from-cluster"], 2, /kubectl get/],
+  [
+    "preflight rejects --resources-from-cluster and suggests `kubectl get` instead",
+    "418",
+    ["--resources-from-cluster"],
+    2,
+    /kubectl get/,
+  ],
 ])
   test(title, async () => {
     const { code, err } = await preflight(status, ...args);

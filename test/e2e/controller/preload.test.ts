@@ -71,85 +71,106 @@ const untilReloadIsPending = (pod) =>
 
 const untilPreloaded = (pod) => until("the pod is preloaded", async () => (await stateOf(pod)).running_plan_id !== "");
 
-testStart("a pod configured ahead of validation turns ready only when validation passes, with no second reload", async (stage) => {
-  const pod = await stage.startPod(0);
-  assert.is(await isReady(pod), false);
-  await stage.startController(answering("shop"));
-  await untilPreloaded(pod);
-  assert.equal([await statusOf(pod, "shop"), await isReady(pod)], [200, false]);
-  const { haproxy } = await stateOf(pod);
-  stage.release();
-  await until("the pod is ready", () => isReady(pod));
-  assert.equal((await stateOf(pod)).haproxy, haproxy);
-});
+testStart(
+  "a pod configured ahead of validation turns ready only when validation passes, with no second reload",
+  async (stage) => {
+    const pod = await stage.startPod(0);
+    assert.is(await isReady(pod), false);
+    await stage.startController(answering("shop"));
+    await untilPreloaded(pod);
+    assert.equal([await statusOf(pod, "shop"), await isReady(pod)], [200, false]);
+    const { haproxy } = await stateOf(pod);
+    stage.release();
+    await until("the pod is ready", () => isReady(pod));
+    assert.equal((await stateOf(pod)).haproxy, haproxy);
+  },
+);
 
-testStart("an agent restart leaves its pod unready before the first configuration is validated, and ready after", async (stage) => {
-  const pod = await stage.startPod(0);
-  await stage.startController(answering("shop"));
-  await untilPreloaded(pod);
-  await restartAgent(pod);
-  assert.is(await isReady(pod), false);
-  stage.release();
-  await until("the pod is ready", () => isReady(pod));
-  await restartAgent(pod);
-  assert.is(await isReady(pod), true);
-});
+testStart(
+  "an agent restart leaves its pod unready before the first configuration is validated, and ready after",
+  async (stage) => {
+    const pod = await stage.startPod(0);
+    await stage.startController(answering("shop"));
+    await untilPreloaded(pod);
+    await restartAgent(pod);
+    assert.is(await isReady(pod), false);
+    stage.release();
+    await until("the pod is ready", () => isReady(pod));
+    await restartAgent(pod);
+    assert.is(await isReady(pod), true);
+  },
+);
 
-testStart("a pod whose first configuration fails validation stays unready until it reloads a valid one", async (stage) => {
-  let now = 0;
-  const pod = await stage.startPod(0, { reloadIntervalMs: 500, monotonic: () => now });
-  await stage.startController(answering("shop"), answering("bad", "unwanted"));
-  await untilPreloaded(pod);
-  stage.release();
-  await untilReloadIsPending(pod);
-  assert.is(await isReady(pod), false);
-  now = 3_600_000;
-  await until("the pod is ready", () => isReady(pod));
-  assert.is(await statusOf(pod, "shop"), 200);
-  await eventually("the old worker has stopped", async () => (await statusOf(pod, "bad")) === 503);
-});
+testStart(
+  "a pod whose first configuration fails validation stays unready until it reloads a valid one",
+  async (stage) => {
+    let now = 0;
+    const pod = await stage.startPod(0, { reloadIntervalMs: 500, monotonic: () => now });
+    await stage.startController(answering("shop"), answering("bad", "unwanted"));
+    await untilPreloaded(pod);
+    stage.release();
+    await untilReloadIsPending(pod);
+    assert.is(await isReady(pod), false);
+    now = 3_600_000;
+    await until("the pod is ready", () => isReady(pod));
+    assert.is(await statusOf(pod, "shop"), 200);
+    await eventually("the old worker has stopped", async () => (await statusOf(pod, "bad")) === 503);
+  },
+);
 
-testStart("an agent restart during a pending reload does not make a pod with an invalid configuration ready", async (stage) => {
-  const pod = await stage.startPod(0, { reloadIntervalMs: 60_000 });
-  await stage.startController(answering("shop"), answering("bad", "unwanted"));
-  await untilPreloaded(pod);
-  const preloaded = (await stateOf(pod)).running_plan_id;
-  stage.release();
-  await untilReloadIsPending(pod);
-  await restartAgent(pod);
-  await until("the pod is ready", () => isReady(pod));
-  assert.is.not((await stateOf(pod)).running_plan_id, preloaded);
-});
+testStart(
+  "an agent restart during a pending reload does not make a pod with an invalid configuration ready",
+  async (stage) => {
+    const pod = await stage.startPod(0, { reloadIntervalMs: 60_000 });
+    await stage.startController(answering("shop"), answering("bad", "unwanted"));
+    await untilPreloaded(pod);
+    const preloaded = (await stateOf(pod)).running_plan_id;
+    stage.release();
+    await untilReloadIsPending(pod);
+    await restartAgent(pod);
+    await until("the pod is ready", () => isReady(pod));
+    assert.is.not((await stateOf(pod)).running_plan_id, preloaded);
+  },
+);
 
-testStart("an agent restart during a pending reload keeps a pod with a validated configuration ready", async (stage) => {
-  const pod = await stage.startPod(0, { reloadIntervalMs: 60_000 });
-  await stage.startController(answering("shop"));
-  await untilPreloaded(pod);
-  stage.release();
-  await until("the pod is ready", () => isReady(pod));
-  await stage.cluster.apply(answering("blog"));
-  await untilReloadIsPending(pod);
-  await restartAgent(pod);
-  assert.is(await isReady(pod), true);
-});
+testStart(
+  "an agent restart during a pending reload keeps a pod with a validated configuration ready",
+  async (stage) => {
+    const pod = await stage.startPod(0, { reloadIntervalMs: 60_000 });
+    await stage.startController(answering("shop"));
+    await untilPreloaded(pod);
+    stage.release();
+    await until("the pod is ready", () => isReady(pod));
+    await stage.cluster.apply(answering("blog"));
+    await untilReloadIsPending(pod);
+    await restartAgent(pod);
+    assert.is(await isReady(pod), true);
+  },
+);
 
-testStart("a pod that rejects its unvalidated first configuration becomes ready with the validated one", async (stage) => {
-  const pod = await stage.startPod(0);
-  await stage.startController(answering("shop"), route("bad", { line: "no-such-keyword" }));
-  await until("the pod rejects the plan", async () => (await stateOf(pod)).last_apply?.ok === false);
-  assert.is(await isReady(pod), false);
-  stage.release();
-  await until("the pod is ready", () => isReady(pod));
-  assert.is(await statusOf(pod, "shop"), 200);
-});
+testStart(
+  "a pod that rejects its unvalidated first configuration becomes ready with the validated one",
+  async (stage) => {
+    const pod = await stage.startPod(0);
+    await stage.startController(answering("shop"), route("bad", { line: "no-such-keyword" }));
+    await until("the pod rejects the plan", async () => (await stateOf(pod)).last_apply?.ok === false);
+    assert.is(await isReady(pod), false);
+    stage.release();
+    await until("the pod is ready", () => isReady(pod));
+    assert.is(await statusOf(pod, "shop"), 200);
+  },
+);
 
-testStart("an agent without --allow-preload gets no configuration until the controller has validated it", async (stage) => {
-  const [other, pod] = [await stage.startPod(0, { allowsPreload: false }), await stage.startPod(1)];
-  await stage.startController(answering("shop"));
-  await untilPreloaded(pod);
-  assert.is((await stateOf(other)).applied_plan_id, "");
-  stage.release();
-  await eventually("it serves", async () => (await statusOf(other, "shop")) === 200);
-});
+testStart(
+  "an agent without --allow-preload gets no configuration until the controller has validated it",
+  async (stage) => {
+    const [other, pod] = [await stage.startPod(0, { allowsPreload: false }), await stage.startPod(1)];
+    await stage.startController(answering("shop"));
+    await untilPreloaded(pod);
+    assert.is((await stateOf(other)).applied_plan_id, "");
+    stage.release();
+    await eventually("it serves", async () => (await statusOf(other, "shop")) === 200);
+  },
+);
 
 test.run();

@@ -27,9 +27,12 @@ for (const { title, stage, prove } of PARTS) {
   });
 }
 
-needing(base, missing ?? missingAioquic())("short run: at least 100 HTTP/3 requests are sent during forced reloads, and none fails", () => {
-  const line = figures.find((one) => one.includes("HTTP/3")) ?? "";
-  assert.match(line, /HTTP\/3: [1-9]\d{2,} requests, 0 failed/);
-});
+needing(base, missing ?? missingAioquic())(
+  "short run: at least 100 HTTP/3 requests are sent during forced reloads, and none fails",
+  () => {
+    const line = figures.find((one) => one.includes("HTTP/3")) ?? "";
+    assert.match(line, /HTTP\/3: [1-9]\d{2,} requests, 0 failed/);
+  },
+);
 
 base.run();

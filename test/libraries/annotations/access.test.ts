@@ -150,51 +150,69 @@ trafficSuite(
   (test) => {
     const both = onBothSchemes(test);
 
-    both("IP allow and deny lists return 403 to excluded clients, only on the paths of their own Ingress", async (get) => {
-      for (const name of ["lists", "except", "long"])
-        assert.equal(
-          await repeat(3, (i) => get(name, { from: ["127.0.1.1", "127.0.1.9", "127.0.2.1"][i] })),
-          ["web", 403, 403],
-          name,
-        );
-      assert.is((await get("lists/public", { from: "127.0.1.9" })).outcome, "web");
-      const via = (address) => get("proxied", { headers: { "true-client-ip": address } });
-      assert.is((await via("2001:db8:1f::1")).echo.headers["x-real-ip"], "2001:db8:1f::1");
-      for (const address of ["2001:db8:20::1", "nonsense"]) assert.is((await via(address)).status, 403);
-    });
+    both(
+      "IP allow and deny lists return 403 to excluded clients, only on the paths of their own Ingress",
+      async (get) => {
+        for (const name of ["lists", "except", "long"])
+          assert.equal(
+            await repeat(3, (i) => get(name, { from: ["127.0.1.1", "127.0.1.9", "127.0.2.1"][i] })),
+            ["web", 403, 403],
+            name,
+          );
+        assert.is((await get("lists/public", { from: "127.0.1.9" })).outcome, "web");
+        const via = (address) => get("proxied", { headers: { "true-client-ip": address } });
+        assert.is((await via("2001:db8:1f::1")).echo.headers["x-real-ip"], "2001:db8:1f::1");
+        for (const address of ["2001:db8:20::1", "nonsense"]) assert.is((await via(address)).status, 403);
+      },
+    );
 
-    both("a route whose security annotation cannot be enforced returns 503, and its Ingress gets an Event", async (get, { rendered }) => {
-      for (const name of Object.keys(closed)) {
-        assert.is((await get(name, basic("apr1"))).status, 503, name);
-        assert.match(rendered.events.join("\n"), new RegExp(`default/${name}: .* return 503`));
-      }
-      assert.match(rendered.events.join("\n"), /default\/absent-secret: .*absent does not exist\. Create it/);
-      assert.is((await get("bad-list/public")).outcome, "web");
-      assert.is((await get("harmless")).outcome, "web");
-      assert.equal(reasons(rendered, "Ingress default/harmless"), ["InvalidAnnotationValue"]);
-    });
+    both(
+      "a route whose security annotation cannot be enforced returns 503, and its Ingress gets an Event",
+      async (get, { rendered }) => {
+        for (const name of Object.keys(closed)) {
+          assert.is((await get(name, basic("apr1"))).status, 503, name);
+          assert.match(rendered.events.join("\n"), new RegExp(`default/${name}: .* return 503`));
+        }
+        assert.match(rendered.events.join("\n"), /default\/absent-secret: .*absent does not exist\. Create it/);
+        assert.is((await get("bad-list/public")).outcome, "web");
+        assert.is((await get("harmless")).outcome, "web");
+        assert.equal(reasons(rendered, "Ingress default/harmless"), ["InvalidAnnotationValue"]);
+      },
+    );
 
-    both("a request that breaks a body size, method, header or content type rule gets 413, 405, 400 or 415", async (get) => {
-      const valid = {
-        method: "POST",
-        body: "x".repeat(1024),
-        headers: { "x-a": "1", "content-type": "text/CSV; a=b" },
-      };
-      const changes = [{}, { body: "x".repeat(1025) }, { method: "PUT" }, { headers: {} }, { headers: { "x-a": "1" } }];
-      assert.equal(await repeat(5, (i) => get("shape", { ...valid, ...changes[i] })), ["web", 413, 405, 400, 415]);
-    });
+    both(
+      "a request that breaks a body size, method, header or content type rule gets 413, 405, 400 or 415",
+      async (get) => {
+        const valid = {
+          method: "POST",
+          body: "x".repeat(1024),
+          headers: { "x-a": "1", "content-type": "text/CSV; a=b" },
+        };
+        const changes = [
+          {},
+          { body: "x".repeat(1025) },
+          { method: "PUT" },
+          { headers: {} },
+          { headers: { "x-a": "1" } },
+        ];
+        assert.equal(await repeat(5, (i) => get("shape", { ...valid, ...changes[i] })), ["web", 413, 405, 400, 415]);
+      },
+    );
 
-    both("rate and connection limits reject the excess requests of a client, identified by IP or header", async (get, { scheme }) => {
-      const from = `127.0.2.${scheme.length}`;
-      assert.equal(await repeat(4, () => get("rate", { from })), ["web", "web", "web", 503]);
-      assert.equal(await repeat(4, () => get("rate", { from: "127.0.3.1" })), ["web", "web", "web", "web"]);
-      assert.equal(await repeat(3, () => get("tenant", { headers: { "x-tenant": scheme } })), ["web", "web", 429]);
-      const held = get("concurrent/hold", { from });
-      const release = await new Promise((resolve) => (onHold = resolve));
-      const second = await get("concurrent", { from });
-      release();
-      assert.equal([(await held).outcome, second.outcome], ["web", 429]);
-    });
+    both(
+      "rate and connection limits reject the excess requests of a client, identified by IP or header",
+      async (get, { scheme }) => {
+        const from = `127.0.2.${scheme.length}`;
+        assert.equal(await repeat(4, () => get("rate", { from })), ["web", "web", "web", 503]);
+        assert.equal(await repeat(4, () => get("rate", { from: "127.0.3.1" })), ["web", "web", "web", "web"]);
+        assert.equal(await repeat(3, () => get("tenant", { headers: { "x-tenant": scheme } })), ["web", "web", 429]);
+        const held = get("concurrent/hold", { from });
+        const release = await new Promise((resolve) => (onHold = resolve));
+        const second = await get("concurrent", { from });
+        release();
+        assert.equal([(await held).outcome, second.outcome], ["web", 429]);
+      },
+    );
 
     both("basic auth verifies every htpasswd format", async (get) => {
       for (const user of Object.keys(hashes))
@@ -219,82 +237,94 @@ trafficSuite(
       });
     });
 
-    both("a valid API key passes its consumer's name to the backend, and a missing or wrong key gets 401", async (get) => {
-      const headers = { "x-consumer": "forged" };
-      assert.is(
-        (await get("key", { headers: { ...headers, "x-api-key": "first-key" } })).echo.headers["x-consumer"],
-        "billing",
-      );
-      assert.is((await get("key/?key=second-key", { headers })).echo.headers["x-consumer"], undefined);
-      for (const path of ["/", "/?key=", "/?key=billing"]) assert.is((await get(`key${path}`)).status, 401);
-    });
+    both(
+      "a valid API key passes its consumer's name to the backend, and a missing or wrong key gets 401",
+      async (get) => {
+        const headers = { "x-consumer": "forged" };
+        assert.is(
+          (await get("key", { headers: { ...headers, "x-api-key": "first-key" } })).echo.headers["x-consumer"],
+          "billing",
+        );
+        assert.is((await get("key/?key=second-key", { headers })).echo.headers["x-consumer"], undefined);
+        for (const path of ["/", "/?key=", "/?key=billing"]) assert.is((await get(`key${path}`)).status, 401);
+      },
+    );
 
-    both("a JWT with a wrong signature, validity period, issuer or audience, or a missing claim, gets 401", async (get) => {
-      const { headers } = (await get("jwt", bearer({ sub: "007" }))).echo;
-      assert.equal([headers["x-user"], headers["x-role"]], ["007", undefined]);
-      assert.is((await get("jwt", bearer({ aud: ["other", "shop"] }))).outcome, "web");
-      const now = Date.now() / 1000;
-      for (const claims of [
-        { exp: Math.floor(now) - 2 },
-        { exp: now - 2.5 },
-        { exp: "never" },
-        { nbf: Math.floor(now) + 300 },
-        { iss: "x" },
-        { aud: ["shops"] },
-        { aud: undefined },
-        { sub: undefined },
-      ])
-        assert.equal([claims, (await get("jwt", bearer(claims))).status], [claims, 401]);
-      for (const options of [{}, bearer({}, stranger), bearer({}, issuer, "none")])
-        assert.is((await get("jwt", options)).status, 401);
-    });
+    both(
+      "a JWT with a wrong signature, validity period, issuer or audience, or a missing claim, gets 401",
+      async (get) => {
+        const { headers } = (await get("jwt", bearer({ sub: "007" }))).echo;
+        assert.equal([headers["x-user"], headers["x-role"]], ["007", undefined]);
+        assert.is((await get("jwt", bearer({ aud: ["other", "shop"] }))).outcome, "web");
+        const now = Date.now() / 1000;
+        for (const claims of [
+          { exp: Math.floor(now) - 2 },
+          { exp: now - 2.5 },
+          { exp: "never" },
+          { nbf: Math.floor(now) + 300 },
+          { iss: "x" },
+          { aud: ["shops"] },
+          { aud: undefined },
+          { sub: undefined },
+        ])
+          assert.equal([claims, (await get("jwt", bearer(claims))).status], [claims, 401]);
+        for (const options of [{}, bearer({}, stranger), bearer({}, issuer, "none")])
+          assert.is((await get("jwt", options)).status, 401);
+      },
+    );
 
-    both("the external auth service allows or denies a request, and its identity headers replace the client's", async (get, { scheme }) => {
-      const forged = {
-        "x-user": "x",
-        x_user: "x",
-        "x-groups": "x",
-        "x-original-url": "x",
-        "x-haptic-target": "default_web_80",
-      };
-      const { echo, headers } = await get("external/a?b", { ...session(200, forged), method: "POST", body: "order" });
-      assert.equal(
-        [echo.body, echo.headers["x-user"], echo.headers.x_user, echo.headers["x-groups"]],
-        ["order", "u1", undefined, undefined],
-      );
-      assert.equal(headers["set-cookie"], ["refreshed=1"]);
-      const check = auth.requests.at(-1);
-      assert.equal(
-        [check.method, check.url, check.body, check.headers["x-original-url"], check.headers["x-tenant"]],
-        ["GET", "/check?host=external.test", "", `${scheme}://external.test/a?b`, "default"],
-      );
-      assert.equal(await repeat(5, (i) => get("external", session([204, 401, 403, 302, 503][i], forged))), [
-        "web",
-        401,
-        403,
-        500,
-        500,
-      ]);
-      assert.is((await get("external")).headers["www-authenticate"], "Bearer");
-      assert.equal(await repeat(2, (i) => get("remote", session([200, 403][i]))), ["web", 403]);
-      assert.is((await get("down")).status, 500);
-      const relayed = await get("relay", { ...session(429, { "x-private": "1" }), method: "PUT" });
-      assert.equal([relayed.status, relayed.body, relayed.headers["x-user"]], [429, "verdict", "u1"]);
-      assert.equal([auth.requests.at(-1).method, auth.requests.at(-1).headers["x-private"]], ["PUT", undefined]);
-      assert.is((await get("relay", session(200))).echo.headers["x-user"], "u1");
-    });
+    both(
+      "the external auth service allows or denies a request, and its identity headers replace the client's",
+      async (get, { scheme }) => {
+        const forged = {
+          "x-user": "x",
+          x_user: "x",
+          "x-groups": "x",
+          "x-original-url": "x",
+          "x-haptic-target": "default_web_80",
+        };
+        const { echo, headers } = await get("external/a?b", { ...session(200, forged), method: "POST", body: "order" });
+        assert.equal(
+          [echo.body, echo.headers["x-user"], echo.headers.x_user, echo.headers["x-groups"]],
+          ["order", "u1", undefined, undefined],
+        );
+        assert.equal(headers["set-cookie"], ["refreshed=1"]);
+        const check = auth.requests.at(-1);
+        assert.equal(
+          [check.method, check.url, check.body, check.headers["x-original-url"], check.headers["x-tenant"]],
+          ["GET", "/check?host=external.test", "", `${scheme}://external.test/a?b`, "default"],
+        );
+        assert.equal(await repeat(5, (i) => get("external", session([204, 401, 403, 302, 503][i], forged))), [
+          "web",
+          401,
+          403,
+          500,
+          500,
+        ]);
+        assert.is((await get("external")).headers["www-authenticate"], "Bearer");
+        assert.equal(await repeat(2, (i) => get("remote", session([200, 403][i]))), ["web", 403]);
+        assert.is((await get("down")).status, 500);
+        const relayed = await get("relay", { ...session(429, { "x-private": "1" }), method: "PUT" });
+        assert.equal([relayed.status, relayed.body, relayed.headers["x-user"]], [429, "verdict", "u1"]);
+        assert.equal([auth.requests.at(-1).method, auth.requests.at(-1).headers["x-private"]], ["PUT", undefined]);
+        assert.is((await get("relay", session(200))).echo.headers["x-user"], "u1");
+      },
+    );
 
-    both("an unauthenticated request is redirected to the sign-in page of an auth service on the same host", async (get, { scheme }) => {
-      assert.is(
-        (await get("signin/a?b=c")).headers.location,
-        `https://signin.test/oauth2/start?rd=${scheme}://signin.test%2Fa%3Fb%3Dc`,
-      );
-      assert.is((await get("signin", session(202))).outcome, "web");
-      assert.is((await get("oauth/a")).headers.location, "/oauth2/start?rd=%2Fa");
-      assert.is((await get("oauth/oauth2/start")).body, "verdict");
-      assert.is((await get("oauth", session(202))).echo.headers["x-auth-request-email"], "u1@example.com");
-      for (const target of ["itself", "no-oauth/app"]) assert.is((await get(target)).status, 500);
-    });
+    both(
+      "an unauthenticated request is redirected to the sign-in page of an auth service on the same host",
+      async (get, { scheme }) => {
+        assert.is(
+          (await get("signin/a?b=c")).headers.location,
+          `https://signin.test/oauth2/start?rd=${scheme}://signin.test%2Fa%3Fb%3Dc`,
+        );
+        assert.is((await get("signin", session(202))).outcome, "web");
+        assert.is((await get("oauth/a")).headers.location, "/oauth2/start?rd=%2Fa");
+        assert.is((await get("oauth/oauth2/start")).body, "verdict");
+        assert.is((await get("oauth", session(202))).echo.headers["x-auth-request-email"], "u1@example.com");
+        for (const target of ["itself", "no-oauth/app"]) assert.is((await get(target)).status, 500);
+      },
+    );
 
     both("with `satisfy: any`, either an allowed client IP or successful external auth grants access", async (get) => {
       assert.is(
@@ -305,6 +335,7 @@ trafficSuite(
       assert.is((await get("any")).status, 401);
     });
 
-    test("HAProxy logs no Lua error while it serves routes with access control annotations", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it serves routes with access control annotations", ({ proxy }) =>
+      assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

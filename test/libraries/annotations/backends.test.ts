@@ -208,7 +208,9 @@ trafficSuite(
       },
     );
 
-    test("a TLS passthrough host presents the pod's certificate and still refuses denied client IPs", async ({ proxy }) => {
+    test("a TLS passthrough host presents the pod's certificate and still refuses denied client IPs", async ({
+      proxy,
+    }) => {
       const get = client(proxy, true);
       assert.is((await get("through")).certificate, "pod.internal");
       assert.is(await refused(get("through", { from: "127.0.1.9" })), "refused");
@@ -235,7 +237,9 @@ trafficSuite(
       assert.equal([echo.headers["ssl-client-verify"], echo.headers["x-ssl-client-cn"]], ["NONE", undefined]);
     });
 
-    test("resuming a TLS session from a host with another client CA does not bypass client certificate checks", async ({ proxy }) => {
+    test("resuming a TLS session from a host with another client CA does not bypass client certificate checks", async ({
+      proxy,
+    }) => {
       for (const maxVersion of ["TLSv1.2", "TLSv1.3"]) {
         let session;
         const socket = connect({
@@ -255,7 +259,9 @@ trafficSuite(
       }
     });
 
-    test("a www redirect host serves its Ingress's certificate, and a cipher list applies only to its own host", async ({ proxy }) => {
+    test("a www redirect host serves its Ingress's certificate, and a cipher list applies only to its own host", async ({
+      proxy,
+    }) => {
       assert.is((await client(proxy, true)("www.named")).certificate, "named.test");
       const get = client(proxy, { maxVersion: "TLSv1.2", ciphers: "ECDHE+CHACHA20" });
       assert.equal([await refused(get("named")), await refused(get("gzip"))], ["refused", "web"]);

@@ -99,7 +99,9 @@ trafficSuite(
         [`any.test${TOKEN}`]: "solver",
       }));
 
-    test("an ACME challenge path added to an existing Ingress is exempt from that Ingress's annotations", async ({ proxy }) => {
+    test("an ACME challenge path added to an existing Ingress is exempt from that Ingress's annotations", async ({
+      proxy,
+    }) => {
       const { echo } = await proxy.request({ host: "edited.test", path: TOKEN });
       assert.equal([echo.service, echo.url], ["solver", TOKEN]);
       await assertRoutes(proxy, { "edited.test/": 403 }, true);
@@ -129,7 +131,10 @@ trafficSuite(
       assert.is(await get("wider", "/admin"), 403);
     });
 
-    test("a canary Ingress applies only to paths where its Service differs from the main Ingress's", async ({ proxy, rendered }) => {
+    test("a canary Ingress applies only to paths where its Service differs from the main Ingress's", async ({
+      proxy,
+      rendered,
+    }) => {
       await assertRoutes(proxy, { "app.test/a": "next", "app.test/b": "solver", "app.test/c": "web" });
       assert.equal(
         ["a", "b", "late", "same"].map((name) => reasons(rendered, `Ingress default/app-${name}`)),
@@ -183,11 +188,17 @@ plain("governance exempts ACME solvers from required fields, but checks their ho
     assert.is(await admit(live, object, alias), expected, `case ${index}`);
 });
 
-plain("an ACME solver route for a reserved host is admitted in the Gateway's namespace, but not in a third one", async () => {
-  const live = withGatewayClass({ extraContext: { reserveHosts: true } }).put(edge, solverRoute("first", "shop"));
-  assert.is(await admit(live, route("team/shop", [rule("/", "web")], on("edge", "shop")), "httpRoutes"), "admitted");
-  assert.is(await admit(live.remove(solverRoute("first", "shop")), solverRoute("b", "shop"), "httpRoutes"), "admitted");
-  assert.is(await admit(live, solverRoute("rival/solver", "shop"), "httpRoutes"), "is reserved");
-});
+plain(
+  "an ACME solver route for a reserved host is admitted in the Gateway's namespace, but not in a third one",
+  async () => {
+    const live = withGatewayClass({ extraContext: { reserveHosts: true } }).put(edge, solverRoute("first", "shop"));
+    assert.is(await admit(live, route("team/shop", [rule("/", "web")], on("edge", "shop")), "httpRoutes"), "admitted");
+    assert.is(
+      await admit(live.remove(solverRoute("first", "shop")), solverRoute("b", "shop"), "httpRoutes"),
+      "admitted",
+    );
+    assert.is(await admit(live, solverRoute("rival/solver", "shop"), "httpRoutes"), "is reserved");
+  },
+);
 
 plain.run();

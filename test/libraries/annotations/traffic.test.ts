@@ -194,20 +194,23 @@ trafficSuite(
       );
     });
 
-    both("special characters in annotated header values and fixed response bodies are sent unchanged", async (get, { proxy, scheme }) => {
-      const { echo, headers } = await get("headers", {
-        from: "127.0.1.1",
-        headers: { "x-forwarded-for": "192.0.2.1", "x-request-id": "own", "x-trace": `${scheme}-trace` },
-      });
-      assert.equal(
-        [echo.headers["x-in"], headers["x-out"], echo.headers["x-forwarded-for"]],
-        [AWKWARD, AWKWARD, "192.0.2.1, 127.0.1.1"],
-      );
-      assert.match(echo.headers["x-request-id"], /^[\da-f]{32}$/);
-      await proxy.logLine(`"${`${scheme}-trace`.slice(0, 7)}|GET"`);
-      const fixed = await get("fixed");
-      assert.equal([fixed.status, fixed.body, fixed.headers["content-type"]], [410, AWKWARD, "text/x"]);
-    });
+    both(
+      "special characters in annotated header values and fixed response bodies are sent unchanged",
+      async (get, { proxy, scheme }) => {
+        const { echo, headers } = await get("headers", {
+          from: "127.0.1.1",
+          headers: { "x-forwarded-for": "192.0.2.1", "x-request-id": "own", "x-trace": `${scheme}-trace` },
+        });
+        assert.equal(
+          [echo.headers["x-in"], headers["x-out"], echo.headers["x-forwarded-for"]],
+          [AWKWARD, AWKWARD, "192.0.2.1, 127.0.1.1"],
+        );
+        assert.match(echo.headers["x-request-id"], /^[\da-f]{32}$/);
+        await proxy.logLine(`"${`${scheme}-trace`.slice(0, 7)}|GET"`);
+        const fixed = await get("fixed");
+        assert.equal([fixed.status, fixed.body, fixed.headers["content-type"]], [410, AWKWARD, "text/x"]);
+      },
+    );
 
     both("NGINX annotations expand variables in request headers, and rewrite Location and Set-Cookie", async (get) => {
       const { echo, headers } = await get("proxy/?q=$host%0a");
@@ -270,19 +273,24 @@ trafficSuite(
       assert.equal([url, headers.host, headers["content-length"]], ["/copy/a?b", "copy.test", "1"]);
     });
 
-    both("an Ingress's default backend serves custom error pages, and answers when the Service is unavailable", async (get) => {
-      const page = async (...request) => {
-        const { status, outcome, echo, headers } = await get(...request);
-        assert.is(headers["content-type"], "application/json");
-        return [status, outcome, echo.headers["x-code"]];
-      };
-      assert.equal(await page("errors", { headers: { "x-status": 404 } }), [404, "other", "404"]);
-      assert.equal(await page("errors", { headers: { "x-status": 500 } }), [500, "web", undefined]);
-      assert.equal(await page("errors", { from: "127.0.1.9" }), [403, "other", "403"]);
-      assert.equal(await page("outage"), [503, "other", "503"]);
-      assert.equal(await page("fallback"), [200, "other", "503"]);
-    });
+    both(
+      "an Ingress's default backend serves custom error pages, and answers when the Service is unavailable",
+      async (get) => {
+        const page = async (...request) => {
+          const { status, outcome, echo, headers } = await get(...request);
+          assert.is(headers["content-type"], "application/json");
+          return [status, outcome, echo.headers["x-code"]];
+        };
+        assert.equal(await page("errors", { headers: { "x-status": 404 } }), [404, "other", "404"]);
+        assert.equal(await page("errors", { headers: { "x-status": 500 } }), [500, "web", undefined]);
+        assert.equal(await page("errors", { from: "127.0.1.9" }), [403, "other", "403"]);
+        assert.equal(await page("outage"), [503, "other", "503"]);
+        assert.equal(await page("fallback"), [200, "other", "503"]);
+      },
+    );
 
-    test("HAProxy logs no Lua error while it serves routes with rewrite, header, CORS and canary annotations", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it serves routes with rewrite, header, CORS and canary annotations", ({
+      proxy,
+    }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

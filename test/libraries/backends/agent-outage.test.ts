@@ -29,7 +29,10 @@ trafficSuite(
   "spoa-hub without its agent",
   (version) => withGatewayClass({ version, libraries: ["spoa-hub"], extraContext: { spoaHub } }).put(...objects),
   (test) => {
-    test("requests do not wait for an SPOE agent that is down, and only fail-closed WAF routes return 503", async ({ proxy, rendered }) => {
+    test("requests do not wait for an SPOE agent that is down, and only fail-closed WAF routes return 503", async ({
+      proxy,
+      rendered,
+    }) => {
       for (let i = 0; i < 400 && !proxy.stderr().includes("spoa_hub/agent is DOWN"); i++) await sleep(25);
       assert.match(proxy.stderr(), "spoa_hub/agent is DOWN");
       const requests = [

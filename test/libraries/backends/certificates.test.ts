@@ -90,7 +90,10 @@ trafficSuite(
   "certificate selection",
   (version) => withGatewayClass({ version }).put(...objects),
   (test) => {
-    test("a rule's host that spec.tls omits is served with the Ingress's certificate if that covers the host", async ({ proxy, rendered }) => {
+    test("a rule's host that spec.tls omits is served with the Ingress's certificate if that covers the host", async ({
+      proxy,
+      rendered,
+    }) => {
       await assertServed(proxy, {
         "app.shop.test": "shop",
         "listed.shop.test": "listed",
@@ -101,7 +104,10 @@ trafficSuite(
       assert.equal([reasons(rendered, "Ingress default/shop"), reasons(rendered, "Ingress default/newer")], [[], []]);
     });
 
-    test("a host with RSA and ECDSA certificates serves each client the one that it supports", async ({ proxy, rendered }) => {
+    test("a host with RSA and ECDSA certificates serves each client the one that it supports", async ({
+      proxy,
+      rendered,
+    }) => {
       for (const [tls, name] of [
         [ONLY_RSA, "dual-rsa"],
         [ONLY_ECDSA, "dual-ecdsa"],

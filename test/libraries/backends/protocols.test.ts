@@ -165,7 +165,10 @@ trafficSuite(
   "backend protocols",
   (version) => withGatewayClass({ version, libraries, extraContext }).put(...objects),
   (test) => {
-    test("an idle bidirectional HTTP/2 stream outlasts the client timeout if its route has a longer timeout", async ({ proxy, rendered }) => {
+    test("an idle bidirectional HTTP/2 stream outlasts the client timeout if its route has a longer timeout", async ({
+      proxy,
+      rendered,
+    }) => {
       const patient = [...DIALECTS, "gw-http", "gw-retry", "gw-grpc"];
       const received = await byName([...patient, "app-protocol"], (name) =>
         callH2(`http://${proxy.address}:${portOf(rendered, name)}`, name, "/stream", async (stream) => {
@@ -191,7 +194,10 @@ trafficSuite(
     };
     test("a WebSocket reaches an HTTP/2 backend", assertWebSockets);
 
-    test("an HTTP/2 pod gets the backend connection's scheme in :scheme, and the client's in X-Forwarded-Proto", async ({ proxy, rendered }) => {
+    test("an HTTP/2 pod gets the backend connection's scheme in :scheme, and the client's in X-Forwarded-Proto", async ({
+      proxy,
+      rendered,
+    }) => {
       const describe = ({ headers, url }) => [
         headers[":scheme"],
         headers["x-forwarded-proto"],
@@ -241,7 +247,10 @@ trafficSuite(
       assert.not(checks.has("/up/wrong"));
     });
 
-    test("a route whose BackendTLSPolicy was excluded as invalid returns 500 instead of using plain text", async ({ proxy, rendered }) => {
+    test("a route whose BackendTLSPolicy was excluded as invalid returns 500 instead of using plain text", async ({
+      proxy,
+      rendered,
+    }) => {
       assert.is((await proxy.request({ host: "gw-quarantined.test", port: podPort(rendered) })).status, 500);
     });
   },

@@ -100,7 +100,9 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
     }
   });
 
-  test("a response larger than Varnish's memory arrives complete, with one backend request per download", async ({ get }) => {
+  test("a response larger than Varnish's memory arrives complete, with one backend request per download", async ({
+    get,
+  }) => {
     for (const [name, isChunked] of Object.entries({ roomy: false, cached: true })) {
       const [target, before] = [`${name}${define({ size: CONTENT.length, isChunked })}`, web.requests.length];
       for (const expected of ["MISS", "BYPASS"]) {

@@ -17,7 +17,10 @@ const consumers = Array.from({ length: 12 }, (_, i) => ({ headers: { authorizati
 
 cacheSuite("cache invalidation", objects, {}, (test) => {
   for (const api of APIS) {
-    test(`a successful PUT, POST, PATCH or DELETE invalidates the cached URL for all users (${api})`, async ({ get, results }) => {
+    test(`a successful PUT, POST, PATCH or DELETE invalidates the cached URL for all users (${api})`, async ({
+      get,
+      results,
+    }) => {
       const readers = consumers.map((options) => ({ ...options, api }));
       await results("shop/item", readers);
       for (const method of ["PUT", "DELETE", "POST", "PATCH"]) {
@@ -28,12 +31,17 @@ cacheSuite("cache invalidation", objects, {}, (test) => {
     });
   }
 
-  test("a PUT invalidates its cached URL even if the pod closes the connection or the route has error pages", async ({ results }) => {
+  test("a PUT invalidates its cached URL even if the pod closes the connection or the route has error pages", async ({
+    results,
+  }) => {
     for (const target of ["shop/closing?connection=close", "paged/item"])
       assert.is(await results(target, [{}, {}, { method: "PUT" }, {}]), "MISS HIT BYPASS MISS", target);
   });
 
-  test("a cached URL is not invalidated by a failed DELETE, an OPTIONS request or a PUT to another URL", async ({ get, results }) => {
+  test("a cached URL is not invalidated by a failed DELETE, an OPTIONS request or a PUT to another URL", async ({
+    get,
+    results,
+  }) => {
     hooks.set("/kept", ({ method }, response) => (response.statusCode = method === "DELETE" ? 403 : 200));
     await get("shop/kept");
     for (const method of ["DELETE", "OPTIONS"]) await get("shop/kept", { method });
@@ -41,7 +49,9 @@ cacheSuite("cache invalidation", objects, {}, (test) => {
     assert.is(await results("shop/kept", [{}]), "HIT");
   });
 
-  test("a response that was in flight during a PUT to its URL is not served from the cache afterwards", async ({ get }) => {
+  test("a response that was in flight during a PUT to its URL is not served from the cache afterwards", async ({
+    get,
+  }) => {
     const written = Promise.withResolvers();
     hooks.set("/raced", ({ method }) => method === "GET" && written.promise);
     const early = get("shop/raced");

@@ -67,7 +67,10 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
       }
     });
 
-    test(`a client that fails authentication or an IP allow list gets no cached response (${api})`, async ({ get, results }) => {
+    test(`a client that fails authentication or an IP allow list gets no cached response (${api})`, async ({
+      get,
+      results,
+    }) => {
       const guards = [
         ["listed", { from: "127.0.0.2" }, { from: "127.0.0.3" }, 403],
         ["basic", basic("ann"), basic("ann", "wrong"), 401],
@@ -118,7 +121,9 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     });
   }
 
-  test("clients with different certificates never share a cache entry, even with the same subject", async ({ results }) => {
+  test("clients with different certificates never share a cache entry, even with the same subject", async ({
+    results,
+  }) => {
     const requests = [{ tls: true, port: 8443 }];
     for (const name of ["ann", "ann", "bob"]) {
       const { certificate, key } = await authority.issue([name], "client");
@@ -138,12 +143,16 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     assert.is(await results("open/url", [{}, { tls: true, port: 8443 }, { host: "open.test:81" }]), "MISS MISS MISS");
   });
 
-  test("requests with Cookie or Authorization bypass the cache if cache-key does not include `consumer`", async ({ results }) => {
+  test("requests with Cookie or Authorization bypass the cache if cache-key does not include `consumer`", async ({
+    results,
+  }) => {
     const requests = [headers({ cookie: "a=1" }), {}, headers({ authorization: "x" }), headers({ cookie: "a" }), {}];
     assert.is(await results("open/personal", requests), "BYPASS MISS BYPASS BYPASS HIT");
   });
 
-  test("requests that differ in an IP, header, cookie or query listed in cache-key are cached separately", async ({ results }) => {
+  test("requests that differ in an IP, header, cookie or query listed in cache-key are cached separately", async ({
+    results,
+  }) => {
     const requests = [
       {},
       { from: "127.0.0.2" },
@@ -187,7 +196,10 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("Varnish and HAProxy's port for cache misses return 403 without the shared cache token", async ({ proxies, shards }) => {
+  test("Varnish and HAProxy's port for cache misses return 403 without the shared cache token", async ({
+    proxies,
+    shards,
+  }) => {
     const request = (token) => ({
       host: "basic.test",
       headers: {
@@ -207,7 +219,9 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("HAProxy with an empty cache token returns 403 on its port for cache misses, but still serves routes", async ({ rendered }) => {
+  test("HAProxy with an empty cache token returns 403 on its port for cache misses, but still serves routes", async ({
+    rendered,
+  }) => {
     const proxy = await serve(rendered, { HAPTIC_CACHE_TOKEN: "" });
     try {
       assert.is((await proxy.request({ port: ORIGIN_PORT, headers: { "x-haptic-cache-token": "" } })).status, 403);

@@ -22,14 +22,18 @@ const open = ({ proxies }, path) =>
 cacheSuite("requests to the pods of a cached route", objects, { shards: 1, responseTimeoutMs: 1000 }, (test) => {
   test.before.each(() => void (web.requests.length = 0));
 
-  test("concurrent requests for a slow page share one backend request only if the page is cacheable", async ({ get }) => {
+  test("concurrent requests for a slow page share one backend request only if the page is cacheable", async ({
+    get,
+  }) => {
     for (const path of ["/private", "/public"]) hooks.set(path, () => sleep(2200));
     const responses = await Promise.all([burst(get, "shop/private?cache-control=private"), burst(get, "shop/public")]);
     assert.equal(statusesOf(responses.flat()), [200]);
     assert.equal([requestsFor("/private").length, requestsFor("/public").length], [20, 1]);
   });
 
-  test("on a cached route with timeouts.request, concurrent requests are not coalesced and time out with 504", async ({ get }) => {
+  test("on a cached route with timeouts.request, concurrent requests are not coalesced and time out with 504", async ({
+    get,
+  }) => {
     hooks.set("/hanging", () => new Promise(() => {}));
     // This page is ready only once all requests have arrived, so none may wait for another.
     hooks.set("/slow", () => eventually("all have arrived", () => requestsFor("/slow").length >= 20));

@@ -108,7 +108,9 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     });
   });
 
-  test("with cookie stripping on, Set-Cookie is removed from cached responses but kept on private ones", async ({ get }) => {
+  test("with cookie stripping on, Set-Cookie is removed from cached responses but kept on private ones", async ({
+    get,
+  }) => {
     for (const expected of ["MISS", "HIT"]) {
       const { cache, headers } = await get("strip/?set-cookie=a");
       assert.equal([cache, headers["set-cookie"]], [expected, undefined]);
@@ -116,7 +118,10 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.equal((await get("strip/?set-cookie=a&cache-control=private")).headers["set-cookie"], ["a"]);
   });
 
-  test("responses are cached separately for each value of a Vary header and for each content encoding", async ({ results, get }) => {
+  test("responses are cached separately for each value of a Vary header and for each content encoding", async ({
+    results,
+    get,
+  }) => {
     const languages = ["de", "en", "de"].map((language) => ({ headers: { "accept-language": language } }));
     assert.is(await results("fixed/?vary=accept-language", languages), "MISS MISS HIT");
     hooks.set("/text", (_, response) => response.end("text ".repeat(1000)));
@@ -141,7 +146,10 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.is((await fleet.get(target, { headers: { "if-none-match": '"a"' } })).status, 304);
   });
 
-  test("HTTP/2 requests are cached, and a GET body sent after a delay cannot poison the cache entry", async ({ proxies, get }) => {
+  test("HTTP/2 requests are cached, and a GET body sent after a delay cannot poison the cache entry", async ({
+    proxies,
+    get,
+  }) => {
     const session = connect(`http://${proxies[0].address}:8080`);
     try {
       const stream = session.request({ ":authority": "h2c.test", ":path": "/" }, { endStream: false });
@@ -170,7 +178,9 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     }
   });
 
-  test("an expired cache entry is refetched, served stale or revalidated, as the route's settings specify", async ({ get }) => {
+  test("an expired cache entry is refetched, served stale or revalidated, as the route's settings specify", async ({
+    get,
+  }) => {
     const before = {};
     for (const name of ["brief", "refreshed", "resilient", "revalidated"])
       before[name] = await get(`${name}/${name}?etag=%22a%22`);
@@ -213,7 +223,9 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
   });
 
   for (const api of APIS) {
-    test(`rewrites and header changes give the same result on a cache hit, a miss and without a cache (${api})`, async ({ get }) => {
+    test(`rewrites and header changes give the same result on a cache hit, a miss and without a cache (${api})`, async ({
+      get,
+    }) => {
       const seen = async (name, origin) => {
         const { echo, headers, cache } = await get(`${name}/a%20b?location=/next`, { api, headers: { origin } });
         const { connection: _, origin: __, "x-forwarded-host": host, ...received } = echo.headers;
@@ -263,7 +275,10 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.is((await fleet.get("fixed/unannounced")).cache, "BYPASS");
   });
 
-  test("a route with custom error pages caches successful responses and serves the error page for a 500", async ({ get, results }) => {
+  test("a route with custom error pages caches successful responses and serves the error page for a 500", async ({
+    get,
+    results,
+  }) => {
     assert.is(await results("paged/"), "MISS HIT");
     const { status, echo } = await get("paged/?status=500");
     assert.equal([status, echo.headers["x-code"]], [500, "500"]);

@@ -61,7 +61,10 @@ const objects = [
 ];
 
 cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
-  test("a route policy caches separately per user, rule and vary header, and still requires authentication", async ({ results, get }) => {
+  test("a route policy caches separately per user, rule and vary header, and still requires authentication", async ({
+    results,
+    get,
+  }) => {
     hooks.set("/small", (_, response) => response.end("small"));
     hooks.set("/large", (_, response) => response.end("x".repeat(1025)));
     const requests = [ann, bob, withHeader(ann, { "x-region": "eu" }), { ...ann, target: "policy/b/small" }];
@@ -84,7 +87,9 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
   });
 
   for (const [name, api] of Object.entries({ stripped: "HTTPRoute", affine: "Ingress" })) {
-    test(`the cache strips the application's Set-Cookie, but new clients still get an affinity cookie (${api})`, async ({ get }) => {
+    test(`the cache strips the application's Set-Cookie, but new clients still get an affinity cookie (${api})`, async ({
+      get,
+    }) => {
       const target = `${name}/?set-cookie=tracker%3D1`;
       let cookie;
       for (const _ of [0, 1]) {
@@ -112,7 +117,9 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
     assert.is(await results("checked", [{ api: "HTTPRoute" }, { api: "HTTPRoute" }]), "MISS HIT");
   });
 
-  test("on a cached route, the backend gets the client's SNI name, and each name is cached separately", async ({ get }) => {
+  test("on a cached route, the backend gets the client's SNI name, and each name is cached separately", async ({
+    get,
+  }) => {
     const seen = [];
     for (const servername of ["other.test", "secure.test", "secure.test"]) {
       const { cache, headers } = await get("secure", { port: 8443, tls: { servername } });

@@ -37,7 +37,9 @@ trafficSuite(
       "x-forwarded-host": "outer.test",
     };
 
-    test("a trusted proxy's X-Forwarded-* headers are kept, and the client IP is the last untrusted hop", async ({ proxy }) => {
+    test("a trusted proxy's X-Forwarded-* headers are kept, and the client IP is the last untrusted hop", async ({
+      proxy,
+    }) => {
       assert.equal(await forwarded(proxy, { from: "127.0.1.5", headers }), [
         "192.0.2.1, 192.0.2.2, 10.0.0.1, 127.0.1.5",
         "192.0.2.2",
@@ -62,7 +64,9 @@ trafficSuite(
       assert.is((await proxy.request({ host: "site.test", preamble }).catch(() => ({}))).echo, undefined);
     });
 
-    test("a request on the port for externally terminated TLS counts as HTTPS, regardless of X-Forwarded-Proto", async ({ proxy }) => {
+    test("a request on the port for externally terminated TLS counts as HTTPS, regardless of X-Forwarded-Proto", async ({
+      proxy,
+    }) => {
       assert.is((await proxy.request({ host: "secure.test" })).status, 308);
       for (const options of [
         {},
@@ -98,7 +102,9 @@ if (
     "dual stack",
     (version) => new Libraries({ version, extraContext: { ports, http3: { enabled: true } } }).put(...objects),
     (test) => {
-      test("with a dual-stack bind, all ports serve IPv4 and IPv6, and IPv4 client addresses are not IPv6-mapped", async ({ proxy }) => {
+      test("with a dual-stack bind, all ports serve IPv4 and IPv6, and IPv4 client addresses are not IPv6-mapped", async ({
+        proxy,
+      }) => {
         for (const address of ["127.0.0.1", "::1"]) {
           assert.is((await forwarded(proxy, { address, port: ports.http }))[0], address);
           assert.is((await forwarded(proxy, { address, port: ports.https, tls: true }))[0], address);

@@ -74,7 +74,8 @@ explainedSuite(
   (version) => new Libraries({ version }).put(...objects),
   (test) => {
     for (const [target, outcome] of Object.entries(scenarios))
-      test(`a request for ${target} gets the backend or status "${outcome}"`, ({ proxy }) => assertRoutes(proxy, { [target]: outcome }));
+      test(`a request for ${target} gets the backend or status "${outcome}"`, ({ proxy }) =>
+        assertRoutes(proxy, { [target]: outcome }));
 
     test("a TLS host is served with a certificate that the client verifies", async ({ proxy }) => {
       const { echo } = await proxy.request({

@@ -61,7 +61,9 @@ explainedSuite(
         "custom.test/x": 410,
       }));
 
-    test("custom map entries for a backend rewrite its path and host, limit the body size and set log fields", async ({ proxy }) => {
+    test("custom map entries for a backend rewrite its path and host, limit the body size and set log fields", async ({
+      proxy,
+    }) => {
       const post = (body) => proxy.request({ host: "site.test", path: "/api?q", method: "POST", body });
       const [{ echo }, refused] = [await post("1234"), await post("12345")];
       assert.equal(
@@ -72,11 +74,15 @@ explainedSuite(
       assert.equal([entry.service, entry.tenant], ["api", "blue"]);
     });
 
-    test("a header value quoted by a custom snippet reaches the backend with its special characters unchanged", async ({ proxy }) => {
+    test("a header value quoted by a custom snippet reaches the backend with its special characters unchanged", async ({
+      proxy,
+    }) => {
       assert.is((await proxy.request({ host: "site.test" })).echo.headers["x-literal"], literal);
     });
 
-    test("X-Forwarded-For is replaced, appended to, set if missing or left alone, as a snippet's mode selects", async ({ proxy }) => {
+    test("X-Forwarded-For is replaced, appended to, set if missing or left alone, as a snippet's mode selects", async ({
+      proxy,
+    }) => {
       const modes = {
         replace: ["127.0.0.9", "127.0.0.9"],
         append: ["192.0.2.1, 127.0.0.9", "127.0.0.9"],

@@ -45,14 +45,19 @@ explainedSuite(
   "Go HAPTIC",
   (version) => new Libraries({ version, extraContext, snippets }).put(...objects),
   (test) => {
-    test("TLS settings in the format of HAPTIC's Go version set HSTS and restrict TLS versions and ciphers", async ({ proxy }) => {
+    test("TLS settings in the format of HAPTIC's Go version set HSTS and restrict TLS versions and ciphers", async ({
+      proxy,
+    }) => {
       const request = (tls) => proxy.request({ host: "site.test", tls }).catch(() => undefined);
       assert.is((await request(true)).headers["strict-transport-security"], "max-age=60");
       assert.is(await request({ maxVersion: "TLSv1.2" }), undefined);
       assert.is(await request({ ciphers: "TLS_AES_256_GCM_SHA384" }), undefined);
     });
 
-    test("settings of HAPTIC's Go version configure trusted proxies, log fields, timeouts and debug headers", async ({ proxy, rendered }) => {
+    test("settings of HAPTIC's Go version configure trusted proxies, log fields, timeouts and debug headers", async ({
+      proxy,
+      rendered,
+    }) => {
       const headers = { "x-forwarded-for": "192.0.2.1", "x-tenant": "blue" };
       const response = await proxy.request({ host: "site.test", path: "/logged", from: "127.0.1.5", headers });
       assert.is(response.echo.headers["x-real-ip"], "192.0.2.1");
@@ -62,7 +67,9 @@ explainedSuite(
       assert.match(rendered.cfg, "timeout connect 5000ms");
     });
 
-    test("dedicated PROXY protocol ports require the PROXY header, while the regular port works without it", async ({ proxy }) => {
+    test("dedicated PROXY protocol ports require the PROXY header, while the regular port works without it", async ({
+      proxy,
+    }) => {
       const client = async (options) =>
         (await proxy.request({ host: "site.test", ...options }).catch(() => ({}))).echo?.headers["x-real-ip"];
       assert.is(await client({ port: 8081, preamble: PROXY }), "192.0.2.9");
@@ -71,7 +78,10 @@ explainedSuite(
       assert.is(await client({ from: "127.0.0.9" }), "127.0.0.9");
     });
 
-    test("snippets written for HAPTIC's Go version can still define backends and read resources and variables", async ({ proxy, rendered }) => {
+    test("snippets written for HAPTIC's Go version can still define backends and read resources and variables", async ({
+      proxy,
+      rendered,
+    }) => {
       const own = await proxy.request({ host: "a.own.test" });
       assert.equal([own.outcome, own.echo.headers["x-options"]], ["api", "check"]);
       assert.match(rendered.servers("own_backend")[0], / maxconn 9/);

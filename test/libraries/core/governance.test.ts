@@ -52,7 +52,10 @@ explainedSuite(
   "governance",
   (version) => governed({ rules }, version).put(defaultCertificate, workload(web), sites),
   (test) => {
-    test("governance rules default or clamp an existing Ingress's rate limit, and report clamping in an Event", async ({ proxy, rendered }) => {
+    test("governance rules default or clamp an existing Ingress's rate limit, and report clamping in an Event", async ({
+      proxy,
+      rendered,
+    }) => {
       const served = async (host) => (await repeat(6, () => proxy.request({ host }))).filter((each) => each === "web");
       for (const [name, count] of Object.entries({ unset: 2, low: 3, high: 4 }))
         assert.equal((await served(`${name}.test`)).length, count, name);

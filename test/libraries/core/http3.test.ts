@@ -114,7 +114,10 @@ trafficSuite(
       assert.is((await sendH3(proxy, podPort(rendered, 8443), { host: "pass.test" })).outcome, "404");
     });
 
-    test("a listener that requires client certificates closes QUIC connections without one", async ({ proxy, rendered }) => {
+    test("a listener that requires client certificates closes QUIC connections without one", async ({
+      proxy,
+      rendered,
+    }) => {
       // HAProxy 3.0 drops the connection without telling the client.
       assert.is((await sendH3(proxy, podPort(rendered, 9443), { idleSeconds: 2 })).outcome, "closed");
       assert.is((await sendH3(proxy, podPort(rendered, 9443), { identity })).outcome, "web");

@@ -26,10 +26,13 @@ explainedSuite(
   "rejected routes",
   (version) => withGatewayClass({ version }).put(objects),
   (test) => {
-    test("an Ingress excluded as invalid returns 503 on its paths, and takes no path from an older Ingress", ({ proxy }) =>
-      assertRoutes(proxy, { "shop.test/": "web", "shop.test/admin/users": 503, "shop.test/exact": 503 }));
+    test("an Ingress excluded as invalid returns 503 on its paths, and takes no path from an older Ingress", ({
+      proxy,
+    }) => assertRoutes(proxy, { "shop.test/": "web", "shop.test/admin/users": 503, "shop.test/exact": 503 }));
 
-    test("the TLS host of an Ingress excluded as invalid still presents its certificate, and returns 503", async ({ proxy }) => {
+    test("the TLS host of an Ingress excluded as invalid still presents its certificate, and returns 503", async ({
+      proxy,
+    }) => {
       const { status, certificate } = await proxy.request({ host: "vault.test", tls: true });
       assert.equal([status, certificate], [503, "vault.test"]);
     });

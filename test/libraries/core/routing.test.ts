@@ -146,7 +146,10 @@ explainedSuite(
       assert.equal([echo.service, echo.url], ["docs", path]);
     });
 
-    test("if two Ingresses have the same host and path, the older serves it and the newer gets an Event", async ({ proxy, rendered }) => {
+    test("if two Ingresses have the same host and path, the older serves it and the newer gets an Event", async ({
+      proxy,
+      rendered,
+    }) => {
       await assertRoutes(proxy, { "store.test/": "shop/web", "store.test/extra": "alpha/web" });
       assert.equal(reasons(rendered, "Ingress shop/store"), []);
       assert.match(
@@ -155,7 +158,10 @@ explainedSuite(
       );
     });
 
-    test("the oldest Ingress's default backend is used, and only for requests that match no rule", async ({ proxy, rendered }) => {
+    test("the oldest Ingress's default backend is used, and only for requests that match no rule", async ({
+      proxy,
+      rendered,
+    }) => {
       await assertRoutes(proxy, { "fall.test/x": "shop/web", "ruled.test/x": "alpha/web", "other.test/x": 404 });
       assert.equal(
         [reasons(rendered, "Ingress shop/default"), reasons(rendered, "Ingress alpha/default")],
@@ -163,7 +169,10 @@ explainedSuite(
       );
     });
 
-    test("an invalid host, path or backend in an Ingress gets an Event and affects only its own path", async ({ proxy, rendered }) => {
+    test("an invalid host, path or backend in an Ingress gets an Event and affects only its own path", async ({
+      proxy,
+      rendered,
+    }) => {
       await assertRoutes(proxy, {
         "site.test/missing": 503,
         "site.test/port": 503,
@@ -180,7 +189,10 @@ explainedSuite(
       assert.equal(reasons(rendered, "Ingress default/bucket"), ["InvalidBackend"]);
     });
 
-    test("special characters in Ingress fields reach the generated files only as literal paths in a map", async ({ proxy, rendered }) => {
+    test("special characters in Ingress fields reach the generated files only as literal paths in a map", async ({
+      proxy,
+      rendered,
+    }) => {
       const lines = [...rendered.files.values()].flatMap((text) => text.match(/.*MARKER.*/g) ?? []);
       assert.is(lines.length, 8);
       for (const line of lines) {
@@ -216,12 +228,16 @@ explainedSuite(
       assert.match(entry.route, /^ingress\/default\/site\/\w{8}$/);
     });
 
-    test("the rendered files and Events are the same with and without Kubernetes resource schemas", async ({ rendered }) => {
+    test("the rendered files and Events are the same with and without Kubernetes resource schemas", async ({
+      rendered,
+    }) => {
       const untyped = await new Libraries({ version: rendered.version, typed: false }).put(...objects).render();
       assert.equal([untyped.files, untyped.events], [rendered.files, rendered.events]);
     });
 
-    test("an unmatched request gets the no-route error page, and the status port serves /ready and /metrics", async ({ proxy }) => {
+    test("an unmatched request gets the no-route error page, and the status port serves /ready and /metrics", async ({
+      proxy,
+    }) => {
       assert.match((await proxy.request({})).body, "No route matches");
       assert.is((await proxy.request({ port: 8404, path: "/ready" })).status, 200);
       assert.match(

@@ -77,7 +77,9 @@ explainedSuite(
       assert.equal(await served(proxy, "opaque", "long-a", "long-b"), ["own", "own", "other"]);
     });
 
-    test("a certificate's SNI names come from spec.tls hosts, else the rules' hosts, else the certificate itself", async ({ proxy }) => {
+    test("a certificate's SNI names come from spec.tls hosts, else the rules' hosts, else the certificate itself", async ({
+      proxy,
+    }) => {
       assert.equal(await served(proxy, "a.wild", "a.b.wild", "from-rule", "from-certificate"), [
         "own",
         "default",

@@ -161,37 +161,46 @@ trafficSuite("the catalog of route features", build, (suite) => {
     assert.is((await get("cognito", token({ "cognito:username": "ann" }))).echo.headers["x-user"], "ann");
   });
 
-  suite("a per-consumer rate limit counts by the JWT subject that another policy or annotation authenticated", async (context) => {
-    const get = clientOf(context);
-    for (const [name, via] of [["team", "platform"], ["annotated-team", "platform"], ["own-token"]]) {
-      const outcomes = await repeat(3, (i) => get(name, token({ sub: i < 2 ? "ann" : "bob" }, via)));
-      assert.equal([name, outcomes], [name, ["web", 429, "web"]]);
-    }
-    assert.is((await get("anonymous")).outcome, 503);
-    assert.match(statusOf(context.rendered, "HTTPRoute", "anonymous").parents[0].conditions[0].message, "consumer");
-  });
+  suite(
+    "a per-consumer rate limit counts by the JWT subject that another policy or annotation authenticated",
+    async (context) => {
+      const get = clientOf(context);
+      for (const [name, via] of [["team", "platform"], ["annotated-team", "platform"], ["own-token"]]) {
+        const outcomes = await repeat(3, (i) => get(name, token({ sub: i < 2 ? "ann" : "bob" }, via)));
+        assert.equal([name, outcomes], [name, ["web", 429, "web"]]);
+      }
+      assert.is((await get("anonymous")).outcome, 503);
+      assert.match(statusOf(context.rendered, "HTTPRoute", "anonymous").parents[0].conditions[0].message, "consumer");
+    },
+  );
 
   suite("a route policy's status names the routes that fail closed because of it", ({ rendered }) => {
     assert.match(statusOf(rendered, KIND, "platform").ancestors[0].conditions[0].message, "HTTPRoute default/forged");
     assert.equal(reasons(rendered, `${KIND} default/platform`), ["RoutesClosed"]);
   });
 
-  both("unusable API keys in a Secret are reported by line number in an Event, and the other keys work", async (get, { rendered, api }) => {
-    const outcomes = await repeat(3, (i) => get("keys", { headers: { "x-api-key": ["key1", "key2", "key5"][i] } }));
-    assert.equal(outcomes, ["web", 401, "web"]);
-    for (const object of [`${api} default/keys`, `${KIND} default/policy-keys`]) {
-      const event = rendered.events.find((each) => each.includes(` ${object}: `));
-      assert.match(event, /^UnsupportedAPIKey .* lines: 3, 5\. /);
-      assert.not.match(event, /key2|dave/);
-    }
-  });
+  both(
+    "unusable API keys in a Secret are reported by line number in an Event, and the other keys work",
+    async (get, { rendered, api }) => {
+      const outcomes = await repeat(3, (i) => get("keys", { headers: { "x-api-key": ["key1", "key2", "key5"][i] } }));
+      assert.equal(outcomes, ["web", 401, "web"]);
+      for (const object of [`${api} default/keys`, `${KIND} default/policy-keys`]) {
+        const event = rendered.events.find((each) => each.includes(` ${object}: `));
+        assert.match(event, /^UnsupportedAPIKey .* lines: 3, 5\. /);
+        assert.not.match(event, /key2|dave/);
+      }
+    },
+  );
 
-  both("an auth realm or sign-in annotation without an authentication method gives 503 and an Event", async (get, { rendered, api }) => {
-    for (const name of ["realm", "signin"]) {
-      assert.is((await get(name)).outcome, 503);
-      assert.equal(reasons(rendered, `${api} default/${name}`), ["InvalidAnnotationValue"]);
-    }
-  });
+  both(
+    "an auth realm or sign-in annotation without an authentication method gives 503 and an Event",
+    async (get, { rendered, api }) => {
+      for (const name of ["realm", "signin"]) {
+        assert.is((await get(name)).outcome, 503);
+        assert.equal(reasons(rendered, `${api} default/${name}`), ["InvalidAnnotationValue"]);
+      }
+    },
+  );
 
   suite("a route that sets only auth-realm is served if it inherits an authentication method", async (context) => {
     assert.match((await client(context.proxy)("shared/heir")).headers["www-authenticate"], "Heir");
@@ -207,59 +216,80 @@ trafficSuite("the catalog of route features", build, (suite) => {
     assert.equal(reasons(rendered, "HTTPRoute default/two-schemes"), ["AuthenticationConflict"]);
   });
 
-  both("a misspelled annotation prefix gets an Event, and gives 503 only for a security annotation", async (get, context) => {
-    for (const [name, outcome, expected] of [
-      ["prefix", 503, ["UnknownAnnotation"]],
-      ["native-prefix", 503, ["UnknownAnnotation"]],
-      ["harmless-prefix", "web", ["UnknownAnnotation"]],
-      ["foreign-prefix", "web", []],
-    ]) {
-      const seen = [...new Set(reasons(context.rendered, `${context.api} default/${name}`))];
-      assert.equal([name, (await get(name)).outcome, seen], [name, outcome, expected]);
-    }
-  });
+  both(
+    "a misspelled annotation prefix gets an Event, and gives 503 only for a security annotation",
+    async (get, context) => {
+      for (const [name, outcome, expected] of [
+        ["prefix", 503, ["UnknownAnnotation"]],
+        ["native-prefix", 503, ["UnknownAnnotation"]],
+        ["harmless-prefix", "web", ["UnknownAnnotation"]],
+        ["foreign-prefix", "web", []],
+      ]) {
+        const seen = [...new Set(reasons(context.rendered, `${context.api} default/${name}`))];
+        assert.equal([name, (await get(name)).outcome, seen], [name, outcome, expected]);
+      }
+    },
+  );
 
-  both("an annotation that has no effect without another one gets an Event, and its route is still served", async (get, { rendered, api }) => {
-    assert.is((await get("options")).outcome, "web");
-    for (const name of Object.keys(OPTIONS))
-      assert.match(eventsOf(rendered, `${api} default/options`), `/${name}: it has no effect without`);
-    assert.match(eventsOf(rendered, `${api} default/options`), /rate-limit-algorithm: .* or rate-limit-rpm\. Add one/);
-    assert.match(eventsOf(rendered, "Ingress default/cookie"), /^AnnotationUnused .* for affinity\./);
-    for (const object of [`${api} default/switched-off`, "Ingress default/base", "Ingress default/layered"])
-      assert.is(eventsOf(rendered, object), "");
-  });
+  both(
+    "an annotation that has no effect without another one gets an Event, and its route is still served",
+    async (get, { rendered, api }) => {
+      assert.is((await get("options")).outcome, "web");
+      for (const name of Object.keys(OPTIONS))
+        assert.match(eventsOf(rendered, `${api} default/options`), `/${name}: it has no effect without`);
+      assert.match(
+        eventsOf(rendered, `${api} default/options`),
+        /rate-limit-algorithm: .* or rate-limit-rpm\. Add one/,
+      );
+      assert.match(eventsOf(rendered, "Ingress default/cookie"), /^AnnotationUnused .* for affinity\./);
+      for (const object of [`${api} default/switched-off`, "Ingress default/base", "Ingress default/layered"])
+        assert.is(eventsOf(rendered, object), "");
+    },
+  );
 
-  both("an API key listed for two consumers is accepted, and an Event gives the duplicate's line number", async (get, { rendered, api }) => {
-    assert.is((await get("twice", { headers: { "x-api-key": "key1" } })).outcome, "web");
-    assert.match(eventsOf(rendered, `${api} default/twice`), /^UnsupportedAPIKey .* lines: 2\. /);
-    assert.not.match(eventsOf(rendered, `${api} default/twice`), "key1");
-  });
+  both(
+    "an API key listed for two consumers is accepted, and an Event gives the duplicate's line number",
+    async (get, { rendered, api }) => {
+      assert.is((await get("twice", { headers: { "x-api-key": "key1" } })).outcome, "web");
+      assert.match(eventsOf(rendered, `${api} default/twice`), /^UnsupportedAPIKey .* lines: 2\. /);
+      assert.not.match(eventsOf(rendered, `${api} default/twice`), "key1");
+    },
+  );
 
-  suite("Events for unusable Secrets and invalid or unsupported annotations name the cause or the fix", ({ rendered }) => {
-    for (const [object, text] of [
-      ["Ingress default/no-secret", "default/absent does not exist. Create it"],
-      ["Ingress default/wrong-secret", 'default/users has no usable API key under the key "keys". Add one'],
-      ["Ingress default/limit-key", "Use ip, consumer or"],
-      ["Ingress default/tunnel", "of example.com/badge cannot be enforced"],
-      ["HTTPRoute default/cookie", "Use spec.backend.affinity.cookieName of an HAProxyRoutePolicy"],
-    ])
-      assert.match(eventsOf(rendered, object), text);
-  });
+  suite(
+    "Events for unusable Secrets and invalid or unsupported annotations name the cause or the fix",
+    ({ rendered }) => {
+      for (const [object, text] of [
+        ["Ingress default/no-secret", "default/absent does not exist. Create it"],
+        ["Ingress default/wrong-secret", 'default/users has no usable API key under the key "keys". Add one'],
+        ["Ingress default/limit-key", "Use ip, consumer or"],
+        ["Ingress default/tunnel", "of example.com/badge cannot be enforced"],
+        ["HTTPRoute default/cookie", "Use spec.backend.affinity.cookieName of an HAProxyRoutePolicy"],
+      ])
+        assert.match(eventsOf(rendered, object), text);
+    },
+  );
 
-  both("user-defined annotations can require a request header and add backend directives", async (get, { rendered, api }) => {
-    assert.is((await get("badge")).outcome, 400);
-    assert.is((await get("badge", { headers: { "x-badge": "1" } })).outcome, "web");
-    assert.is((await get("labelled")).echo.headers["x-team"], "payments80");
-    assert.equal(reasons(rendered, `${api} default/labelled`), []);
-  });
+  both(
+    "user-defined annotations can require a request header and add backend directives",
+    async (get, { rendered, api }) => {
+      assert.is((await get("badge")).outcome, 400);
+      assert.is((await get("badge", { headers: { "x-badge": "1" } })).outcome, "web");
+      assert.is((await get("labelled")).echo.headers["x-team"], "payments80");
+      assert.equal(reasons(rendered, `${api} default/labelled`), []);
+    },
+  );
 
-  suite("a user-defined annotation that is unsupported on HTTPRoutes is reported in the status or an Event", async (context) => {
-    const { rendered } = context;
-    assert.is(routeProblems(rendered, "mutual"), "Accepted=False/UnsupportedValue");
-    assert.is((await clientOf(context)("mutual")).outcome, 503);
-    assert.is((await clientOf(context)("legacy")).outcome, "web");
-    assert.equal(reasons(rendered, "HTTPRoute default/legacy"), ["UnsupportedAnnotation"]);
-  });
+  suite(
+    "a user-defined annotation that is unsupported on HTTPRoutes is reported in the status or an Event",
+    async (context) => {
+      const { rendered } = context;
+      assert.is(routeProblems(rendered, "mutual"), "Accepted=False/UnsupportedValue");
+      assert.is((await clientOf(context)("mutual")).outcome, 503);
+      assert.is((await clientOf(context)("legacy")).outcome, "web");
+      assert.equal(reasons(rendered, "HTTPRoute default/legacy"), ["UnsupportedAnnotation"]);
+    },
+  );
 });
 
 test("admission denies auth options without authentication, but admits an unused per-consumer limit", async () => {

@@ -106,28 +106,36 @@ trafficSuite(
       assert.is(await located(get, "plain/a", secure), "302 http://plain.test/a");
     });
 
-    both("a prefix redirect replaces the matched path prefix, and keeps the rest of the path and the query", async (get, context) => {
-      assert.is(await located(get, "prefix/old/shop/a/b?q=1"), "302 http://prefix.test/new/a/b?q=1");
-      assert.is(await located(get, "prefix/%6Fld//shop"), "302 http://prefix.test/new");
-      assert.is(await located(get, "added/a"), "302 http://added.test/v2/a");
-      assert.is(await located(get, "stripped/old"), "302 http://stripped.test/");
-      assert.is(await located(get, "stripped/old//other.test"), "302 http://stripped.test//other.test");
-      assert.is(await located(get, "pattern/a"), "web");
-      assert.match(eventOf(context, "pattern"), /^InvalidAnnotationValue .*whole segments/);
-      if (context.api === "Ingress") return;
-      for (const path of ["a/x", "a/b/x", "c/x"])
-        assert.is(await located(get, `matches/${path}`), "302 http://matches.test/new/x");
-    });
+    both(
+      "a prefix redirect replaces the matched path prefix, and keeps the rest of the path and the query",
+      async (get, context) => {
+        assert.is(await located(get, "prefix/old/shop/a/b?q=1"), "302 http://prefix.test/new/a/b?q=1");
+        assert.is(await located(get, "prefix/%6Fld//shop"), "302 http://prefix.test/new");
+        assert.is(await located(get, "added/a"), "302 http://added.test/v2/a");
+        assert.is(await located(get, "stripped/old"), "302 http://stripped.test/");
+        assert.is(await located(get, "stripped/old//other.test"), "302 http://stripped.test//other.test");
+        assert.is(await located(get, "pattern/a"), "web");
+        assert.match(eventOf(context, "pattern"), /^InvalidAnnotationValue .*whole segments/);
+        if (context.api === "Ingress") return;
+        for (const path of ["a/x", "a/b/x", "c/x"])
+          assert.is(await located(get, `matches/${path}`), "302 http://matches.test/new/x");
+      },
+    );
 
-    both("annotations remove request headers after authentication and before new headers are set", async (get, context) => {
-      const sent = { ...basic("ann").headers, "x-debug": ["1", "2"], "x-team": "forged" };
-      const { echo, headers } = await get("removed", { headers: sent });
-      const kept = ["authorization", "x-debug", "x-real-ip", "x-forwarded-for"].filter((name) => name in echo.headers);
-      assert.equal([kept, echo.headers["x-team"]], [[], "shop"]);
-      assert.equal([headers["x-powered-by"], headers.server], [undefined, undefined]);
-      assert.is((await get("framing")).outcome, 503);
-      assert.match(eventOf(context, "framing"), "Content-Length");
-    });
+    both(
+      "annotations remove request headers after authentication and before new headers are set",
+      async (get, context) => {
+        const sent = { ...basic("ann").headers, "x-debug": ["1", "2"], "x-team": "forged" };
+        const { echo, headers } = await get("removed", { headers: sent });
+        const kept = ["authorization", "x-debug", "x-real-ip", "x-forwarded-for"].filter(
+          (name) => name in echo.headers,
+        );
+        assert.equal([kept, echo.headers["x-team"]], [[], "shop"]);
+        assert.equal([headers["x-powered-by"], headers.server], [undefined, undefined]);
+        assert.is((await get("framing")).outcome, 503);
+        assert.match(eventOf(context, "framing"), "Content-Length");
+      },
+    );
 
     both(
       "an unsupported annotation gets an Event naming its alternative, and gives 503 if it is for security",
@@ -140,16 +148,21 @@ trafficSuite(
       },
     );
 
-    both("with tls.requireSniHostMatch, an SNI and Host mismatch gets 421 unless an annotation opts out", async (get, context) => {
-      const via = async (name, servername) => (await get(name, { ...overTls(context), tls: { servername } })).outcome;
-      assert.equal(
-        [await via("strict", "STRICT.test"), await via("strict", "other.test"), await via("strict", "")],
-        ["web", 421, 421],
-      );
-      assert.equal([await via("lenient", "other.test"), (await get("strict")).outcome], ["web", "web"]);
-    });
+    both(
+      "with tls.requireSniHostMatch, an SNI and Host mismatch gets 421 unless an annotation opts out",
+      async (get, context) => {
+        const via = async (name, servername) => (await get(name, { ...overTls(context), tls: { servername } })).outcome;
+        assert.equal(
+          [await via("strict", "STRICT.test"), await via("strict", "other.test"), await via("strict", "")],
+          ["web", 421, 421],
+        );
+        assert.equal([await via("lenient", "other.test"), (await get("strict")).outcome], ["web", "web"]);
+      },
+    );
 
-    test("a client without a certificate cannot forge the common name header that the backend gets", async ({ proxy }) => {
+    test("a client without a certificate cannot forge the common name header that the backend gets", async ({
+      proxy,
+    }) => {
       const headers = { "x-name": "forged", "x-ssl-client-cn": "forged" };
       for (const isSecure of [true, false])
         assert.is(
@@ -158,7 +171,10 @@ trafficSuite(
         );
     });
 
-    test("a policy with the unsupported upstreamAuthorization field gets an Event, and its routes return 503", async ({ proxy, rendered }) => {
+    test("a policy with the unsupported upstreamAuthorization field gets an Event, and its routes return 503", async ({
+      proxy,
+      rendered,
+    }) => {
       assert.is((await proxy.request({ host: "upstream.test", port: podPort(rendered) })).outcome, 503);
       assert.match(eventOf({ rendered, api: KIND }, "upstream"), /not supported.*ExternalAuth/);
     });

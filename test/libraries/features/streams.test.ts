@@ -77,7 +77,10 @@ const build = (version) =>
   }).put(...objects, site("native", through(own("native")), "secure"));
 
 trafficSuite("guards on streams", build, (test) => {
-  test("a TLS passthrough host with an HTTP-level access rule returns 503 and gets an Event", async ({ proxy, rendered }) => {
+  test("a TLS passthrough host with an HTTP-level access rule returns 503 and gets an Event", async ({
+    proxy,
+    rendered,
+  }) => {
     for (const name of [...Object.keys(CLOSED), "native"]) {
       assert.equal([name, (await client(proxy, true)(name)).outcome], [name, 503]);
       assert.equal(reasons(rendered, `Ingress default/${name}`), ["InvalidAnnotationValue"]);
@@ -88,12 +91,17 @@ trafficSuite("guards on streams", build, (test) => {
     assert.is((await client(proxy, true)("admin/admin")).outcome, 503);
   });
 
-  test("TLS passthrough still works with IP allow or deny lists and with non-security annotations", async ({ proxy }) => {
+  test("TLS passthrough still works with IP allow or deny lists and with non-security annotations", async ({
+    proxy,
+  }) => {
     for (const name of Object.keys(OPEN))
       assert.equal([name, (await client(proxy, true)(name)).certificate], [name, "pod.internal"]);
   });
 
-  test("a TCPRoute with an HTTP-level access rule drops connections, is not accepted and gets an Event", async ({ proxy, rendered }) => {
+  test("a TCPRoute with an HTTP-level access rule drops connections, is not accepted and gets an Event", async ({
+    proxy,
+    rendered,
+  }) => {
     function send(port) {
       const socket = connect(podPort(rendered, port, "tcp"), proxy.address);
       socket.write("GET / HTTP/1.0\r\nx-badge: 1\r\n\r\n");

@@ -240,7 +240,10 @@ explainedSuite(
       assert.not.match(routeProblems(site.rendered, "filter.test"), "Accepted");
     });
 
-    test("a request body without Content-Length is mirrored only if it is small and arrives promptly", async ({ proxy, rendered }) => {
+    test("a request body without Content-Length is mirrored only if it is small and arrives promptly", async ({
+      proxy,
+      rendered,
+    }) => {
       const [before, port] = [shadow.requests.length, podPort(rendered)];
       const post = (more = {}) => {
         const chunked = { host: "filter.test", "transfer-encoding": "chunked", ...more };
@@ -307,7 +310,10 @@ explainedSuite(
       assert.is(await status("/deadline", "hang", "hang", "hang", "hang"), 504);
     });
 
-    test("a GRPCRoute's service match takes precedence over a method match, and backendRef filters apply", async ({ proxy, rendered }) => {
+    test("a GRPCRoute's service match takes precedence over a method match, and backendRef filters apply", async ({
+      proxy,
+      rendered,
+    }) => {
       const session = connect(`http://${proxy.address}:${podPort(rendered)}`);
       const call = async (path: string) =>
         JSON.parse(await text(session.request({ ":method": "POST", ":authority": "grpc.test", ":path": path }).end()))
@@ -335,6 +341,7 @@ explainedSuite(
       );
     });
 
-    test("HAProxy logs no Lua error while it serves HTTPRoutes and GRPCRoutes", ({ proxy }) => assert.not.match(proxy.stderr(), /lua/i));
+    test("HAProxy logs no Lua error while it serves HTTPRoutes and GRPCRoutes", ({ proxy }) =>
+      assert.not.match(proxy.stderr(), /lua/i));
   },
 );

@@ -108,14 +108,20 @@ trafficSuite(
         return run({ get, rendered, outcome: async (address, options) => (await get(address, options)).outcome });
       });
 
-    test("ExternalAuth keeps special characters in its path, and copies Content-* headers only if they are listed", async ({ get }) => {
+    test("ExternalAuth keeps special characters in its path, and copies Content-* headers only if they are listed", async ({
+      get,
+    }) => {
       const headers = { authorization: "200", "content-language": "en" };
       assert.is((await get("asks/listed", { headers })).echo.headers["content-language"], "de");
       assert.is(auth.requests.at(-1).url, "/a,b;c$host'(*)/listed");
       assert.is((await get("asks", { headers })).echo.headers["content-language"], "en");
     });
 
-    test("ExternalAuth allows a request only if the auth service returns 200, and gives 500 if misconfigured", async ({ get, outcome, rendered }) => {
+    test("ExternalAuth allows a request only if the auth service returns 200, and gives 500 if misconfigured", async ({
+      get,
+      outcome,
+      rendered,
+    }) => {
       const answering = (authorization, more) => ({ headers: { authorization, "x-user": "forged", ...more } });
       const { echo } = await get("portal/a?b=1", { method: "PUT", ...answering("200", { cookie: "a=1" }) });
       assert.equal([echo.service, echo.headers["x-user"], echo.headers.location], ["web", "ann", undefined]);
@@ -133,7 +139,9 @@ trafficSuite(
       assert.is(routeProblems(rendered, "asks"), expected);
     });
 
-    test("a route's policy cannot weaken the IP allow list or authentication of its Gateway or listener", async ({ outcome }) => {
+    test("a route's policy cannot weaken the IP allow list or authentication of its Gateway or listener", async ({
+      outcome,
+    }) => {
       for (const address of ["app", "app/own", "weak"]) {
         const from = (client, options) => outcome(address, { via: "internal", from: client, ...options });
         assert.is(await from("127.0.1.1"), "web");
@@ -146,7 +154,9 @@ trafficSuite(
         assert.is(await outcome("any", { via: "lists", from }), expected);
     });
 
-    test("for path rewrites, a rule's policy overrides the listener's, which overrides the Gateway's", async ({ get }) => {
+    test("for path rewrites, a rule's policy overrides the listener's, which overrides the Gateway's", async ({
+      get,
+    }) => {
       const options = { via: "internal", from: "127.0.1.1", headers: { "x-api-key": "key" } };
       const path = async (address, listenerPort) => (await get(address, { ...options, listenerPort })).echo.url;
       assert.equal(
@@ -155,7 +165,9 @@ trafficSuite(
       );
     });
 
-    test("a TCPRoute enforces a policy's IP allow list, and drops connections if the policy needs authentication", async ({ outcome }) => {
+    test("a TCPRoute enforces a policy's IP allow list, and drops connections if the policy needs authentication", async ({
+      outcome,
+    }) => {
       const connect = (listenerPort, from) =>
         outcome("any", { via: "internal", listenerPort, from }).catch(() => "closed");
       assert.is(await connect(9000, "127.0.1.1"), "web");
@@ -163,7 +175,10 @@ trafficSuite(
       assert.is(await connect(9001, "127.0.1.1"), "closed");
     });
 
-    test("a rule whose policy or Secret is missing or invalid returns 503, and the status gives the reason", async ({ outcome, rendered }) => {
+    test("a rule whose policy or Secret is missing or invalid returns 503, and the status gives the reason", async ({
+      outcome,
+      rendered,
+    }) => {
       for (const path of ["mutable", "empty", "absent", "malformed", "missing", "two", "backend"])
         assert.is(await outcome(`partial/${path}`, { headers: { "x-api-key": "key" } }), 503, path);
       assert.is(await outcome("partial"), "web");

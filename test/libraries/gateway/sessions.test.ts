@@ -185,7 +185,10 @@ trafficSuite(
       assert.equal(await distinct(() => get("relayed", resuming(first))), [first.outcome]);
     });
 
-    test("gRPC calls on one connection stay on one pod with a session header, and are load-balanced without it", async (_, { proxy, rendered }) => {
+    test("gRPC calls on one connection stay on one pod with a session header, and are load-balanced without it", async (_, {
+      proxy,
+      rendered,
+    }) => {
       const connection = connect(`http://${proxy.address}:${podPort(rendered)}`);
       const call = async (more) => {
         const head = { ":method": "POST", ":authority": "rpc.test", ":path": "/a.B/C" };

@@ -155,7 +155,10 @@ trafficSuite(
       assert.is((await get(site, 443, { host: "pending.test", tls: true })).outcome, "closed");
     });
 
-    test("a ListenerSet whose certificate is missing does not lose its hostname to a newer ListenerSet", async ({ proxy, rendered }) => {
+    test("a ListenerSet whose certificate is missing does not lose its hostname to a newer ListenerSet", async ({
+      proxy,
+      rendered,
+    }) => {
       const port = podPort(rendered, 443, "shared");
       const outcome = async (host) => (await proxy.request({ port, host, tls: true })).outcome;
       assert.equal([await outcome("shop.site.test"), await outcome("other.site.test")], [404, "b"]);
@@ -192,7 +195,9 @@ trafficSuite(
       assert.equal(new Set(mutual.requests.slice(before).map(({ url }) => url)), new Set(["/san", "/verified"]));
     });
 
-    test("a BackendTLSPolicy with an invalid CA or a conflicting target reports Accepted=False with the reason", ({ rendered }) => {
+    test("a BackendTLSPolicy with an invalid CA or a conflicting target reports Accepted=False with the reason", ({
+      rendered,
+    }) => {
       assert.equal(
         ["verified", "no-ca", "conflicting"].map((name) =>
           problems(statusOf(rendered, "BackendTLSPolicy", name).ancestors[0]),

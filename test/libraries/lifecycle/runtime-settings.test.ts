@@ -144,21 +144,24 @@ plain("adding timeouts.request with retries needs a reload if the agent cannot a
   assert.is(diffPlans(after, before, options).verdict, "reload");
 });
 
-plain("if the agent cannot update JWT keys at runtime, adding a key needs a reload but removing one does not", async () => {
-  const live = new Libraries().put(service("web"), guarded());
-  const planOf = async (...issuers) => (await live.put(keys(...issuers)).render()).result.plan;
-  const [one, both] = [await planOf(first), await planOf(first, second)];
-  const agentOps = new Set(agentOpsForVersion("3.4").filter((kind) => !kind.startsWith("jwt_")));
-  const paths = (kind) =>
-    new Set([...both.files.values()].filter((file) => file.kind === kind).map(({ path }) => path));
-  const loaded = { maps: paths("map"), certs: paths("cert"), caFiles: paths("ca"), crtLists: paths("crtlist") };
-  const { reloads } = diffPlans(both, one, { haproxyVersion: "3.4", agentOps });
-  assert.equal(
-    reloads.map(({ rule }) => rule),
-    ["agent-operation"],
-  );
-  const { verdict, ops } = diffPlans(one, both, { haproxyVersion: "3.4", agentOps, loaded });
-  assert.equal([verdict, ops.filter(({ kind }) => !kind.startsWith("map_"))], ["runtime", []]);
-});
+plain(
+  "if the agent cannot update JWT keys at runtime, adding a key needs a reload but removing one does not",
+  async () => {
+    const live = new Libraries().put(service("web"), guarded());
+    const planOf = async (...issuers) => (await live.put(keys(...issuers)).render()).result.plan;
+    const [one, both] = [await planOf(first), await planOf(first, second)];
+    const agentOps = new Set(agentOpsForVersion("3.4").filter((kind) => !kind.startsWith("jwt_")));
+    const paths = (kind) =>
+      new Set([...both.files.values()].filter((file) => file.kind === kind).map(({ path }) => path));
+    const loaded = { maps: paths("map"), certs: paths("cert"), caFiles: paths("ca"), crtLists: paths("crtlist") };
+    const { reloads } = diffPlans(both, one, { haproxyVersion: "3.4", agentOps });
+    assert.equal(
+      reloads.map(({ rule }) => rule),
+      ["agent-operation"],
+    );
+    const { verdict, ops } = diffPlans(one, both, { haproxyVersion: "3.4", agentOps, loaded });
+    assert.equal([verdict, ops.filter(({ kind }) => !kind.startsWith("map_"))], ["runtime", []]);
+  },
+);
 
 plain.run();

@@ -58,7 +58,9 @@ trafficSuite(
   "--compare",
   (version) => allDialects({ version }).put(workload(web), unchanged, changed),
   (test) => {
-    test("--compare exits 0 if both proxies answer alike, sending only GET, HEAD and OPTIONS within --concurrency", async ({ proxy }) => {
+    test("--compare exits 0 if both proxies answer alike, sending only GET, HEAD and OPTIONS within --concurrency", async ({
+      proxy,
+    }) => {
       mostOpen = 0;
       const args = ["-f", "unchanged.json", "--concurrency", "2", "--fail-on", "different"];
       const { code, out, err } = await compare(oldAddress, `${proxy.address}:8080:8443`, ...args);
@@ -71,7 +73,9 @@ trafficSuite(
       }
     });
 
-    test("--compare lists newly allowed requests first, then newly blocked ones, then other differences", async ({ proxy }) => {
+    test("--compare lists newly allowed requests first, then newly blocked ones, then other differences", async ({
+      proxy,
+    }) => {
       const { code, out } = await compare(oldAddress, `http://${proxy.address}:8080`, "-f", "changed.json");
       assert.equal(code, 1);
       const [exposed, blocked, different] = out.split("\n\n");

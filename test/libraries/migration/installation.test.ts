@@ -111,7 +111,9 @@ trafficSuite(
       assert.equal(await outcome(proxy, "service"), "annotated");
     });
 
-    test("a misspelled allow list annotation gets a Warning Event, but a harmless unknown annotation gets none", ({ rendered }) => {
+    test("a misspelled allow list annotation gets a Warning Event, but a harmless unknown annotation gets none", ({
+      rendered,
+    }) => {
       const eventsFor = (name) => {
         const { metadata } = lacking.find((each) => `nginx.ingress.kubernetes.io/${name}` in each.metadata.annotations);
         return rendered.events.filter((event) => event.includes(` Ingress default/${metadata.name}: `));
@@ -121,11 +123,15 @@ trafficSuite(
       assert.deepEqual([others, eventsFor("websocket-services")], [[], []]);
     });
 
-    test("after a migration, access annotations of ingress-nginx, HAPTIC and other IngressClasses still give 403", async ({ proxy }) => {
+    test("after a migration, access annotations of ingress-nginx, HAPTIC and other IngressClasses still give 403", async ({
+      proxy,
+    }) => {
       for (const name of ["office", "native", "other"]) assert.equal(await outcome(proxy, name), 403, name);
     });
 
-    test("ssl-passthrough and snippet annotations have no effect if ingress-nginx had them disabled", async ({ proxy }) => {
+    test("ssl-passthrough and snippet annotations have no effect if ingress-nginx had them disabled", async ({
+      proxy,
+    }) => {
       assert.equal((await client(proxy, true)("passthrough")).outcome, "web");
       assert.equal(await outcome(proxy, "snippet"), "web");
     });
@@ -150,7 +156,9 @@ trafficSuite(
       assert.equal(await outcome(proxy, "legacy-redirect", { headers }), 308);
     });
 
-    test("snippets in the ingress-nginx ConfigMap apply to every host of its IngressClass, and to no other", async ({ proxy }) => {
+    test("snippets in the ingress-nginx ConfigMap apply to every host of its IngressClass, and to no other", async ({
+      proxy,
+    }) => {
       for (const target of ["snippet/.git/config", "partial/app/.git", "partial/.git/config"])
         assert.equal(await outcome(proxy, target), 403, target);
       assert.equal((await client(proxy, false)("partial/robots.txt")).status, 200);
@@ -179,35 +187,45 @@ plainTest("migrate-check suggests a fix for a security setting that ingress-ngin
   assert.match(message("strict-validate-path-type"), /Exact and Prefix paths/);
 });
 
-plainTest("migrate-check reports Helm values that enable an annotation ingress-nginx ignored, or disable one it used", async () => {
-  const pick = (...names) => cluster.filter(({ metadata }) => names.includes(metadata.name));
-  const judge = (objects, nginxIngress) =>
-    check(objects, { settings: { libraries: ["nginx-ingress"], extraContext: { nginxIngress } } });
-  const activated = await judge([...pick("web", "passthrough", "lacking-5"), ...installation], {});
-  for (const name of ["passthrough", "lacking-5"]) assert.equal(findingsOf(activated, name)[0].impact, "blocked", name);
-  const dropped = await judge(pick("web", "snippet"), { snippetAnnotations: false });
-  assert.equal(findingsOf(dropped, "snippet")[0].impact, "exposed");
-});
+plainTest(
+  "migrate-check reports Helm values that enable an annotation ingress-nginx ignored, or disable one it used",
+  async () => {
+    const pick = (...names) => cluster.filter(({ metadata }) => names.includes(metadata.name));
+    const judge = (objects, nginxIngress) =>
+      check(objects, { settings: { libraries: ["nginx-ingress"], extraContext: { nginxIngress } } });
+    const activated = await judge([...pick("web", "passthrough", "lacking-5"), ...installation], {});
+    for (const name of ["passthrough", "lacking-5"])
+      assert.equal(findingsOf(activated, name)[0].impact, "blocked", name);
+    const dropped = await judge(pick("web", "snippet"), { snippetAnnotations: false });
+    assert.equal(findingsOf(dropped, "snippet")[0].impact, "exposed");
+  },
+);
 
-plainTest("migrate-check reports an nginx.org deny rule as unenforced unless the IngressClass is ingress-nginx's", async () => {
-  const guard = { "nginx.org/server-snippets": "deny all;", ...nginx({ "enable-cors": true }) };
-  const { objects, ...rest } = await check([
-    service("web"),
-    ingressClass("nginx", "nginx.org/ingress-controller"),
-    ingressClass("edge", "k8s.io/ingress-nginx"),
-    own("f5", guard),
-    ofClass("edge")("edge", guard),
-    ofClass("unknown")("unknown", guard),
-  ]);
-  const verdicts = Object.fromEntries(objects.map(({ name, verdict }) => [name, verdict]));
-  assert.deepEqual(verdicts, { f5: "exposed", edge: "different", unknown: "exposed" });
-  assert.deepEqual(contextOf(rest).nginxIngress.strictClasses, ["edge"]);
-});
+plainTest(
+  "migrate-check reports an nginx.org deny rule as unenforced unless the IngressClass is ingress-nginx's",
+  async () => {
+    const guard = { "nginx.org/server-snippets": "deny all;", ...nginx({ "enable-cors": true }) };
+    const { objects, ...rest } = await check([
+      service("web"),
+      ingressClass("nginx", "nginx.org/ingress-controller"),
+      ingressClass("edge", "k8s.io/ingress-nginx"),
+      own("f5", guard),
+      ofClass("edge")("edge", guard),
+      ofClass("unknown")("unknown", guard),
+    ]);
+    const verdicts = Object.fromEntries(objects.map(({ name, verdict }) => [name, verdict]));
+    assert.deepEqual(verdicts, { f5: "exposed", edge: "different", unknown: "exposed" });
+    assert.deepEqual(contextOf(rest).nginxIngress.strictClasses, ["edge"]);
+  },
+);
 
-plainTest("migrate-check reports an Ingress as blocked if the ConfigMap's server-snippet cannot be translated", async () => {
-  const checked = await check([service("web"), own("a", {}), settings("main", { "server-snippet": "auth_jwt on;" })]);
-  assert.match(findingsOf(checked, "a").find(({ impact }) => impact === "blocked").message, /serverSnippet: line 1/);
-});
+plainTest(
+  "migrate-check reports an Ingress as blocked if the ConfigMap's server-snippet cannot be translated",
+  async () => {
+    const checked = await check([service("web"), own("a", {}), settings("main", { "server-snippet": "auth_jwt on;" })]);
+    assert.match(findingsOf(checked, "a").find(({ impact }) => impact === "blocked").message, /serverSnippet: line 1/);
+  },
+);
 
 plainTest("migrate-check assumes that snippet annotations are on in ingress-nginx 1.8 and off in 1.11", async () => {
   const allowed = async (version) => {
@@ -230,7 +248,9 @@ trafficSuite(
   "the values for --annotations-prefix",
   (version) => allDialects({ version, extraContext: contextOf(prefixReport) }).put(prefixed, classes),
   (test) => {
-    test("after migrating a controller with --annotations-prefix, only annotations with that prefix take effect", async ({ proxy }) => {
+    test("after migrating a controller with --annotations-prefix, only annotations with that prefix take effect", async ({
+      proxy,
+    }) => {
       const outcomes = [];
       for (const name of ["custom", "custom-snippet", "standard"])
         outcomes.push((await client(proxy, false)(name)).outcome);

@@ -133,7 +133,9 @@ if (missing === undefined) {
       for (const name of Object.keys(authUrls)) {
         const page = `https://${name}.test/orders?page=2&q=a%20b`;
 
-        test(`${name}: a user signs in through oauth2-proxy, returns to the requested page and signs out`, async ({ proxy }) => {
+        test(`${name}: a user signs in through oauth2-proxy, returns to the requested page and signs out`, async ({
+          proxy,
+        }) => {
           const { cookies, visit, signIn } = browser(proxy);
           const { headers } = await signIn(page, "ann@staff.test");
           assert.equal(new URL(headers.location, page).href, page);
@@ -144,7 +146,9 @@ if (missing === undefined) {
           assert.equal((await visit(page)).outcome, 302);
         });
 
-        test(`${name}: a user whom oauth2-proxy rejects gets 403, and an invalid session cookie gets a redirect`, async ({ proxy }) => {
+        test(`${name}: a user whom oauth2-proxy rejects gets 403, and an invalid session cookie gets a redirect`, async ({
+          proxy,
+        }) => {
           const { visit, signIn } = browser(proxy);
           assert.equal((await signIn(page, "eve@other.test")).status, 403);
           assert.equal((await visit(page)).outcome, 302);

@@ -98,7 +98,9 @@ trafficSuite(
   (test) => {
     const outcome = async (proxy, target, options = {}) => (await client(proxy, false)(target, options)).outcome;
 
-    test("the migrated ConfigMap's proxy-body-size limits request bodies unless an Ingress sets its own", async ({ proxy }) => {
+    test("the migrated ConfigMap's proxy-body-size limits request bodies unless an Ingress sets its own", async ({
+      proxy,
+    }) => {
       const post = (name, size) => outcome(proxy, name, { method: "POST", body: "x".repeat(size) });
       assert.deepEqual([await post("plain", 8000), await post("plain", 9000)], ["web", 413]);
       assert.equal(await post("uploads", 9000), "web");
@@ -130,7 +132,9 @@ trafficSuite(
       assert.equal(await sent("referer", "https://spam.test/"), 403);
     });
 
-    test("the migrated ConfigMap's settings remove and add headers, and compress responses with gzip", async ({ proxy }) => {
+    test("the migrated ConfigMap's settings remove and add headers, and compress responses with gzip", async ({
+      proxy,
+    }) => {
       const { headers, echo } = await client(proxy, false)("plain", { headers: { "x-cluster": "forged" } });
       assert.deepEqual([headers["x-powered-by"], headers.server], [undefined, undefined]);
       assert.deepEqual([headers["x-frame-options"], echo.headers["x-cluster"]], ["100% 'DENY'", "blue"]);
@@ -138,7 +142,9 @@ trafficSuite(
       assert.equal(compressed.headers["content-encoding"], "gzip");
     });
 
-    test("the migrated global-auth-url applies unless an Ingress opts out or has its own authentication", async ({ proxy }) => {
+    test("the migrated global-auth-url applies unless an Ingress opts out or has its own authentication", async ({
+      proxy,
+    }) => {
       const anonymous = { headers: { cookie: "anonymous" } };
       const { headers } = await client(proxy, false)("plain", anonymous);
       assert.match(headers.location, /^https:\/\/login\.test\/start\?rd=http/);
@@ -147,20 +153,26 @@ trafficSuite(
       assert.equal(await outcome(proxy, "own-auth", anonymous), 401);
     });
 
-    test("HTTPS uses the default certificate, TLS versions and HSTS header migrated from ingress-nginx", async ({ proxy }) => {
+    test("HTTPS uses the default certificate, TLS versions and HSTS header migrated from ingress-nginx", async ({
+      proxy,
+    }) => {
       const { certificate, headers } = await client(proxy, true)("secure");
       assert.equal(certificate, "wildcard");
       assert.equal(headers["strict-transport-security"], "max-age=600; includeSubDomains; preload");
       await assert.rejects(client(proxy, { maxVersion: "TLSv1.2" })("secure"), /protocol version/);
     });
 
-    test("large request and response headers that fit NGINX's buffers still pass after the migration", async ({ proxy }) => {
+    test("large request and response headers that fit NGINX's buffers still pass after the migration", async ({
+      proxy,
+    }) => {
       const headers = Object.fromEntries(["a", "b", "c", "d"].map((name) => [name, "x".repeat(7500)]));
       assert.equal(await outcome(proxy, "public", { headers }), "web");
       assert.equal((await client(proxy, false)("uploads/large")).headers["x-large"]?.length, 60_000);
     });
 
-    test("the migrated default backend serves unknown hosts, and tcp-services ports reach their Service", async ({ proxy }) => {
+    test("the migrated default backend serves unknown hosts, and tcp-services ports reach their Service", async ({
+      proxy,
+    }) => {
       assert.equal(await outcome(proxy, "unknown"), "nginx/fallback");
       assert.equal(await outcome(proxy, "pages/teapot"), "nginx/fallback");
       const { extraPorts } = helmValues.haproxy.service;
@@ -181,71 +193,83 @@ const verdicts = ({ objects }) =>
       .flatMap(({ findings }) => findings.map(({ key, impact, status }) => [key, impact ?? status])),
   );
 
-plainTest("migrate-check translates every setting of the sample ingress-nginx installation, reporting none as lost", () => {
-  assert.deepEqual(new Set(Object.values(verdicts(report))), new Set(["same", "different"]));
-  assert.equal(extraContext.timeouts.server, "120s");
-});
+plainTest(
+  "migrate-check translates every setting of the sample ingress-nginx installation, reporting none as lost",
+  () => {
+    assert.deepEqual(new Set(Object.values(verdicts(report))), new Set(["same", "different"]));
+    assert.equal(extraContext.timeouts.server, "120s");
+  },
+);
 
-plainTest("migrate-check reports an allow list missing from the Helm values as exposed, and a body limit as lost", async () => {
-  const { routeDefaults: _, ...rest } = extraContext;
-  const found = verdicts(
-    await check([...cluster, ...controller], { settings: { libraries: ["nginx-ingress"], extraContext: rest } }),
-  );
-  const keys = ["whitelist-source-range", "proxy-body-size", "block-cidrs"];
-  assert.deepEqual(
-    keys.map((key) => found[key]),
-    ["exposed", "lost", "same"],
-  );
-});
+plainTest(
+  "migrate-check reports an allow list missing from the Helm values as exposed, and a body limit as lost",
+  async () => {
+    const { routeDefaults: _, ...rest } = extraContext;
+    const found = verdicts(
+      await check([...cluster, ...controller], { settings: { libraries: ["nginx-ingress"], extraContext: rest } }),
+    );
+    const keys = ["whitelist-source-range", "proxy-body-size", "block-cidrs"];
+    assert.deepEqual(
+      keys.map((key) => found[key]),
+      ["exposed", "lost", "same"],
+    );
+  },
+);
 
-plainTest("migrate-check --class reads only that controller's settings, and lists those it cannot translate", async () => {
-  const objects = [
-    site("plain", {}, "web", { ingressClassName: "internal" }),
-    ...controller,
-    deployment(
-      "internal",
-      "--ingress-class=internal",
-      "--configmap=nginx/internal",
-      "--udp-services-configmap=nginx/udp",
-      "--annotations-prefix=example.com",
-    ),
-    settings("internal", {
-      "whitelist-source-range": "office",
-      "http-snippet": "deny all;",
-      "hsts-max-age": "soon",
-      "use-proxy-protocol": "true",
-      "use-forwarded-headers": "true",
-    }),
-    settings("udp", { "53": "dns/dns:53" }),
-  ];
-  const internal = await check(objects, { classes: ["internal"] });
-  assert.deepEqual(verdicts(internal), {
-    "--annotations-prefix": "same",
-    "whitelist-source-range": "exposed",
-    "http-snippet": "exposed",
-    "hsts-max-age": "lost",
-    "use-proxy-protocol": "same",
-    "use-forwarded-headers": "different",
-    "53": "lost",
-  });
-  const context = internal.helmValues.controller.config.templatingSettings.extraContext;
-  assert.deepEqual(context.routeDefaults, { "max-request-body-size": "1m" });
-  assert.deepEqual([context.proxyProtocol.enabled, context.trustedProxies], [true, undefined]);
-  assert.match(formatHelmValues(internal), /^# ConfigMap nginx\/internal, http-snippet: /m);
-  assert.deepEqual(verdicts(await check(objects)), { controller: "exposed" });
-});
+plainTest(
+  "migrate-check --class reads only that controller's settings, and lists those it cannot translate",
+  async () => {
+    const objects = [
+      site("plain", {}, "web", { ingressClassName: "internal" }),
+      ...controller,
+      deployment(
+        "internal",
+        "--ingress-class=internal",
+        "--configmap=nginx/internal",
+        "--udp-services-configmap=nginx/udp",
+        "--annotations-prefix=example.com",
+      ),
+      settings("internal", {
+        "whitelist-source-range": "office",
+        "http-snippet": "deny all;",
+        "hsts-max-age": "soon",
+        "use-proxy-protocol": "true",
+        "use-forwarded-headers": "true",
+      }),
+      settings("udp", { "53": "dns/dns:53" }),
+    ];
+    const internal = await check(objects, { classes: ["internal"] });
+    assert.deepEqual(verdicts(internal), {
+      "--annotations-prefix": "same",
+      "whitelist-source-range": "exposed",
+      "http-snippet": "exposed",
+      "hsts-max-age": "lost",
+      "use-proxy-protocol": "same",
+      "use-forwarded-headers": "different",
+      "53": "lost",
+    });
+    const context = internal.helmValues.controller.config.templatingSettings.extraContext;
+    assert.deepEqual(context.routeDefaults, { "max-request-body-size": "1m" });
+    assert.deepEqual([context.proxyProtocol.enabled, context.trustedProxies], [true, undefined]);
+    assert.match(formatHelmValues(internal), /^# ConfigMap nginx\/internal, http-snippet: /m);
+    assert.deepEqual(verdicts(await check(objects)), { controller: "exposed" });
+  },
+);
 
-plainTest("migrate-check rates an untranslatable identity header as a security risk, but a timestamp header as lost", async () => {
-  const { objects } = await check([
-    site("plain", {}),
-    settings("main", { "proxy-set-headers": "nginx/request-headers" }),
-    settings("request-headers", { "X-Request-Start": "t=${msec}", "X-User": "$ssl_client_s_dn" }),
-  ]);
-  const { findings } = objects.find(({ name }) => name === "main");
-  assert.deepEqual(
-    findings.map(({ impact, status }) => impact ?? status),
-    ["lost", "exposed"],
-  );
-});
+plainTest(
+  "migrate-check rates an untranslatable identity header as a security risk, but a timestamp header as lost",
+  async () => {
+    const { objects } = await check([
+      site("plain", {}),
+      settings("main", { "proxy-set-headers": "nginx/request-headers" }),
+      settings("request-headers", { "X-Request-Start": "t=${msec}", "X-User": "$ssl_client_s_dn" }),
+    ]);
+    const { findings } = objects.find(({ name }) => name === "main");
+    assert.deepEqual(
+      findings.map(({ impact, status }) => impact ?? status),
+      ["lost", "exposed"],
+    );
+  },
+);
 
 plainTest.run();

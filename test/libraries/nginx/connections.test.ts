@@ -92,14 +92,18 @@ oracleSuite("connections against NGINX", objects, (test) => {
     );
   const release = () => held.splice(0).forEach((resolve) => resolve());
 
-  both("a TLS handshake succeeds only with a cipher listed in ssl-ciphers, as in NGINX", ["web", "refused"], async (server) => {
-    const offering = (ciphers) =>
-      server.request({ host: "ciphers.test", tls: { maxVersion: "TLSv1.2", ciphers } }).then(
-        ({ outcome }) => outcome,
-        () => "refused",
-      );
-    return [await offering("ECDHE+CHACHA20"), await offering("ECDHE+AESGCM")];
-  });
+  both(
+    "a TLS handshake succeeds only with a cipher listed in ssl-ciphers, as in NGINX",
+    ["web", "refused"],
+    async (server) => {
+      const offering = (ciphers) =>
+        server.request({ host: "ciphers.test", tls: { maxVersion: "TLSv1.2", ciphers } }).then(
+          ({ outcome }) => outcome,
+          () => "refused",
+        );
+      return [await offering("ECDHE+CHACHA20"), await offering("ECDHE+AESGCM")];
+    },
+  );
 
   test("client certificates are verified and forwarded as in NGINX", async ({ same }) => {
     const ignore = ["dn", "cn", "sha1", "cert"].map((name) => `x-ssl-client-${name}`);
@@ -111,7 +115,11 @@ oracleSuite("connections against NGINX", objects, (test) => {
       assert.is((await same("help.test/a", { tls })).headers.location, "https://docs.test/help");
   });
 
-  test("TLS connections to pods use the same SNI, client certificate and ciphers as with NGINX", async ({ same, nginx: oracle, proxy }) => {
+  test("TLS connections to pods use the same SNI, client certificate and ciphers as with NGINX", async ({
+    same,
+    nginx: oracle,
+    proxy,
+  }) => {
     assert.match((await same("sni.test/")).headers["x-tls"], /^pod.test, billing, .*CHACHA20/);
     assert.match((await same("no-sni.test/")).headers["x-tls"], /^false, billing, .*AES256/);
     const request = { host: "wrong-name.test" };
@@ -133,13 +141,17 @@ oracleSuite("connections against NGINX", objects, (test) => {
       return statuses;
     });
 
-  both("a download with a bandwidth limit takes longer than twenty unlimited ones, as in NGINX", "overtaken", (server) => {
-    const others = async () => {
-      for (let i = 0; i < 20; i++) await server.request({ host: "mirrored.test", path: "/large" });
-      return "overtaken";
-    };
-    return Promise.race([server.request({ host: "throttled.test", path: "/large" }).catch(() => "failed"), others()]);
-  });
+  both(
+    "a download with a bandwidth limit takes longer than twenty unlimited ones, as in NGINX",
+    "overtaken",
+    (server) => {
+      const others = async () => {
+        for (let i = 0; i < 20; i++) await server.request({ host: "mirrored.test", path: "/large" });
+        return "overtaken";
+      };
+      return Promise.race([server.request({ host: "throttled.test", path: "/large" }).catch(() => "failed"), others()]);
+    },
+  );
 
   test("a read timeout gives 504 as in NGINX, but a connect timeout 503", async ({ nginx: oracle, proxy }) => {
     const statuses = ["reading.test", "connecting.test"].flatMap((host) =>
@@ -149,21 +161,31 @@ oracleSuite("connections against NGINX", objects, (test) => {
     release();
   });
 
-  both("a mirror target receives the request's method, URL and body, as in NGINX", ["POST", "/a?b", "copy.test", "body"], async (server) => {
-    const copied = new Promise((resolve) =>
-      copies.server.on("copy", (echo) => echo.method === "POST" && resolve(echo)),
-    );
-    await server.request({ host: "mirrored.test", path: "/a?b", method: "POST", body: "body" });
-    const { method, url, headers, body } = await copied;
-    return [method, url, headers.host, body];
-  });
+  both(
+    "a mirror target receives the request's method, URL and body, as in NGINX",
+    ["POST", "/a?b", "copy.test", "body"],
+    async (server) => {
+      const copied = new Promise((resolve) =>
+        copies.server.on("copy", (echo) => echo.method === "POST" && resolve(echo)),
+      );
+      await server.request({ host: "mirrored.test", path: "/a?b", method: "POST", body: "body" });
+      const { method, url, headers, body } = await copied;
+      return [method, url, headers.host, body];
+    },
+  );
 
-  both("a 100 kB custom error page replaces the body of a pod's 500 response, as in NGINX", [500, "/failing failed".padEnd(100_000, ".")], async (server) => {
-    const { status, body } = await server.request({ host: "errors.test", path: "/failing" });
-    return [status, body];
-  });
+  both(
+    "a 100 kB custom error page replaces the body of a pod's 500 response, as in NGINX",
+    [500, "/failing failed".padEnd(100_000, ".")],
+    async (server) => {
+      const { status, body } = await server.request({ host: "errors.test", path: "/failing" });
+      return [status, body];
+    },
+  );
 
-  test("default-backend, service-upstream and whitelist-source-range give the same responses as NGINX", async ({ same }) => {
+  test("default-backend, service-upstream and whitelist-source-range give the same responses as NGINX", async ({
+    same,
+  }) => {
     assert.match((await same("fallback.test/a?b")).body, "/a?b failed");
     assert.is((await same("mesh.test/a?b")).outcome, "pages");
     assert.is((await same("listed.test/")).status, 403);

@@ -142,6 +142,7 @@ trafficSuite(
       site("off", nginx({ "enable-global-auth": false })),
     ),
   (test) =>
-    test("an Ingress with enable-global-auth: false skips the cluster-wide external authentication", async ({ proxy }) =>
-      assert.equal(await repeat(2, (i) => client(proxy)(["on", "off"][i])), [401, "web"])),
+    test("an Ingress with enable-global-auth: false skips the cluster-wide external authentication", async ({
+      proxy,
+    }) => assert.equal(await repeat(2, (i) => client(proxy)(["on", "off"][i])), [401, "web"])),
 );

@@ -175,6 +175,7 @@ trafficSuite(
       for (const name of ["other", "plain"]) assert.match((await logged(name)).backend, /^default_web_/);
     });
 
-    test("HAProxy logs no Lua error while it serves custom error pages", (_, proxy) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it serves custom error pages", (_, proxy) =>
+      assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

@@ -40,8 +40,14 @@ trafficSuite(
     const test = (name, expected) =>
       suite(name, async ({ proxy }) => assert.equal(await outcomes(client(proxy), expected), expected));
 
-    test("an unmatched path goes to the default backend on an ingress-nginx host, elsewhere to a hostless rule", { plain: "system/missing", native: "web" });
-    test("an Ingress's IP restriction also gives 403 on unmatched paths of its host and its server-alias", { aliased: 403, alias: 403 });
+    test("an unmatched path goes to the default backend on an ingress-nginx host, elsewhere to a hostless rule", {
+      plain: "system/missing",
+      native: "web",
+    });
+    test("an Ingress's IP restriction also gives 403 on unmatched paths of its host and its server-alias", {
+      aliased: 403,
+      alias: 403,
+    });
     test("a newer Ingress that serves a whole host gets its unmatched paths, without the older one's IP restriction", {
       rule: "tenant/web",
       default: "tenant/web",
@@ -49,11 +55,18 @@ trafficSuite(
       start: 302,
       "snippet/c": 410,
     });
-    test("a path with %2F reaches its regex route although the decoded path matches no rule of the host", { "anchored/projects/a%2Fb": "web" });
-    test("a percent-encoded path is not routed to another namespace's Ingress that matches it only when decoded", { "shared/%40open": 403 });
-
-    suite("an Ingress gets no conflict Event when a newer one takes over its host's unmatched paths", ({ rendered }) => {
-      for (const name of ["rule", "default", "start"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
+    test("a path with %2F reaches its regex route although the decoded path matches no rule of the host", {
+      "anchored/projects/a%2Fb": "web",
     });
+    test("a percent-encoded path is not routed to another namespace's Ingress that matches it only when decoded", {
+      "shared/%40open": 403,
+    });
+
+    suite(
+      "an Ingress gets no conflict Event when a newer one takes over its host's unmatched paths",
+      ({ rendered }) => {
+        for (const name of ["rule", "default", "start"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
+      },
+    );
   },
 );

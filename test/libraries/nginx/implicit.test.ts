@@ -105,7 +105,10 @@ oracleSuite(
         assert.is((await same(target, options)).outcome, outcome, target);
     };
 
-    test("requests that match no path rule get the annotations of the host's first Ingress, as in NGINX", async ({ same, rendered }) => {
+    test("requests that match no path rule get the annotations of the host's first Ingress, as in NGINX", async ({
+      same,
+      rendered,
+    }) => {
       await expect(same, { "dash.test/dash": 302, "dash.test/other": 404, "moved.test/": 301, "tls.test/": 308 });
       await expect(same, { "first.test/c": 401, "rooted.test/c": "other", "down.test/c": 404 });
       await expect(same, { "first.test/c": 404 }, basic("ann"));
@@ -113,16 +116,23 @@ oracleSuite(
       for (const name of ["first", "second", "guarded"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
     });
 
-    test("a host with its own rules does not fall back to a wildcard host, unless it has only ACME challenge paths", async ({ same, proxy }) => {
+    test("a host with its own rules does not fall back to a wildcard host, unless it has only ACME challenge paths", async ({
+      same,
+      proxy,
+    }) => {
       await expect(same, { "named.wild.test/b": 404, "other.wild.test/b": "other" });
       assert.is((await proxy.request({ host: "solved.wild.test" })).outcome, "other");
     });
 
-    test("on a use-regex host, a snippet's prefix location gets 404 but its exact location matches, as in NGINX", async ({ same }) => {
+    test("on a use-regex host, a snippet's prefix location gets 404 but its exact location matches, as in NGINX", async ({
+      same,
+    }) => {
       assert.equal([(await same("regex.test/prefix")).status, (await same("regex.test/exact")).status], [404, 200]);
     });
 
-    test("the route table lists a host's fallback for unmatched paths only if that fallback redirects", async ({ rendered }) => {
+    test("the route table lists a host's fallback for unmatched paths only if that fallback redirects", async ({
+      rendered,
+    }) => {
       const { rows } = await buildTable(
         { plan: rendered.result.plan, faults: [], settings: {} },
         undefined,
@@ -154,7 +164,9 @@ oracleSuite(
       }
     });
 
-    test("a path with %2F needs the basic auth of the route it matches literally, even if it decodes to an open one", async ({ proxy }) => {
+    test("a path with %2F needs the basic auth of the route it matches literally, even if it decodes to an open one", async ({
+      proxy,
+    }) => {
       const get = (options) => proxy.request({ host: "closed.test", path: "/open%2Fa", ...options });
       assert.equal([(await get()).status, (await get(basic("ann"))).status], [401, 200]);
     });
@@ -187,7 +199,10 @@ oracleSuite(
       assert.is((await proxy.request({ host: "grpc.test" })).echo.headers["l5d-dst-override"], "grpc.default:grpc");
     });
 
-    test("resolver and underscores_in_headers directives and a hash key with $$ are accepted without an Event", async ({ same, rendered }) => {
+    test("resolver and underscores_in_headers directives and a hash key with $$ are accepted without an Event", async ({
+      same,
+      rendered,
+    }) => {
       assert.is((await same("tuned.test/", { headers: { a_b: "c" } })).echo.headers.a_b, "c");
       assert.is((await same("hashed.test/", { headers: { a_b: "c" } })).echo.headers.a_b, undefined);
       for (const name of ["tuned", "hashed", "mesh"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
@@ -204,7 +219,11 @@ oracleSuite(
       assert.equal([headers["x-code"], headers["x-service-name"]], ["503", "empty"]);
     });
 
-    test("an invalid auth-tls-verify-client value makes a trusted client certificate mandatory", async ({ same, proxy, nginx: oracle }) => {
+    test("an invalid auth-tls-verify-client value makes a trusted client certificate mandatory", async ({
+      same,
+      proxy,
+      nginx: oracle,
+    }) => {
       const ignore = ["x-ssl-client-cn", "x-ssl-client-dn", "x-ssl-client-sha1"];
       assert.is((await same("strict.test/", { ...trusted, ignore })).outcome, "web");
       for (const options of [{ tls: true }, stranger]) {
@@ -213,7 +232,10 @@ oracleSuite(
       }
     });
 
-    test("optional_no_ca accepts a client certificate of any issuer and forwards it to the pod", async ({ same, proxy }) => {
+    test("optional_no_ca accepts a client certificate of any issuer and forwards it to the pod", async ({
+      same,
+      proxy,
+    }) => {
       const { headers } = (await same("anyone.test/", stranger)).echo;
       assert.match(headers["ssl-client-verify"], /^FAILED:/);
       assert.is(decodeURIComponent(headers["ssl-client-cert"]).trim(), stranger.tls.cert.trim());
@@ -240,7 +262,9 @@ oracleSuite(
       assert.is((await received(PROXY, { "x-forwarded-host": "a/b" }))[0], "hashed.test");
     });
 
-    test("HAProxy logs no Lua error while it serves Ingresses that rely on ingress-nginx's implicit behaviour", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it serves Ingresses that rely on ingress-nginx's implicit behaviour", ({
+      proxy,
+    }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
   settings,
 );

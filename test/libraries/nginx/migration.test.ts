@@ -160,13 +160,17 @@ trafficSuite(
       assert.is(await offering("ECDHE+CHACHA20").catch(() => "refused"), "refused");
     });
 
-    test("auth-tls-secret on one Ingress requires a client certificate on all the host's paths in that namespace", async (get, { secure }) => {
+    test("auth-tls-secret on one Ingress requires a client certificate on all the host's paths in that namespace", async (get, {
+      secure,
+    }) => {
       await expect(secure, { "mtls/a": 403, "mtls/b": 403, "mtls/weaker": 403, "mtls/tenant": "tenant/web" });
       await expect(secure, { "mtls/a": "web", "mtls/b": "web" }, trusted);
       await expect(get, { "mtls/b": 308, "mtls/.well-known/acme-challenge/token": "web" });
     });
 
-    test("an untrusted client certificate gets 403, the error page redirect or a closed connection, never a pod", async (_, { secure }) => {
+    test("an untrusted client certificate gets 403, the error page redirect or a closed connection, never a pod", async (_, {
+      secure,
+    }) => {
       await expect(secure, { "mtls/a": 403, "mtls/b": 403, help: 302, optional: 403 }, untrusted);
       await expect(secure, { optional: "web" });
       assert.is(await secure("mtls/tenant", untrusted).catch(() => "refused"), "refused");
@@ -186,7 +190,9 @@ trafficSuite(
       assert.is((await received("basic", basic("ann").headers)).authorization, undefined);
     });
 
-    test("large headers pass, and a proxy-buffer-size beyond HAProxy's buffer gets an Event", async (get, { rendered }) => {
+    test("large headers pass, and a proxy-buffer-size beyond HAProxy's buffer gets an Event", async (get, {
+      rendered,
+    }) => {
       const large = "h".repeat(7000);
       const { headers } = await get("buffers", { headers: { "x-cookies": "1", a: large, b: large, c: large } });
       assert.is(headers["set-cookie"].length, 5);
@@ -194,7 +200,9 @@ trafficSuite(
       assert.equal(reasons(rendered, "Ingress default/large-buffers"), ["UnsupportedAnnotation"]);
     });
 
-    test("cors-allow-origin defaults to *, matches one DNS label per wildcard and skips invalid origins", async (get, { rendered }) => {
+    test("cors-allow-origin defaults to *, matches one DNS label per wildcard and skips invalid origins", async (get, {
+      rendered,
+    }) => {
       const granted = async (name, origin) =>
         (await get(name, { headers: origin && { origin } })).headers["access-control-allow-origin"];
       assert.is(await granted("any"), "*");
@@ -226,7 +234,9 @@ trafficSuite(
       }
     });
 
-    test("an HTTP/2 request body without Content-Length gets 413 once it exceeds proxy-body-size", async (_, { proxy }) => {
+    test("an HTTP/2 request body without Content-Length gets 413 once it exceeds proxy-body-size", async (_, {
+      proxy,
+    }) => {
       const session = connect(`https://${proxy.address}:8443`, { rejectUnauthorized: false });
       const send = async (method, size) => {
         const stream = session.request({ ":authority": "large.test", ":method": method }, { endStream: false });
@@ -245,11 +255,13 @@ trafficSuite(
       }
     });
 
-    test("an Ingress rule with a host but no paths applies its redirect annotation, or else answers 404", (get) => expect(get, { "moved/a": 301, empty: 404 }));
+    test("an Ingress rule with a host but no paths applies its redirect annotation, or else answers 404", (get) =>
+      expect(get, { "moved/a": 301, empty: 404 }));
 
     test("service-upstream sends requests to the Service's cluster IP, or to the pods if it is headless", (get) =>
       expect(get, { mesh: "other", headless: "web" }));
 
-    test("HAProxy logs no Lua error while it serves the migrated Ingresses", (_, { proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it serves the migrated Ingresses", (_, { proxy }) =>
+      assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

@@ -11,14 +11,19 @@ const objects = [
 ];
 
 oracleSuite("the NGINX oracle", objects, (test) => {
-  test("HAProxy and NGINX give the same responses for a plain route, an IP allow list and a rewrite", async ({ same }) => {
+  test("HAProxy and NGINX give the same responses for a plain route, an IP allow list and a rewrite", async ({
+    same,
+  }) => {
     assert.is((await same("plain.test/a?b=c")).outcome, "web");
     assert.is((await same("listed.test/")).status, 403);
     assert.is((await same("listed.test/", { from: "127.0.0.9" })).outcome, "web");
     assert.is((await same("rewritten.test/api/a?b")).echo.url, "/a?b");
   });
 
-  test("the comparison with NGINX detects a request header that reaches the pod through only one proxy", async ({ proxy, nginx: oracle }) => {
+  test("the comparison with NGINX detects a request header that reaches the pod through only one proxy", async ({
+    proxy,
+    nginx: oracle,
+  }) => {
     const expected = observe(await oracle.request({ host: "plain.test" }));
     assert.not.equal(observe(await proxy.request({ host: "plain.test", headers: { "x-more": "1" } })), expected);
   });

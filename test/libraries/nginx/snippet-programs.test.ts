@@ -42,7 +42,11 @@ function view(response) {
 for (let start = 0; start < COUNT; start += BATCH) {
   const batch = programs.slice(start, start + BATCH);
   oracleSuite(`generated snippets from ${start}`, [...workloads, ...batch.flatMap(ingressesOf)], (test) => {
-    test(`randomly generated snippets give the same responses in HAProxy as in NGINX (batch from ${start})`, async ({ proxy, nginx: oracle, rendered }) => {
+    test(`randomly generated snippets give the same responses in HAProxy as in NGINX (batch from ${start})`, async ({
+      proxy,
+      nginx: oracle,
+      rendered,
+    }) => {
       assert.equal(rendered.events, []);
       const [differences, statuses] = [[], new Set()];
       for (const [i, { requests, ...snippets }] of batch.entries())

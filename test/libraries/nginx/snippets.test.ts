@@ -55,7 +55,9 @@ oracleSuite(
       assert.equal([headers["x-forwarded-host"], headers["x-team"]], ["auth.test", "blue"]);
     });
 
-    test("a server-snippet's deny rule covers every Ingress of its host, also for mixed-case or encoded paths", async ({ same }) => {
+    test("a server-snippet's deny rule covers every Ingress of its host, also for mixed-case or encoded paths", async ({
+      same,
+    }) => {
       for (const target of ["/metrics", "/api/Metrics", "/api/%6detrics"])
         assert.is((await same(`metrics.test${target}`)).status, 403);
       assert.is((await same("metrics.test/api/users")).outcome, "web");
@@ -70,7 +72,10 @@ oracleSuite(
     });
 
     // Before 1.23, NGINX reads only the first.
-    test("a snippet's condition on a repeated request header matches whichever line has the value", async ({ proxy, same }) => {
+    test("a snippet's condition on a repeated request header matches whichever line has the value", async ({
+      proxy,
+      same,
+    }) => {
       assert.is((await same("agent.test/", { headers: { "x-client": ["scanner", "app"] } })).status, 403);
       const headers = { "x-client": ["app", "scanner"] };
       assert.is((await proxy.request({ host: "agent.test", headers })).status, 403);
@@ -86,7 +91,9 @@ oracleSuite(
       assert.is((await same("moved.test/old/a%20b?c")).headers.location, "http://moved.test/new/a%20b?c");
     });
 
-    test("a path captured by a snippet's rewrite can inject neither a response header nor a .. segment", async ({ proxy }) => {
+    test("a path captured by a snippet's rewrite can inject neither a response header nor a .. segment", async ({
+      proxy,
+    }) => {
       const { headers } = await proxy.request({ host: "moved.test", path: "/old/a%0Db:%20c" });
       assert.is(headers.location, "http://moved.test/new/a%0Db:%20c");
       await assertRoutes(proxy, { "moved.test/up/..x": 400 });
@@ -97,14 +104,18 @@ oracleSuite(
       assert.is((await same("rerouted.test/go/admin/users", { from: "127.0.0.9" })).echo.url, "/admin/users");
     });
 
-    test("encoded slashes and semicolons bypass neither a snippet's deny rule nor a rewrite target's allow list", ({ proxy }) =>
+    test("encoded slashes and semicolons bypass neither a snippet's deny rule nor a rewrite target's allow list", ({
+      proxy,
+    }) =>
       assertRoutes(proxy, {
         "metrics.test/api%2Fmetrics": 400,
         "rerouted.test/go/admin;a/users": 403,
         "rerouted.test/go/admin%252Fusers": 403,
       }));
 
-    test("with `satisfy any` in a snippet, either an allowed IP address or external auth admits a request", async ({ same }) => {
+    test("with `satisfy any` in a snippet, either an allowed IP address or external auth admits a request", async ({
+      same,
+    }) => {
       assert.is((await same("any.test/")).status, 401);
       assert.is((await same("any.test/", { from: "127.0.0.9" })).outcome, "web");
       assert.is((await same("any.test/", signedIn)).outcome, "web");

@@ -157,25 +157,31 @@ trafficSuite(
       },
     );
 
-    both("routes with the same policy share a backend's connection limit, unless the policy sets standalone", async ({ outcome }) => {
-      for (const [name, other, expected] of [
-        ["single", "single-too", 503],
-        ["total", "total", 503],
-        ["alone", "alone", 503],
-        ["alone", "alone-too", "web"],
-      ])
-        await whileHeld(outcome(`${name}/hold`), async () => assert.is(await outcome(other), expected, other));
-    });
+    both(
+      "routes with the same policy share a backend's connection limit, unless the policy sets standalone",
+      async ({ outcome }) => {
+        for (const [name, other, expected] of [
+          ["single", "single-too", 503],
+          ["total", "total", 503],
+          ["alone", "alone", 503],
+          ["alone", "alone-too", "web"],
+        ])
+          await whileHeld(outcome(`${name}/hold`), async () => assert.is(await outcome(other), expected, other));
+      },
+    );
 
-    both("a request with an affinity cookie goes to another pod once its own pod's queue reaches maxQueue", async ({ outcome }) => {
-      const send = (path = "") => outcome(`overflow${path}`, { headers: { cookie: "INGRESSCOOKIE=one" } });
-      let waiting;
-      await whileHeld(send("/hold"), async () => {
-        waiting = [send(), send()];
-        assert.is(await Promise.race(waiting), "two");
-      });
-      assert.equal((await Promise.all(waiting)).sort(), ["one", "two"]);
-    });
+    both(
+      "a request with an affinity cookie goes to another pod once its own pod's queue reaches maxQueue",
+      async ({ outcome }) => {
+        const send = (path = "") => outcome(`overflow${path}`, { headers: { cookie: "INGRESSCOOKIE=one" } });
+        let waiting;
+        await whileHeld(send("/hold"), async () => {
+          waiting = [send(), send()];
+          assert.is(await Promise.race(waiting), "two");
+        });
+        assert.equal((await Promise.all(waiting)).sort(), ["one", "two"]);
+      },
+    );
 
     http("abortOnClose drops a queued request when its client disconnects", async (context) => {
       for (const [abort, termination] of Object.entries({ true: /^C/, false: /^sQ/ }))
@@ -270,20 +276,23 @@ trafficSuite(
       assert.is(await outcome("disabled"), "web");
     });
 
-    http("a server goes down only after `fall` failed health checks, and up only after `rise` passed ones", async ({ outcome }) => {
-      const checks = async () => {
-        const wanted = health.checks + 5;
-        await untilEqual(() => health.checks >= wanted, true);
-      };
-      await checks();
-      health.status = 500;
-      for (const name of ["eager", "wary", "eager.rpc", "wary.rpc"]) await untilEqual(() => outcome(name), 503);
-      await checks();
-      assert.is(await outcome("tolerant"), "web");
-      health.status = 200;
-      for (const name of ["eager", "eager.rpc"]) await untilEqual(() => outcome(name), "web");
-      await checks();
-      assert.equal([await outcome("wary"), await outcome("wary.rpc")], [503, 503]);
-    });
+    http(
+      "a server goes down only after `fall` failed health checks, and up only after `rise` passed ones",
+      async ({ outcome }) => {
+        const checks = async () => {
+          const wanted = health.checks + 5;
+          await untilEqual(() => health.checks >= wanted, true);
+        };
+        await checks();
+        health.status = 500;
+        for (const name of ["eager", "wary", "eager.rpc", "wary.rpc"]) await untilEqual(() => outcome(name), 503);
+        await checks();
+        assert.is(await outcome("tolerant"), "web");
+        health.status = 200;
+        for (const name of ["eager", "eager.rpc"]) await untilEqual(() => outcome(name), "web");
+        await checks();
+        assert.equal([await outcome("wary"), await outcome("wary.rpc")], [503, 503]);
+      },
+    );
   },
 );

@@ -66,7 +66,10 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     assert.ok(await isShared("origin/?cache-control=max-age%3D600"));
   });
 
-  test("responses are cached separately per JWT subject, and a request without a token still gets 401", async ({ get, isShared }) => {
+  test("responses are cached separately per JWT subject, and a request without a token still gets 401", async ({
+    get,
+    isShared,
+  }) => {
     const [ann, bob] = ["ann", "bob"].map((sub) => ({ headers: { authorization: bearer({ sub }) } }));
     assert.ok(await isShared("private", ann));
     assert.not.ok(await isShared("private", ann, bob));
@@ -98,7 +101,10 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     for (const path of ["/failing", "/tagged"]) hooks.delete(path);
   });
 
-  test("a Gateway's cache policy applies to its routes, unless a route sets its own cache key or opts out", async ({ isShared, rendered }) => {
+  test("a Gateway's cache policy applies to its routes, unless a route sets its own cache key or opts out", async ({
+    isShared,
+    rendered,
+  }) => {
     const as = (tenant) => ({ port: podPort(rendered, 80, "shop"), headers: { "x-tenant": tenant } });
     assert.ok(await isShared("inherits", as("a"), as("b")));
     assert.ok(await isShared("keyed", as("a")));
@@ -106,7 +112,10 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     for (const name of ["annotated", "disabled"]) assert.not.ok(await isShared(name, as("a")), name);
   });
 
-  test("a cache policy gives 503 if it names a reserved header or if a GRPCRoute references it", async ({ get, rendered }) => {
+  test("a cache policy gives 503 if it names a reserved header or if a GRPCRoute references it", async ({
+    get,
+    rendered,
+  }) => {
     assert.equal([(await get("reserved")).status, (await get("cached.rpc")).status], [503, 503]);
     assert.equal(
       ["cached", "inherits"].map((name) => routeProblems(rendered, name, "GRPCRoute")),

@@ -50,13 +50,16 @@ if (address === undefined) {
     (version) => withEdge({ version }).put(...objects),
     (suite) => {
       const both = onKinds(suite);
-      both("a pod gets requests only while the health check on a separate healthCheck.address passes", async ({ kind, outcome }) => {
-        const name = kind === "GRPCRoute" ? "http2" : "http1";
-        status = 500;
-        await untilEqual(() => outcome(name), 503);
-        status = 200;
-        await untilEqual(() => outcome(name), "web");
-      });
+      both(
+        "a pod gets requests only while the health check on a separate healthCheck.address passes",
+        async ({ kind, outcome }) => {
+          const name = kind === "GRPCRoute" ? "http2" : "http1";
+          status = 500;
+          await untilEqual(() => outcome(name), 503);
+          status = 200;
+          await untilEqual(() => outcome(name), "web");
+        },
+      );
 
       both("an agent check on another address marks the pod down", async ({ outcome }) => {
         await untilEqual(() => outcome("agent"), 503);

@@ -61,27 +61,33 @@ trafficSuite(
   "connections under route policies",
   (version) => withEdge({ version }).put(...objects),
   (suite) => {
-    onKinds(suite)("PROXY protocol v2-ssl sends the pod the TLS version, and v2-ssl-cn also the client certificate's CN", async ({ get }) => {
-      for (const [name, expected] of Object.entries(EXPECTED)) {
-        received = undefined;
-        await get(name, { via: "mutual", listenerPort: 443, tls: { cert: certificate, key } });
-        assert.equal(tlsOf(received), expected, name);
-      }
-    });
+    onKinds(suite)(
+      "PROXY protocol v2-ssl sends the pod the TLS version, and v2-ssl-cn also the client certificate's CN",
+      async ({ get }) => {
+        for (const [name, expected] of Object.entries(EXPECTED)) {
+          received = undefined;
+          await get(name, { via: "mutual", listenerPort: 443, tls: { cert: certificate, key } });
+          assert.equal(tlsOf(received), expected, name);
+        }
+      },
+    );
 
-    suite("a namespace's largest maxClients sizes its rate limit stick tables, and no other namespace's", async ({ rendered }) => {
-      const folder = mkdtempSync(join(tmpdir(), "haptic-tables-"));
-      const socket = join(folder, "worker.sock");
-      const proxy = await serve(rendered, { HAPTIC_WORKER_SOCKET: socket });
-      try {
-        const tables = await text(connect(socket).end("show table\n"));
-        const sizes = [...tables.matchAll(/haptic-limits\/(\w+)-\d+s,.* size:(\d+)/g)].map((m) => `${m[1]} ${m[2]}`);
-        // A table holds two entries per client, one for each of two time windows.
-        assert.equal([...new Set(sizes)].toSorted(), ["default 204800", "large 400000"]);
-      } finally {
-        await proxy.close();
-        rmSync(folder, { recursive: true });
-      }
-    });
+    suite(
+      "a namespace's largest maxClients sizes its rate limit stick tables, and no other namespace's",
+      async ({ rendered }) => {
+        const folder = mkdtempSync(join(tmpdir(), "haptic-tables-"));
+        const socket = join(folder, "worker.sock");
+        const proxy = await serve(rendered, { HAPTIC_WORKER_SOCKET: socket });
+        try {
+          const tables = await text(connect(socket).end("show table\n"));
+          const sizes = [...tables.matchAll(/haptic-limits\/(\w+)-\d+s,.* size:(\d+)/g)].map((m) => `${m[1]} ${m[2]}`);
+          // A table holds two entries per client, one for each of two time windows.
+          assert.equal([...new Set(sizes)].toSorted(), ["default 204800", "large 400000"]);
+        } finally {
+          await proxy.close();
+          rmSync(folder, { recursive: true });
+        }
+      },
+    );
   },
 );

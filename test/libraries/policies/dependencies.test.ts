@@ -122,25 +122,31 @@ const build = (version) =>
 trafficSuite("broken route policies", build, (suite) => {
   const both = onKinds(suite);
 
-  both("a route with an invalid policy answers 503, and both objects report Accepted=False", async ({ outcome, rendered, kind }) => {
-    assert.equal([await outcome("valid"), routeProblems(rendered, "valid", kind)], ["web", ""]);
-    for (const { name, reason, message } of cases) {
-      const unresolved = reason === "Invalid" ? "" : ` ResolvedRefs=False/${reason}`;
-      const [ancestor] = statusOf(rendered, KIND, name).ancestors;
-      assert.equal(
-        [name, await outcome(name), routeProblems(rendered, name, kind), problems(ancestor)],
-        [name, 503, `Accepted=False/UnsupportedValue${unresolved}`, `Accepted=False/${reason}${unresolved}`],
-      );
-      assert.match(ancestor.conditions[0].message, message);
-    }
-  });
+  both(
+    "a route with an invalid policy answers 503, and both objects report Accepted=False",
+    async ({ outcome, rendered, kind }) => {
+      assert.equal([await outcome("valid"), routeProblems(rendered, "valid", kind)], ["web", ""]);
+      for (const { name, reason, message } of cases) {
+        const unresolved = reason === "Invalid" ? "" : ` ResolvedRefs=False/${reason}`;
+        const [ancestor] = statusOf(rendered, KIND, name).ancestors;
+        assert.equal(
+          [name, await outcome(name), routeProblems(rendered, name, kind), problems(ancestor)],
+          [name, 503, `Accepted=False/UnsupportedValue${unresolved}`, `Accepted=False/${reason}${unresolved}`],
+        );
+        assert.match(ancestor.conditions[0].message, message);
+      }
+    },
+  );
 
-  both("a route with more than four concurrency limits, counting its Gateway's, answers 503 and is not Accepted", async ({ outcome, rendered, kind }) => {
-    for (const name of ["twice", "annotated"]) {
-      assert.is(await outcome(name, { via: "limited" }), 503);
-      assert.is(routeProblems(rendered, name, kind), "Accepted=False/UnsupportedValue");
-    }
-  });
+  both(
+    "a route with more than four concurrency limits, counting its Gateway's, answers 503 and is not Accepted",
+    async ({ outcome, rendered, kind }) => {
+      for (const name of ["twice", "annotated"]) {
+        assert.is(await outcome(name, { via: "limited" }), 503);
+        assert.is(routeProblems(rendered, name, kind), "Accepted=False/UnsupportedValue");
+      }
+    },
+  );
 });
 
 const denial = (live, alias, name) =>

@@ -113,12 +113,15 @@ trafficSuite(
     const [both, http] = [onKinds(suite), onKinds(suite, ["HTTPRoute"])];
     const fromEach = (get, name, addresses) => repeat(addresses.length, (i) => get(name, { from: addresses[i] }));
 
-    both("a policy's IP allow and deny lists, inline or from a ConfigMap, give excluded clients 403", async ({ get }) => {
-      const addresses = ["127.0.1.1", "127.0.1.9", "127.0.2.1"];
-      assert.equal(await fromEach(get, "inline", addresses), ["web", 403, 403]);
-      assert.equal(await fromEach(get, "branches", addresses), ["web", 403, 403]);
-      assert.equal(await fromEach(get, "keyed", addresses), ["web", 403, "web"]);
-    });
+    both(
+      "a policy's IP allow and deny lists, inline or from a ConfigMap, give excluded clients 403",
+      async ({ get }) => {
+        const addresses = ["127.0.1.1", "127.0.1.9", "127.0.2.1"];
+        assert.equal(await fromEach(get, "inline", addresses), ["web", 403, 403]);
+        assert.equal(await fromEach(get, "branches", addresses), ["web", 403, 403]);
+        assert.equal(await fromEach(get, "keyed", addresses), ["web", 403, "web"]);
+      },
+    );
 
     http("a CORS preflight must pass the IP allow list, but needs no authentication", async ({ outcome }) => {
       const headers = { origin: "https://app.test", "access-control-request-method": "PUT" };
@@ -127,18 +130,21 @@ trafficSuite(
       assert.is(await outcome("cors", { headers, from: "127.0.1.1" }), 401);
     });
 
-    both("a policy rejects a missing header or a wrong method, media type or size, and rewrites a valid request", async ({ get, outcome }) => {
-      const post = (type, body, more = { "x-tenant": "a" }) => ({
-        method: "POST",
-        body,
-        headers: { ...more, "content-type": type, "content-length": body.length },
-      });
-      assert.is((await get("orders/orders/7", post("application/json", "{}"))).echo.url, "/v2/order/7");
-      assert.is(await outcome("orders", post("application/json", "{}", {})), 400);
-      assert.is(await outcome("orders", { ...post("application/json", "{}"), method: "DELETE" }), 405);
-      assert.is(await outcome("orders", post("text/plain", "{}")), 415);
-      assert.is(await outcome("orders", post("application/json", " ".repeat(1025))), 413);
-    });
+    both(
+      "a policy rejects a missing header or a wrong method, media type or size, and rewrites a valid request",
+      async ({ get, outcome }) => {
+        const post = (type, body, more = { "x-tenant": "a" }) => ({
+          method: "POST",
+          body,
+          headers: { ...more, "content-type": type, "content-length": body.length },
+        });
+        assert.is((await get("orders/orders/7", post("application/json", "{}"))).echo.url, "/v2/order/7");
+        assert.is(await outcome("orders", post("application/json", "{}", {})), 400);
+        assert.is(await outcome("orders", { ...post("application/json", "{}"), method: "DELETE" }), 405);
+        assert.is(await outcome("orders", post("text/plain", "{}")), 415);
+        assert.is(await outcome("orders", post("application/json", " ".repeat(1025))), 413);
+      },
+    );
 
     both("basic authentication names its realm and accepts only the right password", async ({ get, outcome }) => {
       assert.match((await get("staff")).headers["www-authenticate"], 'realm="Staff"');
@@ -148,35 +154,44 @@ trafficSuite(
       }
     });
 
-    both("a policy with both API key and JWT authentication answers 401 unless both are valid", async ({ get, outcome }) => {
-      const sent = (claims, key = "key") => token(claims, { "x-key": key, "x-consumer": "other" });
-      const { echo } = await get("partners", sent({}));
-      assert.equal([echo.headers["x-consumer"], echo.headers["x-user"]], ["acme", "ann"]);
-      assert.is((await get("partners", sent({}, "bare"))).echo.headers["x-consumer"], undefined);
-      assert.is(await outcome("partners", sent({}, "wrong")), 401);
-      for (const claims of [{ iss: "other" }, { aud: "other" }, { sub: undefined }, { exp: 1 }])
-        assert.is(await outcome("partners", sent(claims)), 401);
-    });
+    both(
+      "a policy with both API key and JWT authentication answers 401 unless both are valid",
+      async ({ get, outcome }) => {
+        const sent = (claims, key = "key") => token(claims, { "x-key": key, "x-consumer": "other" });
+        const { echo } = await get("partners", sent({}));
+        assert.equal([echo.headers["x-consumer"], echo.headers["x-user"]], ["acme", "ann"]);
+        assert.is((await get("partners", sent({}, "bare"))).echo.headers["x-consumer"], undefined);
+        assert.is(await outcome("partners", sent({}, "wrong")), 401);
+        for (const claims of [{ iss: "other" }, { aud: "other" }, { sub: undefined }, { exp: 1 }])
+          assert.is(await outcome("partners", sent(claims)), 401);
+      },
+    );
 
     both("an API key is read from a query parameter", async ({ outcome }) => {
       assert.equal([await outcome("query/?key=key"), await outcome("query/?key=wrong")], ["web", 401]);
     });
 
-    both("with satisfy any, an allowed IP address needs no API key, and a denied one gets 403 even with a key", async ({ get }) => {
-      const addresses = ["127.0.1.1", "127.0.1.9", "127.0.2.1"];
-      assert.equal(await fromEach(get, "either", addresses), ["web", 403, 401]);
-      const withKey = (name, options) => get(name, { ...options, headers: { "x-api-key": "key" } });
-      assert.equal(await fromEach(withKey, "either", addresses), ["web", 403, "web"]);
-    });
+    both(
+      "with satisfy any, an allowed IP address needs no API key, and a denied one gets 403 even with a key",
+      async ({ get }) => {
+        const addresses = ["127.0.1.1", "127.0.1.9", "127.0.2.1"];
+        assert.equal(await fromEach(get, "either", addresses), ["web", 403, 401]);
+        const withKey = (name, options) => get(name, { ...options, headers: { "x-api-key": "key" } });
+        assert.equal(await fromEach(withKey, "either", addresses), ["web", 403, "web"]);
+      },
+    );
 
-    both("a valid JWT gets 403 unless its groups claim has one of the policy's allowed groups", async ({ get, outcome }) => {
-      const groups = ["d", ["x", "CN=a b,OU=c"], "CN=a b", ["x"], { d: "d" }, [["d"]], undefined];
-      const outcomes = await repeat(groups.length, (i) => get("groups", token({ groups: groups[i] })));
-      assert.equal(outcomes, ["web", "web", 403, 403, 403, 403, 403]);
-      assert.is(await outcome("groups", token({ groups: "d", exp: 1 })), 401);
-      assert.is(await outcome("tools/mcp", token({ realm: { roles: ["operators"] } })), "web");
-      assert.is(await outcome("tools/mcp", token({ groups: ["operators"] })), 403);
-    });
+    both(
+      "a valid JWT gets 403 unless its groups claim has one of the policy's allowed groups",
+      async ({ get, outcome }) => {
+        const groups = ["d", ["x", "CN=a b,OU=c"], "CN=a b", ["x"], { d: "d" }, [["d"]], undefined];
+        const outcomes = await repeat(groups.length, (i) => get("groups", token({ groups: groups[i] })));
+        assert.equal(outcomes, ["web", "web", 403, 403, 403, 403, 403]);
+        assert.is(await outcome("groups", token({ groups: "d", exp: 1 })), 401);
+        assert.is(await outcome("tools/mcp", token({ realm: { roles: ["operators"] } })), "web");
+        assert.is(await outcome("tools/mcp", token({ groups: ["operators"] })), 403);
+      },
+    );
 
     both("WWW-Authenticate links to the OAuth protected resource metadata", async ({ get, kind }) => {
       const host = kind === "HTTPRoute" ? "tools.test" : "tools.rpc.test";
@@ -187,44 +202,56 @@ trafficSuite(
       assert.is(await challenge(token({})), `Bearer error="insufficient_scope", ${link}`);
     });
 
-    http("OAuth protected resource metadata is served without a token or a route rule for its path", async ({ get, outcome }) => {
-      const path = "/.well-known/oauth-protected-resource";
-      for (const name of ["tools", "tools.rpc"]) {
-        const { status, headers, body } = await get(`${name}${path}/mcp`);
-        assert.equal([status, headers["content-type"]], [200, "application/json"]);
-        assert.equal(JSON.parse(body).authorization_servers, ["https://idp.test"]);
-      }
-      assert.is(await outcome(`tools${path}/mcp`, { method: "HEAD" }), 200);
-      assert.is(await outcome(`tools${path}/mcp`, { method: "POST" }), 405);
-      assert.is(await outcome(`tools${path}/mcp/other`), 404);
-      assert.is(JSON.parse((await get(`own${path}`)).body).resource, "https://own.test/ä");
-      assert.is(await outcome(`own${path}`, { from: "127.0.1.9" }), 403);
-      assert.is(await outcome(`own${path}/other`, { headers: { "x-tenant": "a" } }), 401);
-    });
+    http(
+      "OAuth protected resource metadata is served without a token or a route rule for its path",
+      async ({ get, outcome }) => {
+        const path = "/.well-known/oauth-protected-resource";
+        for (const name of ["tools", "tools.rpc"]) {
+          const { status, headers, body } = await get(`${name}${path}/mcp`);
+          assert.equal([status, headers["content-type"]], [200, "application/json"]);
+          assert.equal(JSON.parse(body).authorization_servers, ["https://idp.test"]);
+        }
+        assert.is(await outcome(`tools${path}/mcp`, { method: "HEAD" }), 200);
+        assert.is(await outcome(`tools${path}/mcp`, { method: "POST" }), 405);
+        assert.is(await outcome(`tools${path}/mcp/other`), 404);
+        assert.is(JSON.parse((await get(`own${path}`)).body).resource, "https://own.test/ä");
+        assert.is(await outcome(`own${path}`, { from: "127.0.1.9" }), 403);
+        assert.is(await outcome(`own${path}/other`, { headers: { "x-tenant": "a" } }), 401);
+      },
+    );
 
-    both("a client's requests to all routes with the same policy count against one rate limit", async ({ get, outcome, kind }) => {
-      const from = kind === "HTTPRoute" ? "127.0.1.1" : "127.0.1.2";
-      assert.equal(await repeat(4, () => get("limited", { from })), ["web", "web", "web", 429]);
-      assert.is(await outcome("limited-too", { from }), 429);
-    });
+    both(
+      "a client's requests to all routes with the same policy count against one rate limit",
+      async ({ get, outcome, kind }) => {
+        const from = kind === "HTTPRoute" ? "127.0.1.1" : "127.0.1.2";
+        assert.equal(await repeat(4, () => get("limited", { from })), ["web", "web", "web", 429]);
+        assert.is(await outcome("limited-too", { from }), 429);
+      },
+    );
 
-    both("a per-consumer rate limit counts by JWT subject, or else by the owner of the API key", async ({ get, kind }) => {
-      const [first, second] = kind === "HTTPRoute" ? ["key", "second"] : ["bare", "bare"];
-      const keys = ["wrong", "wrong", first, second];
-      const keyed = await repeat(4, (i) =>
-        get("by-key", { headers: { "x-api-key": keys[i] }, from: `127.0.1.${i + 1}` }),
-      );
-      assert.equal(keyed, [401, 401, "web", 429]);
-      const subjects = [`ann ${kind}`, `bob ${kind}`, `ann ${kind}`, undefined, undefined];
-      const sent = (i) => token({ sub: subjects[i], jti: i }, { "x-api-key": first });
-      assert.equal(await repeat(5, (i) => get("by-subject", sent(i))), ["web", "web", 429, "web", 429]);
-    });
+    both(
+      "a per-consumer rate limit counts by JWT subject, or else by the owner of the API key",
+      async ({ get, kind }) => {
+        const [first, second] = kind === "HTTPRoute" ? ["key", "second"] : ["bare", "bare"];
+        const keys = ["wrong", "wrong", first, second];
+        const keyed = await repeat(4, (i) =>
+          get("by-key", { headers: { "x-api-key": keys[i] }, from: `127.0.1.${i + 1}` }),
+        );
+        assert.equal(keyed, [401, 401, "web", 429]);
+        const subjects = [`ann ${kind}`, `bob ${kind}`, `ann ${kind}`, undefined, undefined];
+        const sent = (i) => token({ sub: subjects[i], jti: i }, { "x-api-key": first });
+        assert.equal(await repeat(5, (i) => get("by-subject", sent(i))), ["web", "web", 429, "web", 429]);
+      },
+    );
 
-    both("a rate limit keyed by a header rejects with the configured status and skips exempt IP addresses", async ({ get, outcome, kind }) => {
-      const as = (tenant, from) => ({ headers: { "x-tenant": kind + tenant }, from });
-      assert.equal(await repeat(3, (i) => get("by-header", as("aba"[i]))), ["web", "web", 503]);
-      assert.is(await outcome("by-header", as("a", "127.0.1.9")), "web");
-    });
+    both(
+      "a rate limit keyed by a header rejects with the configured status and skips exempt IP addresses",
+      async ({ get, outcome, kind }) => {
+        const as = (tenant, from) => ({ headers: { "x-tenant": kind + tenant }, from });
+        assert.equal(await repeat(3, (i) => get("by-header", as("aba"[i]))), ["web", "web", 503]);
+        assert.is(await outcome("by-header", as("a", "127.0.1.9")), "web");
+      },
+    );
 
     both("route annotations can require a JWT group and limit the request rate per JWT subject", async ({ get }) => {
       const claims = [{ roles: "c" }, { roles: "b" }, { roles: "a" }, { roles: "a", sub: "bob" }];

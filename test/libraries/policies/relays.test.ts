@@ -130,44 +130,65 @@ trafficSuite(
         for (const name of ["header", "parameter", "path", "key", "source"]) await assertHashes(get, `${tls}-${name}`);
       });
 
-      http(`with backend TLS (${tls}), retries and a request timeout, the same hash key still reaches the same pod`, async ({ get }) => {
-        for (const name of ["header", "key", "source"]) await assertHashes(get, `${tls}-deadline-${name}`);
-      });
+      http(
+        `with backend TLS (${tls}), retries and a request timeout, the same hash key still reaches the same pod`,
+        async ({ get }) => {
+          for (const name of ["header", "key", "source"]) await assertHashes(get, `${tls}-deadline-${name}`);
+        },
+      );
 
-      both(`with backend TLS (${tls}), a policy's compression, timeouts and PROXY protocol still apply`, async ({ get, outcome }) => {
-        const { headers } = await get(`${tls}-header`, { headers: { "accept-encoding": "gzip" } });
-        assert.is(headers["content-encoding"], "gzip");
-        assert.is(await outcome(`${tls}-slow/slow`), 504);
-        assert.ok((await outcome(`${tls}-hasty`)) >= 502);
-        assert.is(await outcome(`${tls}-patient`), "one");
-        assert.is(await outcome(`${tls}-proxied`, { from: "127.0.1.7" }), "one");
-        assert.match(proxyLines.at(-1), /^PROXY TCP4 127\.0\.1\.7 /);
-      });
+      both(
+        `with backend TLS (${tls}), a policy's compression, timeouts and PROXY protocol still apply`,
+        async ({ get, outcome }) => {
+          const { headers } = await get(`${tls}-header`, { headers: { "accept-encoding": "gzip" } });
+          assert.is(headers["content-encoding"], "gzip");
+          assert.is(await outcome(`${tls}-slow/slow`), 504);
+          assert.ok((await outcome(`${tls}-hasty`)) >= 502);
+          assert.is(await outcome(`${tls}-patient`), "one");
+          assert.is(await outcome(`${tls}-proxied`, { from: "127.0.1.7" }), "one");
+          assert.match(proxyLines.at(-1), /^PROXY TCP4 127\.0\.1\.7 /);
+        },
+      );
 
-      both(`with backend TLS (${tls}), health checks use TLS and only the healthy pod gets requests`, async ({ get }) => {
-        await untilEqual(async () => String(await distinct(4, () => get(`${tls}-checked`))), "one");
-      });
+      both(
+        `with backend TLS (${tls}), health checks use TLS and only the healthy pod gets requests`,
+        async ({ get }) => {
+          await untilEqual(async () => String(await distinct(4, () => get(`${tls}-checked`))), "one");
+        },
+      );
 
-      both(`with backend TLS (${tls}), connections to pods use the policy's TLS version and cipher`, async ({ get }) => {
-        assert.equal((await get(`${tls}-old`)).echo.tls, ["TLSv1.2", "ECDHE-ECDSA-CHACHA20-POLY1305"]);
-        assert.equal((await get(`${tls}-suite`)).echo.tls, ["TLSv1.3", "TLS_CHACHA20_POLY1305_SHA256"]);
-      });
+      both(
+        `with backend TLS (${tls}), connections to pods use the policy's TLS version and cipher`,
+        async ({ get }) => {
+          assert.equal((await get(`${tls}-old`)).echo.tls, ["TLSv1.2", "ECDHE-ECDSA-CHACHA20-POLY1305"]);
+          assert.equal((await get(`${tls}-suite`)).echo.tls, ["TLSv1.3", "TLS_CHACHA20_POLY1305_SHA256"]);
+        },
+      );
     }
 
-    both("cookie affinity gets an UnsupportedField Event if the BackendTLSPolicy has subjectAltNames", async ({ get, rendered, kind }) => {
-      assert.match((await get("verified-sticky")).headers["set-cookie"][0], /^INGRESSCOOKIE=/);
-      assert.is((await get("san-sticky")).status, 200);
-      assert.equal(reasons(rendered, `${kind} default/san-sticky`), ["UnsupportedField"]);
-    });
+    both(
+      "cookie affinity gets an UnsupportedField Event if the BackendTLSPolicy has subjectAltNames",
+      async ({ get, rendered, kind }) => {
+        assert.match((await get("verified-sticky")).headers["set-cookie"][0], /^INGRESSCOOKIE=/);
+        assert.is((await get("san-sticky")).status, 200);
+        assert.equal(reasons(rendered, `${kind} default/san-sticky`), ["UnsupportedField"]);
+      },
+    );
 
-    both("a pod whose certificate has the wrong name gets no requests, even with a policy's backend settings", async ({ outcome }) => {
-      for (const name of ["name", "san", "both"]) assert.ok((await outcome(`wrong-${name}/private`)) >= 500, name);
-      assert.not.ok(seen.includes("/private"));
-    });
+    both(
+      "a pod whose certificate has the wrong name gets no requests, even with a policy's backend settings",
+      async ({ outcome }) => {
+        for (const name of ["name", "san", "both"]) assert.ok((await outcome(`wrong-${name}/private`)) >= 500, name);
+        assert.not.ok(seen.includes("/private"));
+      },
+    );
 
-    http("ExternalAuth reaches an auth service in another namespace with a ReferenceGrant and a BackendTLSPolicy", async ({ outcome }) => {
-      assert.is(await outcome("portal/asked"), "web");
-      assert.ok(seen.includes("/asked"));
-    });
+    http(
+      "ExternalAuth reaches an auth service in another namespace with a ReferenceGrant and a BackendTLSPolicy",
+      async ({ outcome }) => {
+        assert.is(await outcome("portal/asked"), "web");
+        assert.ok(seen.includes("/asked"));
+      },
+    );
   },
 );

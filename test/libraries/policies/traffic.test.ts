@@ -89,25 +89,34 @@ trafficSuite(
       assert.equal([path, capture], [`/logged-${kind}`, "01234567"]);
     });
 
-    both("a policy's fixed response has the configured status and body, and is sent only after authentication", async ({ get, outcome, kind }) => {
-      const response = await get("maintenance");
-      assert.is(response.outcome, 503);
-      if (kind === "HTTPRoute")
-        assert.equal([response.body, response.headers["content-type"]], ['{"retry": true}', "application/json"]);
-      assert.equal([await outcome("closed"), await outcome("closed", { headers: { "x-api-key": "key" } })], [401, 503]);
-    });
+    both(
+      "a policy's fixed response has the configured status and body, and is sent only after authentication",
+      async ({ get, outcome, kind }) => {
+        const response = await get("maintenance");
+        assert.is(response.outcome, 503);
+        if (kind === "HTTPRoute")
+          assert.equal([response.body, response.headers["content-type"]], ['{"retry": true}', "application/json"]);
+        assert.equal(
+          [await outcome("closed"), await outcome("closed", { headers: { "x-api-key": "key" } })],
+          [401, 503],
+        );
+      },
+    );
 
-    http("a policy's error pages are served by the Service in the policy's own namespace", async ({ get, rendered }) => {
-      const { status, echo } = await get("pages/missing");
-      assert.equal([status, echo.service, echo.headers["x-code"]], [404, "errors", "404"]);
-      assert.is((await get("pages")).outcome, "web");
-      assert.is((await get("tenant/missing", { via: "shared" })).outcome, "errors");
-      for (const name of ["plain", "unresolved"]) {
-        const page = await get(`${name}/missing`);
-        assert.equal([page.status, page.echo], [404, undefined]);
-      }
-      assert.equal(reasons(rendered, "HTTPRoute default/unresolved"), ["AnnotationReferenceUnresolved"]);
-    });
+    http(
+      "a policy's error pages are served by the Service in the policy's own namespace",
+      async ({ get, rendered }) => {
+        const { status, echo } = await get("pages/missing");
+        assert.equal([status, echo.service, echo.headers["x-code"]], [404, "errors", "404"]);
+        assert.is((await get("pages")).outcome, "web");
+        assert.is((await get("tenant/missing", { via: "shared" })).outcome, "errors");
+        for (const name of ["plain", "unresolved"]) {
+          const page = await get(`${name}/missing`);
+          assert.equal([page.status, page.echo], [404, undefined]);
+        }
+        assert.equal(reasons(rendered, "HTTPRoute default/unresolved"), ["AnnotationReferenceUnresolved"]);
+      },
+    );
 
     http("the error page Service serves requests for a backend without pods", async ({ outcome }) => {
       assert.is(await outcome("down"), "errors");
@@ -116,9 +125,12 @@ trafficSuite(
       assert.equal([...seen].sort(), ["errors", "web"]);
     });
 
-    both("a route policy overrides the annotation for the same setting, while other annotations still apply", async ({ get }) => {
-      const { headers } = (await get("replaces")).echo;
-      assert.equal([headers["x-request-id"].length, headers["x-old"], headers["x-kept"]], [32, undefined, "1"]);
-    });
+    both(
+      "a route policy overrides the annotation for the same setting, while other annotations still apply",
+      async ({ get }) => {
+        const { headers } = (await get("replaces")).echo;
+        assert.equal([headers["x-request-id"].length, headers["x-old"], headers["x-kept"]], [32, undefined, "1"]);
+      },
+    );
   },
 );

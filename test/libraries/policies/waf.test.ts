@@ -75,22 +75,28 @@ for (const version of haproxyVersions) {
     assert.not.match(context.proxy.stderr(), /(WARNING|ALERT).* config :/);
   });
 
-  both("the WAF blocks a request only by the rules of the policy and rule catalog that its route references", async ({ get }) => {
-    const outcomes = (name) => repeat(3, (i) => get(`${name}/${["forbidden", "secret", "different"][i]}`));
-    assert.equal(await outcomes("default"), [403, "web", "web"]);
-    assert.equal(await outcomes("inspected"), ["web", 403, "web"]);
-    assert.equal(await outcomes("other"), ["web", "web", 403]);
-    assert.equal(await outcomes("lenient"), ["web", "web", "web"]);
-  });
+  both(
+    "the WAF blocks a request only by the rules of the policy and rule catalog that its route references",
+    async ({ get }) => {
+      const outcomes = (name) => repeat(3, (i) => get(`${name}/${["forbidden", "secret", "different"][i]}`));
+      assert.equal(await outcomes("default"), [403, "web", "web"]);
+      assert.equal(await outcomes("inspected"), ["web", 403, "web"]);
+      assert.equal(await outcomes("other"), ["web", "web", 403]);
+      assert.equal(await outcomes("lenient"), ["web", "web", "web"]);
+    },
+  );
 
   both("the WAF inspects request bodies on an HTTPRoute, but not on a GRPCRoute", async ({ outcome, kind }) => {
     assert.is(await outcome("inspected", { method: "POST", body: "secret" }), kind === "HTTPRoute" ? 403 : "web");
   });
 
-  both("a WAF policy in detect mode logs a deny verdict but lets the request through", async ({ outcome, proxy, kind }) => {
-    assert.is(await outcome(`detect/forbidden-${kind}`), "web");
-    assert.is(JSON.parse(await proxy.logLine(`forbidden-${kind}`)).waf, "deny");
-  });
+  both(
+    "a WAF policy in detect mode logs a deny verdict but lets the request through",
+    async ({ outcome, proxy, kind }) => {
+      assert.is(await outcome(`detect/forbidden-${kind}`), "web");
+      assert.is(JSON.parse(await proxy.logLine(`forbidden-${kind}`)).waf, "deny");
+    },
+  );
 
   both("a route cannot weaken the operator's or the Gateway's WAF", async ({ outcome, rendered, kind }) => {
     assert.is(await outcome("forced", { method: "POST", body: "forbidden" }), 403);

@@ -110,21 +110,24 @@ podSuite("cookie affinity", {}, (test) => {
     assert.equal(await distinct(async () => `${await visit("/a")} ${await visit("/b")}`), [first]);
   });
 
-  both("moving a session to another pod neither grows the affinity cookie nor moves another Service's session", async (pod, hostOf) => {
-    const visit = browser(pod, hostOf("two"));
-    const green = await visit("/b");
-    let blue = await visit("/a");
-    const { length } = visit.cookie();
-    for (let i = 0; i < 3; i++) {
-      await pod.deploy(names.map((name) => sliceOf(name, { ready: name !== blue })));
-      const moved = await visit("/a");
-      assert.is.not(moved, blue);
-      blue = moved;
-    }
-    await pod.deploy(names.map((name) => sliceOf(name)));
-    assert.equal(await distinct(async () => `${await visit("/a")} ${await visit("/b")}`), [`${blue} ${green}`]);
-    assert.is(visit.cookie().length, length);
-  });
+  both(
+    "moving a session to another pod neither grows the affinity cookie nor moves another Service's session",
+    async (pod, hostOf) => {
+      const visit = browser(pod, hostOf("two"));
+      const green = await visit("/b");
+      let blue = await visit("/a");
+      const { length } = visit.cookie();
+      for (let i = 0; i < 3; i++) {
+        await pod.deploy(names.map((name) => sliceOf(name, { ready: name !== blue })));
+        const moved = await visit("/a");
+        assert.is.not(moved, blue);
+        blue = moved;
+      }
+      await pod.deploy(names.map((name) => sliceOf(name)));
+      assert.equal(await distinct(async () => `${await visit("/a")} ${await visit("/b")}`), [`${blue} ${green}`]);
+      assert.is(visit.cookie().length, length);
+    },
+  );
 
   both("a terminating pod keeps its sessions and gets no new ones", async (pod, hostOf) => {
     for (const name of ["one", "prefix"]) {
@@ -138,47 +141,62 @@ podSuite("cookie affinity", {}, (test) => {
     }
   });
 
-  both("a response that sets the affinity cookie gives it a single Path and adds Cache-Control: private", async (pod, hostOf) => {
-    const { headers } = await pod.get(hostOf("paths"), { path: "/a" });
-    assert.match(headers["set-cookie"]!.join(), /^pod=\w{16}; Path=\/a; HttpOnly$/);
-    assert.is(headers["cache-control"], "max-age=60, private");
-  });
+  both(
+    "a response that sets the affinity cookie gives it a single Path and adds Cache-Control: private",
+    async (pod, hostOf) => {
+      const { headers } = await pod.get(hostOf("paths"), { path: "/a" });
+      assert.match(headers["set-cookie"]!.join(), /^pod=\w{16}; Path=\/a; HttpOnly$/);
+      assert.is(headers["cache-control"], "max-age=60, private");
+    },
+  );
 
-  both("a pod can neither read nor overwrite the affinity cookie, while other cookies pass both ways", async (pod, hostOf) => {
-    const { headers, outcome } = await pod.get(hostOf("one"), { path: "/login" });
-    const [other, own] = headers["set-cookie"]!;
-    assert.equal([headers["set-cookie"]!.length, other], [2, "b=1, 2"]);
-    const cookie = own!.split(";")[0];
-    const resumed = await pod.get(hostOf("one"), { path: "/login", headers: { cookie: `a=1; ${cookie}; xpod=2` } });
-    assert.equal(
-      [resumed.outcome, resumed.echo!.headers.cookie, resumed.headers["set-cookie"]],
-      [outcome, "a=1; xpod=2", ["b=1, 2"]],
-    );
-    assert.is((await pod.get(hostOf("one"), { headers: { cookie } })).echo!.headers.cookie, undefined);
-  });
+  both(
+    "a pod can neither read nor overwrite the affinity cookie, while other cookies pass both ways",
+    async (pod, hostOf) => {
+      const { headers, outcome } = await pod.get(hostOf("one"), { path: "/login" });
+      const [other, own] = headers["set-cookie"]!;
+      assert.equal([headers["set-cookie"]!.length, other], [2, "b=1, 2"]);
+      const cookie = own!.split(";")[0];
+      const resumed = await pod.get(hostOf("one"), { path: "/login", headers: { cookie: `a=1; ${cookie}; xpod=2` } });
+      assert.equal(
+        [resumed.outcome, resumed.echo!.headers.cookie, resumed.headers["set-cookie"]],
+        [outcome, "a=1; xpod=2", ["b=1, 2"]],
+      );
+      assert.is((await pod.get(hostOf("one"), { headers: { cookie } })).echo!.headers.cookie, undefined);
+    },
+  );
 
-  both("of several affinity cookies in a request, the first that names a pod of the Service selects the pod", async (pod, hostOf) => {
-    const cookie = "pod=green-1; pod=blue-3; pod=blue-1";
-    assert.equal(await distinct(() => pod.outcome(hostOf("named"), { headers: { cookie } })), ["blue-3"]);
-  });
+  both(
+    "of several affinity cookies in a request, the first that names a pod of the Service selects the pod",
+    async (pod, hostOf) => {
+      const cookie = "pod=green-1; pod=blue-3; pod=blue-1";
+      assert.equal(await distinct(() => pod.outcome(hostOf("named"), { headers: { cookie } })), ["blue-3"]);
+    },
+  );
 
-  both("a malformed or oversized affinity cookie is replaced by a new one that pins the client to a pod", async (pod, hostOf) => {
-    for (const cookie of ["pod=", "pod=%|:|", `pod=${"a".repeat(9000)}`, `pod=${"a|".repeat(3000)}`]) {
-      const visit = browser(pod, hostOf("one"), cookie);
-      const own = await visit();
-      assert.match(own, /^blue/);
-      assert.equal(await distinct(visit), [own]);
-      assert.ok(visit.cookie().length < 100);
-    }
-  });
+  both(
+    "a malformed or oversized affinity cookie is replaced by a new one that pins the client to a pod",
+    async (pod, hostOf) => {
+      for (const cookie of ["pod=", "pod=%|:|", `pod=${"a".repeat(9000)}`, `pod=${"a|".repeat(3000)}`]) {
+        const visit = browser(pod, hostOf("one"), cookie);
+        const own = await visit();
+        assert.match(own, /^blue/);
+        assert.equal(await distinct(visit), [own]);
+        assert.ok(visit.cookie().length < 100);
+      }
+    },
+  );
 
-  both("custom HAProxy cookie keywords replace the defaults, so an affinity cookie can be set only on POST", async (pod, hostOf) => {
-    assert.is((await pod.get(hostOf("post"))).headers["set-cookie"], undefined);
-    const { headers } = await pod.get(hostOf("post"), { method: "POST" });
-    assert.match(headers["set-cookie"]!.join(), /^pod=\w{16}; Path=\/$/);
-    const cookie = headers["set-cookie"]![0]!.split(";")[0];
-    assert.is((await pod.get(hostOf("post"), { headers: { cookie } })).echo!.headers.cookie, cookie);
-  });
+  both(
+    "custom HAProxy cookie keywords replace the defaults, so an affinity cookie can be set only on POST",
+    async (pod, hostOf) => {
+      assert.is((await pod.get(hostOf("post"))).headers["set-cookie"], undefined);
+      const { headers } = await pod.get(hostOf("post"), { method: "POST" });
+      assert.match(headers["set-cookie"]!.join(), /^pod=\w{16}; Path=\/$/);
+      const cookie = headers["set-cookie"]![0]!.split(";")[0];
+      assert.is((await pod.get(hostOf("post"), { headers: { cookie } })).echo!.headers.cookie, cookie);
+    },
+  );
 
   test("cookie affinity in a Gateway's policy pins a client to one pod for each Service of a host", async (pod) => {
     await pod.deploy(

@@ -82,22 +82,32 @@ trafficSuite(
   (test) => {
     const both = onBothApis(test);
 
-    both("a percent-encoded path must pass the basic auth of the decoded path's route, and reaches the pod unchanged", async (get) => {
-      assert.match((await get("npm/@acme%2flib")).headers["www-authenticate"], /^Basic/);
-      await expect(get, { "npm/@acme%2flib": "/@acme%2flib", "npm/%40acme;v=1/lib": "/%40acme;v=1/lib" }, basic("ann"));
-      await expect(get, { "npm/@acme%2flib": 401, "npm/@open%2flib": "/@open%2flib" }, basic("ann", "wrong"));
-    });
+    both(
+      "a percent-encoded path must pass the basic auth of the decoded path's route, and reaches the pod unchanged",
+      async (get) => {
+        assert.match((await get("npm/@acme%2flib")).headers["www-authenticate"], /^Basic/);
+        await expect(
+          get,
+          { "npm/@acme%2flib": "/@acme%2flib", "npm/%40acme;v=1/lib": "/%40acme;v=1/lib" },
+          basic("ann"),
+        );
+        await expect(get, { "npm/@acme%2flib": 401, "npm/@open%2flib": "/@open%2flib" }, basic("ann", "wrong"));
+      },
+    );
 
-    both("a path with several possible decodings must pass the access controls of every route that it can match", async (get) => {
-      await expect(get, { "both/@acme%2flib": 403, "either/@acme%2flib": 403 }, basic("ann"));
-      await expect(get, { "both/@acme%2flib": 401, "either/@acme%2flib": 401 }, office);
-      const passes = { ...office, ...basic("ann") };
-      await expect(get, { "both/@acme%2flib": "/@acme%2flib", "either/@acme%2flib": "/@acme%2flib" }, passes);
-      const path = "/@acme%2fteam%252f";
-      await expect(get, { [`npm${path}`]: 400 }, basic("ann"));
-      await expect(get, { [`npm${path}`]: 401 }, { headers: { "x-team": "a" } });
-      await expect(get, { [`npm${path}`]: path }, { headers: { "x-team": "a", ...basic("ann").headers } });
-    });
+    both(
+      "a path with several possible decodings must pass the access controls of every route that it can match",
+      async (get) => {
+        await expect(get, { "both/@acme%2flib": 403, "either/@acme%2flib": 403 }, basic("ann"));
+        await expect(get, { "both/@acme%2flib": 401, "either/@acme%2flib": 401 }, office);
+        const passes = { ...office, ...basic("ann") };
+        await expect(get, { "both/@acme%2flib": "/@acme%2flib", "either/@acme%2flib": "/@acme%2flib" }, passes);
+        const path = "/@acme%2fteam%252f";
+        await expect(get, { [`npm${path}`]: 400 }, basic("ann"));
+        await expect(get, { [`npm${path}`]: 401 }, { headers: { "x-team": "a" } });
+        await expect(get, { [`npm${path}`]: path }, { headers: { "x-team": "a", ...basic("ann").headers } });
+      },
+    );
 
     both("percent-encoded and plain forms of a path count against the same rate limit", async (get) => {
       const statuses = [];
@@ -106,11 +116,14 @@ trafficSuite(
       assert.equal(statuses, [200, 200, 429, 429, 200]);
     });
 
-    both("percent-encoded and plain forms of a path count against the same limit on concurrent requests", async (get) => {
-      let second;
-      whileHeld = async () => void (second = await get("single/@acme/a"));
-      assert.equal([(await get("single/@acme%2fhold")).status, second.status], [200, 429]);
-    });
+    both(
+      "percent-encoded and plain forms of a path count against the same limit on concurrent requests",
+      async (get) => {
+        let second;
+        whileHeld = async () => void (second = await get("single/@acme/a"));
+        assert.equal([(await get("single/@acme%2fhold")).status, second.status], [200, 429]);
+      },
+    );
 
     both("external auth covers an encoded path, and replaces the client's identity header", async (get) => {
       assert.is((await get("external/@acme%2flib")).status, 401);
@@ -120,14 +133,18 @@ trafficSuite(
       assert.is(echo.headers["x-user"], "ann");
     });
 
-    both("an encoded path goes through the decoded path's WAF, or gets 400 if the two routes' WAF settings differ", (get) =>
-      expect(get, { "waf/a%2fb": "/a%2fb", "waf/@acme%2flib": 503, "detect/@acme%2flib": 400 }),
+    both(
+      "an encoded path goes through the decoded path's WAF, or gets 400 if the two routes' WAF settings differ",
+      (get) => expect(get, { "waf/a%2fb": "/a%2fb", "waf/@acme%2flib": 503, "detect/@acme%2flib": 400 }),
     );
 
-    both("an encoded path gets 400 if it matches only when decoded, or decodes to a broken or other tenant's route", async (get, { proxy }) => {
-      await expect(get, { "lonely/@acme%2flib": 400, "closed/@acme%2flib": 400, "foreign/@acme%2fx": 400 }, office);
-      assert.is(JSON.parse(await proxy.logLine("/@acme%2fx")).reason, "ambiguous_path");
-    });
+    both(
+      "an encoded path gets 400 if it matches only when decoded, or decodes to a broken or other tenant's route",
+      async (get, { proxy }) => {
+        await expect(get, { "lonely/@acme%2flib": 400, "closed/@acme%2flib": 400, "foreign/@acme%2fx": 400 }, office);
+        assert.is(JSON.parse(await proxy.logLine("/@acme%2fx")).reason, "ambiguous_path");
+      },
+    );
 
     both("a path with too many possible decodings gets 400", (get) =>
       expect(get, { "s3/a;b\\c%3Bd%5Ce%253Bf%255Cg/h;i%3Fj/k%253Fl": 400 }),
@@ -140,12 +157,15 @@ trafficSuite(
     test("an encoded path bypasses neither the required header nor the HTTPS redirect of the route it decodes to", (context) =>
       expect(clientOf(context, "Ingress"), { "injects/@acme%2flib": 400, "insecure/@acme%2flib": 308 }));
 
-    both("a path with dot segments reaches the pod unchanged if every way of normalizing it selects the same route", async (get) => {
-      const image = "/img/300x200/https%3A%2F%2Fcdn.test%2Fa%2F..%2Fb.png";
-      for (const path of ["/bucket/a/../b", image, "/a/%2e/b", "/a/%2E%2e/b?c", "/a/..", "/a/..;/b"])
-        await expect(get, { [`s3${path}`]: path, [`guarded${path}`]: 403 });
-      await expect(get, { "two/public/a/../b": "/public/a/../b" });
-    });
+    both(
+      "a path with dot segments reaches the pod unchanged if every way of normalizing it selects the same route",
+      async (get) => {
+        const image = "/img/300x200/https%3A%2F%2Fcdn.test%2Fa%2F..%2Fb.png";
+        for (const path of ["/bucket/a/../b", image, "/a/%2e/b", "/a/%2E%2e/b?c", "/a/..", "/a/..;/b"])
+          await expect(get, { [`s3${path}`]: path, [`guarded${path}`]: 403 });
+        await expect(get, { "two/public/a/../b": "/public/a/../b" });
+      },
+    );
 
     both("dot segments that leave their route or the root get 400", (get) =>
       expect(get, {
@@ -185,6 +205,7 @@ trafficSuite(
       await untilEqual(copies, "/copy/b");
     });
 
-    test("HAProxy logs no Lua error while it handles encoded paths and dot segments", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it handles encoded paths and dot segments", ({ proxy }) =>
+      assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

@@ -105,23 +105,26 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
   });
 });
 
-plain("a runtime update adds a route's IP list before the route, and deletes the old list after the old route", async () => {
-  const object = ingress("a", { "~a.test/a": "web" });
-  const live = new Libraries().put(service("web"));
-  const planOf = async (annotations) => (await live.put(annotated(object, native(annotations))).render()).result.plan;
-  const before = await planOf({ "denylist-source-range": "10.0.0.0/8" });
-  const after = await planOf({ "allowlist-source-range": "10.0.0.0/8", "path-type": "regex" });
-  const { ops } = diffPlans(after, before, { haproxyVersion: "3.4", agentOps: new Set(agentOpsForVersion("3.4")) });
-  assert.equal(
-    [...new Set(ops.map(({ kind, path }) => `${kind} ${path}`))],
-    [
-      "map_add maps/address-lists.map",
-      "map_add maps/candidate-entries.map",
-      "map_add maps/candidate-lists.map",
-      "map_del maps/path-prefix.map",
-      "map_del maps/address-lists.map",
-    ],
-  );
-});
+plain(
+  "a runtime update adds a route's IP list before the route, and deletes the old list after the old route",
+  async () => {
+    const object = ingress("a", { "~a.test/a": "web" });
+    const live = new Libraries().put(service("web"));
+    const planOf = async (annotations) => (await live.put(annotated(object, native(annotations))).render()).result.plan;
+    const before = await planOf({ "denylist-source-range": "10.0.0.0/8" });
+    const after = await planOf({ "allowlist-source-range": "10.0.0.0/8", "path-type": "regex" });
+    const { ops } = diffPlans(after, before, { haproxyVersion: "3.4", agentOps: new Set(agentOpsForVersion("3.4")) });
+    assert.equal(
+      [...new Set(ops.map(({ kind, path }) => `${kind} ${path}`))],
+      [
+        "map_add maps/address-lists.map",
+        "map_add maps/candidate-entries.map",
+        "map_add maps/candidate-lists.map",
+        "map_del maps/path-prefix.map",
+        "map_del maps/address-lists.map",
+      ],
+    );
+  },
+);
 
 plain.run();

@@ -200,7 +200,9 @@ trafficSuite(
       assert.equal([headers["set-cookie"], headers["x-pod"], headers["content-type"]], [["a=1", "b=2"], "1", "text/x"]);
     });
 
-    test("the client gets the status, headers and body of a gRPC auth service's denial, by default 403", async (get, { proxy }) => {
+    test("the client gets the status, headers and body of a gRPC auth service's denial, by default 403", async (get, {
+      proxy,
+    }) => {
       const deny = (deniedResponse) => get("all", answering({ status: { code: 16 }, deniedResponse }));
       const challenge = [option("www-authenticate", "Bearer"), option("content-type", "text/x")];
       const { status, headers, body } = await deny({ status: { code: 401 }, headers: challenge, body: "Sign in" });
@@ -216,7 +218,9 @@ trafficSuite(
       await proxy.logLine("grpc_auth");
     });
 
-    test("requests get 5xx and reach no pod if the gRPC auth service is down or gives an invalid answer", async (get, { api }) => {
+    test("requests get 5xx and reach no pod if the gRPC auth service is down or gives an invalid answer", async (get, {
+      api,
+    }) => {
       const before = web.requests.length;
       for (const fault of ["abort", "late", "silent", "twice", "truncated"])
         assert.is((await get("all", answering({}, { "x-fault": fault }))).status, 500, fault);
@@ -257,21 +261,27 @@ trafficSuite(
       assert.is((await get("grpc", call({}))).outcome, "web");
     });
 
-    suite("with gRPC auth annotations, a 401 redirects to the sign-in page and forged identity headers are removed", async ({ proxy }) => {
-      const get = (...args) => proxy.request({ host: "portal.test", ...answering(...args) });
-      assert.is((await get({ deniedResponse: { status: { code: 401 } } })).headers.location, "/login");
-      const forged = { "x-user": "forged" };
-      assert.is((await get({}, forged)).echo.headers["x-user"], undefined);
-      const okResponse = { headers: [option("x-user", "ann", { append: true })] };
-      assert.is((await get({ okResponse }, forged)).echo.headers["x-user"], "ann");
-    });
+    suite(
+      "with gRPC auth annotations, a 401 redirects to the sign-in page and forged identity headers are removed",
+      async ({ proxy }) => {
+        const get = (...args) => proxy.request({ host: "portal.test", ...answering(...args) });
+        assert.is((await get({ deniedResponse: { status: { code: 401 } } })).headers.location, "/login");
+        const forged = { "x-user": "forged" };
+        assert.is((await get({}, forged)).echo.headers["x-user"], undefined);
+        const okResponse = { headers: [option("x-user", "ann", { append: true })] };
+        assert.is((await get({ okResponse }, forged)).echo.headers["x-user"], "ann");
+      },
+    );
 
-    suite("an Ingress answers 503 if its gRPC auth URL has a path, or it sends bodies to auth without a size limit", async ({ proxy, rendered }) => {
-      for (const name of ["path", "unlimited"]) {
-        assert.is((await proxy.request({ host: `${name}.test`, ...ALLOW })).status, 503);
-        assert.equal(reasons(rendered, `Ingress default/${name}`), ["InvalidAnnotationValue"]);
-      }
-    });
+    suite(
+      "an Ingress answers 503 if its gRPC auth URL has a path, or it sends bodies to auth without a size limit",
+      async ({ proxy, rendered }) => {
+        for (const name of ["path", "unlimited"]) {
+          assert.is((await proxy.request({ host: `${name}.test`, ...ALLOW })).status, 503);
+          assert.equal(reasons(rendered, `Ingress default/${name}`), ["InvalidAnnotationValue"]);
+        }
+      },
+    );
 
     test("a gRPC auth service receives a non-UTF-8 request body both as raw bytes and as sanitized text", async (get) => {
       const body = Buffer.from("a\xff\x00b", "latin1");
@@ -311,25 +321,31 @@ trafficSuite(
       });
     }
 
-    suite("a request whose body never ends gets 408 and reaches neither the auth service nor the pod", async (context) => {
-      const before = [web.requests.length, httpAuth.requests.length];
-      const send = (isHttp2) => upload({ ...context, api: "Ingress" }, "http", "part", { isHttp2, staysOpen: true });
-      assert.equal(
-        (await Promise.all([false, true].map(send))).map(({ status }) => status),
-        [408, 408],
-      );
-      assert.equal([web.requests.length, httpAuth.requests.length], before);
-    });
+    suite(
+      "a request whose body never ends gets 408 and reaches neither the auth service nor the pod",
+      async (context) => {
+        const before = [web.requests.length, httpAuth.requests.length];
+        const send = (isHttp2) => upload({ ...context, api: "Ingress" }, "http", "part", { isHttp2, staysOpen: true });
+        assert.equal(
+          (await Promise.all([false, true].map(send))).map(({ status }) => status),
+          [408, 408],
+        );
+        assert.equal([web.requests.length, httpAuth.requests.length], before);
+      },
+    );
 
-    suite("an external auth body limit larger than HAProxy's buffer gets an Event, and bodies that fit still pass", async (context) => {
-      const { rendered } = context;
-      for (const api of APIS) {
-        assert.equal(reasons(rendered, `${api} default/grpc-large`), ["UnsupportedField"]);
-        assert.is((await upload({ ...context, api }, "grpc-large", "x".repeat(23_000), {})).status, 200);
-      }
-      assert.is(routeProblems(rendered, "grpc-large"), "");
-      const [{ message }] = statusOf(rendered, "HTTPRoute", "grpc-large").parents[0].conditions;
-      assert.match(message, /maxSize is 65535, but .* 24576 bytes/);
-    });
+    suite(
+      "an external auth body limit larger than HAProxy's buffer gets an Event, and bodies that fit still pass",
+      async (context) => {
+        const { rendered } = context;
+        for (const api of APIS) {
+          assert.equal(reasons(rendered, `${api} default/grpc-large`), ["UnsupportedField"]);
+          assert.is((await upload({ ...context, api }, "grpc-large", "x".repeat(23_000), {})).status, 200);
+        }
+        assert.is(routeProblems(rendered, "grpc-large"), "");
+        const [{ message }] = statusOf(rendered, "HTTPRoute", "grpc-large").parents[0].conditions;
+        assert.match(message, /maxSize is 65535, but .* 24576 bytes/);
+      },
+    );
   },
 );

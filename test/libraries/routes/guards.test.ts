@@ -124,12 +124,15 @@ trafficSuite(
         }
     });
 
-    both("a redirecting route answers 403 instead of the redirect to a client outside its IP allow list", async (get, { proxy }) => {
-      const { status, headers } = await get("moved/a?b", { from: "127.0.1.1" });
-      assert.equal([status, headers.location], [301, "https://moved.test:8/new/a?b"]);
-      assert.is((await get("moved/denied")).status, 403);
-      assert.is(JSON.parse(await proxy.logLine('"/denied"')).reason, "address_denied");
-    });
+    both(
+      "a redirecting route answers 403 instead of the redirect to a client outside its IP allow list",
+      async (get, { proxy }) => {
+        const { status, headers } = await get("moved/a?b", { from: "127.0.1.1" });
+        assert.equal([status, headers.location], [301, "https://moved.test:8/new/a?b"]);
+        assert.is((await get("moved/denied")).status, 403);
+        assert.is(JSON.parse(await proxy.logLine('"/denied"')).reason, "address_denied");
+      },
+    );
 
     both("basic auth and API key auth admit valid credentials and answer 401 to wrong ones", async (get) => {
       const attempts = [basic("ann"), basic("ann", "wrong"), {}];
@@ -164,23 +167,29 @@ trafficSuite(
       assert.equal(await repeat(3, (i) => get("jwt", bearer(claims(), signers[i]))), ["web", "web", 401]);
     });
 
-    both("JWT claims with Unicode escapes, arrays or exponents are parsed, and malformed JSON or dates get 401", async (get) => {
-      const { headers } = (await get("jwt", bearer(claims(String.raw`,"name":"\u0141\u00e9\ud83d\ude00\r\nx: y"`))))
-        .echo;
-      assert.equal([Buffer.from(headers["x-name"], "latin1").toString(), headers["x-roles"]], ["Łé😀  x: y", '["a"]']);
-      const dates = [
-        ',"exp":9.9E9',
-        ',"exp":1.5e9',
-        ',"nbf":9.9E9',
-        ',"nbf":1e3',
-        ',"exp":null',
-        ',"exp":{}',
-        ",",
-        "}",
-      ];
-      const results = await repeat(dates.length, (i) => get("jwt", bearer(claims(dates[i]))));
-      assert.equal(results, ["web", 401, 401, "web", 401, 401, 401, 401]);
-    });
+    both(
+      "JWT claims with Unicode escapes, arrays or exponents are parsed, and malformed JSON or dates get 401",
+      async (get) => {
+        const { headers } = (await get("jwt", bearer(claims(String.raw`,"name":"\u0141\u00e9\ud83d\ude00\r\nx: y"`))))
+          .echo;
+        assert.equal(
+          [Buffer.from(headers["x-name"], "latin1").toString(), headers["x-roles"]],
+          ["Łé😀  x: y", '["a"]'],
+        );
+        const dates = [
+          ',"exp":9.9E9',
+          ',"exp":1.5e9',
+          ',"nbf":9.9E9',
+          ',"nbf":1e3',
+          ',"exp":null',
+          ',"exp":{}',
+          ",",
+          "}",
+        ];
+        const results = await repeat(dates.length, (i) => get("jwt", bearer(claims(dates[i]))));
+        assert.equal(results, ["web", 401, 401, "web", 401, 401, 401, 401]);
+      },
+    );
 
     both("large cookies, URLs and identity headers pass external auth", async (get) => {
       const cookie = (size) => ({ headers: { cookie: `c=${"c".repeat(size)}` } });
@@ -221,7 +230,8 @@ trafficSuite(
       assert.equal(await repeat(2, (i) => get("both-lists", { from: ["127.0.1.1", "127.0.2.1"][i] })), ["web", 403]);
     });
 
-    test("HAProxy logs no Lua error while it enforces authentication and IP lists", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it enforces authentication and IP lists", ({ proxy }) =>
+      assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );
 
@@ -301,7 +311,9 @@ trafficSuite(
       assert.is(JSON.parse(await proxy.logLine("/unknown")).reason, "unknown_step");
     });
 
-    test("filters that a custom snippet puts in txn.filters rewrite the path and set a response header", async ({ proxy }) => {
+    test("filters that a custom snippet puts in txn.filters rewrite the path and set a response header", async ({
+      proxy,
+    }) => {
       const { echo, headers } = await proxy.request({ path: "/own" });
       assert.equal([echo.url, headers["x-own"]], ["/new", "a b"]);
     });
@@ -329,16 +341,19 @@ plain("an ingress.kubernetes.io auth annotation gets an Event if no enabled temp
   assert.equal(reasons(rendered, "Ingress default/a"), ["AnnotationLibraryDisabled"]);
 });
 
-plain("admission denies an annotation with a misspelled prefix, or a custom one mapped to a misspelled setting", async () => {
-  const annotations = { office: { setting: "allowlist-source-rnage", values: { true: ["10.0.0.0/8"] } } };
-  const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations };
-  const live = new Libraries({ extraContext: { migrationCoverage: { company } } }).put(service("web"));
-  for (const key of ["example.com/office", "haptic.org/allowlist-source-range"]) {
-    const admitted = live
-      .put(ingress("a", { "/": "web" }, {}, { [key]: "true" }))
-      .render({ alias: "ingresses", id: "default/a" });
-    assert.match(await admitted.then(() => "admitted", String), "Check its spelling against");
-  }
-});
+plain(
+  "admission denies an annotation with a misspelled prefix, or a custom one mapped to a misspelled setting",
+  async () => {
+    const annotations = { office: { setting: "allowlist-source-rnage", values: { true: ["10.0.0.0/8"] } } };
+    const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations };
+    const live = new Libraries({ extraContext: { migrationCoverage: { company } } }).put(service("web"));
+    for (const key of ["example.com/office", "haptic.org/allowlist-source-range"]) {
+      const admitted = live
+        .put(ingress("a", { "/": "web" }, {}, { [key]: "true" }))
+        .render({ alias: "ingresses", id: "default/a" });
+      assert.match(await admitted.then(() => "admitted", String), "Check its spelling against");
+    }
+  },
+);
 
 plain.run();

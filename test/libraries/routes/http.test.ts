@@ -94,21 +94,24 @@ trafficSuite(
     const both = onBothApis(test);
     const via = (forwardedFor) => ({ from: "127.0.1.5", headers: { "x-forwarded-for": forwardedFor } });
 
-    both("the client IP is read from a trusted proxy's X-Forwarded-For even if the entry includes a port", async (get) => {
-      const clients = {
-        "[2001:db8:1::7]:4711": "2001:db8:1::7",
-        "[2001:db8:1::7]": "2001:db8:1::7",
-        "2001:db8:1::7": "2001:db8:1::7",
-        "198.51.100.7:4711": "198.51.100.7",
-        "127.0.1.9, [2001:db8:1::7]:4711, 127.0.1.6:80": "2001:db8:1::7",
-      };
-      for (const [sent, client] of Object.entries(clients)) {
-        assert.is((await get("shop", via(sent))).echo.headers["x-real-ip"], client, sent);
-        assert.is((await get("internal", via(sent))).status, 403, sent);
-      }
-      assert.is((await get("internal", via("127.0.1.9:4711"))).outcome, "web");
-      assert.is((await get("shop", via("192.0.2.1, [unknown]:1"))).echo.headers["x-real-ip"], "127.0.1.5");
-    });
+    both(
+      "the client IP is read from a trusted proxy's X-Forwarded-For even if the entry includes a port",
+      async (get) => {
+        const clients = {
+          "[2001:db8:1::7]:4711": "2001:db8:1::7",
+          "[2001:db8:1::7]": "2001:db8:1::7",
+          "2001:db8:1::7": "2001:db8:1::7",
+          "198.51.100.7:4711": "198.51.100.7",
+          "127.0.1.9, [2001:db8:1::7]:4711, 127.0.1.6:80": "2001:db8:1::7",
+        };
+        for (const [sent, client] of Object.entries(clients)) {
+          assert.is((await get("shop", via(sent))).echo.headers["x-real-ip"], client, sent);
+          assert.is((await get("internal", via(sent))).status, 403, sent);
+        }
+        assert.is((await get("internal", via("127.0.1.9:4711"))).outcome, "web");
+        assert.is((await get("shop", via("192.0.2.1, [unknown]:1"))).echo.headers["x-real-ip"], "127.0.1.5");
+      },
+    );
 
     both("an IP allow list accepts an address with a port in the route's custom client IP header", async (get) => {
       const status = async (sent) => (await get("header", { headers: { "x-client": sent } })).status;
@@ -127,14 +130,17 @@ trafficSuite(
       }
     });
 
-    both("an accepted upload with Expect: 100-continue leaves the connection open for the next request", async (_, context) => {
-      const socket = open(context);
-      for (let i = 0; i < 2; i++) {
-        assert.match(await exchange(socket, upload("s3.test", "/key")), /^HTTP\/1.1 100 /);
-        assert.not.match(await exchange(socket, "12345", /stored/), "connection: close");
-      }
-      socket.destroy();
-    });
+    both(
+      "an accepted upload with Expect: 100-continue leaves the connection open for the next request",
+      async (_, context) => {
+        const socket = open(context);
+        for (let i = 0; i < 2; i++) {
+          assert.match(await exchange(socket, upload("s3.test", "/key")), /^HTTP\/1.1 100 /);
+          assert.not.match(await exchange(socket, "12345", /stored/), "connection: close");
+        }
+        socket.destroy();
+      },
+    );
 
     test("an idle gRPC stream outlasts the default timeouts, but ends at a timeout set on its route", async (context) => {
       const [ingress, gateway] = ["Ingress", "HTTPRoute"].map((api) => ({ ...context, api }));
@@ -175,11 +181,14 @@ trafficSuite(
       assert.match(await send("/a"), /^HTTP\/1.. 404/);
     });
 
-    both("with a larger buffers.reserve, three large cookies from an auth service are added to a large response", async (get) => {
-      for (let i = 0; i < 5; i++) {
-        const { headers, body } = await get("refresh");
-        assert.equal([headers["set-cookie"], body.length], [SESSION, PAGE.length]);
-      }
-    });
+    both(
+      "with a larger buffers.reserve, three large cookies from an auth service are added to a large response",
+      async (get) => {
+        for (let i = 0; i < 5; i++) {
+          const { headers, body } = await get("refresh");
+          assert.equal([headers["set-cookie"], body.length], [SESSION, PAGE.length]);
+        }
+      },
+    );
   },
 );

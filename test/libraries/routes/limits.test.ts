@@ -99,20 +99,26 @@ trafficSuite(
           }
     });
 
-    both("requests with 21 kB of headers or 200 headers, and responses with a 20 kB cookie, are proxied", async (get) => {
-      const headersOf = (count, size) =>
-        Object.fromEntries(Array.from({ length: count }, (_, i) => [`x-${i}`, "v".repeat(size)]));
-      assert.is((await get("plain", { headers: headersOf(3, 7000) })).outcome, "web");
-      assert.is((await get("plain", { headers: headersOf(200, 10) })).outcome, "web");
-      assert.is((await get("cookies", { headers: { "x-cookie": 20_000 } })).status, 200);
-    });
+    both(
+      "requests with 21 kB of headers or 200 headers, and responses with a 20 kB cookie, are proxied",
+      async (get) => {
+        const headersOf = (count, size) =>
+          Object.fromEntries(Array.from({ length: count }, (_, i) => [`x-${i}`, "v".repeat(size)]));
+        assert.is((await get("plain", { headers: headersOf(3, 7000) })).outcome, "web");
+        assert.is((await get("plain", { headers: headersOf(200, 10) })).outcome, "web");
+        assert.is((await get("cookies", { headers: { "x-cookie": 20_000 } })).status, 200);
+      },
+    );
 
-    both("adding a header that overflows HAProxy's buffer gives 500, and the access log says why", async (get, { proxy, api }) => {
-      assert.is((await get(`overflow-out/${api}-out`, { headers: { "x-cookie": 20_000 } })).status, 500);
-      assert.is(await reasonFor(proxy, `/${api}-out`), "response_headers_too_large");
-      assert.is((await get(`overflow-in/${api}-in`, { headers: { cookie: "c".repeat(20_000) } })).status, 500);
-      assert.is(await reasonFor(proxy, `/${api}-in`), "request_headers_too_large");
-    });
+    both(
+      "adding a header that overflows HAProxy's buffer gives 500, and the access log says why",
+      async (get, { proxy, api }) => {
+        assert.is((await get(`overflow-out/${api}-out`, { headers: { "x-cookie": 20_000 } })).status, 500);
+        assert.is(await reasonFor(proxy, `/${api}-out`), "response_headers_too_large");
+        assert.is((await get(`overflow-in/${api}-in`, { headers: { cookie: "c".repeat(20_000) } })).status, 500);
+        assert.is(await reasonFor(proxy, `/${api}-in`), "request_headers_too_large");
+      },
+    );
 
     both(
       "an auth service's oversized cookies reach the client whole, or the request gets 500 with a logged reason",
@@ -140,31 +146,38 @@ trafficSuite(
       assert.match((await get("empty")).body, "The service is unavailable");
     });
 
-    both("a flood of wrong passwords gets 429, while other clients and namespaces still have theirs checked", async (get, { api }) => {
-      const guess = (i) => get("slow", basic("ann", `${api}${i}`));
-      const results = await repeat(30, guess);
-      assert.equal(
-        [...new Set(results)].filter((status) => status !== 401),
-        [429],
-      );
-      assert.is((await get("basic", basic("ann"))).outcome, "web");
-      // Another client of the same route waits for its turn instead.
-      assert.is((await get("slow", { ...basic("ann", api), from: `127.0.9.${api.length}` })).outcome, 401);
-    });
+    both(
+      "a flood of wrong passwords gets 429, while other clients and namespaces still have theirs checked",
+      async (get, { api }) => {
+        const guess = (i) => get("slow", basic("ann", `${api}${i}`));
+        const results = await repeat(30, guess);
+        assert.equal(
+          [...new Set(results)].filter((status) => status !== 401),
+          [429],
+        );
+        assert.is((await get("basic", basic("ann"))).outcome, "web");
+        // Another client of the same route waits for its turn instead.
+        assert.is((await get("slow", { ...basic("ann", api), from: `127.0.9.${api.length}` })).outcome, 401);
+      },
+    );
 
-    both("a request that makes a path regex backtrack too long gets 503, while other paths are served", async (get, { proxy, api }) => {
-      const almost = `/${api.toLowerCase()}${"a".repeat(40)}!/v1`;
-      const expected = { "regex/a-b/v1": "web", "regex/short": "web", [`regex${almost}`]: 503 };
-      assert.equal(await outcomes(get, expected), expected);
-      assert.is(await reasonFor(proxy, almost), "expression_budget");
-    });
+    both(
+      "a request that makes a path regex backtrack too long gets 503, while other paths are served",
+      async (get, { proxy, api }) => {
+        const almost = `/${api.toLowerCase()}${"a".repeat(40)}!/v1`;
+        const expected = { "regex/a-b/v1": "web", "regex/short": "web", [`regex${almost}`]: 503 };
+        assert.equal(await outcomes(get, expected), expected);
+        assert.is(await reasonFor(proxy, almost), "expression_budget");
+      },
+    );
 
     test("a request gets 503 if routing it needs more regex evaluations than the configured limit", async (context) => {
       const expected = { [`many/a${"x".repeat(12)}`]: "web", "many/ax": 503 };
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected), expected);
     });
 
-    test("HAProxy logs no Lua error while requests exceed its header, password check and regex limits", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while requests exceed its header, password check and regex limits", ({ proxy }) =>
+      assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );
 
@@ -189,7 +202,9 @@ trafficSuite(
   (test) => {
     const isReady = async (proxy) => (await proxy.request({ port: 8404, path: "/ready" })).status === 200;
 
-    test("with ssl-passthrough in use, TLS clients at 90% of maxconn block neither readiness probes nor other hosts", async ({ proxy }) => {
+    test("with ssl-passthrough in use, TLS clients at 90% of maxconn block neither readiness probes nor other hosts", async ({
+      proxy,
+    }) => {
       const clients = Array.from({ length: 180 }, () => proxy.request({ host: "hanging.test", tls: true }));
       await untilHeld(180);
       assert.ok(await isReady(proxy));
@@ -200,15 +215,18 @@ trafficSuite(
       assert.equal([...new Set((await Promise.all(clients)).map(({ outcome }) => outcome))], ["hanging"]);
     });
 
-    onBothApis(test)("requests beyond a hanging auth service's connection limit get 500, while other routes are still served", async (get, { proxy }) => {
-      const waiting = Array.from({ length: 25 }, () => get("external"));
-      await untilHeld(25);
-      const others = await Promise.all(Array.from({ length: 100 }, () => get("external")));
-      assert.equal([...new Set(others.map(({ outcome }) => outcome))], [500]);
-      assert.equal([await isReady(proxy), (await get("healthy")).outcome], [true, "web"]);
-      releaseAll();
-      assert.equal([...new Set((await Promise.all(waiting)).map(({ outcome }) => outcome))], ["web"]);
-    });
+    onBothApis(test)(
+      "requests beyond a hanging auth service's connection limit get 500, while other routes are still served",
+      async (get, { proxy }) => {
+        const waiting = Array.from({ length: 25 }, () => get("external"));
+        await untilHeld(25);
+        const others = await Promise.all(Array.from({ length: 100 }, () => get("external")));
+        assert.equal([...new Set(others.map(({ outcome }) => outcome))], [500]);
+        assert.equal([await isReady(proxy), (await get("healthy")).outcome], [true, "web"]);
+        releaseAll();
+        assert.equal([...new Set((await Promise.all(waiting)).map(({ outcome }) => outcome))], ["web"]);
+      },
+    );
 
     test("Ingress and Gateway connections count against one maxconn, and the readiness probe passes at the limit", async (context) => {
       const { proxy, rendered } = context;
@@ -226,7 +244,10 @@ trafficSuite(
       for (const socket of idle) socket.destroy();
     });
 
-    test("a second installation on the same IP address with other ports starts and serves a route with external auth", async ({ proxy, rendered }) => {
+    test("a second installation on the same IP address with other ports starts and serves a route with external auth", async ({
+      proxy,
+      rendered,
+    }) => {
       const ports = { http: 18_080, https: 18_443, status: 18_404 };
       const other = await new Libraries({ version: rendered.version, extraContext: { ports } })
         .put(workload(web), site("healthy", { "auth-url": "http://web.default.svc/" })[0])
@@ -239,19 +260,25 @@ trafficSuite(
   },
 );
 
-plain("users beyond a namespace's total password hash cost are dropped with an Event, newest Secret first", async () => {
-  const live = new Libraries().put(
-    service("web"),
-    opaque("first", { auth: users(10, SLOW_HASH) }),
-    opaque("second", { auth: users(60, BCRYPT.replace("$04$", "$12$")) }),
-    opaque("own", { auth: users(3, SLOW_HASH.replace("abc", "xyz")) }, "tenant"),
-    ...["first", "second", "tenant/own"].map((id) => site(id, { "auth-secret": id.split("/").at(-1) })[0]),
-  );
-  const { cfg, events } = await live.render();
-  assert.equal([cfg.match(/password '\$2y\$10/g).length, cfg.match(/password '\$2y\$12/g).length], [13, 1]);
-  const exceeded = events.filter((event) => event.startsWith("PasswordBudgetExceeded"));
-  assert.match(exceeded.join(), /^\w+ Ingress default\/second: 59 of the users in Secret default\/second cannot[^,]*$/);
-  assert.equal(reasons(await live.render(), "Ingress default/first"), []);
-});
+plain(
+  "users beyond a namespace's total password hash cost are dropped with an Event, newest Secret first",
+  async () => {
+    const live = new Libraries().put(
+      service("web"),
+      opaque("first", { auth: users(10, SLOW_HASH) }),
+      opaque("second", { auth: users(60, BCRYPT.replace("$04$", "$12$")) }),
+      opaque("own", { auth: users(3, SLOW_HASH.replace("abc", "xyz")) }, "tenant"),
+      ...["first", "second", "tenant/own"].map((id) => site(id, { "auth-secret": id.split("/").at(-1) })[0]),
+    );
+    const { cfg, events } = await live.render();
+    assert.equal([cfg.match(/password '\$2y\$10/g).length, cfg.match(/password '\$2y\$12/g).length], [13, 1]);
+    const exceeded = events.filter((event) => event.startsWith("PasswordBudgetExceeded"));
+    assert.match(
+      exceeded.join(),
+      /^\w+ Ingress default\/second: 59 of the users in Secret default\/second cannot[^,]*$/,
+    );
+    assert.equal(reasons(await live.render(), "Ingress default/first"), []);
+  },
+);
 
 plain.run();

@@ -84,26 +84,29 @@ explainedSuite(
     const assertIngress = async (context, expected, read) =>
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected, {}, read), expected);
 
-    both("percent-encoding, semicolons and backslashes in a path do not bypass its IP restriction", async (get, { proxy }) => {
-      const expected = {
-        "shop/admin/users": 403,
-        "shop/admin%2Fusers": 403,
-        "shop/%2Fadmin/users": 403,
-        "shop/admin%252Fusers": 403,
-        "shop/admin;a=1/users": 403,
-        "shop/;/admin": 403,
-        "shop/admin%3F": 403,
-        "shop/admin\\users": 403,
-        "shop/%40team": 403,
-        "shop/:id": 403,
-        "shop/caf%c3%a9": 403,
-        "shop/admin/a%2Fb": 403,
-        "shop/projects/a%2Fb;v=1": "web",
-        "shop/docs%2Fa": "web",
-      };
-      assert.equal(await outcomes(get, expected), expected);
-      assert.is(JSON.parse(await proxy.logLine("/admin%2Fusers")).reason, "address_denied");
-    });
+    both(
+      "percent-encoding, semicolons and backslashes in a path do not bypass its IP restriction",
+      async (get, { proxy }) => {
+        const expected = {
+          "shop/admin/users": 403,
+          "shop/admin%2Fusers": 403,
+          "shop/%2Fadmin/users": 403,
+          "shop/admin%252Fusers": 403,
+          "shop/admin;a=1/users": 403,
+          "shop/;/admin": 403,
+          "shop/admin%3F": 403,
+          "shop/admin\\users": 403,
+          "shop/%40team": 403,
+          "shop/:id": 403,
+          "shop/caf%c3%a9": 403,
+          "shop/admin/a%2Fb": 403,
+          "shop/projects/a%2Fb;v=1": "web",
+          "shop/docs%2Fa": "web",
+        };
+        assert.equal(await outcomes(get, expected), expected);
+        assert.is(JSON.parse(await proxy.logLine("/admin%2Fusers")).reason, "address_denied");
+      },
+    );
 
     test("unencoded UTF-8 bytes in an HTTP/2 path do not bypass its IP restriction", async ({ proxy }) => {
       const session = connect(`https://${proxy.address}:8443`, { rejectUnauthorized: false, servername: "shop.test" });
@@ -172,10 +175,13 @@ explainedSuite(
         url,
       ));
 
-    both("a prefix rewrite keeps the rest of the path unchanged, including double slashes and percent-encoding", async (get) => {
-      const expected = { "prefix/img/a//b": "/a//b", "prefix/img/%7Ea%2Fb?c": "/%7Ea%2Fb?c", "prefix/img": "/" };
-      assert.equal(await outcomes(get, expected, {}, url), expected);
-    });
+    both(
+      "a prefix rewrite keeps the rest of the path unchanged, including double slashes and percent-encoding",
+      async (get) => {
+        const expected = { "prefix/img/a//b": "/a//b", "prefix/img/%7Ea%2Fb?c": "/%7Ea%2Fb?c", "prefix/img": "/" };
+        assert.equal(await outcomes(get, expected, {}, url), expected);
+      },
+    );
 
     both("a character class in a path regex matches as it does in RE2", async (get) => {
       const expected = { "class/f/a-b.c": "web", "class/f/a,b": 404 };
@@ -196,7 +202,8 @@ explainedSuite(
       assert.is((await clientOf(context, "HTTPRoute")("mixed")).outcome, "web");
     });
 
-    test("HAProxy logs no Lua error while it matches and rewrites paths", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+    test("HAProxy logs no Lua error while it matches and rewrites paths", ({ proxy }) =>
+      assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );
 
@@ -221,20 +228,24 @@ explainedSuite(
       ),
     ),
   (test) => {
-    onBothApis(test)("with reserveHosts, only the first namespace to use a host serves it, and others get a HostReserved Event", async (get, { rendered, api }) => {
-      const expected = {
-        "shop/cart": "old/web",
-        "shop/admin": "old/web",
-        "shop/alias": "old/web",
-        "a.wild": "old/web",
-        own: "new/web",
-      };
-      assert.equal(await outcomes(get, expected), expected);
-      assert.equal(reasons(rendered, `${api} new/admin`), ["HostReserved"]);
-      assert.equal(reasons(rendered, `${api} old/cart`), []);
-    });
+    onBothApis(test)(
+      "with reserveHosts, only the first namespace to use a host serves it, and others get a HostReserved Event",
+      async (get, { rendered, api }) => {
+        const expected = {
+          "shop/cart": "old/web",
+          "shop/admin": "old/web",
+          "shop/alias": "old/web",
+          "a.wild": "old/web",
+          own: "new/web",
+        };
+        assert.equal(await outcomes(get, expected), expected);
+        assert.equal(reasons(rendered, `${api} new/admin`), ["HostReserved"]);
+        assert.equal(reasons(rendered, `${api} old/cart`), []);
+      },
+    );
 
-    test("with reserveHosts, a TLS certificate for a host that another namespace owns is not served", async ({ proxy }) =>
-      assert.is((await proxy.request({ host: "shop.test", tls: true })).certificate, "default"));
+    test("with reserveHosts, a TLS certificate for a host that another namespace owns is not served", async ({
+      proxy,
+    }) => assert.is((await proxy.request({ host: "shop.test", tls: true })).certificate, "default"));
   },
 );

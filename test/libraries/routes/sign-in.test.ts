@@ -107,56 +107,69 @@ const build = (version) => withEdge({ version, extraContext: signInContext }).pu
 function define(test) {
   const both = onBothApis(test);
 
-  both("a valid OIDC session cookie passes without a sidecar call, and its identity replaces forged headers", async (get) => {
-    asked.length = 0;
-    const forged = { "x-auth-request-user": "root", x_auth_request_email: "root@", "x-auth-request-groups": "admins" };
-    const { echo } = await get("app/app", signedIn("app", { headers: { "x-auth-request-name": "Zoë" } }, forged));
-    const identity = Object.entries(echo.headers).filter(([name]) => /auth.request/.test(name));
-    assert.equal(identity, [
-      ["x-auth-request-user", "ann"],
-      ["x-auth-request-name", Buffer.from("Zoë").toString("latin1")],
-    ]);
-    assert.equal(asked, []);
-  });
+  both(
+    "a valid OIDC session cookie passes without a sidecar call, and its identity replaces forged headers",
+    async (get) => {
+      asked.length = 0;
+      const forged = {
+        "x-auth-request-user": "root",
+        x_auth_request_email: "root@",
+        "x-auth-request-groups": "admins",
+      };
+      const { echo } = await get("app/app", signedIn("app", { headers: { "x-auth-request-name": "Zoë" } }, forged));
+      const identity = Object.entries(echo.headers).filter(([name]) => /auth.request/.test(name));
+      assert.equal(identity, [
+        ["x-auth-request-user", "ann"],
+        ["x-auth-request-name", Buffer.from("Zoë").toString("latin1")],
+      ]);
+      assert.equal(asked, []);
+    },
+  );
 
-  both("an OIDC session cookie gets 401 if it is altered, truncated, expired or for another host, client or secret", async (get) => {
-    const [name, key] = [cookieName(CLIENT), sessionKey(CLIENT)];
-    const bytes = Buffer.from(seal(key, "twin.test"), "base64url");
-    const encode = (...parts) => Buffer.concat(parts).toString("base64url");
-    assert.is((await get("twin", withCookie(`${name}=${encode(bytes)}`))).outcome, "web");
-    const values = {
-      "without most of the tag": encode(bytes.subarray(0, 13), bytes.subarray(28)),
-      "with a part that is missing": `${encode(bytes.subarray(0, 60))}~`,
-      "not base64": "%%%",
-      expired: seal(key, "twin.test", { expires: Math.floor(Date.now() / 1000) - 1 }),
-      "of another host": seal(key, "app.test"),
-      "of another client": seal(sessionKey("Secret default/other"), "twin.test"),
-      "of another secret": seal(sessionKey(CLIENT, NEXT_SECRET), "twin.test"),
-    };
-    for (const at of [0, 12, 27, 28, bytes.length - 1])
-      values[`altered at ${at}`] = encode(Buffer.from(bytes.with(at, bytes[at] ^ 1)));
-    for (const length of [0, 12, 13, 28, 29, bytes.length - 1])
-      values[`cut to ${length}`] = encode(bytes.subarray(0, length));
-    for (const [title, value] of Object.entries(values))
-      assert.is((await get("twin", withCookie(`${name}=${value}`))).outcome, 401, title);
-    assert.is((await get("app/app", withCookie(`${name}=${encode(bytes)}`))).outcome, 401, "known from its own host");
-  });
+  both(
+    "an OIDC session cookie gets 401 if it is altered, truncated, expired or for another host, client or secret",
+    async (get) => {
+      const [name, key] = [cookieName(CLIENT), sessionKey(CLIENT)];
+      const bytes = Buffer.from(seal(key, "twin.test"), "base64url");
+      const encode = (...parts) => Buffer.concat(parts).toString("base64url");
+      assert.is((await get("twin", withCookie(`${name}=${encode(bytes)}`))).outcome, "web");
+      const values = {
+        "without most of the tag": encode(bytes.subarray(0, 13), bytes.subarray(28)),
+        "with a part that is missing": `${encode(bytes.subarray(0, 60))}~`,
+        "not base64": "%%%",
+        expired: seal(key, "twin.test", { expires: Math.floor(Date.now() / 1000) - 1 }),
+        "of another host": seal(key, "app.test"),
+        "of another client": seal(sessionKey("Secret default/other"), "twin.test"),
+        "of another secret": seal(sessionKey(CLIENT, NEXT_SECRET), "twin.test"),
+      };
+      for (const at of [0, 12, 27, 28, bytes.length - 1])
+        values[`altered at ${at}`] = encode(Buffer.from(bytes.with(at, bytes[at] ^ 1)));
+      for (const length of [0, 12, 13, 28, 29, bytes.length - 1])
+        values[`cut to ${length}`] = encode(bytes.subarray(0, length));
+      for (const [title, value] of Object.entries(values))
+        assert.is((await get("twin", withCookie(`${name}=${value}`))).outcome, 401, title);
+      assert.is((await get("app/app", withCookie(`${name}=${encode(bytes)}`))).outcome, 401, "known from its own host");
+    },
+  );
 
   test("over HTTPS, only the __Host- session cookie is accepted", async ({ proxy }) => {
     const send = (tls) => proxy.request({ host: "twin.test", tls: true, ...signedIn("twin", { tls }) });
     assert.equal([(await send(true)).outcome, (await send(false)).outcome], ["web", 401]);
   });
 
-  both("after a cookie secret rotation, OIDC sessions made with the new or the previous secret are accepted", async (get) => {
-    for (const [cookieSecret, outcome] of [
-      [NEXT_SECRET, "web"],
-      [COOKIE_SECRET, "web"],
-      ["e".repeat(32), 401],
-    ]) {
-      const cookie = sessionCookie("Secret default/rotated", "rotated.test", { cookieSecret });
-      assert.is((await get("rotated", withCookie(cookie))).outcome, outcome);
-    }
-  });
+  both(
+    "after a cookie secret rotation, OIDC sessions made with the new or the previous secret are accepted",
+    async (get) => {
+      for (const [cookieSecret, outcome] of [
+        [NEXT_SECRET, "web"],
+        [COOKIE_SECRET, "web"],
+        ["e".repeat(32), 401],
+      ]) {
+        const cookie = sessionCookie("Secret default/rotated", "rotated.test", { cookieSecret });
+        assert.is((await get("rotated", withCookie(cookie))).outcome, outcome);
+      }
+    },
+  );
 
   both("an OIDC session split over three cookies is reassembled and accepted", async (get) => {
     const [name, token] = [cookieName(CLIENT), "t".repeat(6000)];
@@ -168,48 +181,59 @@ function define(test) {
     assert.equal([echo.headers["x-token"], echo.headers.cookie], [token, undefined]);
   });
 
-  both("without an OIDC session, a browser navigation is redirected to sign in, and other requests get 401", async (get) => {
-    const { status, headers } = await get("app/app?q=$host", {
-      headers: { ...PAGE, cookie: "a=1; haptic-sso-0-f1=x" },
-    });
-    assert.equal(
-      [status, headers.location, headers["set-cookie"], headers["cache-control"]],
-      [302, "/start", ["a=1", "b=2"], "no-store"],
-    );
-    const { headers: sent, settings } = asked.at(-1);
-    assert.equal(
-      [sent["x-haptic-origin"], sent["x-haptic-uri"], sent.cookie],
-      ["http://app.test", "/app?q=$host", "haptic-sso-0-f1=x"],
-    );
-    assert.equal(
-      [settings[0].clientSecret, settings[0].keys],
-      ["the-client-secret", [sessionKey(CLIENT).toString("hex")]],
-    );
-    for (const request of [{}, { method: "POST", headers: PAGE }, { headers: { ...PAGE, "sec-fetch-mode": "cors" } }])
-      assert.is((await get("app/app", request)).outcome, 401);
-  });
+  both(
+    "without an OIDC session, a browser navigation is redirected to sign in, and other requests get 401",
+    async (get) => {
+      const { status, headers } = await get("app/app?q=$host", {
+        headers: { ...PAGE, cookie: "a=1; haptic-sso-0-f1=x" },
+      });
+      assert.equal(
+        [status, headers.location, headers["set-cookie"], headers["cache-control"]],
+        [302, "/start", ["a=1", "b=2"], "no-store"],
+      );
+      const { headers: sent, settings } = asked.at(-1);
+      assert.equal(
+        [sent["x-haptic-origin"], sent["x-haptic-uri"], sent.cookie],
+        ["http://app.test", "/app?q=$host", "haptic-sso-0-f1=x"],
+      );
+      assert.equal(
+        [settings[0].clientSecret, settings[0].keys],
+        ["the-client-secret", [sessionKey(CLIENT).toString("hex")]],
+      );
+      for (const request of [{}, { method: "POST", headers: PAGE }, { headers: { ...PAGE, "sec-fetch-mode": "cors" } }])
+        assert.is((await get("app/app", request)).outcome, 401);
+    },
+  );
 
-  both("a signed-in user with 200 groups passes if one is allowed, and a user with no allowed group gets 403", async (get) => {
-    const { echo } = await get("staff", signedIn("staff", { groups: MANY_GROUPS }));
-    assert.is(echo.headers["x-auth-request-groups"], MANY_GROUPS[150]);
-    const named = { groups: ["admins", "ops"], headers: { "x-auth-request-groups": "admins,ops" } };
-    assert.is((await get("staff", signedIn("staff", named))).echo.headers["x-auth-request-groups"], "admins,ops");
-    for (const groups of [[], ["admin", "Admins"], MANY_GROUPS.slice(0, 150)])
-      assert.is((await get("staff", signedIn("staff", { groups }, PAGE))).outcome, 403);
-  });
+  both(
+    "a signed-in user with 200 groups passes if one is allowed, and a user with no allowed group gets 403",
+    async (get) => {
+      const { echo } = await get("staff", signedIn("staff", { groups: MANY_GROUPS }));
+      assert.is(echo.headers["x-auth-request-groups"], MANY_GROUPS[150]);
+      const named = { groups: ["admins", "ops"], headers: { "x-auth-request-groups": "admins,ops" } };
+      assert.is((await get("staff", signedIn("staff", named))).echo.headers["x-auth-request-groups"], "admins,ops");
+      for (const groups of [[], ["admin", "Admins"], MANY_GROUPS.slice(0, 150)])
+        assert.is((await get("staff", signedIn("staff", { groups }, PAGE))).outcome, 403);
+    },
+  );
 
-  both("OIDC cookies are removed before a request reaches a pod or an auth service, even on public routes", async (get) => {
-    const own = signedIn("app").headers.cookie;
-    for (const [cookie, expected] of [
-      [own, undefined],
-      [`a=1; ${own}; __Host-haptic-sso-0-r=x; not-haptic-sso-b=2; haptic-sso-1=y`, "a=1; not-haptic-sso-b=2"],
-    ])
-      for (const path of ["app/app", "app/public"])
-        assert.is((await get(path, withCookie(cookie))).echo.headers.cookie, expected);
-    assert.is((await get("asks", withCookie(own))).echo.headers["x-saw"], "nothing");
-  });
+  both(
+    "OIDC cookies are removed before a request reaches a pod or an auth service, even on public routes",
+    async (get) => {
+      const own = signedIn("app").headers.cookie;
+      for (const [cookie, expected] of [
+        [own, undefined],
+        [`a=1; ${own}; __Host-haptic-sso-0-r=x; not-haptic-sso-b=2; haptic-sso-1=y`, "a=1; not-haptic-sso-b=2"],
+      ])
+        for (const path of ["app/app", "app/public"])
+          assert.is((await get(path, withCookie(cookie))).echo.headers.cookie, expected);
+      assert.is((await get("asks", withCookie(own))).echo.headers["x-saw"], "nothing");
+    },
+  );
 
-  test("an OIDC session is accepted from a request with several Cookie headers, and other cookies reach the pod", async ({ proxy }) => {
+  test("an OIDC session is accepted from a request with several Cookie headers, and other cookies reach the pod", async ({
+    proxy,
+  }) => {
     const lines = ["GET /app HTTP/1.0", "host: app.test", `cookie: ${signedIn("app").headers.cookie}`, "cookie: a=1"];
     const socket = connect(8080, proxy.address);
     socket.write(`${lines.join("\r\n")}\r\n\r\n`);
@@ -231,20 +255,23 @@ function define(test) {
     );
   });
 
-  both("OIDC callback and sign-out URLs work without a route, while an application's own callbacks reach its pod", async (get) => {
-    const state = `state=haptic-sso.${clientId(CLIENT)}.abc`;
-    assert.is((await get(`app/oauth2/callback?code=1&${state}`)).headers.location, "/callback");
-    assert.is(asked.at(-1).settings[0].name, CLIENT);
-    const goState = `state=haptic-sso.${clientId("Secret default/go")}.abc`;
-    assert.is((await get(`go/login/done?${goState}`)).headers.location, "/callback");
-    assert.equal(asked.at(-1).settings[0].claims, [{ claim: "tenant", header: "X-Tenant" }]);
-    for (const path of [`authorize?${state}`, "oauth2/callback?state=own", "oauth2/callback?state=haptic-sso.0.a"])
-      assert.is((await get(`open/${path}`)).outcome, "web", path);
+  both(
+    "OIDC callback and sign-out URLs work without a route, while an application's own callbacks reach its pod",
+    async (get) => {
+      const state = `state=haptic-sso.${clientId(CLIENT)}.abc`;
+      assert.is((await get(`app/oauth2/callback?code=1&${state}`)).headers.location, "/callback");
+      assert.is(asked.at(-1).settings[0].name, CLIENT);
+      const goState = `state=haptic-sso.${clientId("Secret default/go")}.abc`;
+      assert.is((await get(`go/login/done?${goState}`)).headers.location, "/callback");
+      assert.equal(asked.at(-1).settings[0].claims, [{ claim: "tenant", header: "X-Tenant" }]);
+      for (const path of [`authorize?${state}`, "oauth2/callback?state=own", "oauth2/callback?state=haptic-sso.0.a"])
+        assert.is((await get(`open/${path}`)).outcome, "web", path);
 
-    const cookie = `${cookieName(CLIENT)}=a; ${cookieName(CLIENT)}-r=b; haptic-sso-0=c`;
-    assert.is((await get("app/.haptic/sign-out", withCookie(cookie))).headers.location, "/sign-out");
-    assert.equal([asked.at(-1).settings.length, asked.at(-1).headers.cookie], [1, cookie]);
-  });
+      const cookie = `${cookieName(CLIENT)}=a; ${cookieName(CLIENT)}-r=b; haptic-sso-0=c`;
+      assert.is((await get("app/.haptic/sign-out", withCookie(cookie))).headers.location, "/sign-out");
+      assert.equal([asked.at(-1).settings.length, asked.at(-1).headers.cookie], [1, cookie]);
+    },
+  );
 
   both("a client-supplied claim header is removed if the signed-in user lacks that claim", async (get) => {
     const client = "Secret default/go";
@@ -253,27 +280,33 @@ function define(test) {
     assert.is(echo.headers["x-tenant"], undefined);
   });
 
-  both("on a route with both JWT auth and OIDC, a bearer token alone decides access, even beside a valid session", async (get) => {
-    const forged = { "x-user": "root", "x-auth-request-user": "root" };
-    const identity = ({ echo }) => [echo.headers["x-user"], echo.headers["x-auth-request-user"]];
-    const authorization = policies.bearer({ sub: "bot" });
-    assert.equal(identity(await get("api", { headers: { ...forged, authorization } })), ["bot", undefined]);
-    assert.equal(identity(await get("api", signedIn("api", {}, forged))), [undefined, "ann"]);
-    assert.is((await get("api", signedIn("api", {}, { authorization: "Bearer a.b.c" }))).outcome, 401);
-    assert.is((await get("api")).headers["www-authenticate"], "Bearer");
-    assert.is((await get("api", { headers: PAGE })).outcome, 302);
-    assert.is((await get("twin", { headers: { authorization } })).outcome, 401);
-  });
+  both(
+    "on a route with both JWT auth and OIDC, a bearer token alone decides access, even beside a valid session",
+    async (get) => {
+      const forged = { "x-user": "root", "x-auth-request-user": "root" };
+      const identity = ({ echo }) => [echo.headers["x-user"], echo.headers["x-auth-request-user"]];
+      const authorization = policies.bearer({ sub: "bot" });
+      assert.equal(identity(await get("api", { headers: { ...forged, authorization } })), ["bot", undefined]);
+      assert.equal(identity(await get("api", signedIn("api", {}, forged))), [undefined, "ann"]);
+      assert.is((await get("api", signedIn("api", {}, { authorization: "Bearer a.b.c" }))).outcome, 401);
+      assert.is((await get("api")).headers["www-authenticate"], "Bearer");
+      assert.is((await get("api", { headers: PAGE })).outcome, 302);
+      assert.is((await get("twin", { headers: { authorization } })).outcome, 401);
+    },
+  );
 
-  both("with satisfy any, an API key or an OIDC session suffices, and a browser with neither is redirected", async (get) => {
-    for (const [request, outcome] of [
-      [{ headers: { "x-api-key": "key" } }, "web"],
-      [signedIn("either"), "web"],
-      [{ headers: PAGE }, 302],
-      [{}, 401],
-    ])
-      assert.is((await get("either", request)).outcome, outcome);
-  });
+  both(
+    "with satisfy any, an API key or an OIDC session suffices, and a browser with neither is redirected",
+    async (get) => {
+      for (const [request, outcome] of [
+        [{ headers: { "x-api-key": "key" } }, "web"],
+        [signedIn("either"), "web"],
+        [{ headers: PAGE }, 302],
+        [{}, 401],
+      ])
+        assert.is((await get("either", request)).outcome, outcome);
+    },
+  );
 
   both("a per-consumer rate limit counts each signed-in OIDC user separately", async (get, { api }) => {
     for (const [user, outcome] of [
@@ -297,17 +330,22 @@ function define(test) {
     assert.match(JSON.stringify(statusOf(context.rendered, policies.KIND, "mutable")), "Set immutable: true");
   });
 
-  both("routes with an invalid OIDC client Secret answer 503, and an Event names the faulty key", async (get, { rendered, api }) => {
-    for (const [name, [, advice]] of Object.entries(BROKEN)) {
-      assert.is((await get(name, { headers: PAGE })).outcome, 503);
-      assert.match(
-        rendered.events.find((event) => event.includes(` ${api} default/${name}: `)),
-        advice,
-      );
-    }
-  });
+  both(
+    "routes with an invalid OIDC client Secret answer 503, and an Event names the faulty key",
+    async (get, { rendered, api }) => {
+      for (const [name, [, advice]] of Object.entries(BROKEN)) {
+        assert.is((await get(name, { headers: PAGE })).outcome, 503);
+        assert.match(
+          rendered.events.find((event) => event.includes(` ${api} default/${name}: `)),
+          advice,
+        );
+      }
+    },
+  );
 
-  test("the explain command reports 401 or 302 on an OIDC route without a session cookie, and forwarding with one", async ({ rendered: { result, version } }) => {
+  test("the explain command reports 401 or 302 on an OIDC route without a session cookie, and forwarding with one", async ({
+    rendered: { result, version },
+  }) => {
     const sandbox = await startSandbox(result.plan, testHaproxy(version), false);
     const subject = { outcome: { result, problems: [], isolated: [] }, objects: [], renderWith() {}, locate() {} };
     const listeners = sandbox.config.binds.filter(({ port }) => port === 8080).map((bind) => ({ bind }));
@@ -326,7 +364,9 @@ function define(test) {
     }
   });
 
-  test("OIDC secrets and session keys appear only in one map file marked as secret, and in no Event", ({ rendered }) => {
+  test("OIDC secrets and session keys appear only in one map file marked as secret, and in no Event", ({
+    rendered,
+  }) => {
     const secrets = new RegExp(`the-client-secret|too-short|${COOKIE_SECRET}|${sessionKey(CLIENT).toString("hex")}`);
     const paths = [...rendered.files].filter(([, content]) => secrets.test(content)).map(([path]) => path);
     assert.equal(paths, ["maps/annotation-sign-in.map"]);
@@ -357,19 +397,22 @@ podSuite("sign-in in a running worker", { extraContext: signInContext }, (test) 
   });
 });
 
-plain("without signIn.enabled, an Ingress with OIDC is routed to 503, gets an Event and is denied at admission", async () => {
-  const live = withEdge().put(
-    workload(web),
-    policies.immutable("client", clientEntries()),
-    app(sso),
-    policies.guarded("policy", oidc("client")),
-  );
-  const rendered = await live.render();
-  assert.match(rendered.files.get("maps/path-prefix.map"), /app.test\/ BACKEND:service_unavailable:/);
-  assert.match(rendered.events.join("\n"), /Ingress default\/app: .*signIn.enabled/);
-  assert.match(JSON.stringify(statusOf(rendered, policies.KIND, "policy")), "signIn.enabled");
-  assert.not.match(rendered.files.get("haproxy.cfg"), /sign.in|sso/);
-  assert.match(await live.render({ alias: "ingresses", id: "default/app" }).catch(String), "signIn.enabled");
-});
+plain(
+  "without signIn.enabled, an Ingress with OIDC is routed to 503, gets an Event and is denied at admission",
+  async () => {
+    const live = withEdge().put(
+      workload(web),
+      policies.immutable("client", clientEntries()),
+      app(sso),
+      policies.guarded("policy", oidc("client")),
+    );
+    const rendered = await live.render();
+    assert.match(rendered.files.get("maps/path-prefix.map"), /app.test\/ BACKEND:service_unavailable:/);
+    assert.match(rendered.events.join("\n"), /Ingress default\/app: .*signIn.enabled/);
+    assert.match(JSON.stringify(statusOf(rendered, policies.KIND, "policy")), "signIn.enabled");
+    assert.not.match(rendered.files.get("haproxy.cfg"), /sign.in|sso/);
+    assert.match(await live.render({ alias: "ingresses", id: "default/app" }).catch(String), "signIn.enabled");
+  },
+);
 
 plain.run();

@@ -121,39 +121,48 @@ explainedSuite(
       ]),
     ),
   (test) => {
-    onBothApis(test)("no randomly encoded path that reaches a pod can be decoded to an access-controlled path", async (get) => {
-      const counts = { served: 0, guarded: 0, ambiguous: 0 };
-      const property = fc.asyncProperty(requests, async ({ name, path, host, isAbsolute }) => {
-        const { echo, status } = await get(name, { host, path: isAbsolute ? `http://${host}${path}` : path });
-        counts[echo ? "served" : status === 403 ? "guarded" : "ambiguous"]++;
-        assert.ok([200, 400, 403].includes(status), `status ${status}`);
-        // The proxy's answer to the plain spelling says whether a path is guarded.
-        for (const reading of echo ? readings(echo.url) : [])
-          if (/^[\w/@:+.]+$/.test(reading)) assert.is((await get(name + reading)).outcome, "web", reading);
-      });
-      await fc.assert(property, { numRuns: isFullTier ? 10_000 : 400 });
-      assert.ok(Math.min(...Object.values(counts)) > 10, JSON.stringify(counts));
-    });
-
-    onBothApis(test)("no random path traversal reaches a pod outside the route's path prefix or its rewrite target", async (get) => {
-      for (const [start, prefix] of Object.entries({ "public/public": "/public/", "rewritten/img": "/static/" })) {
-        assert.is((await get(`${start}/../admin`)).status, 400);
-        let served = 0;
-        const property = fc.asyncProperty(climbs, async (rest) => {
-          const { echo, status } = await get(`${start}/${rest}`);
-          assert.ok([200, 400].includes(status), `status ${status}`);
-          if (echo) served++;
-          for (const reading of echo ? readings(echo.url) : []) assert.ok(`${reading}/`.startsWith(prefix), reading);
+    onBothApis(test)(
+      "no randomly encoded path that reaches a pod can be decoded to an access-controlled path",
+      async (get) => {
+        const counts = { served: 0, guarded: 0, ambiguous: 0 };
+        const property = fc.asyncProperty(requests, async ({ name, path, host, isAbsolute }) => {
+          const { echo, status } = await get(name, { host, path: isAbsolute ? `http://${host}${path}` : path });
+          counts[echo ? "served" : status === 403 ? "guarded" : "ambiguous"]++;
+          assert.ok([200, 400, 403].includes(status), `status ${status}`);
+          // The proxy's answer to the plain spelling says whether a path is guarded.
+          for (const reading of echo ? readings(echo.url) : [])
+            if (/^[\w/@:+.]+$/.test(reading)) assert.is((await get(name + reading)).outcome, "web", reading);
         });
-        await fc.assert(property, { numRuns: isFullTier ? 2000 : 150 });
-        assert.ok(served > 5, `${served} served`);
-      }
-    });
+        await fc.assert(property, { numRuns: isFullTier ? 10_000 : 400 });
+        assert.ok(Math.min(...Object.values(counts)) > 10, JSON.stringify(counts));
+      },
+    );
 
-    onBothApis(test)("an unauthorized request for the unencoded path of an access-controlled route reaches no pod", async (get) => {
-      for (const [number, each] of hosts.entries())
-        for (const { path, match } of each.filter(({ guard }) => guard))
-          assert.is((await get(`h${number}${path}${match === "regex" ? "/zz" : ""}`)).echo, undefined, path);
-    });
+    onBothApis(test)(
+      "no random path traversal reaches a pod outside the route's path prefix or its rewrite target",
+      async (get) => {
+        for (const [start, prefix] of Object.entries({ "public/public": "/public/", "rewritten/img": "/static/" })) {
+          assert.is((await get(`${start}/../admin`)).status, 400);
+          let served = 0;
+          const property = fc.asyncProperty(climbs, async (rest) => {
+            const { echo, status } = await get(`${start}/${rest}`);
+            assert.ok([200, 400].includes(status), `status ${status}`);
+            if (echo) served++;
+            for (const reading of echo ? readings(echo.url) : []) assert.ok(`${reading}/`.startsWith(prefix), reading);
+          });
+          await fc.assert(property, { numRuns: isFullTier ? 2000 : 150 });
+          assert.ok(served > 5, `${served} served`);
+        }
+      },
+    );
+
+    onBothApis(test)(
+      "an unauthorized request for the unencoded path of an access-controlled route reaches no pod",
+      async (get) => {
+        for (const [number, each] of hosts.entries())
+          for (const { path, match } of each.filter(({ guard }) => guard))
+            assert.is((await get(`h${number}${path}${match === "regex" ? "/zz" : ""}`)).echo, undefined, path);
+      },
+    );
   },
 );

@@ -101,33 +101,42 @@ trafficSuite(
   (test) => {
     const both = onBothApis(test);
 
-    both("JWTs are verified with keys from a Secret that holds PEM public keys, a certificate or a JWKS", async (get) => {
-      for (const name of ["pem", "jwks", "jwks-as-pem"])
-        assert.equal(await statuses(get, name, [bearer(), ofKey(0), ofKey(1, "k0")]), [200, 200, 401]);
-      assert.equal(await statuses(get, "certificate", [ofCertificate, bearer()]), [200, 401]);
-    });
+    both(
+      "JWTs are verified with keys from a Secret that holds PEM public keys, a certificate or a JWKS",
+      async (get) => {
+        for (const name of ["pem", "jwks", "jwks-as-pem"])
+          assert.equal(await statuses(get, name, [bearer(), ofKey(0), ofKey(1, "k0")]), [200, 200, 401]);
+        assert.equal(await statuses(get, "certificate", [ofCertificate, bearer()]), [200, 401]);
+      },
+    );
 
-    both("a JWT's kid selects the JWKS key, and tokens signed with an encryption key or a weak RSA key get 401", async (get, { rendered, api }) => {
-      const tokens = [
-        ofKey(11),
-        bearer(),
-        ofKey(0, "k1"),
-        ofKey(0, "unknown"),
-        ofKey(20, "encrypts"),
-        ofKey(0, ["k0"]),
-      ];
-      assert.equal(await statuses(get, "keys", tokens), [200, 200, 401, 401, 401, 200]);
-      const ofRsa = [rsa, weak].map((pair) => bearer({}, pair, { alg: "RS256" }));
-      assert.equal(await statuses(get, "rsa", ofRsa), [200, 401]);
-      assert.equal(reasons(rendered, `${api} default/keys`), []);
-    });
+    both(
+      "a JWT's kid selects the JWKS key, and tokens signed with an encryption key or a weak RSA key get 401",
+      async (get, { rendered, api }) => {
+        const tokens = [
+          ofKey(11),
+          bearer(),
+          ofKey(0, "k1"),
+          ofKey(0, "unknown"),
+          ofKey(20, "encrypts"),
+          ofKey(0, ["k0"]),
+        ];
+        assert.equal(await statuses(get, "keys", tokens), [200, 200, 401, 401, 401, 200]);
+        const ofRsa = [rsa, weak].map((pair) => bearer({}, pair, { alg: "RS256" }));
+        assert.equal(await statuses(get, "rsa", ofRsa), [200, 401]);
+        assert.equal(reasons(rendered, `${api} default/keys`), []);
+      },
+    );
 
-    both("JWT keys beyond the maximum count are ignored with a TooManyJWTKeys Event, and the others still work", async (get, { rendered, api }) => {
-      assert.equal(await statuses(get, "nine", [ofKey(7), ofKey(8)]), [200, 401]);
-      assert.equal(await statuses(get, "many", [ofKey(31), ofKey(32)]), [200, 401]);
-      for (const name of ["nine", "many"])
-        assert.equal(reasons(rendered, `${api} default/${name}`), ["TooManyJWTKeys"]);
-    });
+    both(
+      "JWT keys beyond the maximum count are ignored with a TooManyJWTKeys Event, and the others still work",
+      async (get, { rendered, api }) => {
+        assert.equal(await statuses(get, "nine", [ofKey(7), ofKey(8)]), [200, 401]);
+        assert.equal(await statuses(get, "many", [ofKey(31), ofKey(32)]), [200, 401]);
+        for (const name of ["nine", "many"])
+          assert.equal(reasons(rendered, `${api} default/${name}`), ["TooManyJWTKeys"]);
+      },
+    );
 
     both("without JWT keys a route answers 503, except to an allowed address", async (get, { rendered, api }) => {
       for (const name of ["down", "empty", "down-or-office"]) {
@@ -138,41 +147,63 @@ trafficSuite(
       assert.not.match([...rendered.events, ...rendered.files.values()].join("\n"), /down(\?|%3F)secret/);
     });
 
-    both("a JWT route answers 503 if its JWKS URL is not allowed, or if it has two key sources or none", async (get, { rendered, api }) => {
-      const expected = {
-        unlisted: "AnnotationNotAllowed",
-        both: "InvalidAnnotationValue",
-        neither: "InvalidAnnotationValue",
-      };
-      for (const [name, reason] of Object.entries(expected)) {
-        assert.is((await get(name, bearer())).status, 503);
-        assert.equal(reasons(rendered, `${api} default/${name}`), [reason]);
-      }
-    });
+    both(
+      "a JWT route answers 503 if its JWKS URL is not allowed, or if it has two key sources or none",
+      async (get, { rendered, api }) => {
+        const expected = {
+          unlisted: "AnnotationNotAllowed",
+          both: "InvalidAnnotationValue",
+          neither: "InvalidAnnotationValue",
+        };
+        for (const [name, reason] of Object.entries(expected)) {
+          assert.is((await get(name, bearer())).status, 503);
+          assert.equal(reasons(rendered, `${api} default/${name}`), [reason]);
+        }
+      },
+    );
 
-    both("JWT clock skew is tolerated only for nbf by default, and for nbf and exp with a configured leeway", async (get) => {
-      const times = [{ nbf: inSeconds(50) }, { exp: inSeconds(-2) }, { nbf: inSeconds(250) }, { exp: inSeconds(-310) }];
-      const tokens = times.map((claims) => bearer(claims));
-      assert.equal(await statuses(get, "pem", tokens), [200, 401, 401, 401]);
-      assert.equal(await statuses(get, "lenient", tokens), [200, 200, 200, 401]);
-      assert.equal(await statuses(get, "strict", [bearer(), ...tokens]), [200, 401, 401, 401, 401]);
-    });
+    both(
+      "JWT clock skew is tolerated only for nbf by default, and for nbf and exp with a configured leeway",
+      async (get) => {
+        const times = [
+          { nbf: inSeconds(50) },
+          { exp: inSeconds(-2) },
+          { nbf: inSeconds(250) },
+          { exp: inSeconds(-310) },
+        ];
+        const tokens = times.map((claims) => bearer(claims));
+        assert.equal(await statuses(get, "pem", tokens), [200, 401, 401, 401]);
+        assert.equal(await statuses(get, "lenient", tokens), [200, 200, 200, 401]);
+        assert.equal(await statuses(get, "strict", [bearer(), ...tokens]), [200, 401, 401, 401, 401]);
+      },
+    );
 
-    both("a JWT gets 403 unless its scope or scp claim, as a string or an array, has every required scope", async (get) => {
-      const all = ["openid", "orders:read", "https://api.test/write"];
-      for (const claims of [{ scope: all.join(" ") }, { scope: all }, { scp: all.join(" ") }, { scp: all }])
-        assert.is((await get("scopes", bearer(claims))).status, 200);
-      for (const claims of [{}, { scope: "orders:read" }, { scope: `${all.join(" ")}r` }, { scope: [all.join(" ")] }]) {
-        const { status, headers } = await get("scopes", bearer(claims));
-        const challenge = 'Bearer error="insufficient_scope", scope="orders:read https://api.test/write"';
-        assert.equal([status, headers["www-authenticate"]], [403, challenge]);
-      }
-    });
+    both(
+      "a JWT gets 403 unless its scope or scp claim, as a string or an array, has every required scope",
+      async (get) => {
+        const all = ["openid", "orders:read", "https://api.test/write"];
+        for (const claims of [{ scope: all.join(" ") }, { scope: all }, { scp: all.join(" ") }, { scp: all }])
+          assert.is((await get("scopes", bearer(claims))).status, 200);
+        for (const claims of [
+          {},
+          { scope: "orders:read" },
+          { scope: `${all.join(" ")}r` },
+          { scope: [all.join(" ")] },
+        ]) {
+          const { status, headers } = await get("scopes", bearer(claims));
+          const challenge = 'Bearer error="insufficient_scope", scope="orders:read https://api.test/write"';
+          assert.equal([status, headers["www-authenticate"]], [403, challenge]);
+        }
+      },
+    );
 
-    both("JWT claims with dots or non-ASCII letters in their names are forwarded as headers, even when nested", async (get) => {
-      const { headers } = (await get("claims", bearer({ "kubernetes.io": { pod: { name: "p" } }, größe: 3 }))).echo;
-      assert.equal([headers["x-pod"], headers["x-size"]], ["p", "3"]);
-    });
+    both(
+      "JWT claims with dots or non-ASCII letters in their names are forwarded as headers, even when nested",
+      async (get) => {
+        const { headers } = (await get("claims", bearer({ "kubernetes.io": { pod: { name: "p" } }, größe: 3 }))).echo;
+        assert.equal([headers["x-pod"], headers["x-size"]], ["p", "3"]);
+      },
+    );
 
     test("a policy can forward and check JWT claims whose names contain spaces or commas", async (context) => {
       const get = clientOf(context, "HTTPRoute");
@@ -206,7 +237,9 @@ trafficSuite(
       assert.equal(reasons(context.rendered, `${KIND} default/policy-down`), ["JWTKeysUnavailable"]);
     });
 
-    test("the explain command shows a route's JWT key source and required scopes, or why it has no keys", async ({ rendered }) => {
+    test("the explain command shows a route's JWT key source and required scopes, or why it has no keys", async ({
+      rendered,
+    }) => {
       const { result, version } = rendered;
       const sandbox = await startSandbox(result.plan, testHaproxy(version), false);
       const nothing = async () => undefined;
@@ -239,33 +272,39 @@ trafficSuite(
   },
 );
 
-plain("admission accepts a JWKS URL in allowedJWKSURLs before its keys are fetched, and denies any other URL", async () => {
-  const live = withEdge({ extraContext: { jwt } });
-  const admit = (alias, object) =>
-    live
-      .put(object)
-      .render({ alias, id: "default/app" })
-      .then(({ events }) => events.filter((event) => event.includes("JWT")).join(), String)
-      .finally(() => live.remove(object));
-  const admitPolicy = (fields) => admit("routePolicies", policy("app", { authentication: { jwt: fields } }));
-  assert.is(await admit("ingresses", site("app", fromUrl("keys"))[0]), "");
-  assert.is(await admitPolicy({ jwksURL: url("keys") }), "");
-  assert.match(await admit("ingresses", site("app", fromUrl("keys/"))[0]), /allowedJWKSURLs/);
-  assert.match(await admitPolicy({ jwksURL: url("keys?a") }), /allowedJWKSURLs/);
-  for (const fields of [{}, { jwksURL: url("keys"), secretRef: { name: "pem" } }])
-    assert.match(await admitPolicy(fields), /secretRef or jwksURL/);
-});
+plain(
+  "admission accepts a JWKS URL in allowedJWKSURLs before its keys are fetched, and denies any other URL",
+  async () => {
+    const live = withEdge({ extraContext: { jwt } });
+    const admit = (alias, object) =>
+      live
+        .put(object)
+        .render({ alias, id: "default/app" })
+        .then(({ events }) => events.filter((event) => event.includes("JWT")).join(), String)
+        .finally(() => live.remove(object));
+    const admitPolicy = (fields) => admit("routePolicies", policy("app", { authentication: { jwt: fields } }));
+    assert.is(await admit("ingresses", site("app", fromUrl("keys"))[0]), "");
+    assert.is(await admitPolicy({ jwksURL: url("keys") }), "");
+    assert.match(await admit("ingresses", site("app", fromUrl("keys/"))[0]), /allowedJWKSURLs/);
+    assert.match(await admitPolicy({ jwksURL: url("keys?a") }), /allowedJWKSURLs/);
+    for (const fields of [{}, { jwksURL: url("keys"), secretRef: { name: "pem" } }])
+      assert.match(await admitPolicy(fields), /secretRef or jwksURL/);
+  },
+);
 
-plain("admission errors for a JWT policy name the algorithm that has no key, or the valid range of leeway", async () => {
-  const problem = (fields) =>
-    withEdge({})
-      .put(immutable("pem", { "pubkey.pem": pems(1) }))
-      .put(policy("app", { authentication: { jwt: { secretRef: { name: "pem" }, ...fields } } }))
-      .render({ alias: "routePolicies", id: "default/app" })
-      .then(() => "", String);
-  assert.match(await problem({}), /"pem" needs .* algorithm RS256/);
-  assert.match(await problem({ algorithm: "ES256", leeway: "1h" }), /leeway is invalid.* up to 99m/);
-});
+plain(
+  "admission errors for a JWT policy name the algorithm that has no key, or the valid range of leeway",
+  async () => {
+    const problem = (fields) =>
+      withEdge({})
+        .put(immutable("pem", { "pubkey.pem": pems(1) }))
+        .put(policy("app", { authentication: { jwt: { secretRef: { name: "pem" }, ...fields } } }))
+        .render({ alias: "routePolicies", id: "default/app" })
+        .then(() => "", String);
+    assert.match(await problem({}), /"pem" needs .* algorithm RS256/);
+    assert.match(await problem({ algorithm: "ES256", leeway: "1h" }), /leeway is invalid.* up to 99m/);
+  },
+);
 
 plain("a malformed jwt.allowedJWKSURLs or jwt.refreshInterval fails the render with the setting's name", async () => {
   const problem = (settings) =>

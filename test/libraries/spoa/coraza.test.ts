@@ -151,7 +151,8 @@ for (const version of haproxyVersions) {
     await assertPasses("strict", { PUT: SMALL.PUT, DELETE: SMALL.DELETE, upload: SMALL["upload of 10 kB"] }, "");
   });
 
-  test("harmless large bodies pass the default Coraza policy, and their inspection is logged as truncated", () => assertPasses("default", LARGE, "truncated"));
+  test("harmless large bodies pass the default Coraza policy, and their inspection is logged as truncated", () =>
+    assertPasses("default", LARGE, "truncated"));
 
   test("a harmless multipart upload passes Coraza wherever the inspection size limit cuts its body", async () => {
     const { headers, body } = upload("Icons", ...Array(300).fill(10));

@@ -68,7 +68,9 @@ trafficSuite(
   (version) => withEdge({ version, extraContext }).put(...objects),
   (base) => {
     const test = needing(base, python ? undefined : "needs opentelemetry-proto from PyPI");
-    test("exported spans link the caller's traceparent to the pod's, and are flushed when the sidecar exits", async ({ proxy }) => {
+    test("exported spans link the caller's traceparent to the pod's, and are flushed when the sidecar exits", async ({
+      proxy,
+    }) => {
       const child = spawnSidecar(PORT, `--otlp-endpoint=${collector.endpoint}`, "--cluster-name=eu");
       const metrics = await connectMetrics(PORT);
       const forwarded = async (headers) => {
@@ -134,7 +136,10 @@ hooks.set("/hang", () => new Promise(() => {}));
 
 cacheSuite("span outcomes", hops, { shards: 1, extraContext }, (base) => {
   const test = needing(base, python ? undefined : "needs opentelemetry-proto from PyPI");
-  test("an OpenTelemetry client span has the pod's address and status, even with caching, retries or error pages", async ({ get, proxies }) => {
+  test("an OpenTelemetry client span has the pod's address and status, even with caching, retries or error pages", async ({
+    get,
+    proxies,
+  }) => {
     const pod = `${origin.address}:${origin.port}`;
     const chunked = { method: "POST", body: "b", headers: { "transfer-encoding": "chunked" } };
     // The server span's status and error, then the client span's address, status and error.

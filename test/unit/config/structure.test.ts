@@ -117,7 +117,11 @@ const WRONG: readonly [string, object, string][] = [
     { dataplane: { reloadVerificationTimeout: "2m" } },
     "spec.dataplane.reloadVerificationTimeout",
   ],
-  ["an sslCertsDir outside the common parent directory", { dataplane: { sslCertsDir: "/srv/certs" } }, "spec.dataplane.sslCertsDir"],
+  [
+    "an sslCertsDir outside the common parent directory",
+    { dataplane: { sslCertsDir: "/srv/certs" } },
+    "spec.dataplane.sslCertsDir",
+  ],
   [
     "one directory used for two kinds of files",
     { dataplane: { generalStorageDir: "/etc/haproxy/maps" } },

@@ -64,7 +64,8 @@ for (const [path, options, expected] of [
   ["/stalled", { timeout: "100ms" }, /timed out after 100 ms/],
   ["/truncated", {}, /Error/],
 ])
-  test(`downloading ${path} gives a body or error that matches ${expected}`, async () => assert.match(await outcome(request(path, options)), expected));
+  test(`downloading ${path} gives a body or error that matches ${expected}`, async () =>
+    assert.match(await outcome(request(path, options)), expected));
 
 test("downloading a URL again reuses the previous content if its ETag is unchanged", async () => {
   const previous = await download(request("/etag"), { allowList, signal });

@@ -106,7 +106,8 @@ for (const [name, text, expected] of [
     "f.yaml:4: items[1] is not a Kubernetes object: missing metadata.name",
   ],
 ]) {
-  test(`a manifest with ${name} is rejected with an error that explains the cause`, () => assert.match(problemsOf(text), expected));
+  test(`a manifest with ${name} is rejected with an error that explains the cause`, () =>
+    assert.match(problemsOf(text), expected));
 }
 
 test("an anchor can be used many times, and __proto__ is an ordinary key", () => {

@@ -201,30 +201,33 @@ for (const name of names) {
     for (const expected of asserts) judgeAssertion(expected, outcome);
   });
 
-  base(`the sample configuration ${name} renders the same bytes when objects are reordered or arrive late`, async () => {
-    const set = new TemplateSet(name);
-    const wanted = textsOf(await render(set.service(), set.stores(set.objects)));
-    const mixed = await render(set.service(), set.stores(turned(set.objects, 2)));
-    assert.equal(textsOf(mixed), wanted);
-    const stores = set.stores(set.objects.slice(1));
-    const service = set.service();
-    await service.render(
-      {
-        snapshot: stores.snapshot(),
-        haproxyPods: undefined,
-        capabilities: capabilitiesOf("3.4"),
-        renderMode: "reconcile",
-      },
-      new AbortController().signal,
-    );
-    const late = set.objects[0]!;
-    for (const alias of stores.snapshot().aliases()) {
-      // Add the object only to the stores that watch it.
-      const alone = set.stores([late]).store(alias);
-      if (alone !== undefined && alone.size > 0) stores.store(alias)!.upsert(late);
-    }
-    assert.equal(textsOf(await render(service, stores)), wanted);
-  });
+  base(
+    `the sample configuration ${name} renders the same bytes when objects are reordered or arrive late`,
+    async () => {
+      const set = new TemplateSet(name);
+      const wanted = textsOf(await render(set.service(), set.stores(set.objects)));
+      const mixed = await render(set.service(), set.stores(turned(set.objects, 2)));
+      assert.equal(textsOf(mixed), wanted);
+      const stores = set.stores(set.objects.slice(1));
+      const service = set.service();
+      await service.render(
+        {
+          snapshot: stores.snapshot(),
+          haproxyPods: undefined,
+          capabilities: capabilitiesOf("3.4"),
+          renderMode: "reconcile",
+        },
+        new AbortController().signal,
+      );
+      const late = set.objects[0]!;
+      for (const alias of stores.snapshot().aliases()) {
+        // Add the object only to the stores that watch it.
+        const alone = set.stores([late]).store(alias);
+        if (alone !== undefined && alone.size > 0) stores.store(alias)!.upsert(late);
+      }
+      assert.equal(textsOf(await render(service, stores)), wanted);
+    },
+  );
 
   checked(`HAProxy accepts the rendered output of the sample configuration ${name}`, async () => {
     const set = new TemplateSet(name);

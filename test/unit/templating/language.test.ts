@@ -58,14 +58,26 @@ test("extends is rejected if it is not first, its file is missing, or it forms a
 
 // using.
 cases([
-  ["in a using statement, the variable itea holds the rendered body", "{% show itea; using %}a{{ 1 }}{% end using %}", "a1"],
-  ["the body of a using statement (itea) can be piped and concatenated", '{% show itea | toUpper() + "!"; using %}ab{% end %}', "AB!"],
+  [
+    "in a using statement, the variable itea holds the rendered body",
+    "{% show itea; using %}a{{ 1 }}{% end using %}",
+    "a1",
+  ],
+  [
+    "the body of a using statement (itea) can be piped and concatenated",
+    '{% show itea | toUpper() + "!"; using %}ab{% end %}',
+    "AB!",
+  ],
   [
     "the body of a using statement (itea) can initialize a variable",
     "{% var x = itea; using string %}a{% if true %}b{% end %}{% end %}{{ x }}{{ len(x) }}",
     "ab2",
   ],
-  ["the body of a using statement (itea) can be assigned to an existing variable", '{% x := "" %}{% x = itea + x; using %}t{% end %}{{ x }}', "t"],
+  [
+    "the body of a using statement (itea) can be assigned to an existing variable",
+    '{% x := "" %}{% x = itea + x; using %}t{% end %}{{ x }}',
+    "t",
+  ],
   [
     "with 'using macro', the body (itea) can be called with arguments",
     '{% show itea("a", 2) + itea("b", 1); using macro(s string, n int) %}{% for range seq(n) %}{{ s }}{% end %}{% end %}',
@@ -76,9 +88,21 @@ cases([
     "{% l := []any{} %}{% f := func(s string) { l = append(l, s) } %}{% f(itea); using %}x{% end %}{{ len(l) }}",
     "1",
   ],
-  ["nested using statements each render their own body", "{% show itea; using %}a{% show itea; using %}b{% end %}c{% end %}", "abc"],
-  ["return inside a using statement ends its body, but not the template", "{% show itea; using %}a{% return %}b{% end %}c", "ac"],
-  ["a 'show ...; using' tag alone on its line keeps its newline in the output", "a\n{% show itea; using %}\nb\n{% end using %}\nc\n", "a\n\nb\nc\n"],
+  [
+    "nested using statements each render their own body",
+    "{% show itea; using %}a{% show itea; using %}b{% end %}c{% end %}",
+    "abc",
+  ],
+  [
+    "return inside a using statement ends its body, but not the template",
+    "{% show itea; using %}a{% return %}b{% end %}c",
+    "ac",
+  ],
+  [
+    "a 'show ...; using' tag alone on its line keeps its newline in the output",
+    "a\n{% show itea; using %}\nb\n{% end using %}\nc\n",
+    "a\n\nb\nc\n",
+  ],
 ]);
 
 test("itea, the body text of a using statement, is undefined outside that statement", () => {
@@ -133,7 +157,11 @@ cases([
     '{% a := [3]int{1, 2} %}{% b := a %}{% b[0] = 9 %}{{ a[0] }}{{ b[0] }}{{ len(a) }}{{ a == b }}{% c := [...]string{"x", "y"} %}{{ len(c) }}{% s := a[:2] %}{% s[0] = 7 %}{{ a[0] }}{% for i, v := range a %}{% a[2] = 5 %}{{ i }}{{ v }}{% end %}',
     "193false27071220",
   ],
-  ["a slice literal with explicit indexes fills the gaps with zero values", '{{ []string{2: "c", 0: "a"} | join(",") }} {{ len([]int{4: 1}) }}', "a,,c 5"],
+  [
+    "a slice literal with explicit indexes fills the gaps with zero values",
+    '{{ []string{2: "c", 0: "a"} | join(",") }} {{ len([]int{4: 1}) }}',
+    "a,,c 5",
+  ],
   [
     "a template can use the types, variables and constants of an imported file",
     '{% import l "lib" %}{% import "lib" for P, Limit %}{% p := l.P{X: l.Limit} %}{{ p.X }}{% l.Count++ %}{{ l.Count }}{{ l.Get() }}{{ P{2}.X }}{{ Limit }}',
@@ -202,7 +230,11 @@ cases([
     "{% var x any = 7 %}{{ x / 2 }} {{ x / 2.0 }} {{ x % 4 }} {{ -x }} {{ x - 9007199254740993 }}",
     "3 3.5 3 -7 -9007199254740986",
   ],
-  ["dividing a float by zero gives +Inf, -Inf or NaN", "{% x := 0.0 %}{{ 1 / x }} {{ -1 / x }} {{ x / x }}", "+Inf -Inf NaN"],
+  [
+    "dividing a float by zero gives +Inf, -Inf or NaN",
+    "{% x := 0.0 %}{{ 1 / x }} {{ -1 / x }} {{ x / x }}",
+    "+Inf -Inf NaN",
+  ],
   [
     "float32 values are rounded to single precision",
     "{% var x float32 = 0.1 %}{{ float64(x) }} {{ x * x }}",
@@ -317,13 +349,21 @@ cases([
     "{% A: for i in seq(3) %}{% for j in seq(3) %}{% if j > i %}{% continue A %}{% end %}{{ i }}{{ j }} {% end %}{% end %}",
     "00 10 11 20 21 22 ",
   ],
-  ["in brace syntax, a for loop over an empty list runs its else branch", '{%% for v in []any{} { show v } else { show "none" } %%}', "none"],
+  [
+    "in brace syntax, a for loop over an empty list runs its else branch",
+    '{%% for v in []any{} { show v } else { show "none" } %%}',
+    "none",
+  ],
   [
     "if and for headers accept a parenthesized struct literal and a bare slice literal",
     "{%% type P struct { X int }\n if (P{1}) == (P{1}) { show 1 }\n for _, v := range []int{4} { show v } %%}",
     "14",
   ],
-  ["a function literal can be called right where it is defined", "{{ func(a int) int { return a * 2 }(4) }}{%% func() { }() %%}", "8"],
+  [
+    "a function literal can be called right where it is defined",
+    "{{ func(a int) int { return a * 2 }(4) }}{%% func() { }() %%}",
+    "8",
+  ],
   [
     "a variadic function accepts no extra arguments, several, or a spread slice",
     '{% f := func(s string, n ...int) int { return len(n) } %}{{ f("a") }}{{ f("a", 1, 2) }}{{ f("a", []int{1, 2, 3}...) }}',

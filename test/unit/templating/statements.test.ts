@@ -27,7 +27,11 @@ cases([
     '{% for i, v := range []string{"a", "b"} %}{{ i }}{{ v }} {% end for %}',
     "0a 1b ",
   ],
-  ["a for-range loop with one variable yields the indexes of a slice", "{% for i := range []any{5, 6} %}{{ i }}{% end %}", "01"],
+  [
+    "a for-range loop with one variable yields the indexes of a slice",
+    "{% for i := range []any{5, 6} %}{{ i }}{% end %}",
+    "01",
+  ],
   ["a for-in loop yields the values of a slice", "{% for v in []any{5, 6} %}{{ v }}{% end %}", "56"],
   ["a for-range loop without variables runs once per element", "{% for range []any{5, 6} %}x{% end %}", "xx"],
   [
@@ -57,10 +61,23 @@ cases([
     "0x1y",
     { data: { d: ["x", "y"] } },
   ],
-  ["a for loop over nil runs only its else branch", "{% for v in d %}x{% else %}none{% end %}", "none", { data: { d: null } }],
+  [
+    "a for loop over nil runs only its else branch",
+    "{% for v in d %}x{% else %}none{% end %}",
+    "none",
+    { data: { d: null } },
+  ],
   ["a for loop over a non-empty list skips its else branch", "{% for v in []any{1} %}x{% else %}none{% end %}", "x"],
-  ["a for loop with init, condition and post statement counts until the condition is false", "{% for i := 0; i < 3; i++ %}{{ i }}{% end %}", "012"],
-  ["a for loop with only a condition repeats while it is true", "{% var i = 3 %}{% for i > 0 %}{{ i }}{% i-- %}{% end %}", "321"],
+  [
+    "a for loop with init, condition and post statement counts until the condition is false",
+    "{% for i := 0; i < 3; i++ %}{{ i }}{% end %}",
+    "012",
+  ],
+  [
+    "a for loop with only a condition repeats while it is true",
+    "{% var i = 3 %}{% for i > 0 %}{{ i }}{% i-- %}{% end %}",
+    "321",
+  ],
   [
     "a for loop without a condition repeats until break",
     "{% var i = 0 %}{% for %}{% i++ %}{% if i == 3 %}{% break %}{% end %}{{ i }}{% end %}",
@@ -101,7 +118,11 @@ cases([
     "{% var x = 5 %}{% switch %}{% case x < 3 %}a{% case x < 9 %}b{% default %}c{% end %}",
     "b",
   ],
-  ["a switch runs its default if no case matches, even if default is written first", "{% switch 9 %}{% default %}d{% case 1 %}a{% end %}", "d"],
+  [
+    "a switch runs its default if no case matches, even if default is written first",
+    "{% switch 9 %}{% default %}d{% case 1 %}a{% end %}",
+    "d",
+  ],
   [
     "fallthrough runs the next case",
     "{% switch 1 %}{% case 1 %}a{% fallthrough %}{% case 2 %}b{% case 3 %}c{% end %}",
@@ -118,15 +139,27 @@ cases([
     "s:a! i:6 c c nil ? ",
     { data: { d: ["a", 5, [1], { a: 1 }, null, true] } },
   ],
-  ["one var statement can declare several variables", '{% var a, b = 1, "x" %}{% var c, d int %}{{ a }}{{ b }}{{ c }}{{ d }}', "1x00"],
+  [
+    "one var statement can declare several variables",
+    '{% var a, b = 1, "x" %}{% var c, d int %}{{ a }}{{ b }}{{ c }}{{ d }}',
+    "1x00",
+  ],
   [
     "a variable declared without a value has its type's zero value",
     "{% var s string %}{% var i int %}{% var b bool %}{% var a any %}[{{ s }}{{ i }}{{ b }}{{ a }}]",
     "[0false]",
   ],
   ["the assignment a, b = b, a swaps two variables", "{% a, b := 1, 2 %}{% a, b = b, a %}{{ a }}{{ b }}", "21"],
-  [":= with one new variable also assigns to one already declared in the same scope", "{% a := 1 %}{% a, b := 2, 3 %}{{ a }}{{ b }}", "23"],
-  ["a variable shadowed in a block has its old value after the block", "{% a := 1 %}{% if true %}{% a := 2 %}{{ a }}{% end %}{{ a }}", "21"],
+  [
+    ":= with one new variable also assigns to one already declared in the same scope",
+    "{% a := 1 %}{% a, b := 2, 3 %}{{ a }}{{ b }}",
+    "23",
+  ],
+  [
+    "a variable shadowed in a block has its old value after the block",
+    "{% a := 1 %}{% if true %}{% a := 2 %}{{ a }}{% end %}{{ a }}",
+    "21",
+  ],
   [
     "compound assignments, ++ and -- update an integer variable",
     "{% a := 7 %}{% a += 3 %}{{ a }} {% a -= 1 %}{{ a }} {% a *= 2 %}{{ a }} {% a /= 4 %}{{ a }} {% a %= 3 %}{{ a }} {% a++ %}{{ a }} {% a-- %}{{ a }}",
@@ -155,7 +188,11 @@ cases([
     '{"a":2,"b":2}',
   ],
   ["delete() removes an entry from a map", '{% m := map[string]any{"a": 1} %}{% delete(m, "a") %}{{ len(m) }}', "0"],
-  ["assigning to a slice index replaces that element", '{% l := []any{1, 2} %}{% l[1] = 5 %}{{ l | join(",") }}', "1,5"],
+  [
+    "assigning to a slice index replaces that element",
+    '{% l := []any{1, 2} %}{% l[1] = 5 %}{{ l | join(",") }}',
+    "1,5",
+  ],
   [
     "appending to a slice and to a copy of its variable gives two independent slices",
     '{% var l []any %}{% l = append(l, 1) %}{% k := l %}{% l = append(l, 2) %}{% k = append(k, 3) %}{{ l | join(",") }} {{ k | join(",") }}',
@@ -167,7 +204,11 @@ cases([
     "1 2 1,2,3",
     { data: { d: "x" } },
   ],
-  ["one const statement can declare several constants for use in expressions", '{% const a, b = 2, "x" %}{{ a * 3 }}{{ b }}', "6x"],
+  [
+    "one const statement can declare several constants for use in expressions",
+    '{% const a, b = 2, "x" %}{{ a * 3 }}{{ b }}',
+    "6x",
+  ],
   [
     "a macro takes fixed and variadic parameters, and its output can be printed or assigned",
     '{% macro M(a, b string, rest ...int) string %}{{ a }}{{ b }}{% for r in rest %}{{ r }}{% end %}{% end macro %}{{ M("x", "y", 1, 2) }}{% s := M("p", "q") %}{{ s | toUpper() }}',
@@ -190,8 +231,16 @@ cases([
     "{% var x = 1 %}{% macro M %}{{ x }}{% end %}{% x = 2 %}{{ M() }}",
     "2",
   ],
-  ["a macro can be passed as a callback to map()", '{% macro M(s any) %}<{{ s }}>{% end %}{{ map([]any{1, 2}, M) | join("") }}', "<1><2>"],
-  ["a macro call prefixed with the go keyword renders at its position in the output", "{% macro M %}m{% end %}a{{ go M() }}b", "amb"],
+  [
+    "a macro can be passed as a callback to map()",
+    '{% macro M(s any) %}<{{ s }}>{% end %}{{ map([]any{1, 2}, M) | join("") }}',
+    "<1><2>",
+  ],
+  [
+    "a macro call prefixed with the go keyword renders at its position in the output",
+    "{% macro M %}m{% end %}a{{ go M() }}b",
+    "amb",
+  ],
   [
     "a function literal can read and update variables of its enclosing scope",
     "{% n := 0 %}{% f := func(k int) int { n += k\n return n } %}{{ f(2) }}{{ f(3) }}",
@@ -215,7 +264,11 @@ cases([
   ],
   ["a show statement prints several values in order, without separators", '{% show 1, "a", true %}', "1atrue"],
   ["a variable declared in a {%% %%} block is visible after the block", "{%% var x = 4 %%}{{ x }}", "4"],
-  ["'x default y' gives x if it is declared, and y otherwise", '{{ nope default "d" }}{% x := 1 %}{{ x default 2 }}', "d1"],
+  [
+    "'x default y' gives x if it is declared, and y otherwise",
+    '{{ nope default "d" }}{% x := 1 %}{{ x default 2 }}',
+    "d1",
+  ],
 ]);
 
 cases([

@@ -19,7 +19,8 @@ test.before.each(() => {
 });
 test.after.each(() => rmSync(copy, { recursive: true }));
 
-test("every file that states the release version agrees with package.json", () => assert.deepEqual(setVersion(copy, manifest.version), []));
+test("every file that states the release version agrees with package.json", () =>
+  assert.deepEqual(setVersion(copy, manifest.version), []));
 
 test("setting a release version updates every file that states it, and changes nothing else", () => {
   const version = "98.7.6-rc.1";

@@ -72,7 +72,9 @@ const wrong: Record<string, object> = {
   "a batch that is an object": { op_batches: [{}] },
   "an empty batch of operations": { op_batches: [[]] },
   "an operation in a batch that is null": { op_batches: [[null]] },
-  "40 extra batches of operations": { op_batches: Array.from({ length: 40 }, () => [{ kind: "map_replace", path: "maps/a" }]) },
+  "40 extra batches of operations": {
+    op_batches: Array.from({ length: 40 }, () => [{ kind: "map_replace", path: "maps/a" }]),
+  },
   "a numeric plan_proof": { plan_proof: 7 },
   "a malformed expected_prev_plan_proof": { expected_prev_plan_proof: "abc" },
   "a null expected_worker_ops_plan_proof": { expected_worker_ops_plan_proof: null },

@@ -123,13 +123,21 @@ const refused = (template: string): string[] =>
 const each = (body: string): string => `{% for _, w := range widgets %}${body}{% end %}`;
 
 const outputs: readonly (readonly [what: string, template: string, output: string])[] = [
-  ["a watched resource's name, used as a template variable, is the list of its objects", "{{ len(widgets) }}{{ len(plain) }}", "11"],
+  [
+    "a watched resource's name, used as a template variable, is the list of its objects",
+    "{{ len(widgets) }}{{ len(plain) }}",
+    "11",
+  ],
   [
     "a resource field can be read by its JSON name (spec.size) or its Go-style name (Spec.Size)",
     each("{{ w.spec.size }}{{ w.Spec.Size }} {{ w.Metadata.Name }}"),
     "00 a",
   ],
-  ["a hyphen in a resource field's name becomes an underscore in its Go-style name", each("{{ w.spec.Max_conn }}"), "0"],
+  [
+    "a hyphen in a resource field's name becomes an underscore in its Go-style name",
+    each("{{ w.spec.Max_conn }}"),
+    "0",
+  ],
   [
     "an absent resource field reads as the zero value of its schema type",
     each("[{{ w.spec.class }}][{{ w.spec.ratio }}][{{ w.spec.paused }}]"),
@@ -141,13 +149,21 @@ const outputs: readonly (readonly [what: string, template: string, output: strin
     each("{% for l in w.spec.listeners %}{{ l.Port + 1 }}{{ l.hostname }} {% end %}{{ w.metadata.labels.team }}"),
     "81 82h x",
   ],
-  ["a field that the schema leaves untyped can be read like a value of type any", each('{{ w.spec.free.any.thing }}{{ w.spec.port | fallback("-") }}'), "1-"],
+  [
+    "a field that the schema leaves untyped can be read like a value of type any",
+    each('{{ w.spec.free.any.thing }}{{ w.spec.port | fallback("-") }}'),
+    "1-",
+  ],
   [
     "dig() returns an explicit 0 of an optional or required field, so fallback() does not apply",
     each('{{ dig(w, "spec", "max-conn") | fallback("-") }}{{ dig(w, "spec", "size") | fallback("-") }}'),
     "00",
   ],
-  ["dig() accepts Go-style field names on a resource with a schema", each('{{ dig(w, "Spec", "Listeners") | toSlice() | len() }}'), "2"],
+  [
+    "dig() accepts Go-style field names on a resource with a schema",
+    each('{{ dig(w, "Spec", "Listeners") | toSlice() | len() }}'),
+    "2",
+  ],
   [
     "an absent nested object of a resource is false in a condition and equals nil",
     each("{% if w.spec %}s{% end %}{% if w.spec.template %}t{% end %}{% if w.spec.template == nil %}n{% end %}"),
@@ -174,7 +190,11 @@ const outputs: readonly (readonly [what: string, template: string, output: strin
     "{% macro M(m map[string]any) %}{{ len(m) }}{% end %}" + each("{{ M(w.spec) }}"),
     "4",
   ],
-  ["an unknown field of a resource without a schema renders as empty instead of failing", "{% for p in plain %}[{{ p.spec.nothing.there }}]{% end %}", "[]"],
+  [
+    "an unknown field of a resource without a schema renders as empty instead of failing",
+    "{% for p in plain %}[{{ p.spec.nothing.there }}]{% end %}",
+    "[]",
+  ],
   [
     "a template that reads nested fields of a recursive schema compiles",
     "{% for p in policies %}{{ p.spec.rule.rule.rule.weight }}{% end %}{{ len(policies) }}",

@@ -75,7 +75,9 @@ test("an injected stale read returns the objects and resourceVersion of an earli
   assert.equal(names((await call(api, "GET", maps)).body), ["a", "b"]);
 });
 
-test("a watch stalled by fault injection gets its events when the fault is removed, and others continue", async ({ api }) => {
+test("a watch stalled by fault injection gets its events when the fault is removed, and others continue", async ({
+  api,
+}) => {
   const id = api.faults.add({ fault: { type: "stall" }, resources: ["configmaps"] });
   const stalled = await watch(api, `${maps}?watch=true`);
   const other = await watch(api, "/api/v1/namespaces/default/secrets?watch=true");

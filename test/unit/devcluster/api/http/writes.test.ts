@@ -169,7 +169,9 @@ test("an Event is the same object in the core and events.k8s.io APIs", async ({ 
   assert.is(found["reportingComponent"], "haproxy-haptic.org/controller");
 });
 
-test("faults.failNext fails only the next matching API request, with a status or a closed connection", async ({ api }) => {
+test("faults.failNext fails only the next matching API request, with a status or a closed connection", async ({
+  api,
+}) => {
   api.faults.failNext({ status: 503, match: /^PATCH .*configmaps/, reason: "ServiceUnavailable", retryAfter: 2 });
   assert.is((await call(api, "POST", maps, map("a"))).status, 201);
   const failed = await call(api, "PATCH", `${maps}/a`, { data: { x: "1" } }, "application/merge-patch+json");
