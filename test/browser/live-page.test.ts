@@ -196,7 +196,7 @@ test("--inspect sends the XState inspector each state machine's definition befor
   assert.match(lines.join("\n"), "Connected to the inspector relay");
 });
 
-test("selecting a Service change on the dashboard lists only its events, from the watch to both pods", async () => {
+test("selecting an EndpointSlice change on the dashboard lists only its steps, from detection to each pod's update", async () => {
   const service = { apiVersion: "v1", kind: "Service", name: "api", namespace: "default" };
   cluster.session.api.objects.patch(service, { spec: { selector: { app: "web" } } });
   await page.locator("#traces li", { hasText: "Service default/api" }).first().waitFor({ timeout: 10_000 });

@@ -95,7 +95,7 @@ test("controller.httpFetch.allow is passed to the controller as HTTP_FETCH_ALLOW
   assert.equal(variable.value, "*.a.example,10.0.0.0/8");
 });
 
-test("pods set no user IDs on OpenShift, and the controller and preflight get HAProxy's variables", async () => {
+test("pods set no user IDs on OpenShift, and haproxy.extraEnv also reaches the controller and the preflight Job", async () => {
   const extraEnv = [
     { name: "A", value: "1" },
     { name: "B", value: "$(A)0" },

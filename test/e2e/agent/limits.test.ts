@@ -404,34 +404,37 @@ test("agent and client both reject certificates combined with HTTP Basic", () =>
   );
 });
 
-check34("the agent's state is readable at the configured path, and survives a change of that path", async () => {
-  const stateFile = join(root, "elsewhere/state.json");
-  const { pod, controller } = await start({ stateFile });
-  await controller.load(one);
-  const planIn = (file: string): string => (JSON.parse(fs.readFileSync(file, "utf8")) as { plan_id: string }).plan_id;
-  await until("the state says so", () => planIn(stateFile) === controller.planId);
-  await controller.change(filesOf({ one: { s1: 9002 } }), [
-    { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9002 },
-  ]);
-  await until("it was folded", () => planIn(stateFile) === controller.planId);
-  await pod.agent().close();
-  // An agent with the default state file path recovers the previous agent's state.
-  const agent = await runAgent({
-    baseDir: pod.baseDir,
-    listen: `${pod.address}:5555`,
-    tlsDir: identities.agentDir,
-    tlsClientName: CLIENT_NAME,
-    log: pino({ level: "silent" }),
-    now: () => performance.timeOrigin + performance.now(),
-    monotonic: () => performance.now(),
-  });
-  await until("it is ready", () => agent.isReady());
-  assert.ok(await isInForce(pod));
-  assert.is(planIn(join(pod.baseDir, ".haptic-agent.json")), controller.planId);
-  await agent.close();
-  await pod.startAgent();
-  assert.is((await pod.client.state()).applied_plan_id, controller.planId);
-});
+check34(
+  "the agent records the applied configuration's ID in stateFile, and recovers it after a restart with another stateFile",
+  async () => {
+    const stateFile = join(root, "elsewhere/state.json");
+    const { pod, controller } = await start({ stateFile });
+    await controller.load(one);
+    const planIn = (file: string): string => (JSON.parse(fs.readFileSync(file, "utf8")) as { plan_id: string }).plan_id;
+    await until("the state says so", () => planIn(stateFile) === controller.planId);
+    await controller.change(filesOf({ one: { s1: 9002 } }), [
+      { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9002 },
+    ]);
+    await until("it was folded", () => planIn(stateFile) === controller.planId);
+    await pod.agent().close();
+    // An agent with the default state file path recovers the previous agent's state.
+    const agent = await runAgent({
+      baseDir: pod.baseDir,
+      listen: `${pod.address}:5555`,
+      tlsDir: identities.agentDir,
+      tlsClientName: CLIENT_NAME,
+      log: pino({ level: "silent" }),
+      now: () => performance.timeOrigin + performance.now(),
+      monotonic: () => performance.now(),
+    });
+    await until("it is ready", () => agent.isReady());
+    assert.ok(await isInForce(pod));
+    assert.is(planIn(join(pod.baseDir, ".haptic-agent.json")), controller.planId);
+    await agent.close();
+    await pod.startAgent();
+    assert.is((await pod.client.state()).applied_plan_id, controller.planId);
+  },
+);
 
 const haptic = (args: readonly string[], env: Record<string, string>): string => {
   const [command, ...rest] = hapticCommand(args);

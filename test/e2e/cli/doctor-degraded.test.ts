@@ -140,7 +140,7 @@ test("doctor warns about unready Valkey and Varnish pods by name, and not about 
   ]);
 });
 
-test("without pods/proxy permission, doctor warns that it cannot check for degraded requests", async () => {
+test("without pods/proxy permission, doctor warns that it cannot tell if requests found Valkey, Varnish or the WAF down", async () => {
   const token = (await installed.kubectl("create token haptic")).trim();
   const kube = createKubeClient(await findConnection({ kubeconfig: installed.kubeconfigWith(token, "limited") }));
   const findings = await findingsOf(["degraded"], kube).finally(() => kube.close());

@@ -47,7 +47,7 @@ test("computing the checksum of a file whose content was not retained fails with
   assert.is((await refused(checksumOf(hollow, () => Promise.resolve()))).reason, "Outdated");
 });
 
-test("published content stays plain text up to the size threshold, and is compressed losslessly above it", async () => {
+test("a rendered file is stored in Kubernetes as plain text up to the compression threshold, and compressed above it", async () => {
   const content = lines(1_000);
   assert.equal(await storedContent(text(content), content.length), { content, compressed: false });
   const packed = await storedContent(text(content), content.length - 1);

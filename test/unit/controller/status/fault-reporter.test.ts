@@ -52,7 +52,7 @@ test("repeated apply failures give one Warning Event on the configuration, which
   assert.is(records.eventQueue.next()?.reason, "Resolved");
 });
 
-test("an unavailable HAProxy is reported at once if it ran before, but only after seven failures at startup", () => {
+test("an unavailable HAProxy pod is reported after one failed apply if it ran before, and after seven if it is new", () => {
   const faults = new FaultRegistry(
     () => new Date(0),
     () => {},

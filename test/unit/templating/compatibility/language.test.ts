@@ -45,7 +45,7 @@ test("join_tokens drops whitespace between tokens, and rejects other text with i
   assert.is(render('{{ join_tokens(render_glob "none-*", "a", "") }}'), "");
 });
 
-test("a snippet that loses its leading newline gets a warning only where two lines can join", () => {
+test("the compiler warns when {%- trims a snippet's leading newline, but only if its output can join the previous line", () => {
   const trimmed = "{%- if true %}\n  retries 1\n{%- end %}";
   for (const [template, snippet, expected] of [
     ['backend a\n{{- render "s-a" }}', trimmed, ["s-a"]],
