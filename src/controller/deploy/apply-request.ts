@@ -29,15 +29,10 @@ const OPS_PER_LOADED_ITEM = 2;
 const MAX_OPS_BYTES = 8 * 1024 * 1024;
 
 /**
- * How long a deleted backend keeps serving after its routes have moved to another one. A client's HTTP request may have
- * been routed to it just before, and still be waiting for a step such as external authentication.
+ * How long a deleted backend keeps serving. A client's HTTP request may have been routed to it just before, and still
+ * be waiting for a step such as external authentication.
  */
 const LINGER_MS = 1_000;
-
-/** Whether routes move to another backend while one is deleted, as when a backend is renamed. */
-const replacesBackend = (ops: readonly Op[]): boolean =>
-  ops.some(({ kind }) => kind === "backend_del") &&
-  ops.some(({ kind }) => kind === "map_set" || kind === "map_replace");
 
 /** The state that a pod last reported. */
 export interface PodState {
@@ -223,7 +218,7 @@ export function deltaDelivery(
     manifest: {
       ...common(plan, pod, token),
       ...(Object.keys(definitions).length > 0 && { definitions }),
-      ...(!reload && replacesBackend(diff.ops) && { linger_ms: LINGER_MS }),
+      ...(!reload && diff.ops.some(({ kind }) => kind === "backend_del") && { linger_ms: LINGER_MS }),
       // The pending reload may finish before this request arrives. The agent then reports a conflict, which avoids a
       // needless second reload.
       ...((!reload || inPlaceOps.length > 0 || (worker.length > 0 && pod.workerOps !== "")) && {

@@ -98,6 +98,21 @@ podSuite("streams", {}, (test) => {
     assert.is(await outcome, "app-1");
   });
 
+  test("a request that is being authenticated is served after its route is deleted", async (pod) => {
+    const annotations = {
+      "haproxy-haptic.org/auth-url": "http://other.default.svc.cluster.local/check",
+      "haproxy-haptic.org/maxconn-server": "300",
+    };
+    const admin = (rules) => ingress("admin", { "admin.test/": "other", ...rules }, {}, annotations);
+    await pod.deploy(...base(), admin({ "old.test/": "app" }));
+    green.isHanging = true;
+    const outcome = pod.outcome("old.test");
+    await until("the subrequest runs", async () => (await pod.runtime("show sess")).includes("srv=app-2"));
+    await pod.deploy(admin({}));
+    await green.recover();
+    assert.equal([await outcome, await pod.outcome("old.test")], ["app-1", 404]);
+  });
+
   test("re-adding a draining endpoint with another appProtocol causes a reload, and its stream stays open", async (pod) => {
     await pod.deploy(...base());
     const stream = await pod.openStream("site.test");
