@@ -40,8 +40,8 @@ export class Preloader {
     const { agentPort = iteration.agentPort, connect, clock, log, leaseTimes } = this.#ports;
     const { spec } = iteration.config.assembled;
     const pods = candidatesOf(iteration.pods()?.list() ?? [], agentPort);
-    const { enabled: isElected, leaseName } = electionSettings(spec, leaseTimes);
-    if (pods.length === 0 || (isElected && (await this.#mayHaveLeader(leaseName, checkEnded)))) return;
+    const { enabled: usesElection, leaseName } = electionSettings(spec, leaseTimes);
+    if (pods.length === 0 || (usesElection && (await this.#mayHaveLeader(leaseName, checkEnded)))) return;
     if (new UnclosedQuotes().of(plan)) return;
     const connectWithTimings = withTimings(connect, () => spec, clock);
     await Promise.all(

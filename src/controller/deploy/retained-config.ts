@@ -61,8 +61,8 @@ async function restorePod(
     sessions.noteEpochUsed();
     const response = await agent.apply(manifest, parts, signal);
     if (response.kind !== "result") return false;
-    if (!response.result.ok) throw new ControllerError(`pod at ${address}: ${describeRejection(response.result)}`);
-    return true;
+    if (response.result.ok) return true;
+    throw new ControllerError(`pod at ${address}: ${describeRejection(response.result, [...plan.files.values()])}`);
   } finally {
     await agent.close();
   }
