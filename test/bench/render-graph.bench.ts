@@ -27,7 +27,7 @@ function record(name, objects, samples) {
   return at(0.5);
 }
 
-test("memory is flat over create/delete cycles", async () => {
+test("the renderer's heap grows by less than 1 MiB while routes are repeatedly created and deleted", async () => {
   const on = cluster(100);
   const service = serviceOf(LIBRARY);
   const cycles = async (from, count) => {
@@ -47,7 +47,7 @@ test("memory is flat over create/delete cycles", async () => {
   assert.ok(growth < 1, `${growth} MiB`);
 });
 
-test("a one-object render is measured at 1,000 and 10,000 routes", async () => {
+test("the render time after one route or endpoint change is measured at 1,000 and 10,000 routes", async () => {
   const setups = [];
   for (const size of [1000, 10_000]) {
     const on = cluster(size);

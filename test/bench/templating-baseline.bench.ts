@@ -99,7 +99,7 @@ async function compiled(
 }
 
 // First, so that nothing is warm yet.
-test("compiling a set of 10,000 lines is measured, cold and warm", async () => {
+test("the time to compile 10,000 lines of templates is measured, for the first and for later runs", async () => {
   const sources = largeSet();
   const lines = sources.reduce((sum, { text }) => sum + text.split("\n").length, 0);
   assert.ok(lines >= 10_000, `${lines} lines`);
@@ -109,7 +109,7 @@ test("compiling a set of 10,000 lines is measured, cold and warm", async () => {
   row("T compile 10,000 lines, longest slice, warm", lines, slice.slice(1));
 });
 
-test("compiling one template of 8,000 lines is measured", async () => {
+test("the time to compile one template of 8,000 lines is measured", async () => {
   const sources = longTemplate();
   const lines = sources[0]!.text.split("\n").length;
   assert.ok(lines >= 8_000, `${lines} lines`);
@@ -119,7 +119,7 @@ test("compiling one template of 8,000 lines is measured", async () => {
   row("T compile one template of 8,000 lines, longest step, CPU", lines, step);
 });
 
-test("the engine is timed against plain JavaScript at 10,000 routes", async () => {
+test("templates render 10,000 routes to the same bytes as plain JavaScript, and both are timed", async () => {
   const data = makeData(ROUTES);
   const set = compile(templateSources());
   const globals = globalsOf(data);

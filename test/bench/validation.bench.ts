@@ -57,7 +57,7 @@ async function writeOutputs(loaded, tests, parent) {
   return paths;
 }
 
-test(`${COUNT} validation tests are timed against their haproxy -c runs`, async () => {
+test(`haptic validate passes ${COUNT} tests, and its run time is compared with haproxy -c alone`, async () => {
   const tests = generateTests();
   const text = toYaml({
     ...config(),

@@ -57,7 +57,7 @@ modelTests({
       [closed(2), "serving.queue.reviewing"],
       [failed("review"), "serving.queue.idle", "does failBatch"],
     ],
-    "an admission review waits at most a second for the search for invalid objects, which then continues": [
+    "an admission request waits at most 1 s for the search for invalid objects, which goes on in the background": [
       [isolationRequested, "serving.isolation.searching.awaited", "starts isolate"],
       [999, "serving.isolation.searching.awaited"],
       [1, "serving.isolation.searching.background", "does resumeReview"],

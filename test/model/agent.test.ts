@@ -124,7 +124,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "a starting agent retries state recovery and the connection to HAProxy until it is ready": [
+    "a starting agent retries reading its saved files and connecting to HAProxy until both succeed": [
       [failed("recover"), "broken", "does logFailure"],
       [1_000, "recovering", "starts recover"],
       [done("recover"), "detached.attaching", "does rejectAsUnavailable", "starts attach"],
@@ -136,7 +136,7 @@ modelTests({
       [done("attach"), "reconciling", "starts reconcile"],
       [done("reconcile", true), "ready.work.reloading", "does markReady", "starts removals", "starts reload"],
     ],
-    "the agent writes runtime changes to its files after 200 ms; after a failure it retries and reloads": [
+    "the agent saves Runtime API changes to disk after 200 ms; a failed save is retried and reloads HAProxy": [
       ...begun,
       [apply, "ready.work.applying", "starts apply id=1"],
       [done("apply", { next: "done" }), "ready.files.dirty"],
@@ -182,14 +182,14 @@ const afterBeginning = (...events: { readonly type: string }[]): string[] => {
   return ran.slice(2);
 };
 
-test("a request is rejected at once if the agent is busy or HAProxy is unavailable", () => {
+test("the agent rejects a configuration update at once if it is busy or HAProxy is unavailable", () => {
   assert.equal(heard(apply, another), ['rejectAsBusy {"id":3}']);
   assert.equal(heard(apply, done("recover")), ['rejectAsUnavailable {"ids":[1]}']);
   assert.equal(heard(done("recover"), apply), ['rejectAsUnavailable {"ids":[]}', 'rejectAsUnavailable {"ids":[1]}']);
   assert.equal(afterBeginning(apply, lost), ['rejectAsUnavailable {"ids":[1]}']);
 });
 
-test("the agent responds with an error if preparing a start, applying or scheduling a reload fails", () => {
+test("the agent returns an error if it cannot prepare HAProxy's start, apply an update or schedule a reload", () => {
   const told = (id: number): string[] => [`respondWithError {"id":${id},"error":"defect"}`];
   assert.equal(heard(done("recover"), start, failed("prepareStart")).slice(1), told(2));
   assert.equal(afterBeginning(start, failed("prepareStart")), told(2));
@@ -201,7 +201,7 @@ test("the agent responds with an error if preparing a start, applying or schedul
   );
 });
 
-test("the agent reschedules a pending reload that it finds while saving its files, unless one is running", () => {
+test("a pending HAProxy reload that the agent finds while saving files is scheduled, unless one is running", () => {
   const pacing = (...events: { readonly type: string }[]): unknown =>
     (stateAfter(agentMachine, input, [...begun, ...events]) as { ready: { pacing: unknown } }).ready.pacing;
   const folding = [

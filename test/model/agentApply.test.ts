@@ -42,7 +42,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "the agent stages a runtime change, writes it to disk, applies it to HAProxy and then commits it": [
+    "the agent writes a reload-free update to disk, then sends it to HAProxy's Runtime API, then commits it": [
       [done("stage", "operate"), "writing", "starts write id=7"],
       done("write"),
       done("operate", true),
@@ -51,7 +51,7 @@ modelTests({
   },
 });
 
-test("an apply gets an error response if staging, writing or the fallback to a reload fails", () => {
+test("the agent returns an error if it cannot stage or write an update's files, or fall back to a reload", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
     recordedActions(agentApplyMachine, { id: 7 }, ["respondWithError"], events);
   const answered = ['respondWithError {"id":7,"error":"ENOSPC"}'];
@@ -61,7 +61,7 @@ test("an apply gets an error response if staging, writing or the fallback to a r
   assert.equal(heard(done("stage", "operate"), done("write"), failed("operate"), done("requireReload")), []);
 });
 
-test("an error in the runtime operations or the commit is reported as the cause of the fallback reload", () => {
+test("if a Runtime API update or its commit throws, the agent reports that error as its reason to reload", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
     recordedActions(agentApplyMachine, { id: 7 }, ["reportReloadCause"], events);
   const told = ['reportReloadCause {"id":7,"error":"ENOSPC"}'];

@@ -16,7 +16,7 @@ modelTests({
     "every error is logged": exactlyWhen("failed", "does logFailure"),
   },
   scenarios: {
-    "the agent checks for failing servers one second after its previous check has ended": [
+    "the agent checks for failing backend servers one second after its previous check has ended": [
       [999, "waiting"],
       [1, "inspecting", "starts inspect"],
       [done("inspect", true), "probing", "starts probe"],
@@ -25,7 +25,7 @@ modelTests({
       [1_000, "inspecting", "starts inspect"],
       [done("inspect", false), "waiting"],
     ],
-    "an error while ejecting failing servers is logged, and the periodic checks continue": [
+    "an error while ejecting failing backend servers is logged, and the periodic checks continue": [
       1_000,
       [failed("inspect"), "waiting", "does logFailure"],
       1_000,

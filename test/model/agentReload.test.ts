@@ -60,7 +60,7 @@ modelTests({
       done("load", true),
       [done("adopt"), "answering", "starts answer end=refused"],
     ],
-    "a reload ends with the result `lost` if HAProxy's master process stays unreachable": [
+    "the agent gives up a reload and reports it if HAProxy's master process stays unreachable": [
       done("take", true),
       failed("load"),
       20,

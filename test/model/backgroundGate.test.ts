@@ -16,11 +16,11 @@ modelTests({
     "background work is held only when the open gate closes": exactlyWhen("starts hold", ["from open", "in closed"]),
   },
   scenarios: {
-    "background work pauses when a change arrives, and resumes when the change is deployed": [
+    "the controller pauses its background tasks when a resource changes, until the change is deployed": [
       [triggered, "closed", "starts hold"],
       [deployed, "keptOpen"],
     ],
-    "under constant changes, background work pauses for 50 ms and then runs for at least 50 ms": [
+    "under constant resource changes, background tasks pause for 50 ms and then run for at least 50 ms": [
       [triggered, "closed", "starts hold"],
       [49, "closed"],
       [triggered, "closed"],

@@ -25,17 +25,17 @@ modelTests({
     ]),
   },
   scenarios: {
-    "a configuration is not loaded until its template library has the referenced revision": [
+    "an HAProxyTemplateConfig is not loaded until its template library has the revision that it references": [
       "SOURCE.CHANGED",
       [done("assemble", { kind: "held", generation: 2 }), "following.holding", "emits CONFIG.HELD generation=2"],
       "SOURCE.CHANGED",
       [done("assemble", { kind: "assembled" }), "following.current", "emits CONFIG.LOADED"],
     ],
-    "deleting the configuration while it is being loaded cancels the load and emits CONFIG.MISSING": [
+    "deleting the HAProxyTemplateConfig while it is being loaded cancels the load and reports it as missing": [
       "SOURCE.CHANGED",
       ["SOURCE.GONE", "following.missing", "stops assemble", "emits CONFIG.MISSING"],
     ],
-    "a crashed watch of the configuration restarts after five seconds": [
+    "a crashed watch of the HAProxyTemplateConfig restarts after five seconds": [
       [failed("source"), "broken"],
       [5_000, "following.waiting", "starts source"],
     ],

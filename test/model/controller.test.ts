@@ -116,7 +116,7 @@ modelTests({
       rejected(false),
       ["RESOURCES.CHANGED", "configuration.rejected"],
     ],
-    "the controller stops after the Lease is released": [
+    "a controller that is shutting down stops only after it has released the leader election Lease": [
       ["CONTROLLER.STOPPING", "leadership.running"],
       [done("leaderElection"), "leadership.stopped", "emits CONTROLLER.STOPPED"],
     ],

@@ -38,7 +38,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "triggers during a render are merged into one more render": [
+    "render requests that arrive during a render are merged into a single follow-up render": [
       [trigger("configuration"), "waiting"],
       ["ITERATION.ACCEPTED", "waiting"],
       ["PODS.SETTLED", "rendering", "starts render reasons=[configuration]"],

@@ -54,18 +54,18 @@ modelTests({
     "a newer epoch at an agent is passed on": exactlyWhen("on POD.DEPOSED", "emits TERM.DEPOSED epoch=7"),
   },
   scenarios: {
-    "a deployment completes after its timeout, and counts a pod that has not responded as pending": [
+    "a configuration rollout ends at its timeout, and counts a pod that has not responded as pending": [
       [{ type: "PODS.CHANGED", pods: [pod("a"), pod("b")] }, "idle", "starts podApply:b"],
       { type: "DEPLOYMENT.SCHEDULED", planId: "p1" },
       [settled("a", "p1", "applied"), "deploying", "emits POD.APPLIED pod=a"],
       [settled("b", "p0", "applied"), "deploying", "emits POD.APPLIED planId=p0"],
       [1_000, "idle", "emits DEPLOYMENT.COMPLETED succeeded=1 failed=0 pending=1"],
     ],
-    "pods are told to mark a validated configuration as last good, and to revert an abandoned one": [
+    "pods are told to keep a valid configuration as their last known good one, and to roll back a rejected one": [
       [{ type: "PLAN.PASSED", planId: "p1" }, "idle", "sends POD.PROMOTE planId=p1"],
       [{ type: "PLAN.ABANDONED", planId: "p2" }, "idle", "sends POD.REVERT planId=p2"],
     ],
-    "if the actor that updates a pod crashes, it is restarted and the deployment counts the pod as failed": [
+    "if the task that updates a pod crashes, it is restarted and the rollout counts that pod as failed": [
       { type: "DEPLOYMENT.SCHEDULED", planId: "p1" },
       [failed("podApply:a"), "idle", "emits POD.FAILED", "starts podApply:a", "emits DEPLOYMENT.COMPLETED failed=1"],
     ],

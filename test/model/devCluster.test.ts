@@ -127,7 +127,7 @@ async function running(): Promise<Cluster> {
 }
 const everything = ["controller", "a/agent", "a/haproxy", "b/agent", "b/haproxy"];
 
-test("the cluster's parts start in order, and CLUSTER.LIVE is emitted when all are ready", async () => {
+test("the dev cluster starts its API server first, and is up only once all its processes are ready", async () => {
   const one = await running();
   const steps = [
     "prepare",
@@ -147,7 +147,7 @@ test("the cluster's parts start in order, and CLUSTER.LIVE is emitted when all a
   assert.is(one.log.at(-1), "CLUSTER.LIVE");
 });
 
-test("shutdown stops the controller, the pods and the API server in that order, then cleans up", async () => {
+test("the dev cluster stops the controller, the pods and the API server in order, then cleans up", async () => {
   const one = await running();
   one.ready(...everything);
   const before = one.log.length;
@@ -166,7 +166,7 @@ test("shutdown stops the controller, the pods and the API server in that order, 
   assert.is(one.actor.getSnapshot().status, "done");
 });
 
-test("cleanup starts after the grace period even if a process has not exited", async () => {
+test("a stopping dev cluster cleans up after the grace period even if a process has not exited", async () => {
   const one = await running();
   one.actor.send({ type: "CLUSTER.STOP" });
   one.clock.increment(7_999);
@@ -177,7 +177,7 @@ test("cleanup starts after the grace period even if a process has not exited", a
   assert.is(one.actor.getSnapshot().status, "done");
 });
 
-test("a startup timeout fails the cluster and names the parts that are not ready", async () => {
+test("a dev cluster that does not start in time fails and names the components that are not ready", async () => {
   const one = await running();
   one.ready("a/agent", "a/haproxy", "b/agent");
   one.clock.increment(30_000);
@@ -188,7 +188,7 @@ test("a startup timeout fails the cluster and names the parts that are not ready
   assert.is(one.log.at(-1), "end controller");
 });
 
-test("the startup timeout no longer applies once the cluster is live", async () => {
+test("the dev cluster's startup timeout no longer applies once it is up", async () => {
   const one = await running();
   one.ready(...everything);
   one.clock.increment(60_000);
@@ -196,7 +196,7 @@ test("the startup timeout no longer applies once the cluster is live", async () 
   assert.ok(one.actor.getSnapshot().matches({ up: { running: "live" } }));
 });
 
-test("a failed startup step emits CLUSTER.FAILED and cleans up", async () => {
+test("if a startup step fails, the dev cluster reports the failure and cleans up", async () => {
   const preparing = cluster();
   await preparing.prepare.reject("no HAProxy");
   assert.equal(preparing.log.slice(-2), ["CLUSTER.FAILED Error: no HAProxy", "clear"]);
@@ -214,7 +214,7 @@ test("a failed startup step emits CLUSTER.FAILED and cleans up", async () => {
   assert.equal(objects.log.slice(-3), ["api down", "CLUSTER.FAILED Error: not valid", "clear"]);
 });
 
-test("CLUSTER.STOP starts the shutdown from every startup step", async () => {
+test("a stop request shuts the dev cluster down at any step of its startup", async () => {
   const preparing = cluster();
   preparing.actor.send({ type: "CLUSTER.STOP" });
   assert.equal(preparing.log, ["prepare", "clear"]);

@@ -73,7 +73,7 @@ function container(): {
   };
 }
 
-test("a container is ready when its probe passes, unready when it fails, and ready again", () => {
+test("a dev cluster container is ready while its readiness probe passes, and unready while it fails", () => {
   const one = container();
   one.probe({ type: "PROBE.FAILED" });
   one.probe({ type: "PROBE.PASSED" });
@@ -84,7 +84,7 @@ test("a container is ready when its probe passes, unready when it fails, and rea
   assert.equal(one.phases(), ["starting", "ready", "unready", "ready"]);
 });
 
-test("a process that exits is restarted with an increasing backoff", async () => {
+test("a dev cluster container that exits is restarted with an increasing backoff", async () => {
   const one = container();
   await one.exit("exit code 1");
   assert.equal([one.last().phase, one.last().lastExit, one.last().restarts], ["waiting", "exit code 1", 0]);
@@ -98,7 +98,7 @@ test("a process that exits is restarted with an increasing backoff", async () =>
   assert.equal([one.started(), one.last().restarts], [3, 2]);
 });
 
-test("a long uptime resets the backoff, but not the restart count", async () => {
+test("a long uptime resets a container's restart backoff, but not its restart count", async () => {
   const one = container();
   await one.exit("exit code 1");
   one.clock.increment(0);
@@ -134,7 +134,7 @@ test("a container that is stopped during its backoff does not restart", async ()
   assert.is(one.started(), 1);
 });
 
-test("a probe that throws makes its container unready", () => {
+test("a readiness probe that throws makes its container unready", () => {
   const heard: ContainerChanged[] = [];
   const parent = createMachine({
     invoke: {

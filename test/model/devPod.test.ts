@@ -65,7 +65,7 @@ function pod(): {
   };
 }
 
-test("a pod is ready when each of its containers is", () => {
+test("a dev cluster pod becomes ready once all its containers are ready", () => {
   const one = pod();
   one.ready("haproxy");
   assert.is(one.heard.at(-1)!.ready, false);
@@ -73,7 +73,7 @@ test("a pod is ready when each of its containers is", () => {
   assert.equal([one.heard.at(-1)!.ready, one.heard.at(-1)!.pod], [true, "haproxy-1"]);
 });
 
-test("a container change during a status write causes another write", async () => {
+test("a pod's status is written again if a container changes during the previous write", async () => {
   const one = pod();
   const first = one.writes.at(-1)!;
   assert.equal(first.phases, ["agent starting", "haproxy starting"]);
@@ -92,7 +92,7 @@ test("an unchanged pod status is not written again", async () => {
   assert.is(one.writes.length, before);
 });
 
-test("a failed status write is retried after one second, or at the next change", async () => {
+test("a failed pod status write is retried after one second, or at the next change", async () => {
   const one = pod();
   await one.writes.at(-1)!.settle(new Error("unreachable"));
   const before = one.writes.length;

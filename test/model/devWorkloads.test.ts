@@ -35,7 +35,7 @@ function workloads(watches: () => void = () => undefined): {
   };
 }
 
-test("workloads are reconciled once after a change, and never without one", async () => {
+test("the dev cluster reconciles its workloads once after a change, and not while nothing changes", async () => {
   const one = workloads();
   assert.is(one.looks(), 0);
   one.changed();
@@ -45,7 +45,7 @@ test("workloads are reconciled once after a change, and never without one", asyn
   assert.is(one.looks(), 1);
 });
 
-test("changes during a reconcile are coalesced into one more reconcile", async () => {
+test("dev cluster workload changes during a reconcile are coalesced into one more reconcile", async () => {
   const one = workloads();
   one.changed();
   one.changed();
@@ -57,7 +57,7 @@ test("changes during a reconcile are coalesced into one more reconcile", async (
   assert.is(one.looks(), 2);
 });
 
-test("a failed reconcile is retried after one second", async () => {
+test("a failed reconcile of the dev cluster's workloads is retried after one second", async () => {
   const one = workloads();
   one.changed();
   one.changed();
@@ -70,7 +70,7 @@ test("a failed reconcile is retried after one second", async () => {
   assert.is(one.looks(), 2);
 });
 
-test("a failed watch triggers a reconcile after one second", () => {
+test("the dev cluster reconciles its workloads one second after its watch fails", () => {
   const one = workloads(() => {
     throw new Error("no API");
   });

@@ -29,7 +29,7 @@ modelTests({
     "it fires only on its timer": exactlyWhen("emits DRIFT.FIRED", "after interval"),
   },
   scenarios: {
-    "a completed deployment postpones the next drift check by a full interval": [
+    "a completed rollout postpones the next check for configuration drift on the pods by a full interval": [
       accepted(5_000),
       4_000,
       "DEPLOYMENT.COMPLETED",

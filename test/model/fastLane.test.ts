@@ -33,23 +33,23 @@ modelTests({
     "errors are logged": exactlyWhen("failed expedite", "does logError"),
   },
   scenarios: {
-    "no separate server and map update is built if the full render is released for deployment at once": [
+    "endpoint and map changes are not deployed separately if the whole configuration can be deployed at once": [
       [rendered, "waiting"],
       ["PLAN.RELEASED", "idle"],
       [60_000, "idle"],
     ],
-    "a render that awaits validation for 5 ms gets a server and map update with the same sequence number": [
+    "endpoint and map changes are deployed ahead of a configuration that has waited 5 ms for validation": [
       rendered,
       [5, "expediting", "starts expedite"],
       [expedited("partial"), "idle", "emits PLAN.EXPEDITED planId=partial seq=7"],
     ],
-    "a render that arrives while a server and map update is being built schedules another": [
+    "if a new render arrives while an endpoint-and-map-only update is being built, a second update follows": [
       rendered,
       5,
       [rendered, "expediting"],
       [expedited(""), "waiting"],
     ],
-    "a failed render, a rejected configuration and a pod's rollback each trigger a server and map update": [
+    "after a failed render, a rejected configuration or a rollback, an endpoint-and-map-only update is tried": [
       [podFailed("other"), "idle"],
       ...[podFailed("configRejected"), "RENDER.FAILED", "PLAN.REJECTED", "POD.REVERTED"].flatMap((event) => [
         [event, "waiting"],

@@ -12,7 +12,7 @@ export function modelTests(model: Model): void {
   declaredModels.push(model);
   if (process.env["CHART_MUTATION"] === "1") return;
   const test = suite(model.machine.id);
-  test("the invariants hold in every reachable state, and all transitions and guards are covered", () => {
+  test("the state machine keeps its invariants in every reachable state, and uses every transition and guard", () => {
     assert.ok(Object.keys(model.invariants ?? {}).length > 0, "a model needs at least one invariant");
     assert.equal(explore(model), []);
   });

@@ -24,7 +24,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "HTTP content downloads are scheduled when the next one is due, and not earlier": [
+    "a URL that templates fetch is downloaded when its refresh is due, and not earlier": [
       [done("schedule", 1_000), "downloads.waiting"],
       [999, "downloads.waiting"],
       [1, "downloads.scheduling", "starts schedule"],

@@ -52,12 +52,12 @@ modelTests({
       [done("isolate", invalid), "work.backingOff", "emits PLAN.ABANDONED planId=p", "emits ISOLATION.FAILED"],
       [2_000, "work.background.idle"],
     ],
-    "a search for invalid objects that throws is logged and retried after two seconds": [
+    "if the search for the objects that break a render throws, the error is logged and it is retried after 2 s": [
       "RENDER.FAILED",
       [failed("isolate"), "work.backingOff", "does logError", "emits PLAN.ABANDONED"],
       [2_000, "work.searching", "starts isolate"],
     ],
-    "a resource change causes one recheck of all quarantined objects, 15 seconds later": [
+    "objects that were excluded as invalid are all checked again once, 15 s after a resource changes": [
       "RESOURCES.CHANGED",
       [15_000, "work.background.sweeping", "starts sweep all=true"],
       [done("sweep", valid), "work.background.resting"],

@@ -185,7 +185,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "a Lease that an unready leader offers is claimed only by a replica with a valid configuration": [
+    "only a replica with a valid configuration takes over the Lease from an unready leader that offers it": [
       joined,
       held("3", "other"),
       [offered, "electing.following.waiting", "waits 40000"],
@@ -208,7 +208,7 @@ modelTests({
       [after("expiry", "electing.following"), "electing.following.claiming", "starts claim version=3"],
       [taken("4"), "electing.leading", "emits LEASE.OBSERVED holder=me", "emits TERM.BEGAN epoch=4"],
     ],
-    "a released Lease is claimed at once": [
+    "a follower tries to acquire the Lease as soon as the leader releases it": [
       joined,
       held("3", "other"),
       [
@@ -232,7 +232,7 @@ modelTests({
       [19_969, "electing.leading", "starts renew"],
       [1, "electing.following", "emits TERM.ENDED epoch=7"],
     ],
-    "a leader steps down if a pod has seen a higher leader epoch, then claims the Lease above that epoch": [
+    "a leader steps down if a pod has seen a higher fencing token, then claims the Lease with one above it": [
       joined,
       taken("7"),
       [{ type: "TERM.DEPOSED", epoch: 7 }, "electing.leading"],

@@ -107,7 +107,7 @@ modelTests({
     "a check that could not run is no verdict": whenever("on CHECK.ERRORED", not("emits")),
   },
   scenarios: {
-    "the first render is validated before it is deployed, and later ones while they are deployed": [
+    "the first rendered configuration is validated before its rollout, and later ones during their rollout": [
       [rendered("p1"), "checkFirst", selects("p1", true)],
       [checked("p1", true), "open", "emits PLAN.RELEASED planId=p1", "emits PLAN.PASSED", selects("", false)],
       [rendered("p2", 2), "open", "emits PLAN.RELEASED planId=p2", selects("p2", false)],
@@ -128,7 +128,7 @@ modelTests({
       [podFailed("configRejected"), "checkFirst", selects("p1", true)],
       [rendered("p2"), "checkFirst", selects("p2", true)],
     ],
-    "two different rejected renders mark the configuration as pinned until a render passes validation": [
+    "after two different invalid renders, the configuration is reported as stuck until a render is valid": [
       [rendered("bad"), "checkFirst", "emits PLAN.REJECTED", "emits GATE.HELD", selects("", true)],
       [rendered("bad"), "checkFirst", selects("", true)],
       [rendered("worse"), "checkFirst", "emits PLAN.REJECTED", "emits GATE.PINNED", selects("", true)],
@@ -143,7 +143,7 @@ modelTests({
         selects("", false),
       ],
     ],
-    "when an older render fails validation, the newest must pass before it is deployed any further": [
+    "after an older configuration fails validation, the newest must be validated before its rollout continues": [
       rendered("good"),
       rendered("p1"),
       rendered("p2"),

@@ -163,7 +163,7 @@ modelTests({
       [{ ...apply("p1"), verify: true }, "work.reading", "starts readState verify=true"],
       [apply("p2"), "work.sending", "starts send planId=p2"],
     ],
-    "a new pod's state is read once, and a later change is sent as one delta request": [
+    "a new pod is asked once which configuration it has, and a later change is sent as a single diff": [
       [apply("p1"), "work.reading", "starts readState"],
       [done("readState", known("p1")), "work.idle", "sends POD.SETTLED outcome=applied mode=noop isLoaded=true"],
       [apply("p2"), "work.sending", "starts send planId=p2 form=delta"],
@@ -194,7 +194,7 @@ modelTests({
       apply("p2"),
       [failed("readState", "[ALERT]"), "work.backingOff", "sends POD.SETTLED cause=other"],
     ],
-    "a pod that lacks the configuration that a delta is based on gets a full upload": [
+    "a pod gets a full upload if it lacks the configuration that a diff is based on": [
       apply("p1"),
       done("readState", known("p0")),
       [done("send", { kind: "baseline_unknown" }), "work.reading", "starts readState"],
@@ -228,7 +228,7 @@ modelTests({
 });
 
 const test = suite("podApply with real actors");
-test("marking a configuration as last good on a pod does not wait for a hanging request for an older one", async () => {
+test("a hanging request to mark a pod's configuration as last known good does not block a newer one", async () => {
   const clock = new SimulatedClock();
   const asked: string[] = [];
   const machine = podApplyMachine.provide({
@@ -267,7 +267,7 @@ test("marking a configuration as last good on a pod does not wait for a hanging 
   assert.equal(asked, ["p2", "p3"], "and not again");
   root.stop();
 });
-test("a hanging state read or apply is reported once within 10 s, and its late response is still used", async () => {
+test("a hanging request to a pod is reported once within 10 s, and its late response is still used", async () => {
   const clock = new SimulatedClock();
   const reports: string[] = [];
   const state = Promise.withResolvers<KnownState>();

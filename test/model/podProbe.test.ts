@@ -10,7 +10,7 @@ modelTests({
     "a pod is admitted exactly when its agent responds": exactlyWhen("sends POD.ADMITTED", "done probe"),
   },
   scenarios: {
-    "an unreachable agent is retried with a growing backoff": [
+    "an HAProxy pod whose agent is unreachable is probed again with a growing backoff": [
       [failed("probe"), "waiting", "sends POD.REJECTED pod=a", "waits 100"],
       [100, "probing", "starts probe"],
       [failed("probe"), "waiting", "sends POD.REJECTED", "waits 200"],

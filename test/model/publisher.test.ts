@@ -52,7 +52,7 @@ modelTests({
     "audits and retries read the objects again": whenever(anyOf("after audit", "after backoff"), "starts read"),
   },
   scenarios: {
-    "a change during the minimum publish interval waits until the interval has ended": [
+    "a change is not written to the HAProxyCfg resource until the minimum interval between writes has passed": [
       [done("read"), "waiting"],
       [1_000, "publishing", "starts publish"],
       [done("publish", report), "resting", "emits PUBLICATION.WRITTEN planId=p1"],
@@ -94,7 +94,7 @@ function scene(differs: () => boolean) {
   return { actor, advance, published, reads: () => reads };
 }
 
-test("the publisher writes once for a burst of changes, after one second without a change", async () => {
+test("the HAProxyCfg resource is written once for a burst of changes, after 1 s without a change", async () => {
   let differs = false;
   const { actor, advance, published } = scene(() => differs);
   await advance(2_000);
@@ -108,7 +108,7 @@ test("the publisher writes once for a burst of changes, after one second without
   assert.is(published.length, 1);
 });
 
-test("under constant churn the publisher still publishes, at most once per interval", async () => {
+test("under constant changes the HAProxyCfg resource is still written, at most once per interval", async () => {
   const { actor, advance, published } = scene(() => true);
   for (let change = 0; change < 600; change += 1) {
     actor.send({ type: "PLAN.PASSED", planId: `p${change}` });
@@ -119,7 +119,7 @@ test("under constant churn the publisher still publishes, at most once per inter
     if (index > 0) assert.ok(at - (published[index - 1] ?? 0) >= 10_000, `${at - (published[index - 1] ?? 0)} ms`);
 });
 
-test("an idle publisher rereads its objects every five minutes and writes nothing", async () => {
+test("without changes, the HAProxyCfg resource is reread every five minutes and never written", async () => {
   const { actor, advance, published, reads } = scene(() => false);
   await advance(2_000);
   assert.is(actor.getSnapshot().value, "idle");
@@ -129,7 +129,7 @@ test("an idle publisher rereads its objects every five minutes and writes nothin
   assert.equal(published, []);
 });
 
-test("stopping the publisher aborts the publication in progress", async () => {
+test("a running write of the HAProxyCfg resource is aborted when its writer is stopped", async () => {
   let aborted = false;
   const machine = publisherMachine.provide({
     actors: {

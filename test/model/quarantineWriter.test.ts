@@ -21,11 +21,11 @@ modelTests({
     "no render interrupts a write": whenever(["on", "from writing"], not("stops write")),
   },
   scenarios: {
-    "a new leader does not save the list of quarantined objects before its first render": [
+    "a new leader does not save the list of objects excluded as invalid before its first render": [
       [60_000, "idle"],
       ["PLAN.RENDERED", "writing", "starts write"],
     ],
-    "failed writes of the quarantine list are retried with a doubling delay, which a success resets": [
+    "saving the list of objects excluded as invalid is retried with a doubling delay, which a success resets": [
       "PLAN.RENDERED",
       [failed("write"), "backingOff", "does reportFailure", "waits 1000"],
       1_000,

@@ -29,13 +29,13 @@ modelTests({
     "a new connection is probed before it is used": whenever("done connect", "in probing"),
   },
   scenarios: {
-    "after a failed command, the rate limit store's connection is kept if a probe succeeds": [
+    "after a failed command, the connection to the Valkey rate limit store is kept if a health check succeeds": [
       done("connect"),
       done("probe"),
       [commandFailed, "probing", "starts probe"],
       [done("probe"), "ready.connected", "does reportReady"],
     ],
-    "the rate limit store stays ready while the client switches to a new primary": [
+    "the Valkey rate limit store stays ready while the client switches to a new primary": [
       done("connect"),
       done("probe"),
       [primaryChanged, "ready.switching", "starts switchPrimary"],

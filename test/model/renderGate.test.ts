@@ -39,7 +39,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "background validation pauses for eight times its CPU time, then checks only the newest render": [
+    "after a background haproxy -c run, the next waits 8 times its CPU time and checks only the newest render": [
       [background("p1"), "open.settling"],
       [20, "open.checking", ...started("p1")],
       [background("p2"), "open.checking"],
@@ -52,7 +52,7 @@ modelTests({
       [background("p4"), "open.settling", "waits 200"],
       [background(""), "open.idle"],
     ],
-    "a validation that blocks deployment is restarted for a newer render only once, and then completes": [
+    "a haproxy -c run that blocks a rollout is restarted for a newer render at most once, so that it finishes": [
       [blocking("p1"), "checkFirst.checking", ...started("p1")],
       [blocking("p1"), "checkFirst.checking"],
       [blocking("p2"), "checkFirst.checking", "stops check", ...started("p2")],
@@ -61,7 +61,7 @@ modelTests({
       [blocking("p3"), "checkFirst.checking", ...started("p3")],
       [blocking(""), "checkFirst.idle", "stops check"],
     ],
-    "a validation that blocks deployment is retried after five seconds if it could not run": [
+    "a haproxy -c check that blocks a rollout is retried after five seconds if it could not run": [
       blocking("p1"),
       [failed("check"), "checkFirst.retrying", "emits CHECK.ERRORED planId=p1"],
       [5_000, "checkFirst.checking", ...started("p1")],

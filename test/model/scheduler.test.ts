@@ -57,7 +57,7 @@ modelTests({
       [released("drift_prevention"), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=1 verify=true"],
       [released(), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=2 verify=false"],
     ],
-    "requests during a deployment are merged into the next one, and a drift check is not lost": [
+    "rollout requests during a rollout are merged into one more, which includes any requested drift check": [
       [released(), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=1 verify=false"],
       [released("drift_prevention"), "deploying"],
       [released(), "deploying"],

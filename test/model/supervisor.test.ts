@@ -9,7 +9,7 @@ modelTests({
     "every crash is reported": exactlyWhen("failed component", "does reportFailure message=defect"),
   },
   scenarios: {
-    "a crashed component restarts with its input after a second": [
+    "a crashed controller component is restarted after one second with the same arguments": [
       [failed("component"), "failed", "does reportFailure"],
       [999, "failed"],
       [1, "running", "starts component name=a"],

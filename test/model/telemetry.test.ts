@@ -18,7 +18,7 @@ modelTests({
     "a failed flush is reported": whenever("failed flush", ["does reportFailure", "in stopped"]),
   },
   scenarios: {
-    "the telemetry sidecar retries a failed listen after 5 s, cleans up after a minute and flushes on stop": [
+    "the telemetry sidecar retries a failed bind after 5 s, runs a cleanup after 60 s and flushes on shutdown": [
       failed("listen"),
       [4_999, "active.waitingToRetry"],
       [1, "active.starting", "starts listen"],

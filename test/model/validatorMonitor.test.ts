@@ -20,7 +20,7 @@ modelTests({
     ),
   },
   scenarios: {
-    "a render that failed during a validator outage is retried once when the validator is back": [
+    "a render that failed while an external validator was unreachable is retried once when it is back": [
       [done("probe", "reachable"), "healthy"],
       ["RENDER.FAILED", "unhealthy"],
       [1_000, "probing", "starts probe"],
@@ -30,7 +30,7 @@ modelTests({
       [5_000, "probing", "starts probe"],
       [done("probe", "reachable"), "healthy"],
     ],
-    "a validator's recovery triggers no new render if one has succeeded since the failure": [
+    "an external validator's recovery triggers no render if a render has succeeded since the last failure": [
       "RENDER.FAILED",
       "PLAN.RENDERED",
       [done("probe", "reachable"), "healthy"],

@@ -36,7 +36,7 @@ modelTests({
     ]),
   },
   scenarios: {
-    "a burst of watch events emits RESOURCES.CHANGED once per debounce interval": [
+    "a burst of watch events causes one change notification per debounce interval": [
       ["STREAM.SYNCED", "live.quiet", "emits WATCH.SYNCED"],
       ["STREAM.DIRTY", "live.refractory", "emits RESOURCES.CHANGED count=2 revision=7"],
       ["STREAM.DIRTY", "live.refractory.dirty"],

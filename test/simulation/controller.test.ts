@@ -11,7 +11,7 @@ const condition = (world: World): { status: string; reason: string } | undefined
   ).status?.conditions?.[0];
 const faultReasons = (world: World): string[] => world.controller.faults().map((fault) => fault.reason);
 
-test("the first configuration is checked once and deployed to every pod", async () => {
+test("the first configuration is validated once and deployed to every pod", async () => {
   const world = await startWorld(1, (empty) => {
     empty.addPod("one");
     empty.addPod("two");
@@ -39,7 +39,7 @@ test("a change to a watched object reaches a pod in one POST, without a reload",
   await world.close();
 });
 
-test("a fallback reload is logged with the failed runtime operation and its error", async () => {
+test("a reload caused by a failed Runtime API command is logged with that command and its error", async () => {
   const world = await startWorld(12);
   const agent = world.addPod("one");
   await world.advance(2_000);
@@ -53,7 +53,7 @@ test("a fallback reload is logged with the failed runtime operation and its erro
   await world.close();
 });
 
-test("50 rapid changes are coalesced into at most five applies, and the newest is deployed", async () => {
+test("50 rapid changes are coalesced into at most five pod updates, and the newest is deployed", async () => {
   const world = await startWorld(3);
   const agent = world.addPod("one");
   world.setObject("a", 0);
@@ -69,7 +69,7 @@ test("50 rapid changes are coalesced into at most five applies, and the newest i
   await world.close();
 });
 
-test("relists, managedFields updates and drift checks cause no apply, check, reload or write", async () => {
+test("relists, managedFields updates and drift checks cause no pod update, validation, reload or write", async () => {
   const world = await startWorld(4);
   const agent = world.addPod("one");
   world.setConfig("one", "5s");
@@ -114,7 +114,7 @@ test("a restarted controller sends no update to an up-to-date pod and causes no 
   await world.close();
 });
 
-test("an object that HAProxy rejects is quarantined until it is fixed", async () => {
+test("an object whose configuration HAProxy rejects is reported and left out until it is fixed", async () => {
   const world = await startWorld(6);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -179,7 +179,7 @@ for (const [status, what] of [
   [403, "may not list and watch"],
   [400, "rejected the request"],
 ] as const) {
-  test(`a configuration whose new watch gets HTTP ${status} is rejected, and the previous one stays active`, async () => {
+  test(`a configuration whose new watch gets HTTP ${status} is rejected; the old one stays active`, async () => {
     const world = await startWorld(11);
     const agent = world.addPod("one");
     await world.advance(2_000);
@@ -209,7 +209,7 @@ for (const [status, what] of [
   });
 }
 
-test("after a pod rejects the leader's epoch as stale, the leader takes a higher one and deploys the change", async () => {
+test("if a pod rejects the leader's fencing token as stale, the leader gets a higher one and deploys", async () => {
   const world = await startWorld(9);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -224,7 +224,7 @@ test("after a pod rejects the leader's epoch as stale, the leader takes a higher
   await world.close();
 });
 
-test("a watch that becomes forbidden keeps its objects, and Events report the failure and the recovery", async () => {
+test("a watch that gets 403 keeps its cached objects, and Events report the failure and the recovery", async () => {
   const world = await startWorld(15);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -249,7 +249,7 @@ test("a watch that becomes forbidden keeps its objects, and Events report the fa
   await world.close();
 });
 
-test("a missing HAProxyTemplateConfig CRD is a WatchFailed fault until it is installed", async () => {
+test("a missing HAProxyTemplateConfig CRD is reported as WatchFailed until it is installed", async () => {
   const world = await startWorld(14, ({ api }) => {
     api.unserved.set("haproxytemplateconfigs", 404);
   });
@@ -266,7 +266,7 @@ test("a missing HAProxyTemplateConfig CRD is a WatchFailed fault until it is ins
   await world.close();
 });
 
-test("the leader moves to a higher epoch if a restored Lease reissued a used one", async () => {
+test("if a restored Lease repeats a used fencing token, the leader gets a higher one and deploys", async () => {
   const world = await startWorld(13);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -337,7 +337,7 @@ test("an API server outage causes no reload, and the controller leads again afte
 });
 
 for (const seed of [101, 102, 103, 104, 105, 106]) {
-  test(`after random changes and faults, all pods converge on the latest plan (seed ${seed})`, async () => {
+  test(`after random changes and faults, all pods end up with the latest configuration (seed ${seed})`, async () => {
     const world = await startWorld(seed);
     world.addPod("p0");
     const pick = <T>(list: readonly T[]): T => list[Math.floor(world.random() * list.length)] as T;

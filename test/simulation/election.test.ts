@@ -108,7 +108,7 @@ test("a standby replaces a killed leader only after the Lease expires, and deplo
   await replicas.close();
 });
 
-test("a failover needs no reload even if the leader died before storing its plan on the pod", async () => {
+test("a failover causes no reload even if the leader dies right after it has updated a pod", async () => {
   const replicas = await begin(14);
   const leader = theLeader(replicas);
   const { reloads } = replicas.agent();
@@ -125,7 +125,7 @@ test("a failover needs no reload even if the leader died before storing its plan
   await replicas.close();
 });
 
-test("a restarted leader reacquires its Lease with a new epoch, without waiting for it to expire", async () => {
+test("a restarted leader reacquires its Lease before it expires, with a higher fencing token", async () => {
   const replicas = await begin(5);
   const leader = theLeader(replicas);
   const { epoch } = lease(replicas.world);
@@ -160,7 +160,7 @@ test("the Lease does not flap between two processes with the same identity", asy
   await replicas.close();
 });
 
-test("a leader that loses the API server steps down before another leads, and pods keep their plan", async () => {
+test("a leader that loses the API server steps down before another leads; pods keep their configuration", async () => {
   const replicas = await begin(7);
   const leader = theLeader(replicas);
   const { applied } = replicas.agent();
@@ -183,7 +183,7 @@ test("a leader that loses the API server steps down before another leads, and po
   await replicas.close();
 });
 
-test("a frozen leader that resumes after a takeover applies nothing and becomes a standby", async () => {
+test("a frozen leader that resumes after a takeover updates no pod and becomes a standby", async () => {
   const replicas = await begin(8);
   const leader = theLeader(replicas);
   const follower = other(replicas, leader);
@@ -202,7 +202,7 @@ test("a frozen leader that resumes after a takeover applies nothing and becomes 
   await replicas.close();
 });
 
-test("the leader recreates a deleted Lease at once, with the same epoch", async () => {
+test("the leader recreates a deleted Lease at once, with the same fencing token", async () => {
   const replicas = await begin(9, 3);
   const leader = theLeader(replicas);
   const { epoch } = lease(replicas.world);
@@ -239,7 +239,7 @@ test("the leader steps down when its Lease is overwritten, and no replica leads 
   await replicas.close();
 });
 
-test("if an etcd restore leaves the Lease's epoch below a pod's, the leader raises it and deploys again", async () => {
+test("if an etcd restore rewinds the Lease's fencing token, the leader raises it and deploys again", async () => {
   const replicas = await begin(11);
   const { world } = replicas;
   const agent = replicas.agent();
@@ -254,7 +254,7 @@ test("if an etcd restore leaves the Lease's epoch below a pod's, the leader rais
   await replicas.close();
 });
 
-test("two controllers without leader election back off increasingly and report LeadershipContested", async () => {
+test("two controllers that update the same pods without leader election back off and emit a Warning", async () => {
   const world = makeWorld(12);
   const config = world.api.at("haproxytemplateconfigs", "main") as unknown as { spec: object };
   world.api.put("haproxytemplateconfigs", {

@@ -44,7 +44,7 @@ const begun = async (seed: number): Promise<World> => {
   return world;
 };
 
-test("a change keeps one correlation id from the watcher to every pod, and its trace has the results", async () => {
+test("a change keeps one correlation id from watch event to pods, and its trace has each pod's result", async () => {
   const world = await begun(1);
   world.setObject("a", 2);
   await world.advance(300);
@@ -78,7 +78,7 @@ test("a change keeps one correlation id from the watcher to every pod, and its t
   await world.close();
 });
 
-test("the correlation id of a coalesced trigger finds the render that handled it", async () => {
+test("when render requests are merged, a merged request's correlation id still leads to the render", async () => {
   const world = await begun(2);
   const { observation } = world.controller;
   for (let value = 1; value <= 6; value += 1) {
@@ -100,7 +100,7 @@ test("the correlation id of a coalesced trigger finds the render that handled it
   await world.close();
 });
 
-test("the live debug page gets a full snapshot, then updates of states, events, traces and panels", async () => {
+test("the live debug page gets a full snapshot on connecting, then updates as a change is deployed", async () => {
   const world = await begun(3);
   const page = attach(world);
   const [full] = page.of("full") as [Record<string, never>];
@@ -238,7 +238,7 @@ test("a live debug page that stops reading gets no updates, then a full snapshot
   await world.close();
 });
 
-test("the debug page's component diagram has an edge for every published event that has a subscriber", async () => {
+test("the debug page's component diagram has an arrow for every event that one component sends another", async () => {
   const world = await begun(8);
   world.setObject("b", "poison");
   await world.advance(2_000);
@@ -288,7 +288,7 @@ test("metrics count renders, pods, applies and validation errors", async () => {
   await world.close();
 });
 
-test("an attached inspector, or a listener that throws, does not disturb a deployment", async () => {
+test("a debug listener on the controller's state machines does not disturb a rollout, even if it throws", async () => {
   const world = await begun(77);
   const { feed } = world.controller.observation;
   const messages: string[] = [];

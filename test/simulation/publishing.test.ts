@@ -31,7 +31,7 @@ const WELL = {
   Ready: "True OnEveryPod",
 };
 
-test("the HAProxyCfg lists the deployed files and pods, and is not rewritten while nothing changes", async () => {
+test("the HAProxyCfg resource lists the deployed files and pods, and is not rewritten without a change", async () => {
   const world = await startWorld(1, (empty) => {
     empty.addPod("one");
     empty.addPod("two");
@@ -50,7 +50,7 @@ test("the HAProxyCfg lists the deployed files and pods, and is not rewritten whi
   await world.close();
 });
 
-test("a burst of changes causes one HAProxyCfg write, after the burst ends", async () => {
+test("a burst of changes causes one write of the HAProxyCfg resource, after the burst ends", async () => {
   const world = await startWorld(2, (empty) => {
     empty.addPod("one");
     empty.setObject("a", 1);
@@ -68,7 +68,7 @@ test("a burst of changes causes one HAProxyCfg write, after the burst ends", asy
   await world.close();
 });
 
-test("HAProxyCfg writes are at least configPublishInterval apart", async () => {
+test("writes of the HAProxyCfg resource are at least configPublishInterval apart", async () => {
   const world = await startWorld(3);
   world.addPod("one");
   const stored = world.api.at("haproxytemplateconfigs", "main") as unknown as { spec: { dataplane: object } };
@@ -114,7 +114,7 @@ test("while HAProxy rejects new renders, the HAProxyCfg keeps the last good file
   await world.close();
 });
 
-test("a failing pod's error appears in deployedToPods until the pod recovers", async () => {
+test("a failing pod's error appears in the HAProxyCfg's status.deployedToPods until the pod recovers", async () => {
   const world = await startWorld(5);
   const agent = world.addPod("one");
   world.addPod("two");
@@ -141,7 +141,7 @@ const events = (world: World): string[] =>
   (world.api.all("events") as unknown as { type: string; reason: string; message: string }[])
     .filter(({ reason }) => reason.startsWith("Publish") || reason === "Unpublishable")
     .map(({ type, reason, message }) => `${type} ${reason} ${message}`);
-test("a failed write of a file object reports PublishFailed until it succeeds, with an Event for 403, not 503", async () => {
+test("a failing HAProxyGeneralFile write is reported until it succeeds; 403 emits an Event, 503 does not", async () => {
   const world = await startWorld(7);
   world.addPod("one");
   world.setObject("a", 1);
@@ -172,7 +172,7 @@ test("a failed write of a file object reports PublishFailed until it succeeds, w
   await world.close();
 });
 
-test("a new leader does not rewrite an up-to-date HAProxyCfg, and publishes later changes", async () => {
+test("a new leader rewrites the HAProxyCfg resource only once the configuration changes", async () => {
   const world = await startWorld(6);
   world.addPod("one");
   world.setObject("a", 1);
@@ -188,7 +188,7 @@ test("a new leader does not rewrite an up-to-date HAProxyCfg, and publishes late
 });
 
 for (let seed = 201; seed <= 208; seed += 1) {
-  test(`after random API errors, the published files converge on the deployed ones (seed ${seed})`, async () => {
+  test(`after random API errors, the HAProxyCfg resource ends up with the deployed files (seed ${seed})`, async () => {
     const world = await startWorld(seed, (empty) => {
       empty.addPod("one");
     });

@@ -68,7 +68,7 @@ test("an object's status goes from rendered to deployed, and keeps its address w
   await world.close();
 });
 
-test("statusPatch writes its `deployed` status once one pod has the change, and `enforced` once all have it", async () => {
+test("an object's status says 'deployed' once one pod has its change, and 'enforced' once all pods do", async () => {
   const { world, status } = await setUp();
   world.setConfig(`global
 {% for _, thing := range resources.things.List() %}
@@ -113,7 +113,7 @@ for (const [how, move] of [
   ["its spec", (thing) => ({ ...thing, spec: { ...thing.spec, class: "other" } })],
   ["an annotation", (thing) => ({ ...thing, metadata: { ...thing.metadata, annotations: { class: "other" } } })],
 ] as const) {
-  test(`an object that ${how} moves to another controller keeps that controller's status`, async () => {
+  test(`the status of an object moved to another controller via ${how} is not overwritten`, async () => {
     const { world, status } = await setUp();
     const isOurs = 'not dig(thing, "spec", "class") and not dig(thing, "metadata", "annotations", "class")';
     world.setConfig(TEMPLATE.replace("{{ statusPatch", `{% if ${isOurs} %}$&`).replace(/\n.*$/, "{% end %}$&"));

@@ -116,7 +116,7 @@ test("a new route is applied without a reload, even though snippets add comments
   );
 });
 
-test("a new object reruns the templates that looked for it before", async () => {
+test("creating a missing Service reruns the templates that had looked it up", async () => {
   const on = filled();
   const rendering = service();
   const { result } = await render(rendering, on);
@@ -133,7 +133,7 @@ test("a new object reruns the templates that looked for it before", async () => 
   assert.match(text(next.result?.plan as RenderPlan, "haproxy.cfg") as string, "balance leastconn");
 });
 
-test("the first of two routes that declare a backend emits it, and the second does after its deletion", async () => {
+test("a backend shared by two routes is rendered once, and remains when the first route is deleted", async () => {
   const on = filled();
   const rendering = service();
   on.put("routes", route("ns", "z", "z.example", "web"));
@@ -147,7 +147,7 @@ test("the first of two routes that declare a backend emits it, and the second do
   assert.ok(after.indexOf("# route z") < after.indexOf("backend ns_web"));
 });
 
-test("adding or deleting an object without output leaves haproxy.cfg unchanged", async () => {
+test("adding or deleting an object that renders no text leaves haproxy.cfg unchanged", async () => {
   // Make the snippet output only the backend, so that a route whose backend is already declared outputs nothing.
   const backends = (TEMPLATES["backends"] as string)
     .replace(/\n# route .*\n/, "\n")
@@ -207,7 +207,7 @@ test("an internal error while rendering one object affects only that object", as
   );
 });
 
-test("a plan with more files than the agent accepts is rejected", async () => {
+test("a render fails if it produces more than the agent's limit of 32,768 files", async () => {
   const templates = {
     ...TEMPLATES,
     "file:many": `{% for i := 0; i < 32768; i++ %}{% fileRegistry.Register("file", "f" + tostring(i), "x") %}{% end %}`,
@@ -216,7 +216,7 @@ test("a plan with more files than the agent accepts is rejected", async () => {
   assert.match(problems[0]?.message as string, "files exceed the agent's limit of 32768");
 });
 
-test("a failing top-level template fails the whole render, and the next valid state renders", async () => {
+test("an error in a top-level template fails the whole render, which succeeds once the cause is gone", async () => {
   const templates = {
     ...TEMPLATES,
     "file:error.http": `{% if len(resources.routes.List()) > 2 %}{% fail("too many") %}{% end %}fine`,
@@ -236,14 +236,14 @@ test("a failing top-level template fails the whole render, and the next valid st
   assert.is(mended.result?.plan.id, (await planOf(service(templates), on)).id);
 });
 
-test("compile errors are reported with their location", () => {
+test("template compile errors are reported with their location", () => {
   const { problems } = createRenderService(options({ ...TEMPLATES, hosts: "{{ itm.spec.host }}" }));
   assert.is(problems.length, 1);
   assert.is(problems[0]?.template, "hosts");
   assert.match(problems[0]?.message as string, "itm");
 });
 
-test("declaring defaults sections without rendering planRegistry.ProfileGroup() fails the render", async () => {
+test("a render fails if templates declare defaults sections but never output them", async () => {
   const templates = {
     ...TEMPLATES,
     "haproxy.cfg": (TEMPLATES["haproxy.cfg"] as string).replace("{{ planRegistry.ProfileGroup() }}\n", ""),
@@ -291,7 +291,7 @@ test("a template that captures snippet output in a variable matches a fresh rend
   }
 });
 
-test("when a template starts to call shared.ComputeIfAbsent, others that use the key rerun with its value", async () => {
+test("a template reruns when an earlier one starts to set the shared.ComputeIfAbsent key that it reads", async () => {
   const templates = {
     ...TEMPLATES,
     "file:a": `{% if len(resources.services.List()) > 1 %}{% var n, first = shared.ComputeIfAbsent("n", func() any { return "a" }) %}{{ n }} {{ first }}{% end %}`,
@@ -305,7 +305,7 @@ test("when a template starts to call shared.ComputeIfAbsent, others that use the
   assert.equal([text(plan, "general/a"), text(plan, "general/b")], ["a true\n", "a false\n"]);
 });
 
-test("a reload reason names the section in which the changed incremental snippet is rendered", async () => {
+test("the reported reason for a reload names the haproxy.cfg section that holds the changed snippet", async () => {
   const templates = (first: string, second: string): Record<string, string> => ({
     ...TEMPLATES,
     "haproxy.cfg": `frontend one\n    bind 127.0.0.1:1\n{{ render "${first}" }}\nfrontend two\n    bind 127.0.0.1:2\n{{ render "${second}" }}\n`,
@@ -334,7 +334,7 @@ const timed = (name: string, timeout: string) => {
   return { ...object, spec: { ...(object["spec"] as object), timeout } };
 };
 
-test("backend settings live in a map, where a changed value updates one entry at run time and a dropped one is removed", async () => {
+test("adding, changing or removing a backend's timeout updates a single map entry at run time", async () => {
   const on = filled();
   const rendering = service(SETTINGS);
   on.put("services", timed("web", "5s"));
@@ -480,7 +480,7 @@ test("templates are profiled from the first request for a profile until a minute
   assert.equal(rendering.profile().rows, [], "it has ended meanwhile, and begins again");
 });
 
-test("templates and incremental snippets see the HAProxy capabilities, and rerun when those change", async () => {
+test("templates and snippets can read which features HAProxy supports, and rerun when those change", async () => {
   const templates = {
     ...TEMPLATES,
     "file:can": `{{ capabilities.supports_crt_list }} {{ capabilities["unheard_of"] }}`,
@@ -495,7 +495,7 @@ test("templates and incremental snippets see the HAProxy capabilities, and rerun
   assert.match(text(second.result?.plan as RenderPlan, "maps/host.map") as string, "a.example false\n");
 });
 
-test("a change of controller.haproxy_pods reruns only the templates that read it", async () => {
+test("a change to the list of HAProxy pods reruns only the templates that read that list", async () => {
   const templates = {
     ...TEMPLATES,
     "file:pods": `{% for _, pod := range controller.haproxy_pods.List() %}{{ pod.metadata.name }} {% end %}`,
@@ -513,7 +513,7 @@ test("a change of controller.haproxy_pods reruns only the templates that read it
   assert.is(second.result?.stats.executed, 1);
 });
 
-test("a store read fails with too many keys, no key, or several objects where one is expected", async () => {
+test("a resource lookup fails with no key, too many keys, or several matches where one is expected", async () => {
   const fails = async (expression: string): Promise<string> => {
     const { problems } = await render(service({ ...TEMPLATES, "file:x": `{{ toJSON(${expression}) }}` }), filled());
     return problems[0]?.message as string;
@@ -577,8 +577,8 @@ frontend few from base
 };
 
 for (const [what, templates] of [
-  ["a plain configuration", TEMPLATES],
-  ["one that uses everything", VARIANT],
+  ["simple templates", TEMPLATES],
+  ["templates with shared values and extra files", VARIANT],
 ] as const)
   test(`after any changes, an incremental render has the same bytes and id as a full render (${what})`, async () => {
     const namespace = fc.constantFrom("n1", "n2");

@@ -22,7 +22,7 @@ test("the watchdog stops a top-level template in an endless loop, and the render
   );
 });
 
-test("an object whose incremental snippet never returns affects only itself", async () => {
+test("an endless loop while rendering one route is stopped and reported, and other routes still render", async () => {
   const on = world();
   on.put("routes", route("ns", "a", "a.example", "web"));
   on.put("routes", route("ns", "stuck", "stuck.example", "web"));
@@ -39,10 +39,10 @@ test("an object whose incremental snippet never returns affects only itself", as
 });
 
 for (const [what, stuck] of [
-  ["a root", { "haproxy.cfg": `{% for i in seq(20000) %}{% end %}${TEMPLATES["haproxy.cfg"]}` }],
-  ["an instance", { hosts: `{% for i in seq(20000) %}{% end %}${TEMPLATES["hosts"]}` }],
+  ["a top-level template", { "haproxy.cfg": `{% for i in seq(20000) %}{% end %}${TEMPLATES["haproxy.cfg"]}` }],
+  ["a per-object snippet", { hosts: `{% for i in seq(20000) %}{% end %}${TEMPLATES["hosts"]}` }],
 ] as const) {
-  test(`${what} that is killed for lack of CPU time is restarted and gives the same result`, async () => {
+  test(`${what} that times out for lack of CPU time is rerun and gives the same output`, async () => {
     const on = world();
     on.put("routes", route("ns", "a", "a.example", "web"));
     const wanted = await service({ ...TEMPLATES, ...stuck }, { nonce: "n" }).render(context(on), never);

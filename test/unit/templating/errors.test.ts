@@ -163,7 +163,7 @@ test("a cycle through render, import or inherit_context is reported with the tem
   ]);
 });
 
-test("imported files hold declarations only, and only upper-case names are exported", () => {
+test("an imported template may hold only declarations, and exports only capitalized names", () => {
   const files = { a: "text{% macro A %}{% end %}{{ 1 }}{% if true %}{% end %}", b: "{% macro low %}{% end %}" };
   assert.equal(problems('{% import "a" for A, Z %}{% import "b" for low %}', { files }).toSorted(), [
     "1:22: undefined: Z",
@@ -203,14 +203,14 @@ const runCases: readonly (readonly [template: string, problem: string, data?: Re
   ['{{ panic("bad") }}'.replace("{{", "{%").replace("}}", "%}"), "1:9: bad"],
 ];
 for (const [template, expected, data = {}] of runCases) {
-  test(`${JSON.stringify(template)} fails: ${expected}`, () => {
+  test(`the template ${JSON.stringify(template)} fails: ${expected}`, () => {
     const { problem, code } = failure(template, { data });
     assert.is(`${problem.line}:${problem.column}: ${problem.message}`, expected);
     assert.is(code, "HAPTIC_E_TEMPLATE_RUN");
   });
 }
 
-test("an inlined macro appears in the call chain like any other", () => {
+test("a template error's stack trace includes macros that the compiler has inlined", () => {
   const files = {
     lib: "{% macro Bad(x any, n string) string %}{{ x.a.b }}{{ n }}{% end %}{% macro Outer(x any) %}{% if true %}{{ Bad(x, `k`) }}{% end %}{% end %}",
     snip: '{% import "lib" for Bad, Outer %}{% var v any = map[string]any{"a": 5} %}\n{{ CALL }}',
@@ -238,7 +238,7 @@ test("a run-time error shows the macros and files that led to it", () => {
   );
 });
 
-test("a run-time error in an inherited snippet shows its caller", () => {
+test("a run-time error in a snippet rendered with inherit_context shows the calling template's line", () => {
   const { problem } = failure('{% x := []any{} %}\n{{ render "snip" inherit_context }}', {
     files: { snip: "\n{{ x[1] }}" },
   });
@@ -256,7 +256,7 @@ test("a run-time error inside a callback shows the callback's line", () => {
   assert.equal(problem.chain, ["from main:4:7"]);
 });
 
-test("endless recursion and endless loops end at a limit", () => {
+test("endless recursion or an endless loop in a template fails with a limit error", () => {
   assert.is(failure("{% macro M() %}{{ M() }}{% end %}{{ M() }}").code, "HAPTIC_E_TEMPLATE_LIMIT");
   assert.match(
     failure("{% macro M() %}{{ M() }}{% end %}{{ M() }}").message,
@@ -292,7 +292,7 @@ test("oversized strings, output and sequences fail with a limit error", () => {
   );
 });
 
-test("an error as JSON has its template location, file location, source line and call chain", () => {
+test("a template error serialized as JSON has its template location, file location, source line and call chain", () => {
   const at = (name: string, line: number) => ({
     object: "HAProxyTemplateConfig default/c",
     field: `spec.templateSnippets.${name}.template`,

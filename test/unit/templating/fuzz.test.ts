@@ -46,7 +46,7 @@ const templates = fc
 
 const data = { d: { x: 1, list: ["a", 2, null] }, routes: [{ spec: {} }] };
 
-test("any template compiles and runs, or fails with a location, and nothing crashes", () => {
+test("a random template either renders or fails with an error location, and never crashes the engine", () => {
   let ran = 0;
   fc.assert(
     fc.property(templates, (template) => {

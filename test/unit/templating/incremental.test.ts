@@ -42,7 +42,7 @@ test("using a snippet-only global in a top-level template, or the reverse, is a 
   );
 });
 
-test("an incremental snippet cannot render another one", () => {
+test("a per-object (incremental) snippet cannot render another per-object snippet", () => {
   const set = engine({ main: '{{ render "inc-a" inherit_context }}', "inc-a": '{{ render "inc-b" }}', "inc-b": "" });
   assert.equal(
     set.problems.map((problem) => problem.message),
@@ -50,14 +50,14 @@ test("an incremental snippet cannot render another one", () => {
   );
 });
 
-test("a plain snippet can be rendered from both a top-level template and an incremental snippet", () => {
+test("an ordinary snippet can be rendered from both a top-level template and a per-object snippet", () => {
   const set = engine({ main: '{{ render "plain" }}', plain: "p", "inc-a": '{{ render "plain" }}{{ item }}' });
   assert.equal(set.problems, []);
   assert.is(output(set, "main"), "p");
   assert.is(output(set, "inc-a", { globals: { item: "i" } }), "pi");
 });
 
-test("an incremental snippet's output keeps its place in the surrounding text, also in loops and branches", () => {
+test("a per-object snippet's output keeps its place in the surrounding text, also in loops and branches", () => {
   const set = engine({
     main: 'a{% for i in seq(2) %}{% if true %}[{{ render "inc-a" }}]{% end %}{% end %}b',
     "inc-a": "",
@@ -65,7 +65,7 @@ test("an incremental snippet's output keeps its place in the surrounding text, a
   assert.is(output(set, "main"), "a[<inc-a>][<inc-a>]b");
 });
 
-test("using an incremental snippet's text as a value fails if the host does not provide it", () => {
+test("assigning a per-object snippet's output to a variable fails without a renderIncremental callback", () => {
   const set = engine({ main: '{% s := render "inc-a" %}{{ s }}', "inc-a": "" });
   assert.throws(
     () => output(set, "main"),
@@ -74,7 +74,7 @@ test("using an incremental snippet's text as a value fails if the host does not 
   assert.is(output(set, "main", { renderIncremental: () => "text" }), "text");
 });
 
-test("imported variables and first_seen state are reset between two renders of a compiled template", () => {
+test("imported variables and the keys that first_seen() remembers are reset between two renders", () => {
   const set = engine({
     main: '{% import "lib" for Next %}{{ Next() }}{{ Next() }}{{ first_seen("k") }}',
     lib: "{% var n = 0 %}{% macro Next %}{% n++ %}{{ n }}{% end %}",

@@ -59,32 +59,32 @@ test("extends is rejected if it is not first, its file is missing, or it forms a
 // using.
 cases([
   [
-    "in a using statement, the variable itea holds the rendered body",
+    "'show itea; using' outputs the text of its block through the implicit variable itea",
     "{% show itea; using %}a{{ 1 }}{% end using %}",
     "a1",
   ],
   [
-    "the body of a using statement (itea) can be piped and concatenated",
+    "the text captured by a 'using' block can be piped and concatenated",
     '{% show itea | toUpper() + "!"; using %}ab{% end %}',
     "AB!",
   ],
   [
-    "the body of a using statement (itea) can initialize a variable",
+    "the text captured by a 'using' block can initialize a variable",
     "{% var x = itea; using string %}a{% if true %}b{% end %}{% end %}{{ x }}{{ len(x) }}",
     "ab2",
   ],
   [
-    "the body of a using statement (itea) can be assigned to an existing variable",
+    "the text captured by a 'using' block can be assigned to an existing variable",
     '{% x := "" %}{% x = itea + x; using %}t{% end %}{{ x }}',
     "t",
   ],
   [
-    "with 'using macro', the body (itea) can be called with arguments",
+    "a 'using macro' block can be called with arguments like a macro",
     '{% show itea("a", 2) + itea("b", 1); using macro(s string, n int) %}{% for range seq(n) %}{{ s }}{% end %}{% end %}',
     "aab",
   ],
   [
-    "the body of a using statement (itea) can be passed to a function",
+    "the text captured by a 'using' block can be passed to a function",
     "{% l := []any{} %}{% f := func(s string) { l = append(l, s) } %}{% f(itea); using %}x{% end %}{{ len(l) }}",
     "1",
   ],
@@ -105,7 +105,7 @@ cases([
   ],
 ]);
 
-test("itea, the body text of a using statement, is undefined outside that statement", () => {
+test("the variable itea, which holds the text of a 'using' block, is undefined after that block", () => {
   assert.equal(problems("{% show itea; using %}{% end %}{{ itea }}"), ["1:35: undefined: itea"]);
   assert.equal(problems("{%% using %%}"), ["1:5: syntax error: using must follow a statement and a semicolon"]);
 });
@@ -196,7 +196,7 @@ test("invalid uses of struct, array and map types are compile errors with line a
 // Numbers.
 cases([
   [
-    "integers are exact to 64 bits",
+    "integer arithmetic in templates stays exact above 2^53",
     "{% x := 9007199254740993 %}{{ x }} {{ x + 1 }} {{ x * 2 }} {{ x - 1 }} {{ x / 2 }} {{ x % 10 }}",
     "9007199254740993 9007199254740994 18014398509481986 9007199254740992 4503599627370496 3",
   ],
@@ -281,7 +281,7 @@ cases([
   ],
 ]);
 
-test("constants that overflow their type are reported", () => {
+test("a template constant that overflows its type is a compile error", () => {
   assert.equal(
     problems("{{ 1 << 100 }}{% var x int = 9223372036854775808 %}{{ int8(200) }}{% var f float32 = 1e300 %}"),
     [
@@ -411,14 +411,14 @@ test("a compile error in a snippet rendered only by a computed name is raised on
   ]);
 });
 
-test("a snippet that is rendered in its caller's context cannot leave the caller's loop", () => {
+test("break in a snippet is a compile error, even if the calling template renders it inside a loop", () => {
   assert.equal(
     problems('{% for range seq(2) %}{{ render "s" inherit_context }}{% end %}', { files: { s: "{% break %}" } }),
     ["s:1:4: break is not in a loop or switch"],
   );
 });
 
-test("fallthrough is refused in the last case and in type switches", () => {
+test("fallthrough in a switch's last case or in a type switch is a compile error", () => {
   assert.equal(problems("{% switch 1 %}{% case 1 %}{% fallthrough %}{% end %}"), [
     "1:18: cannot fallthrough final case in switch",
   ]);
@@ -438,7 +438,7 @@ for (const [template, expected] of [
   ["{% type P struct { X int } %}{% var v any = P{} %}{{ v.(string) }}", /any is P, not string/],
   ["{% type P struct { L []int } %}{% p := P{L: []int{1}} %}{{ p == P{L: []int{1}} }}", /comparing uncomparable/],
 ] as const) {
-  test(`${template} fails while running`, () => {
+  test(`the template ${template} fails with a run-time error`, () => {
     assert.throws(() => render(template), expected);
   });
 }

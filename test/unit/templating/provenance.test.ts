@@ -101,7 +101,7 @@ test("lines of macros, imports, and rendered or inherited snippets are attribute
   );
 });
 
-test("text that a template captures and changes renders unchanged, and is attributed to where it is shown", () => {
+test("source tracking does not alter text that a template transforms, and maps it to the tag that prints it", () => {
   const { lines } = explained({
     main: '{% macro M %}abc{% end %}{{ len(M()) }}\n{{ M() | toUpper() }}\n{% show itea + "!"; using %}in\nner{% end %}\n{% var s = render "part" %}{{ len(s) }} {{ s }}',
     part: "x\ny",

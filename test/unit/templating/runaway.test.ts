@@ -46,7 +46,7 @@ for (const [name, template, message] of runaways) {
   });
 }
 
-test("loop-free code counts toward the render's work limit by its length, also in snippets, macros and functions", () => {
+test("long loop-free code in a snippet, macro or function counts toward the render's execution limit", () => {
   const limited = { environment: { limits: { fuel: 10_000 } } };
   const long = `{% macro E %}{% end %}${"{{ E() }}".repeat(2000)}`;
   const many = '{% for i in seq(300) %}{{ render "part" }}{% end %}';
@@ -65,7 +65,7 @@ test("loop-free code counts toward the render's work limit by its length, also i
   }
 });
 
-test("operations on a long string or a large map count toward the render's work limit by its size", () => {
+test("repeated operations on a long string or a large map exceed the render's execution limit", () => {
   const text = '{% s := "aaaaaaaé" %}{% for i in seq(10) %}{% s = s + s %}{% end %}';
   const map = '{% m := map[string]any{} %}{% for i in seq(2000) %}{% m["k" + i] = 1 %}{% end %}{% var v any = m %}';
   const limited = { environment: { limits: { fuel: 20_000 } } };
@@ -81,7 +81,7 @@ test("operations on a long string or a large map count toward the render's work 
   }
 });
 
-test("a callback with a short loop completes under time slicing", async () => {
+test("a map() callback with a short loop completes in a render that periodically yields", async () => {
   const set = compile("{{ len(map(seq(2000), func(x any) any { n := 0; for i in seq(50) { n += i }; return n })) }}");
   let out = "";
   const sink = { text: (chunk: string) => void (out += chunk), mount: () => undefined };

@@ -17,7 +17,7 @@ cases([
     "b01",
   ],
   [
-    'empty values are false and "0" is true',
+    'in an if condition, "", 0 and empty lists and maps are false, but the string "0" is true',
     '{% if "" %}1{% end %}{% if 0 %}2{% end %}{% if []any{} %}3{% end %}{% if map[string]any{} %}4{% end %}{% if "0" %}5{% end %}{% if d %}6{% end %}',
     "5",
     { data: { d: {} } },
@@ -124,7 +124,7 @@ cases([
     "d",
   ],
   [
-    "fallthrough runs the next case",
+    "fallthrough in a switch also runs the next case",
     "{% switch 1 %}{% case 1 %}a{% fallthrough %}{% case 2 %}b{% case 3 %}c{% end %}",
     "ab",
   ],
@@ -165,7 +165,7 @@ cases([
     "{% a := 7 %}{% a += 3 %}{{ a }} {% a -= 1 %}{{ a }} {% a *= 2 %}{{ a }} {% a /= 4 %}{{ a }} {% a %= 3 %}{{ a }} {% a++ %}{{ a }} {% a-- %}{{ a }}",
     "10 9 18 4 1 2 1",
   ],
-  ["a string grows with +=", '{% s := "a" %}{% s += "b" %}{{ s }}', "ab"],
+  ["+= appends to a string variable", '{% s := "a" %}{% s += "b" %}{{ s }}', "ab"],
   [
     "v, ok := m[key] gives the value and true, or zero and false for a missing key",
     '{% m := map[string]int{"a": 1} %}{% v, ok := m["a"] %}{{ v }}{{ ok }}{% v, ok = m["b"] %}{{ v }}{{ ok }}',
@@ -304,7 +304,7 @@ cases([
     { files: { s1: "a", s2: "b" } },
   ],
   [
-    "inherit_context passes copies of the caller's variables",
+    "a snippet rendered with inherit_context gets shallow copies of its caller's variables",
     '{% m := map[string]any{} %}{% n := 1 %}{{ render "a" inherit_context }}{{ n }}{{ m.k }}',
     "[1]1v",
     { files: { a: '[{{ n }}]{% n = 5 %}{% m["k"] = "v" %}{% own := 1 %}' } },
@@ -343,7 +343,7 @@ cases([
     },
   ],
   [
-    "an imported file may also be rendered",
+    "a template can both import and render the same file",
     '{% import "lib" for A %}{{ A() }}{{ render "lib" }}',
     "a",
     { files: { lib: "{% macro A %}a{% end %}" } },

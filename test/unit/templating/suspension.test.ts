@@ -81,7 +81,7 @@ function start(
   return { run, out: () => chunks.join(""), asked, chunks };
 }
 
-test("a loop yields when its time slice ends and resumes at the same iteration", () => {
+test("a template loop pauses when its time slice ends, and resumes where it stopped", () => {
   let slices = 0;
   const { run, out } = start("{% for i in seq(4000) %}{{ i }},{% end %}", { due: () => true });
   for (let step = run.next(); step.done !== true; step = run.next()) {
@@ -92,7 +92,7 @@ test("a loop yields when its time slice ends and resumes at the same iteration",
   assert.is(out(), Array.from({ length: 4000 }, (_, i) => `${i},`).join(""));
 });
 
-test("a loop inside a macro inside an include inside a function can be suspended", () => {
+test("a render can pause and resume in a loop that is nested in a macro, a snippet and a function", () => {
   const files = {
     snip: '{% import "lib" for M %}{{ M(800) }}',
     lib: "{% macro M(n int) %}{% for i in seq(n) %}.{% end %}{% end %}",
@@ -104,7 +104,7 @@ test("a loop inside a macro inside an include inside a function can be suspended
   assert.is(out(), ".".repeat(800));
 });
 
-test("store reads happen in template order, including in macros and snippets", () => {
+test("resource lookups run in the order that the template makes them, also in macros and snippets", () => {
   const files = {
     lib: "{% macro M(k string) %}{{ resources.things.Get(k) }}{% end %}",
     snip: '{{ resources.things.Get("c") | tostring() }}',
@@ -119,7 +119,7 @@ test("store reads happen in template order, including in macros and snippets", (
   assert.equal(asked, ["a", "b", "c", "d"]);
 });
 
-test("the callback of a suspendable host method can loop and read stores", () => {
+test("a shared.ComputeIfAbsent() callback can look up resources in a loop, and runs once per key", () => {
   const text =
     '{% var v, fresh = shared.ComputeIfAbsent("k", func() any {\n  var l []any\n  for i in seq(100) { l = append(l, resources.things.Get("x")) }\n  return l\n}) %}{{ len(v) }}{{ fresh }}{% var w, again = shared.ComputeIfAbsent("k", func() any { return nil }) %}{{ len(w) }}{{ again }}';
   const { run, out, asked } = start(text);
@@ -137,7 +137,7 @@ test("a template emits its output in order, in chunks of about 16 KiB", () => {
   assert.is(chunks.join(""), `a${"0123456789abcdef".repeat(3000)}Sb`);
 });
 
-test("an incremental snippet emits a placeholder when rendered directly, but text in a macro, pipe or variable", () => {
+test("a per-object snippet renders as a placeholder, but as its text in a macro, pipe or variable", () => {
   const files = { "inc-a": "A", "inc-b": "B", plain: '{{ render "inc-a" }}' };
   const text =
     '1{{ render "inc-a" }}2{{ render_glob "inc-*" }}3{{ render "plain" }}4{% macro M %}{{ render "inc-a" }}{% end %}{{ M() }}{{ render "inc-b" | toLower() }}{% s := render "plain" %}{{ s }}';
@@ -146,7 +146,7 @@ test("an incremental snippet emits a placeholder when rendered directly, but tex
   assert.is(out(), "1<inc-a>2<inc-a><inc-b>3<inc-a>4(inc-a)(inc-b)(inc-a)");
 });
 
-test("mounts() lists the incremental snippets that an entry point renders, directly or indirectly", () => {
+test("the compiler lists the per-object snippets that a template renders, directly or indirectly", () => {
   const set = createEngine({
     sources: [
       { name: "main", text: '{{ render "inc-b" }}{{ render "x" }}' },
@@ -181,7 +181,7 @@ test("mounts() lists the incremental snippets that an entry point renders, direc
   assert.is(out, "i");
 });
 
-test("the watchdog stops a host function that never returns", () => {
+test("the render timeout stops a JavaScript function that a template calls and that never returns", () => {
   const note = () => {
     for (;;);
   };
@@ -189,18 +189,18 @@ test("the watchdog stops a host function that never returns", () => {
   assert.throws(() => watched(100, () => run.next()), isWatchdogTimeout);
 });
 
-test("a template error keeps its location under the watchdog", () => {
+test("a template error keeps its line and column when the render runs with a timeout", () => {
   const { run } = start('\n{{ fail("no") }}');
   assert.throws(() => watched(60_000, () => run.next()), /main:2:8: no/);
 });
 
-test("a function provided by the host can be called in a template expression or as a statement", () => {
+test("a JavaScript function exposed to templates can be called in an expression or as a statement", () => {
   const { run, out } = start('{{ note("abc") }}{% note("x") %}');
   runSync(run);
   assert.is(out(), "ABC");
 });
 
-test("assigning or passing a host-provided function without calling it is a compile error", () => {
+test("using a JavaScript function exposed to templates as a value, without calling it, is a compile error", () => {
   const set = createEngine({
     sources: [{ name: "main", text: '{% var f any = note %}{{ map([]any{1}, note) | join("") }}' }],
     entries: [{ template: "main", kind: "root" }],
@@ -214,7 +214,7 @@ test("assigning or passing a host-provided function without calling it is a comp
   );
 });
 
-test("an exception in host-provided code is not reported as a template error", () => {
+test("an exception in a JavaScript method that a template calls is rethrown as is, not as a template error", () => {
   const { run } = start("{% v, err := shared.Try(false) %}");
   assert.throws(
     () => runSync(run),
@@ -222,7 +222,7 @@ test("an exception in host-provided code is not reported as a template error", (
   );
 });
 
-test("an unknown member of a host object is reported with the available members", () => {
+test("an unknown member of a template global is a compile error that suggests the valid names", () => {
   const set = createEngine({
     sources: [
       {

@@ -16,7 +16,7 @@ for (const body of [
   'fail("x")',
   "{ return 1 }",
 ]) {
-  test(`a function may end with ${body}`, () => assert.ok(ends(body)));
+  test(`a template function with a return type compiles if it ends with ${body}`, () => assert.ok(ends(body)));
 }
 
 for (const body of [
@@ -32,12 +32,12 @@ for (const body of [
   "switch x { case 1: return 1; default: x = 2 }",
   "switch x { case 1: break; default: return 2 }",
 ]) {
-  test(`a function with a result may not end with ${body === "" ? "nothing" : body}`, () => {
+  test(`"missing return" is reported for a function that ends with ${body === "" ? "nothing" : body}`, () => {
     assert.equal(problems(`{% var x = 1 %}{% var f = func() int { ${body} } %}`), ["1:27: missing return"]);
   });
 }
 
-test("a function without a result may end with any statement", () => {
+test("a template function without a return type compiles without a return statement", () => {
   assert.equal(problems("{% var x = 1 %}{% var f = func() { x = 2 } %}"), []);
 });
 

@@ -3,12 +3,12 @@ import * as assert from "uvu/assert";
 import { render } from "./engine.ts";
 
 const cases: readonly (readonly [name: string, template: string, output: string])[] = [
-  ["a statement alone on its line removes the line", "a\n  {% if true %}  \nb\n{% end %}\nc\n", "a\nb\nc\n"],
-  ["an assignment alone on its line removes the line", "{% x := 1 %}\n{{ x }}\n", "1\n"],
+  ["a line with only a statement tag produces no output", "a\n  {% if true %}  \nb\n{% end %}\nc\n", "a\nb\nc\n"],
+  ["a line with only an assignment tag is left out of the output", "{% x := 1 %}\n{{ x }}\n", "1\n"],
   ["a var tag alone on its line leaves an empty line in the output", "a\n{% var x = 1 %}\nb{{ x }}\n", "a\n\nb1\n"],
   ["a const tag alone on its line leaves an empty line in the output", "a\n{% const x = 1 %}\nb\n", "a\n\nb\n"],
   ["a show tag alone on its line keeps its newline in the output", "a\n{% show 1 %}\nb\n", "a\n1\nb\n"],
-  ["a comment alone on its line removes the line", "a\n {# c #} \nb\n", "a\nb\n"],
+  ["a line with only a template comment is left out of the output", "a\n {# c #} \nb\n", "a\nb\n"],
   [
     "a line with two statement tags keeps its whitespace and newline in the output",
     "a\n  {% if true %}{% end %}  \nb\n",

@@ -55,7 +55,7 @@ const templates = {
   limits: `${LOOP}{%- if each.metadata.name == "web" %}    maxconn {{ each.spec.limit }}\n{% end -%}{% end %}`,
 };
 
-test("a reload reason names the changed object, the template line and the value, but no password", async () => {
+test("the reason given for a reload names the changed object, template line and value, but no password", async () => {
   const objects = world();
   const on = sourced(templates);
   const web = { secret: "open", page: "a", limit: 100 };
@@ -157,7 +157,7 @@ test("after a template edit, reload reasons name the HAProxyTemplateConfig and a
   assert.match(reasons(next, stored).join("\n"), /^defaults base changed \(haproxyConfig\.template line 3\); /m);
 });
 
-test("a reload reason caused by several objects names the first and counts the rest", async () => {
+test("when several objects cause a reload, the reported reason names the first and counts the rest", async () => {
   const objects = world();
   const on = sourced(templates);
   const put = (page: string): void => {

@@ -18,7 +18,7 @@ const value = fc.oneof(
 );
 const step = fc.array(fc.tuple(key, value), { minLength: 1, maxLength: 80 });
 
-test("a snippet's incrementally updated output blocks equal those built from scratch, after any changes", async () => {
+test("after any changes, a snippet's incrementally updated output equals output built from scratch", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 8 }), async (steps) => {
       let tree = emptyMount();
@@ -40,7 +40,7 @@ test("a snippet's incrementally updated output blocks equal those built from scr
   );
 });
 
-test("changes at both ends of a large output rebuild two blocks, and none between them", async () => {
+test("changing the first and last line of a large output rebuilds only two of its cached chunks", async () => {
   const keys = Array.from({ length: 5_000 }, (_, i) => `ns/name-${1_000 + i}`);
   const tree = emptyMount().update(new Map(keys.map((each) => [each, `${each}\n`])));
   const before = await mountBlocks(tree, undefined, slices);

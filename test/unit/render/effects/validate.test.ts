@@ -56,7 +56,7 @@ test("an http.Fetch call is recorded with its options, and its credentials do no
   assert.not.match(JSON.stringify(call), "s3cret");
 });
 
-test("an incremental snippet fails if it calls statusPatch without declaring that effect", async () => {
+test("a per-object snippet fails if it calls statusPatch() without listing it under 'effects'", async () => {
   const templates = {
     "haproxy.cfg": '{{ planRegistry.ProfileGroup() }}\n{{ render "rules" }}',
     rules: '{% statusPatch(item, map[string]any{"rendered": map[string]any{}}) %}',
@@ -117,9 +117,9 @@ const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
   ['{{ len(incremental_values("nope", "cell")) }}', /no incremental snippet publishes values in a group "nope"/],
 ];
 for (const [template, problem] of refusals)
-  test(`${template} fails: ${problem.source}`, async () => assert.match(await problemOf(template), problem));
+  test(`rendering ${template} fails: ${problem.source}`, async () => assert.match(await problemOf(template), problem));
 
-test("top-level templates see the time of their render, and incremental snippets do not depend on it", async () => {
+test("now() gives the render time in a top-level template, and is an error in a per-object snippet", async () => {
   let now = Date.UTC(2026, 10, 30);
   const rendering = service(main('# {{ now().Format("2006-01-02") }} {{ transitionTime(nil, "a", "True") }}'), {
     wallClock: () => now,

@@ -42,13 +42,13 @@ async function rendered(template: string, { component, inConfiguration }: Place)
 
 for (const fn of providedFamilies.flatMap((family) => family.functions)) {
   for (const [template, output] of fn.examples) {
-    test(`the example of ${fn.name} gives what its documentation says: ${template}`, async () => {
+    test(`the documented example of ${fn.name} renders its documented output: ${template}`, async () => {
       assert.is(await rendered(template, fn), output);
     });
   }
 }
 
-test("every method of planRegistry has an example", () => {
+test("every method of the template global planRegistry has an example in its documentation", () => {
   const registry = providedFamilies.flatMap(({ functions }) =>
     functions.filter(({ name }) => name.startsWith("planRegistry.")),
   );

@@ -32,7 +32,7 @@ async function outputs(entries, ...changes) {
 const put = (name, fields) => (on) => on.put("routes", route("ns", name, "h", "s", fields));
 const drop = (name) => (on) => on.drop("routes", "ns", name);
 
-test("a long-running snippet yields between time slices without repeating its output or effects", async () => {
+test("a long-running snippet yields to the event loop without duplicating its output or its Events", async () => {
   const long = `{{ recordEvent(item, "Seen", "once") }}a{% n := 0 %}{% for i in seq(300000) %}{% n++ %}{% end %}{{ n }}`;
   const entries = { "haproxy.cfg": ALL, "c-a": [long, { effects: ["recordEvent"] }] };
   let pauses = 0;
@@ -52,7 +52,7 @@ test("recordEvent accepts the severity 'error', and an unknown severity fails th
   assert.match((await renderWith("fatal")).problems[0].message, 'invalid severity "fatal"');
 });
 
-test("shared.Unique emits only the first value for a key, and the next one once the first's object is deleted", async () => {
+test("shared.Unique() outputs only the first object's value for a key, or the next's if it is deleted", async () => {
   const unique =
     '{{ shared.Unique("c", "k", source + " " + tostring(item.metadata.name)) }}{{ shared.Unique("c", "k", "late") }}';
   const entries = {
@@ -62,7 +62,7 @@ test("shared.Unique emits only the first value for a key, and the next one once 
   assert.equal(await outputs(entries, drop("r0"), drop("r1")), ["routes r0", "routes r1", "endpoints e0"]);
 });
 
-test("shared.PublishRanked keeps the lowest rank per key; joined text is ordered by rank, values by object", async () => {
+test("shared.PublishRanked() keeps the lowest-ranked value per key, and values are joined in rank order", async () => {
   const entries = {
     "haproxy.cfg": `{{ toJSON(incremental_values("g", "c")) }} {{ incremental_ranked_text_fragment_join("g", "c", "+") }}${ALL}`,
     "c-a": [
@@ -77,7 +77,7 @@ test("shared.PublishRanked keeps the lowest rank per key; joined text is ordered
   ]);
 });
 
-test("whenAnyPathExists runs a snippet for objects with the path, even if it is derived, in an array or null", async () => {
+test("a snippet with whenAnyPathExists runs only for objects with a listed field, even null or computed", async () => {
   const entries = {
     "c-a": ["{{ item.metadata.name }} ", { whenAnyPathExists: ["spec.rules[*].filters", "spec['a.b']"] }],
     "c-z": [`{% if item.spec.opt == true %}{% _ = deriveResource(source, item, "spec['a.b']", 1) %}{% end %}`, DERIVE],
@@ -96,7 +96,7 @@ test("a field set by deriveResource in a top-level template is visible to later 
   assert.is(text(await planOf(service, on), "general/later"), "1\n");
 });
 
-test("an incremental snippet rendered with inherit_context still runs once per object", async () => {
+test("a per-object snippet rendered with inherit_context still runs once per object", async () => {
   const entries = {
     "haproxy.cfg": '{% x := 1 %}{{ render_glob "c-*" inherit_context }}',
     "c-a": ["{{ item.spec.host }} ", {}],
@@ -105,7 +105,7 @@ test("an incremental snippet rendered with inherit_context still runs once per o
   assert.equal(await outputs(entries), ["h0 h1 1"]);
 });
 
-test("previewing a snippet shows only its own output, computed with the values that other snippets publish", async () => {
+test("a snippet's preview shows only its own output, but uses the values that other snippets share", async () => {
   const entries = {
     a: ['{{ shared.Count("g", "c") }}', { group: "h", consumes: ["g"] }],
     b: ["hidden", { group: "h" }],
@@ -117,7 +117,7 @@ test("previewing a snippet shows only its own output, computed with the values t
   assert.equal(await outputs({ ...entries, "haproxy.cfg": previewTemplate({ templateSnippets }, "a") }), ["22"]);
 });
 
-test("incremental_values lists an object selected by a resource projection only while the object exists", async () => {
+test("incremental_values() returns an object selected by namespace and name only while it exists", async () => {
   const entries = {
     "haproxy.cfg": `${ALL}{% for r in incremental_values("g", "c") %}{{ r.kind }}{% end %}`,
     "c-a": projection({ keys: ["ns", "x"] }),
@@ -125,7 +125,7 @@ test("incremental_values lists an object selected by a resource projection only 
   assert.equal(await outputs(entries, put("x", {}), drop("x")), ["", "Route", ""]);
 });
 
-test("a snippet included twice runs once per object; consuming from a disabled snippet needs optionalConsumes", async () => {
+test("a snippet included twice runs once per object; it may depend on a disabled one only optionally", async () => {
   const strippedSnippets = { gone: { incremental: { source: "other", ...PUBLISH } } };
   const entries = (field) => ({
     "haproxy.cfg": ALL + ALL,
@@ -136,7 +136,7 @@ test("a snippet included twice runs once per object; consuming from a disabled s
   assert.match(compile(entries("consumes"), { strippedSnippets }).problems[0].text, "list it in optionalConsumes");
 });
 
-test("the digest that triggers reloads depends on the rendered directives, not on which object emits them", async () => {
+test("the configuration hash that triggers reloads depends on the directives, not their source object", async () => {
   const on = cluster(0);
   const service = serviceOf(LIBRARY);
   const structure = async (change) => (change(on), (await planOf(service, on)).structure.digest);
@@ -145,7 +145,7 @@ test("the digest that triggers reloads depends on the rendered directives, not o
   assert.is.not(await structure(put("a", { rule: "option b" })), before);
 });
 
-test("status patches for one object merge by field, and top-level templates override incremental snippets", async () => {
+test("status patches for one object merge by field, and top-level templates override per-object snippets", async () => {
   const patch = (fields) => `{% statusPatch(services[0], map[string]any{"deployed": map[string]any{${fields}}}) %}`;
   const service = serviceOf({
     "haproxy.cfg": patch('"a": "root"') + ALL,
@@ -158,7 +158,7 @@ test("status patches for one object merge by field, and top-level templates over
   );
 });
 
-test("rendered Kubernetes objects are reported as changes since the last render; invalid YAML names its source", async () => {
+test("only changed templated Kubernetes objects are reported, and a YAML error names its source object", async () => {
   const on = cluster(3);
   const service = serviceOf({
     "haproxy.cfg": "",
@@ -196,12 +196,12 @@ for (const [message, entries] of [
   ["undefined: resources", { "c-a": ["", { bindingsTemplate: "{{ len(resources.routes.List()) }}" }] }],
   ["undefined: incremental_values", { "c-a": ['{{ len(incremental_values("g", "c")) }}', PUBLISH] }],
 ]) {
-  test(`an invalid incremental snippet setup is rejected at load time: ${message}`, () => {
+  test(`invalid settings of a per-object snippet are rejected at load time: ${message}`, () => {
     assert.match(compile({ "haproxy.cfg": ALL, ...entries }).problems[0].text, message);
   });
 }
 
-test("rendering a snippet with the backendPlan effect outside haproxy.cfg gives a compile warning", () => {
+test("rendering a snippet that declares backends outside haproxy.cfg gives a compile warning", () => {
   assert.match(compile({ "haproxy.cfg": "", "map:m": ALL, "c-a": ["", PLAN] }).warnings[0].text, "no effect outside");
 });
 

@@ -79,7 +79,7 @@ test("renderMode is 'admission' only in top-level templates and in snippets for 
   assert.is(stats.executed, 2);
 });
 
-test("a template reruns only for currentFiles entries that it reads, and its extraContext writes do not last", async () => {
+test("a template reruns only if a deployed file that it reads changes, and gets a fresh extraContext", async () => {
   const { next } = await warm(0, {
     "haproxy.cfg":
       '{% extraContext["greeting"] = tostring(extraContext.greeting) + currentFiles["a"] %}{{ extraContext.greeting }}',
@@ -99,7 +99,7 @@ test("a template that calls cycleTimeBucket stays cached until the interval ends
   assert.is(text((await next()).plan, "haproxy.cfg"), "00:01\n");
 });
 
-test("a dry run reports the failed step and commits nothing", async () => {
+test("a dry run reports whether rendering or HAProxy validation failed, and leaves the cache unchanged", async () => {
   const { on, service, next } = await warm(1, { "haproxy.cfg": "{{ routes[0].spec.host }}" });
   const check = async (plan) => ({ passed: text(plan, "haproxy.cfg") === "good\n", message: "rejected" });
   const failure = async (object) => {
@@ -208,12 +208,12 @@ for (const [reader, templates, rounds] of [
     1,
   ],
   [
-    "a loop that fails on stubs",
+    "a loop that fails on missing data",
     { "haproxy.cfg": `{% for item in routes %}{% if ${READ}.data == nil %}{% fail("empty") %}{% end %}x{% end %}` },
     12,
   ],
 ]) {
-  test(`objects that ${reader} reads from an on-demand store are fetched in batches`, async () => {
+  test(`uncached Kubernetes objects read by ${reader} are fetched in batches`, async () => {
     const on = cluster(200);
     const batches = loadOnDemand(on);
     const { result } = await render(serviceOf(templates), on);
@@ -222,7 +222,7 @@ for (const [reader, templates, rounds] of [
   });
 }
 
-test("a dry run waiting for an object does not block a reconcile, and its failure leaves the cache intact", async () => {
+test("a dry run stuck fetching an object blocks no reconcile, and its failure leaves the cache intact", async () => {
   const { on, next, propose } = await warm(3);
   const waiting = Promise.withResolvers();
   const response = Promise.withResolvers();

@@ -121,7 +121,7 @@ test("post-processing splits haproxy.cfg only at unindented section keywords", (
   assert.equal(cutSections("").head, "");
 });
 
-test("post-processors run in order, and a template one gets haproxy.cfg by section and other files whole", async () => {
+test("post-processors run in order; a templated one gets haproxy.cfg by section and other files whole", async () => {
   const on = world();
   on.put("services", target("n", "s"));
   on.put("endpoints", slice("n", "e", "s", ["10.0.0.1"]));
@@ -222,7 +222,7 @@ test("a post-processor that does not compile is reported with object, field, ind
     assert.ok(found.includes(part), `${part}\n${found}`);
 });
 
-test("a failing post-processor template is reported with its location, and the next valid text renders", async () => {
+test("a post-processor error is reported with its location, and clears once the offending route is gone", async () => {
   const on = world();
   on.put("routes", route("n", "bad", "a.example", "s"));
   const rendering = service(

@@ -36,7 +36,7 @@ test("a file path is rejected if it leaves its folder, names a hidden file or ha
   assert.throws(() => paths.resolve("x", "certificate"), /unknown file type/);
 });
 
-test("a registered file may be registered again only with the same content", () => {
+test("a template may register the same output file twice only with the same content", () => {
   const files = new FileRecorder(new PathResolver(FOLDERS));
   assert.is(files.register("cert", "a.b.pem", "one"), "ssl/a_b.pem");
   assert.is(files.register("cert", "a.b.pem", "one"), "ssl/a_b.pem");
@@ -103,7 +103,7 @@ test("backends with different server timeouts share one defaults section that re
   assert.equal([...plan.declared().settings], ["timeout-server"]);
 });
 
-test("custom rules of a backend setting get its variable in place of $value, and keep their own conditions", () => {
+test("in HAProxy rules for a per-backend setting, $value becomes a txn variable and conditions are kept", () => {
   const plan = recorder();
   const rules = "http-response set-header X-Frame-Options %[$value]\nhttp-request deny if { $value -m str NO }";
   const name = plan.profile({ backend: "a", settings: { "frame-options": { value: "DENY all", rules } } });
@@ -117,7 +117,7 @@ test("custom rules of a backend setting get its variable in place of $value, and
   assert.throws(() => plan.profile({ backend: "a", settings: { x: { value: "1", rule: "$value" } } }), /key "rule"/);
 });
 
-test("a backend setting is a plain directive if no rule can set it: retries, TCP mode, or an older HAProxy", () => {
+test("a backend setting is a static directive, not a map lookup, for retries, TCP mode or an older HAProxy", () => {
   const text = (record: object, latest = true): string => {
     const plan = recorder(new Tokens("n"), latest);
     return plan.declared().profiles.get(plan.profile(record))?.text ?? [...plan.declared().profiles.values()][0]!.text;
@@ -143,7 +143,7 @@ test("a backend setting whose value could inject a directive is rejected", () =>
   assert.throws(of([]), /must be a map/);
 });
 
-test("a backend declared dynamic is treated as needing reloads if it has directives beyond servers and guid", () => {
+test("a backend cannot be added without a reload if it has directives other than server and guid", () => {
   const shape = (record: object, text: string): string | undefined => {
     const plan = recorder();
     plan.backend(
@@ -195,13 +195,13 @@ test("a backend's text replaces its placeholder in the output, and an omitted ba
   assert.is(text("one"), "# head\n  backend two\n# tail\n");
 });
 
-test("output that imitates an internal placeholder without the right nonce stays literal text", () => {
+test("template output that forges one of the renderer's placeholders is kept as literal text", () => {
   const tokens = new Tokens("secret");
   tokens.make({ kind: "profiles" });
   assert.equal(tokens.split("a \u0001haptic:guess:0\u0001 b"), ["a \u0001haptic:guess:0\u0001 b"]);
 });
 
-test("a section may be declared twice only with the same text", () => {
+test("a template may declare the same backend section twice only with the same text", () => {
   const plan = recorder();
   assert.is(plan.section("backend", "b", "backend b\n"), plan.section("backend", "b", "backend b\n"));
   assert.throws(() => plan.section("backend", "b", "backend b\n    mode tcp\n"), /different texts/);
@@ -217,7 +217,7 @@ test("declaring a crt-list both with and without a default certificate is an err
   assert.equal([...plan.declared().crtLists], [["general/l", false]]);
 });
 
-test("MapFields rejects conflicting declarations, unknown keys and patterns without exactly one capture group", () => {
+test("declaring a map file's fields fails on a conflict, an unknown key or a regex without exactly one group", () => {
   const plans = recorder();
   plans.mapFields("maps/a.map", { backends: ["^(\\w+)", ["=(.*)", "(\\w+)"]] });
   assert.equal(plans.declared().mapFields.get("maps/a.map"), {

@@ -73,7 +73,7 @@ test("generated defaults sections inherit from haptic-base only when that sectio
   assert.not.match(await config(false), "haptic-base");
 });
 
-test("a backend with a server-template line is treated as needing reloads, even if declared dynamic", async () => {
+test("a backend with a server-template line needs reloads, even if its template declares it reload-free", async () => {
   const plan = await renderPlan(`{{ planRegistry.ProfileGroup() }}{% p := planRegistry.Profile(map[string]any{}) %}
 {% s := map[string]any{"name": "s", "address": "a.example", "template": 3, "extra": []any{map[string]any{"name": "check"}}} %}
 {{ planRegistry.Backend(map[string]any{"name": "w", "profile": p, "shape": "dynamic", "servers": []any{s}}, "backend w from " + p + "\\n server-template s 3 a.example check\\n") }}`);
@@ -103,7 +103,7 @@ test("a rendered file is marked secret if it is declared sensitive or contains a
   );
 });
 
-test("currentConfig and currentFiles show the deployed state without secrets", async () => {
+test("templates can read the deployed servers and files, but not the files that hold secrets", async () => {
   const deployed = deployedStateFromPlan(await renderPlan(FILES));
   const template =
     '{% s := currentConfig.ServerIndex["web"] %}{{ s.a.Address }} {{ *s.a.Port }} {{ s.b.Port == nil }} {{ toJSON(currentFiles) }}';

@@ -7,7 +7,7 @@ results of global methods:
   - template: '{% if false %}{% c, err := http.Fetch("u") %}{{ c.(string) }}{% end %}x'
     output: 'x'
 
-stores as values:
+resource caches as values:
   - template: '{% s := controller.haproxy_pods %}{{ len(s.List()) }}'
     output: '0'
   - template: '{% s := resources.apps %}{{ len(s.List()) }}'
@@ -62,7 +62,7 @@ globals by template kind:
   - template: '{{ len(admissionSubject) }}'
     output: '0'
 
-plan records:
+declaring HAProxy sections:
   - template: '{{ planRegistry.ProfileGroup() }}{% _, e := planRegistry.Profile(map[string]any{"profile": []any{"retries 2"}}) %}{{ e }}'
     contains: 'retries 2'
   - template: '{{ planRegistry.ProfileGroup() }}{% _, e := planRegistry.Profile(map[string]any{"defaultServer": []any{map[string]any{"name": "maxconn", "args": []any{"5"}}}}) %}{{ e }}'

@@ -70,7 +70,7 @@ test("the compiler warns when {%- trims a snippet's leading newline, but only if
   }
 });
 
-test("assigning an inherited variable is a warning, changing an inherited map is not", () => {
+test("a snippet gets a warning for reassigning its caller's variable, but not for changing its caller's map", () => {
   const files = { s: '{% l = nil %}{% m["a"] = 1 %}' };
   const { warnings } = compile('{% l, m := []int{}, map[string]int{} %}{{ render "s" inherit_context }}', { files });
   assert.equal(
@@ -84,7 +84,7 @@ test("a snippet rendered with inherit_context that appends to a list also change
   assert.is(render('{% l := []int{1} %}{{ render "s" inherit_context }}{{ join(l, "") }}', { files }), "12");
 });
 
-test("a pipe does not hide an error in a callback", () => {
+test("an error in the callback of a piped function, such as sort_by, fails the render", () => {
   assert.throws(
     () => render("{{ len([]int{1, 0} | sort_by(func(a, b int) int { return 1 / (a * b) })) }}"),
     /divide by zero/,
@@ -119,7 +119,7 @@ test("jwks_public_keys returns verification keys by ID and rejects an unsafe JWK
   assert.match(read("RS256", { ...both[1], e: "AQ" }), "exponent");
 });
 
-test("jwt_keys takes a certificate's key but not that of its CA, and skips what it cannot use", async () => {
+test("jwt_keys() returns a chain's leaf public key, and skips private, malformed or wrong-type keys", async () => {
   const read = (text, algorithm = "ES256") =>
     render('{% for key in jwt_keys(text, algorithm) %}{{ key["id"] }}{{ key["pem"] }}{% end %}', {
       data: { text, algorithm },
@@ -136,7 +136,7 @@ test("jwt_keys takes a certificate's key but not that of its CA, and skips what 
   assert.is(read("{ broken"), "");
 });
 
-test("toSlice of a scalar is a nil list", () => {
+test("toSlice() of a string or number returns a nil list, which behaves as empty", () => {
   assert.is(
     render('{{ toSlice("a") == nil }} {{ toSlice(nil) == nil }} {{ len(append(toSlice(1), 2)) }}'),
     "true false 1",
@@ -144,7 +144,7 @@ test("toSlice of a scalar is a nil list", () => {
   assert.is(render('{% for x in toSlice("a") %}x{% end %}{{ toSlice("a") | join(",") }}'), "");
 });
 
-test("contains converts a struct literal to the element type", () => {
+test("the contains operator finds an anonymous struct literal in a list or map of a named struct type", () => {
   const types = "{% type K struct { N int } %}{% m := map[K]bool{K{7}: true} %}{% l := []K{K{7}} %}";
   const tests = ["m contains struct { N int }{7}", "m contains struct { N int }{8}", "l contains struct { N int }{7}"];
   assert.is(render(types + tests.map((x) => `{{ ${x} }}`).join(" ")), "true false true");

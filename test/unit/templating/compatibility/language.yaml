@@ -36,7 +36,7 @@ implicit conversion of any:
   - template: '{% m := map[string]any{} %}{% m["n"]++ %}{% m["n"] += 2 %}{{ m["n"] }} {{ m["x"] < "a" }}'
     output: '3 true'
 
-line rule for render:
+whitespace around a render tag alone on its line:
   - template: "a\n  {{ render \"s\" default \"\" }}\nb"
     output: "a\n  x\nb"
     snippets: {"s": "x"}
@@ -59,7 +59,7 @@ trim markers:
   - template: "a\n  {#- x\n y #}\nb"
     output: 'ab'
 
-line rule:
+whitespace around a tag alone on its line:
   - template: "a\n  {# x\n y #}\nb"
     output: "a\n  b"
   - template: "a\n  {% var f = func() int { if true { return 1 }; return 2 } %}\nb"
@@ -89,7 +89,7 @@ declarations in imported files:
     output: 't'
     snippets: {"u": "{% var V = itea; using %}t{% end %}"}
 
-types of lists and maps in an any:
+types of lists and maps in a variable of type any:
   - template: '{% var v any = []any{"a"} %}{% switch v.(type) %}{% case []string %}strings{% case []any %}anys{% end %}'
     output: 'anys'
   - template: '{% var v any = map[string]any{"a": "b"} %}{% _, ok := v.(map[string]string) %}{{ ok }}'

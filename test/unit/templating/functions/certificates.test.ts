@@ -57,7 +57,7 @@ const now = Date.parse("2026-11-30T00:00:00Z");
 const good = await selfSigned();
 const other = await selfSigned();
 
-test("a matching certificate and key are valid, and all their details are returned", () => {
+test("certificate_info reports a matching certificate and key as valid, and returns their details", () => {
   assert.equal(certificateInfo(good.crt, good.key, now), {
     valid: true,
     reason: "",
@@ -144,14 +144,14 @@ const cases: readonly (readonly [name: string, crt: string, key: string, reason:
   ["a key that OpenSSL finds too small", small.crt, small.key, "the RSA key has 1024 bits, fewer than 2048"],
 ];
 for (const [name, crt, key, reason] of cases) {
-  test(`${name} is reported as invalid without an exception: ${reason}`, () => {
+  test(`certificate_info reports ${name} as invalid, without throwing: ${reason}`, () => {
     const info = certificateInfo(crt, key, now);
     assert.is(info.reason, reason);
     assert.not(info.valid);
   });
 }
 
-test("certificate_info accepts values of any type, and never returns the key", () => {
+test("certificate_info tolerates non-string arguments, and never returns the private key", () => {
   const text = render("{{ toJSON(certificate_info(crt, key)) }}|{{ certificate_info(nil, map[string]any{}).reason }}", {
     data: good as unknown as Record<string, unknown>,
   });

@@ -23,7 +23,7 @@ test("every template function listed in reference.json is defined", () => {
   assert.equal(missing(reference.functions, [...names, ...Object.keys(GLOBALS.root)]), []);
 });
 
-test("functions that were taken out of the language are undefined", () => {
+test("calling a function that was removed from the template language is an 'undefined' compile error", () => {
   for (const name of reference.removed) assert.match(problems(`{{ ${name}("a") }}`)[0] ?? "", `undefined: ${name}`);
 });
 

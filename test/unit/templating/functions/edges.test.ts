@@ -106,7 +106,7 @@ const failures: readonly (readonly [expression: string, message: RegExp])[] = [
   ['"é"[9]', /index out of range \[9\] with length 2/],
 ];
 for (const [expression, message] of failures) {
-  test(`${expression} fails: ${message.source}`, () => {
+  test(`the template expression ${expression} fails: ${message.source}`, () => {
     assert.throws(
       () => render(expression.startsWith("seq") ? `{{ len(${expression}) }}` : `{{ ${expression} }}`, { data }),
       (error: Error) => message.test(error.message),
@@ -126,7 +126,7 @@ const globs: readonly (readonly [pattern: string, names: string, matched: string
   ["[\\]]", "] a", "]"],
 ];
 for (const [pattern, names, matched] of globs) {
-  test(`the pattern ${pattern} matches ${matched} of ${names}`, () => {
+  test(`among the names "${names}", the glob ${pattern} matches only "${matched}"`, () => {
     assert.equal(globMatches(pattern, names.split(" ")), matched.split(" "));
   });
 }

@@ -202,7 +202,7 @@ const failures: readonly (readonly [expression: string, message: RegExp])[] = [
   ["len(randBytes(100000))", /are too many/],
 ];
 for (const [expression, message] of failures) {
-  test(`${expression} fails: ${message.source}`, () => {
+  test(`the template expression ${expression} fails: ${message.source}`, () => {
     assert.throws(
       () => render(`{{ ${expression} }}`, { data, environment }),
       (error: Error) => message.test(error.message) || assert.unreachable(error.message),
@@ -247,7 +247,7 @@ test("a time value can be assigned and printed, but arithmetic or an unknown met
   assert.match(problems("{{ unixTime(0, 0).Yaer() }}")[0] ?? "", "Time has no member Yaer");
 });
 
-test("without a clock now() fails, and certificates never expire", () => {
+test("now() in a template fails if the render was given no clock", () => {
   assert.throws(() => render("{{ now() }}"), /this run has no clock/);
 });
 

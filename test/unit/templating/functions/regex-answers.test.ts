@@ -26,7 +26,7 @@ test("regular expression results stay correct for more patterns than the cache h
   }
 });
 
-test("the result of a regular expression on a long text is not cached", () => {
+test("repeated regular expression matches on a text too long to cache give correct results", () => {
   const long = `${"a".repeat(300)}b`;
   for (let i = 0; i < 2; i++) assert.equal([regexTest("a+b$")(long), regexTest("a+c$")(long)], [true, false]);
 });

@@ -38,7 +38,7 @@ test("edge cases of operators, conversions and run-time checks match the referen
   assert.is(brokenCorner(isFullTier ? 1 : 7), undefined);
 });
 
-test("template features that the reference interpreter lacks give their fixed expected results", () => {
+test("template features that the reference interpreter lacks render their hard-coded expected output", () => {
   assert.is(wrongKnownResult(), undefined);
 });
 

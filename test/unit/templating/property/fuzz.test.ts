@@ -32,7 +32,7 @@ test("random templates on hostile inputs give output or a template error, and mo
   assert.ok(tally.compiled > tally.programs / 2 && tally.ran > tally.programs / 2, JSON.stringify(tally));
 });
 
-test("the global state fingerprint detects a changed prototype, a new global and a replaced method", () => {
+test("the fuzzer's sandbox escape check detects a changed prototype, a new global and a replaced method", () => {
   const intact = fingerprint();
   const changes: readonly (readonly [change: () => void, undo: () => void])[] = [
     [() => Object.assign(Array.prototype, { x: 1 }), () => Reflect.deleteProperty(Array.prototype, "x")],

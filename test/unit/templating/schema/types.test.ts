@@ -235,7 +235,7 @@ const refusals: readonly (readonly [template: string, problem: string])[] = [
   ],
 ];
 for (const [template, problem] of refusals)
-  test(`${template} is refused: ${problem}`, () => assert.equal(refused(template), [problem]));
+  test(`the template ${template} fails to compile: ${problem}`, () => assert.equal(refused(template), [problem]));
 
 test("a resource field that contradicts its schema fails the render with the template location", () => {
   const wrong = { ...widgets[0]!, spec: { size: { a: 1 } } };
