@@ -34,7 +34,7 @@ test("every command with --kubeconfig also takes --context and -n", async () => 
   }
 });
 
-test("the context selects the default namespace, and -n overrides it", async () => {
+test("the CLI uses the namespace of the kubeconfig context, unless -n names another", async () => {
   const namespaceOf = (flags) => withCluster({ kubeconfig, ...flags }, async ({ namespace }) => namespace);
   assert.is(await namespaceOf({}), "staging-ns");
   assert.is(await namespaceOf({ context: "production" }), "production-ns");
@@ -42,7 +42,7 @@ test("the context selects the default namespace, and -n overrides it", async () 
   assert.match(await namespaceOf({ context: "prod" }).catch(String), 'has no context "prod"');
 });
 
-test("in a pod, a context selects the kubeconfig instead of the service account", async () => {
+test("inside a pod, --context makes the CLI connect with the kubeconfig instead of the service account", async () => {
   const env = { HOME: home, KUBERNETES_SERVICE_HOST: "127.0.0.1" };
   assert.match((await findConnection({ context: "production", env })).server, "127.0.0.1:2");
 });

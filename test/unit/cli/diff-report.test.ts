@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { diffJson, diffText } from "../../../src/cli/diff/report.ts";
 
-test("operations on secret maps are reported without keys and values", () => {
+test("haptic diff hides the keys and values of changed entries in HAProxy maps that are marked secret", () => {
   const ops = [
     { kind: "map_add", path: "maps/tokens.map", key: "hunter1", value: "hunter2" },
     { kind: "map_del", path: "maps/hosts.map", key: "example.com" },

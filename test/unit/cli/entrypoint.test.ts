@@ -32,20 +32,20 @@ const start = (what: string): ChildProcess =>
   });
 
 for (const code of [0, 3]) {
-  test(`the image's process 1 exits with its program's code: ${code}`, async () => {
+  test(`the container entrypoint exits with code ${code} when its child process does`, async () => {
     assert.equal(await once(start(String(code)), "exit"), [code, null]);
   });
 }
 
 for (const signal of ["SIGTERM", "SIGUSR1"] as const) {
-  test(`${signal} reaches a serving program, which shuts down cleanly`, async () => {
+  test(`the container entrypoint forwards ${signal} to its child process, which shuts down cleanly`, async () => {
     const child = start("serve");
     await once(child.stdout!, "data");
     child.kill(signal);
     assert.equal(await once(child, "exit"), [7, null]);
   });
 
-  test(`${signal} ends a program that has no handler yet`, async () => {
+  test(`on ${signal}, the container entrypoint exits with 143 if its child has no signal handler yet`, async () => {
     const child = start("starting");
     await once(child.stdout!, "data");
     child.kill(signal);

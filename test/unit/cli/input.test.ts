@@ -32,14 +32,14 @@ for (const [object, marker, expected] of [
   [config({ maps: { "a.map": "x y" } }), "a.map", 'spec.maps["a.map"]: must be a map'],
   [config({ validationTests: { t: { assertions: [], requires: ["absent"] } } }), "absent", "t.requires[0]"],
 ]) {
-  test(`an invalid configuration is reported at the field's line: ${expected}`, () => {
+  test(`an invalid field in a configuration file is reported with its line and the message ${expected}`, () => {
     const text = toYaml(object);
     assert.match(errorOf(text), `c.yaml:${text.split("\n").findIndex((line) => line.includes(marker)) + 1}: `);
     assert.match(errorOf(text), expected);
   });
 }
 
-test("a spec key that only holds YAML anchors loads, with a warning about kubectl apply", () => {
+test("a configuration with an extra spec key for YAML anchors loads, with a warning about kubectl apply", () => {
   const { warnings, spec } = loadText(`${toYaml(config())}  _t: &t {template: x}\n  files: {a.txt: *t}\n`);
   assert.is(spec.files["a.txt"].template, "x");
   assert.match(warnings[0].text, /spec\._t: .*kubectl apply/);
@@ -62,7 +62,7 @@ const core = (kind, name, more = {}, metadata = {}) => ({
   ...more,
 });
 
-test("built-in objects get the API server's defaults", () => {
+test("Services and Secrets read from manifest files get the defaults that the API server would set", () => {
   const [{ spec }] = stored(watch("v1", "services"), core("Service", "a", { spec: { ports: [{ port: 80 }] } })).objects;
   assert.equal([spec.type, spec.ports], ["ClusterIP", [{ port: 80, targetPort: 80, protocol: "TCP" }]]);
   const [secret] = stored(
@@ -72,7 +72,7 @@ test("built-in objects get the API server's defaults", () => {
   assert.equal([secret.type, secret.data, secret.stringData], ["Opaque", { a: "aGk=", b: "eA==" }, undefined]);
 });
 
-test("an unknown field is a warning, a wrong type an error, and unwatched objects are not checked", () => {
+test("in a manifest of a watched kind, an unknown field gives a warning and a wrong type gives an error", () => {
   const { warnings } = stored(
     watch("v1", "services"),
     core("Service", "a", { spec: { ports: [{ prot: 80 }] } }),
@@ -85,7 +85,7 @@ test("an unknown field is a warning, a wrong type an error, and unwatched object
   );
 });
 
-test("a CRD among the files supplies plural, scope, defaults and validation", () => {
+test("custom resources in the CLI's input files are defaulted and validated by a CRD in the same input", () => {
   const openAPIV3Schema = { type: "object", properties: { weight: { type: "integer", default: 100 } } };
   const spec = {
     group: "example.com",

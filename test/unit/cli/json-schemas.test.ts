@@ -32,7 +32,7 @@ test("the JSON Schemas reject unknown fields and wrong types, in a configuration
   assert.equal(errors("values.json", { controller: { config } }), []);
 });
 
-test("the settings schema rejects typos and wrong types, and accepts user-defined settings", () => {
+test("the JSON Schema for template settings rejects typos and wrong types, but accepts user-defined keys", () => {
   const entry = (fields) => ({ migrationCoverage: { acme: { annotations: { a: fields } } } });
   for (const settings of [
     { maxconn: "x" },
@@ -58,7 +58,7 @@ test("the settings schema rejects typos and wrong types, and accepts user-define
   assert.equal(errors("settings.json", valid), []);
 });
 
-test("the settings schema gives maxconn a default and a description", () => {
+test("the JSON Schema for template settings gives maxconn a default and a description", () => {
   const { maxconn } = schemas["settings.json"].properties;
   assert.type(maxconn.default, "number");
   assert.match(maxconn.description, /connections/);

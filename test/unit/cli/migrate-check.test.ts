@@ -95,10 +95,10 @@ const find = ({ objects }, name) => objects.find((each) => each.name === name);
 
 for (const [verdict, objects] of Object.entries(cases))
   for (const { name } of objects.map(({ metadata }) => metadata))
-    test(`migrate-check gives the object "${name}" the verdict "${verdict}"`, () =>
+    test(`migrate-check rates the migration of the ingress-nginx sample "${name}" as "${verdict}"`, () =>
       assert.equal(find(report, name).verdict, verdict, JSON.stringify(find(report, name))));
 
-test("migrate-check suggests Helm values for the libraries in use, and lists opt-in values separately", () => {
+test("migrate-check suggests Helm values for the annotations in use, and lists opt-in permissions separately", () => {
   const { templateLibraries, config } = report.helmValues.controller;
   assert.deepEqual(Object.keys(templateLibraries), ["haproxytech", "nginxIngress"]);
   assert.deepEqual(config.templatingSettings.extraContext.sslRedirect, { enabled: true, code: 308 });
@@ -114,7 +114,7 @@ test("migrate-check's report names the offending annotation and mixed Ingress cl
   assert.doesNotMatch(text, /s3cret|migrate-check\.yaml/);
 });
 
-test("migrate-check's verdicts reflect the given settings, Ingress class filter and accepted findings", async () => {
+test("migrate-check applies the user's settings, IngressClass filter and waived findings to its report", async () => {
   const annotations = { allowCrossNamespaceSecrets: true, ignore: [`${NGINX}server-snippet`] };
   const settings = { libraries: ["nginx-ingress", "spoa-hub"], extraContext: { annotations } };
   const checked = await checkMigration(input, rules, { settings, classes: ["nginx"], accept: ["global-auth-url"] });
@@ -134,7 +134,7 @@ const withPaths = (name, count, annotations) => ({
   spec: ingress(name, Object.fromEntries(Array.from({ length: count }, (_, i) => [`${name}.test/${i}`, "web"]))).spec,
 });
 
-test("migrate-check reports an Ingress over the render step limit as blocked, and still checks the others", async () => {
+test("migrate-check reports an Ingress too large to render as blocked, and still checks the others", async () => {
   const objects = read(
     withPaths("huge", 20_000, office),
     site("invalid", { "proxy-body-size": "big" }),
@@ -149,7 +149,7 @@ test("migrate-check reports an Ingress over the render step limit as blocked, an
   assert.equal(find(checked, "invalid").findings[0].status, "lost");
 });
 
-test("an Ingress with a 120-line server-snippet and eight paths stays within the render step limit", async () => {
+test("migrate-check can render an Ingress with a 120-line server-snippet and eight paths", async () => {
   const snippet = Array.from({ length: 120 }, (_, i) => `if ($arg_a = ${i}) { return 403; }`).join("\n");
   const checked = await checkMigration(
     read(withPaths("long", 8, { "server-snippet": snippet }), service("web")),
@@ -163,7 +163,7 @@ test("migrate-check rejects an extensions/v1beta1 Ingress and an Ingress that is
   assert.throws(() => read(site("a", {}), site("a", {})), /defined twice/);
 });
 
-test("a misspelled kind is an error with its file and line", () => {
+test("migrate-check rejects a manifest with a misspelled kind, and names the file and line", () => {
   const text = (kind) => `apiVersion: networking.k8s.io/v1\nkind: ${kind}\nmetadata: {name: a}\n`;
   const check = (kind) => fromFiles(parseObjects(`${text("Ingress")}---\n${text(kind)}`, "in.yaml"), rules);
   for (const kind of ["ingress", "Ingres", "Ingresses"])

@@ -23,7 +23,7 @@ for (const signal of ["SIGTERM", "SIGUSR1"] as const) {
     assert.equal(await once(child, "exit"), [0, null]);
   });
 
-  test(`a serving process shuts down cleanly on ${signal}`, async () => {
+  test(`on ${signal}, a process with a shutdown handler finishes that handler before it exits`, async () => {
     const child = await start(
       "endAtSignals(); stopSignal().then((name) => setTimeout(() => { console.log(name); process.exit(7); }, 50))",
     );

@@ -10,7 +10,7 @@ function manualTasks() {
   return { started, run, names: () => tick().then(() => [...started.keys()].join("")) };
 }
 
-test("a limiter starts tasks in order of arrival, and a failure frees its slot", async () => {
+test("the concurrency limiter starts tasks in order of arrival, and starts the next when a task fails", async () => {
   const { started, run, names } = manualTasks();
   const limit = createLimiter(2);
   const [a] = [..."abc"].map((name) => limit(() => run(name)).catch(String));
@@ -23,7 +23,7 @@ test("a limiter starts tasks in order of arrival, and a failure frees its slot",
   assert.is(await names(), "abcd");
 });
 
-test("mapConcurrently keeps the order of its items", async () => {
+test("mapConcurrently returns results in the order of its input", async () => {
   const { started, run, names } = manualTasks();
   const results = mapConcurrently([..."abc"], 2, run);
   assert.is(await names(), "ab");
@@ -31,7 +31,7 @@ test("mapConcurrently keeps the order of its items", async () => {
   assert.equal(await results, [..."abc"]);
 });
 
-test("after a failure, mapConcurrently starts no more calls and awaits the others", async () => {
+test("after one call fails, mapConcurrently starts no more calls and waits for those still running", async () => {
   const { started, run, names } = manualTasks();
   let thrown;
   mapConcurrently([..."abcd"], 3, run).catch((error) => (thrown = error));

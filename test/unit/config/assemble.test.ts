@@ -73,7 +73,7 @@ test("merging a configuration over a library merges maps by key, and replaces li
   assert.equal(spec.templatingSettings!.extraContext, { deep: { kept: 1, list: [3] }, other: true });
 });
 
-test("a configuration waits while a referenced library is missing from its namespace or has another revision", () => {
+test("a configuration is not loaded while a referenced template library is missing or has the wrong revision", () => {
   const own = config({ libraryRefs: refs("base") });
   const missing = assemble(own, [library("base", {}, "elsewhere")]);
   assert.is(missing.state === "hold" && missing.reason, "libraryMissing");
@@ -160,7 +160,7 @@ test("a snippet named __proto__ is merged like any other, without prototype poll
   assert.is(({} as Record<string, unknown>)["template"], undefined);
 });
 
-test("each merged template records its field, the object that defines it and the object that it overrides", () => {
+test("after merging libraries, each template records which resource defined it and which one it overrode", () => {
   const base = library("base", {
     templateSnippets: { s: { template: "base" } },
     files: { "503.http": { template: "f" } },

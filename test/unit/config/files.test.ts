@@ -30,7 +30,7 @@ metadata: {name: other}
 
 const test = suite("objects in files");
 
-test("a template's first line in a YAML file is located for literal, quoted and folded scalars", () => {
+test("the YAML loader finds the line where a template starts, in literal, quoted and folded strings", () => {
   const { objects, problems } = parseObjects(YAML, "edge.yaml");
   assert.equal(problems, []);
   assert.equal(
@@ -84,7 +84,7 @@ test("a YAML document that is not a Kubernetes object is reported with its line"
   );
 });
 
-test("a List as kubectl prints it yields its items", () => {
+test("a YAML document of kind List, as kubectl prints it, is loaded as its individual objects", () => {
   const text = `apiVersion: v1
 kind: List
 items:
@@ -99,7 +99,7 @@ items:
   );
 });
 
-test("post-processor parameters have source locations", () => {
+test("the YAML loader records the file and line of postProcessing patterns and templates", () => {
   const text = `apiVersion: haproxy-haptic.org/v1alpha1
 kind: HAProxyTemplateConfig
 metadata: {name: c}

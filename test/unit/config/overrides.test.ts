@@ -17,7 +17,7 @@ function warnings(extraContext, templateSnippets = {}) {
   );
 }
 
-test("a misspelled setting or one of the wrong type gets a warning", () => {
+test("an extraContext setting that is misspelled or has the wrong type gets a warning", () => {
   assert.equal(
     warnings({ trustedProxy: [], hsts: { enable: true }, sslRedirect: true, externalName: { enabled: "false" } }),
     [
@@ -29,7 +29,7 @@ test("a misspelled setting or one of the wrong type gets a warning", () => {
   );
 });
 
-test("a numeric setting may have decimals, but no unit", () => {
+test("a numeric extraContext setting accepts 0.25, but gets a warning for a value with a unit such as 5%", () => {
   assert.equal(warnings({ tracing: { sampleRate: 0.25 } }), []);
   assert.equal(warnings({ tracing: { sampleRate: "5%" } }), ["tracing.sampleRate: should be a number, such as 100"]);
 });
@@ -41,7 +41,7 @@ test("a snippet that no template includes gets a warning, with a hint if its nam
   ]);
 });
 
-test("user-defined settings and helpers, and every documented extension point, get no warning", () => {
+test("user-defined settings, helper snippets and snippets with a documented name prefix get no lint warning", () => {
   const page = readFileSync(new URL("../../../docs/reference/libraries.md", import.meta.url), "utf8");
   const prefixes = [...page.match(/(?<=`)[a-z-]+-(?=\*`)/g), "uses-route-filters-"];
   const snippets = Object.fromEntries(
@@ -51,7 +51,7 @@ test("user-defined settings and helpers, and every documented extension point, g
   assert.equal(warnings({ region: "eu", port: 1, timeouts: { clientFin: "1s" } }, snippets), []);
 });
 
-test("an unsupported Go HAPTIC setting gets a warning with an alternative, or an error if it restricts access", () => {
+test("an unsupported legacy setting gets a warning with an alternative, or an error if it restricts access", () => {
   const found = warnings({ customResponses: { a: {} }, tls: { additionalCertificates: ["a"] }, ipBlocklists: {} });
   assert.is(found.length, 2);
   assert.match(found[0], /^customResponses: .*fixed-response/);
@@ -66,7 +66,7 @@ test("an unsupported Go HAPTIC setting gets a warning with an alternative, or an
   assert.equal(problems({ "frontend-filters-300-a": { template: "# {{ len(extraContext.ipBlocklists) }}" } }), []);
 });
 
-test("a snippet that reads an undeclared annotation setting gets a warning with the closest name", () => {
+test("a template that reads the value of an undeclared annotation gets a warning with the closest name", () => {
   const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations: { team: { type: "token" } } };
   const read = (code) =>
     warnings({ migrationCoverage: { company } }, { "annotation-backend-700-a": { template: `{%% ${code} %%}` } }).map(
@@ -85,7 +85,7 @@ test("a snippet that reads an undeclared annotation setting gets a warning with 
     assert.equal(read(code), [], code);
 });
 
-test("the bundled libraries read only annotation settings that are declared", () => {
+test("the bundled template libraries read the values of declared annotations only", () => {
   const all = withBundledLibraries(
     ["default", "nginx-ingress", "haproxytech", "haproxy-ingress", "spoa-hub"],
     EMPTY_CONFIG,
@@ -114,7 +114,7 @@ test("a template that reads a misspelled setting gets a warning", () => {
   assert.equal(read('{% extraContext["regions"] = 1 %}{{ extraContext.regions }}'), []);
 });
 
-test("a Go HAPTIC setting that has no effect gets a warning that names its replacement", () => {
+test("a legacy setting that no longer has an effect gets a warning that names its replacement", () => {
   const settings = {
     routing: { regexMatchOrder: "last" },
     governance: { rules: { a: {} } },
@@ -133,7 +133,7 @@ test("a Go HAPTIC setting that has no effect gets a warning that names its repla
   ]);
 });
 
-test("every renamed Go HAPTIC setting maps to an existing setting and is in the migration guide", () => {
+test("every renamed legacy setting maps to an existing setting and is listed in the migration guide", () => {
   const { extraContext } = assembleAndCheck(bundled.config, libraries).assembled.spec.templatingSettings;
   const page = readFileSync(new URL("../../../docs/guides/migrate-from-go-haptic.md", import.meta.url), "utf8");
   for (const [path, { to }] of Object.entries(extraContext.renamedSettings)) {
@@ -157,7 +157,7 @@ test("a template that loops over Ingresses without checking their class gets a w
   assert.equal(loop("{{ IsOurs(i) }}"), []);
 });
 
-test("Go HAPTIC settings in a user's library are translated, or get a warning that names the library", () => {
+test("legacy settings in a user's template library are converted, or get a warning that names the library", () => {
   const extraContext = { tls: { minVersion: "TLSv1.3" }, retryOn: "all" };
   const own = {
     ...libraries[0],
@@ -179,7 +179,7 @@ test("Go HAPTIC settings in a user's library are translated, or get a warning th
 const dialect = (entry, rest = {}) => warnings({ migrationCoverage: { acme: { annotations: { a: entry }, ...rest } } });
 const suggestions = (found) => found.map((text) => text.replace(/: .*did you mean "(.*)"\?/, " -> $1"));
 
-test("typos and wrong types also get a warning in settings that use Go HAPTIC's names", () => {
+test("typos and wrong types get a warning in settings that use legacy names, such as tls.minVersion", () => {
   assert.equal(
     suggestions(
       warnings({
@@ -286,7 +286,7 @@ test("a misspelled '# haptic:' comment gets a warning with its line and a sugges
   ]);
 });
 
-test("a deny or reject rule that is marked '# haptic:no-guard' gets a warning", () => {
+test("a deny or reject rule gets a warning if a '# haptic:no-guard' comment claims that it rejects nothing", () => {
   const found = lineWarnings(
     "http-request deny if { path /a } # haptic:removable",
     "http-request set-header deny a # haptic:no-guard",
@@ -299,7 +299,7 @@ test("a deny or reject rule that is marked '# haptic:no-guard' gets a warning", 
   );
 });
 
-test("planRegistry.MapFields for a map file that no template produces gets a warning with a suggestion", () => {
+test("declaring the fields of an HAProxy map that no template produces gets a warning with the closest name", () => {
   const declare = (name) => `{% planRegistry.MapFields("${name}", map[string]any{}) %}`;
   const names = ["rotues.map", "routes.map", "maps/routes.map", "own.map", "path-exact.map"];
   assert.equal(lineWarnings(...names.map(declare), '{{ fileRegistry.Register("map", "own.map", "") }}'), [

@@ -75,7 +75,7 @@ const USAGE = {
 };
 
 for (const name of readdirSync(FOLDER).sort()) {
-  test(`${name} renders a configuration that HAProxy accepts`, async () => {
+  test(`the documentation example ${name} renders a configuration that HAProxy accepts`, async () => {
     const { text = "", pattern = "frontend", target, with: companion } = USAGE[name.slice(0, 2)] ?? {};
     const { status, ...example } = read(name);
     const own = example.kind === "HAProxyTemplateLibrary" ? {} : (example.spec ?? example);

@@ -46,7 +46,7 @@ test("a watch uses the first served API version, and snippets and tests that nee
   assert.equal(spec.validationTests["_global"], { fixtures: { routes: [] } });
 });
 
-test("a required resource without a served version is reported as missing", () => {
+test("a required watched resource is reported as missing if the cluster serves none of its API versions", () => {
   assert.equal(resolveConfig(assembled, readSchemas([])).resolution.missing, ["routes"]);
 });
 

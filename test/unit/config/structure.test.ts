@@ -45,20 +45,20 @@ test("a minimal configuration passes structural validation", () => {
 
 /** Each case has a mistake, the spec fields that contain it, and the field that the error must name. */
 const WRONG: readonly [string, object, string][] = [
-  ["no label of the pods", { podSelector: { matchLabels: {} } }, "spec.podSelector.matchLabels"],
+  ["an empty podSelector", { podSelector: { matchLabels: {} } }, "spec.podSelector.matchLabels"],
   ["no pod selector", { podSelector: undefined }, "spec.podSelector.matchLabels"],
-  ["nothing watched", { watchedResources: {} }, "spec.watchedResources"],
-  ["no main template", { haproxyConfig: undefined }, "spec.haproxyConfig"],
-  ["the reserved alias", { watchedResources: { "haproxy-pods": ROUTES } }, "spec.watchedResources.haproxy-pods"],
-  ["no API version", watch({ apiVersion: undefined }), "spec.watchedResources.routes.apiVersion"],
+  ["empty watchedResources", { watchedResources: {} }, "spec.watchedResources"],
+  ["no haproxyConfig template", { haproxyConfig: undefined }, "spec.haproxyConfig"],
+  ["a watch with the reserved name haproxy-pods", { watchedResources: { "haproxy-pods": ROUTES } }, "spec.watchedResources.haproxy-pods"],
+  ["a watch that lacks apiVersion", watch({ apiVersion: undefined }), "spec.watchedResources.routes.apiVersion"],
   ["an API version of three parts", watch({ apiVersion: "a/b/v1" }), "spec.watchedResources.routes.apiVersion"],
-  ["a kind in place of a plural", watch({ resources: "Routes" }), "spec.watchedResources.routes.resources"],
-  ["no index", watch({ indexBy: undefined }), "spec.watchedResources.routes.indexBy"],
-  ["an empty index", watch({ indexBy: [] }), "spec.watchedResources.routes.indexBy"],
-  ["an index that is no path", watch({ indexBy: ["metadata..name"] }), "spec.watchedResources.routes.indexBy[0]"],
-  ["a trimmed index", watch({ ignoreFields: ["metadata"] }), "spec.watchedResources.routes.indexBy[0]"],
+  ["a kind in place of a plural resource name", watch({ resources: "Routes" }), "spec.watchedResources.routes.resources"],
+  ["a watch that lacks indexBy", watch({ indexBy: undefined }), "spec.watchedResources.routes.indexBy"],
+  ["an empty indexBy list", watch({ indexBy: [] }), "spec.watchedResources.routes.indexBy"],
+  ["a bad JSONPath in indexBy", watch({ indexBy: ["metadata..name"] }), "spec.watchedResources.routes.indexBy[0]"],
+  ["an indexBy field in ignoreFields", watch({ ignoreFields: ["metadata"] }), "spec.watchedResources.routes.indexBy[0]"],
   [
-    "a filter in a path",
+    "a JSONPath filter in ignoreFields",
     watch({ ignoreFields: ["spec.rules[?(@.x)]"] }),
     "spec.watchedResources.routes.ignoreFields[0]",
   ],
@@ -71,40 +71,40 @@ const WRONG: readonly [string, object, string][] = [
   ["a negated label selector", watch({ labelSelector: "tier!=a" }), "spec.watchedResources.routes.labelSelector"],
   ["a field selector without =", watch({ fieldSelector: "type" }), "spec.watchedResources.routes.fieldSelector"],
   [
-    "a trimmed index everywhere",
+    "an indexBy field that watchedResourcesIgnoreFields removes",
     { watchedResourcesIgnoreFields: ["metadata.name"] },
     "spec.watchedResources.routes.indexBy[1]",
   ],
-  ["one library twice", { libraryRefs: [1, 2].map(() => ({ name: "l", revision: "1" })) }, "spec.libraryRefs[1].name"],
+  ["a duplicate libraryRefs entry", { libraryRefs: [1, 2].map(() => ({ name: "l", revision: "1" })) }, "spec.libraryRefs[1].name"],
   [
-    "a snippet named as the main template",
+    "a snippet named haproxy.cfg",
     { templateSnippets: { "haproxy.cfg": { template: "x" } } },
     'spec.templateSnippets["haproxy.cfg"]',
   ],
-  ["a snippet named as a map", { templateSnippets: { "map:x": { template: "x" } } }, 'spec.templateSnippets["map:x"]'],
+  ["a snippet name with the reserved prefix map:", { templateSnippets: { "map:x": { template: "x" } } }, 'spec.templateSnippets["map:x"]'],
   [
-    "an unknown requirement",
+    "a snippet that requires an unwatched resource",
     { templateSnippets: { s: { template: "x", requires: ["nope"] } } },
     "spec.templateSnippets.s.requires[0]",
   ],
   [
-    "an unknown source",
+    "an incremental.source that names an unwatched resource",
     { templateSnippets: { s: { template: "x", incremental: { source: "nope" } } } },
     "spec.templateSnippets.s.incremental.source",
   ],
   [
-    "a source that is not required",
+    "an incremental.source that is missing from the snippet's requires list",
     { templateSnippets: { s: { template: "x", incremental: { source: "routes" } } } },
     "spec.templateSnippets.s.incremental.source",
   ],
   [
-    "neither source nor bindings",
+    "a snippet whose incremental section is empty",
     { templateSnippets: { s: { template: "x", incremental: {} } } },
     "spec.templateSnippets.s.incremental.source",
   ],
   ["a map outside its directory", { maps: { "../x": { template: "x" } } }, 'spec.maps["../x"]'],
   ["a file with a line break in its name", { files: { "a\nb": { template: "x" } } }, 'spec.files["a\\nb"]'],
-  ["a hidden certificate", { sslCertificates: { ".pem": { template: "x" } } }, 'spec.sslCertificates[".pem"]'],
+  ["a certificate name that starts with a dot", { sslCertificates: { ".pem": { template: "x" } } }, 'spec.sslCertificates[".pem"]'],
   ["a duration without a unit", { dataplane: { syncTimeout: "5" } }, "spec.dataplane.syncTimeout"],
   ["a timeout of zero", { dataplane: { deploymentTimeout: "0" } }, "spec.dataplane.deploymentTimeout"],
   [
@@ -134,19 +134,19 @@ const WRONG: readonly [string, object, string][] = [
   ],
   ["a directory with ..", { dataplane: { mapsDir: "/etc/x/../maps" } }, "spec.dataplane.mapsDir"],
   [
-    "a renewal longer than the lease",
+    "a leader election renewDeadline that is not below leaseDuration",
     { controller: { leaderElection: { enabled: false, renewDeadline: "30s" } } },
     "spec.controller.leaderElection.renewDeadline",
   ],
   [
-    "a retry longer than the renewal",
+    "a leader election retryPeriod longer than renewDeadline",
     { controller: { leaderElection: { enabled: false, retryPeriod: "25s" } } },
     "spec.controller.leaderElection.retryPeriod",
   ],
 ];
 
 for (const [what, overrides, field] of WRONG) {
-  test(`${what} is rejected with the field's path`, () => {
+  test(`a configuration with ${what} is rejected with the field's path`, () => {
     const found =
       "libraryRefs" in overrides
         ? fields(overrides, [
@@ -162,7 +162,7 @@ for (const [what, overrides, field] of WRONG) {
   });
 }
 
-test("a debounceInterval that cannot be read is a warning, not an error", () => {
+test("an unparsable debounceInterval gives a warning, not an error", () => {
   const checked = assembleAndCheck(config(watch({ debounceInterval: "soon" })));
   assert.ok("assembled" in checked);
   assert.equal(checked.problems, []);
@@ -172,7 +172,7 @@ test("a debounceInterval that cannot be read is a warning, not an error", () => 
   );
 });
 
-test("the defaults that the API server fills in are accepted", () => {
+test("a configuration still passes validation after the API server has filled in the CRD's defaults", () => {
   const filled = {
     ...watch({ optional: false, store: "full", enableValidationWebhook: false }),
     templatingSettings: { engine: "scriggo" },
@@ -195,7 +195,7 @@ test("a problem in a library's snippet is reported on that HAProxyTemplateLibrar
   assert.is(checked.problems[0]!.object, "HAProxyTemplateLibrary demo/l");
 });
 
-test("assertUsable throws one ConfigError that lists every problem with object and field", () => {
+test("an invalid configuration throws one ConfigError that lists every problem with its object and field", () => {
   const checked = assembleAndCheck(config({ haproxyConfig: undefined, ...watch({ indexBy: [] }) }));
   assert.ok("assembled" in checked);
   try {

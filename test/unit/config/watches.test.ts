@@ -33,14 +33,14 @@ test("durations are parsed in Go's format", () => {
     assert.is(parseDuration(text), undefined, text);
 });
 
-test("debounceInterval: empty or unreadable means 100 ms, 0 means none", () => {
+test("an empty or invalid debounceInterval defaults to 100 ms, and 0 turns debouncing off", () => {
   for (const text of [undefined, "", "soon", "5", "-1s"]) assert.is(debounceMs(text), 100, String(text));
   assert.is(debounceMs("0"), 0);
   assert.is(debounceMs("0s"), 0);
   assert.is(debounceMs("2s"), 2000);
 });
 
-test("a watch combines the global ignoreFields with its own, and aliases are sorted by name", () => {
+test("watchedResources entries are sorted by name, and each adds its own ignoreFields to the global ones", () => {
   const spec: HAProxyTemplateConfigSpec = {
     watchedResourcesIgnoreFields: ["metadata.managedFields"],
     watchedResources: {
@@ -82,7 +82,7 @@ test("a watch combines the global ignoreFields with its own, and aliases are sor
   ]);
 });
 
-test("omitted settings take the documented defaults", () => {
+test("omitted timeouts, maps directory, Lease name and log level take their documented defaults", () => {
   assert.equal(dataplaneTimings({}), {
     minDeploymentInterval: 2000,
     driftPreventionInterval: 60_000,

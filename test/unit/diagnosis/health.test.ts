@@ -12,7 +12,7 @@ const listingOf = (objects: (string | undefined)[]) =>
   );
 const query = (text: string) => parseViewQuery("routes", new URLSearchParams(text));
 
-test("a sorted table keeps ties in their order, and rows without a value last in both directions", async () => {
+test("sorting a dashboard table is stable, and puts rows without a value last in both directions", async () => {
   const listing = listingOf(["b", undefined, "a", "b"]);
   const order = async (text: string) => (await listing.page(query(text))).rows.map(({ index }) => index);
   assert.equal(await order("sort=object"), [2, 0, 3, 1]);
@@ -20,7 +20,7 @@ test("a sorted table keeps ties in their order, and rows without a value last in
   assert.equal(await order(""), [0, 1, 2, 3]);
 });
 
-test("sorting and searching 10,000 rows lets other work run between time slices", async () => {
+test("sorting and searching a dashboard table of 10,000 rows does not block the event loop", async () => {
   const listing = listingOf(Array.from({ length: 10_000 }, (_, index) => `object-${9_999 - index}`));
   let [time, turns, isDone] = [0, 0, false];
   // Each row takes 0.1 ms on this clock, and a slice 4 ms.

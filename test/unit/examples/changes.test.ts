@@ -113,7 +113,7 @@ test("adding the very first backend needs no reload on HAProxy 3.4", async () =>
   assert.is(diff.verdict, "runtime", diff.reasons.join("; "));
 });
 
-test("a new host with its own certificate needs no reload on HAProxy 3.4, wherever its name sorts", async () => {
+test("a new host with its own certificate needs no reload on HAProxy 3.4, in any alphabetical position", async () => {
   for (const name of ["a", "z"]) {
     const objects = [certificate(`${name}-tls`), tls(name, `${name}.example`, `${name}-tls`)];
     const diff = await change(cluster(), "3.4.7", ...objects);
@@ -126,7 +126,7 @@ test("a new host with its own certificate needs no reload on HAProxy 3.4, wherev
   }
 });
 
-test("a renewed certificate, the default one too, takes no reload on any version", async () => {
+test("renewing a host's certificate or the default certificate needs no HAProxy reload", async () => {
   for (const version of ["3.0.11", "3.4.7"]) {
     const renewed = await change(cluster(), version, certificate("m-tls", standard));
     assert.is(renewed.verdict, "runtime", renewed.reasons.join("; "));
@@ -184,7 +184,7 @@ test("without a default certificate, the first certificate is added and removed 
   assert.equal(gone.ops[0]?.kind, "crtlist_del");
 });
 
-test("a certificate that breaks and is fixed needs no reload", async () => {
+test("corrupting a TLS Secret and then repairing it needs no reload on HAProxy 3.4", async () => {
   const live = cluster();
   const broken = await change(live, "3.4.7", tlsSecret("m-tls", "rubbish", "rubbish"));
   assert.is(broken.verdict, "runtime", broken.reasons.join("; "));

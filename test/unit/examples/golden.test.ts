@@ -20,7 +20,7 @@ function filesBelow(folder: string): string[] {
 }
 
 for (const name of ["ingress", "custom-resource"]) {
-  test(`${name}: the output matches test/golden/examples/${name}.out (UPDATE_GOLDEN=1 rewrites it)`, async () => {
+  test(`the ${name} example renders output that matches its golden files (UPDATE_GOLDEN=1 rewrites them)`, async () => {
     const input = join(GOLDEN, `${name}.in.yaml`);
     const { objects, problems } = parseObjects(readFileSync(input, "utf8"), input);
     assert.equal(problems, []);

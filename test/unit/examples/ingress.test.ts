@@ -43,7 +43,7 @@ for (const version of installedVersions) {
   });
 }
 
-test("an exact path comes before a prefix of the same text, whichever Ingress is first", async () => {
+test("an Exact path takes precedence over the same Prefix path, regardless of the order of the Ingresses", async () => {
   for (const [prefix, exact] of [
     ["a", "b"],
     ["b", "a"],
@@ -85,7 +85,7 @@ test("Exact and Prefix rules for / without a host go into separate maps", async 
   assert.equal(rendered.map("path-prefix.map"), ["/ default_be-2_80"]);
 });
 
-test("the Prefix paths /bar/ and /bar of one Ingress give one map entry, for the first of them", async () => {
+test("if an Ingress has the Prefix paths /bar/ and /bar, only the one listed first gets a map entry", async () => {
   const rendered = await example()
     .put(
       ingress("a", "h.example", [
@@ -106,7 +106,7 @@ test("a wildcard host gives one map entry, looked up by replacing the request ho
   assert.match(rendered.cfg, /set-var\(txn\.wildcard\) var\(txn\.host\),regsub\(\^\[\^\.\]\+,\*\)/);
 });
 
-test("a Service that does not exist means an empty backend and an Event on the Ingress", async () => {
+test("an Ingress that refers to a missing Service gets an Event and a backend without servers", async () => {
   const rendered = await example()
     .put(ingress("a", "h.example", [{ service: "ghost" }]))
     .render();
@@ -118,7 +118,7 @@ test("a Service that does not exist means an empty backend and an Event on the I
   assert.equal(mended.events, []);
 });
 
-test("a Service that appears later clears the Event and fills the backend in an incremental render", async () => {
+test("creating an Ingress's missing Service adds servers to its backend and stops the warning Event", async () => {
   const live = example().put(ingress("a", "h.example", [{}]));
   assert.is((await live.render()).events.length, 1);
   live.put(service("web"), slice("web", [{ address: "10.0.0.1", pod: "web-1" }]));
@@ -288,7 +288,7 @@ test("renewing a certificate changes only its PEM file in the rendered output", 
   assert.equal(changed, ["certs/default_demo-tls.pem"]);
 });
 
-test("an invalid certificate gets an Event on its Secret, and the others are served", async () => {
+test("an invalid certificate gets an Event on its Secret, and the valid certificates are still served", async () => {
   const rendered = await example()
     .put(standard(), withTls("a", "good"), tlsSecret("good", ...demo))
     .put(withTls("b", "broken", "b.example"), tlsSecret("broken", demo[0], pair("default-certificate")[1]))
@@ -427,7 +427,7 @@ for (const [namespace, whole] of [
   ["default", true],
   ["default", false],
 ] as const) {
-  test(`user text cannot inject directives (${namespace === "" ? "hostile" : namespace} namespace, ${whole ? "good" : "hostile"} backends)`, async () => {
+  test(`Ingress fields cannot inject HAProxy directives (${namespace === "" ? "hostile" : namespace} namespace, ${whole ? "good" : "hostile"} backends)`, async () => {
     const plain = await example().put(standard()).render();
     const directives = (cfg: string): string[] =>
       cfg.split("\n").filter((line) => !/^(backend default_web_80| {4}(server|guid) )/.test(line) && line !== "");

@@ -39,7 +39,7 @@ const request = (path, ...rest) => parseRequest({ call: "http.Fetch", url: new U
 const outcome = (wanted, options) =>
   download(wanted, { allowList, signal, ...options }).then(({ body }) => body.data, String);
 
-test("credentials follow a redirect only within their origin", async () => {
+test("a download sends its credentials after a redirect only if the target has the same origin", async () => {
   for (const [auth, sent] of [
     [{ type: "bearer", token: "t\n" }, "Bearer t"],
     [{ type: "basic", username: "u", password: "p" }, "Basic dTpw"],
@@ -84,7 +84,7 @@ test("no request reaches a destination outside the allow-list, whether by IP add
   assert.is(other.requests.length, 0);
 });
 
-test("CLI commands download only with --fetch, and report each URL without content", async () => {
+test("CLI commands download a template's URLs only with --fetch, and report skipped or failed downloads", async () => {
   const notes = [];
   const load = (list, path) =>
     directSources(list, (note) => notes.push(note)).http.load([{ request: request(path) }], signal);
@@ -124,7 +124,7 @@ for (const [wait, delayMs, isReported] of [
   ["Tue, 31 Dec 2024 00:00:00 GMT", 1_000, false],
   ["soon", 1_000, false],
 ])
-  test(`Retry-After: ${wait} delays the next attempt by ${delayMs} ms, whatever the interval`, async () => {
+  test(`Retry-After: ${wait} delays a download's retry by ${delayMs} ms, overriding the refresh interval`, async () => {
     const finished = Promise.withResolvers();
     const downloads = new Downloads({
       download: (each) => download(each, { allowList, signal }),
@@ -146,7 +146,7 @@ test("a CLI command does not retry a download that was answered with Retry-After
   assert.is(own.requests.length, 1);
 });
 
-test("a stalled origin takes at most four download slots, and downloads no longer needed are cancelled", () => {
+test("a hanging server gets at most four concurrent downloads, which are cancelled when no longer needed", () => {
   const signals = [];
   const downloads = new Downloads({ download: (...args) => new Promise(() => signals.push(args[2])), now: () => 0 });
   downloads.schedule([...Array.from({ length: 100 }, (_, i) => request(`/${i}`)), request(other.url)], () => true);

@@ -86,7 +86,7 @@ test("names and namespaces are percent-encoded in the request path", async () =>
   });
 });
 
-test("an API error has status, reason, code, verb and object, and repeats no rejected value", async () => {
+test("a Kubernetes API error names the status, reason, verb and object, and redacts rejected values", async () => {
   const answers: [number, unknown, string, RegExp][] = [
     [
       404,
@@ -138,7 +138,7 @@ test("an API error has status, reason, code, verb and object, and repeats no rej
   }
 });
 
-test("a missing, a truncated and a non-JSON response give different errors", async () => {
+test("the Kubernetes client gives distinct errors for a missing, a truncated and a non-JSON response", async () => {
   const nobody = createKubeClient(directConnection({ server: "http://127.0.0.1:1" }));
   const refused = await failure(nobody.get(TARGET, "a"));
   assert.is(refused.code, "HAPTIC_E_KUBE_UNREACHABLE");
@@ -159,7 +159,7 @@ test("a missing, a truncated and a non-JSON response give different errors", asy
   );
 });
 
-test("a read is retried if the server closes the connection, but a write is not", async () => {
+test("the Kubernetes client retries a read if the server closes the connection, but not a write", async () => {
   await withServer(
     (exchange, index) => (index === 0 || index === 2 ? exchange.request.socket.destroy() : exchange.json(200, thing)),
     async (client, server) => {
@@ -170,7 +170,7 @@ test("a read is retried if the server closes the connection, but a write is not"
   );
 });
 
-test("An aborted request rejects with the signal's reason at once", async () => {
+test("an aborted Kubernetes API request fails at once with the AbortSignal's reason", async () => {
   await withServer(undefined, async (client, server) => {
     const abort = new AbortController();
     const reason = new Error("no longer wanted");
@@ -398,7 +398,7 @@ test("in a cluster, the client reads its token, CA and namespace from the servic
   );
 });
 
-test("A kubeconfig gives server, namespace and credentials, an exec plugin is asked again after a 401", async () => {
+test("the client connects as its kubeconfig specifies, and reruns an exec credential plugin after a 401", async () => {
   const directory = mkdtempSync(join(tmpdir(), "haptic-kubeconfig-"));
   const counter = join(directory, "count");
   writeFileSync(counter, "0");

@@ -52,7 +52,7 @@ test("the Kubernetes client trusts an intermediate CA, directly and through a pr
   proxy.close();
 });
 
-test("agent and controller trust an intermediate CA, but not other certificates of its root", async () => {
+test("mutual TLS with an intermediate CA accepts clients that it signed, but not those its root signed", async () => {
   const handlers = { state: async () => ({ status: 200, body: {} }) };
   const server = await createAgentServer({
     identity: { tlsDir: directory, tlsClientName: "peer" },

@@ -51,7 +51,7 @@ test("in a KUBECONFIG list the first definition wins, and missing or empty files
   assert.equal((await connection.credentials(false)).headers, { authorization: "Bearer first" });
 });
 
-test("tokenFile, impersonation and auth-provider become headers", async () => {
+test("a kubeconfig's tokenFile, impersonation and auth-provider settings are sent as request headers", async () => {
   write("token", "from-file\n");
   assert.equal(await headersOf({ tokenFile: "token", as: "dev", "as-groups": ["a", "b"] }), {
     authorization: "Bearer from-file",

@@ -225,7 +225,7 @@ test("a paginated list restarts from the first page if its continue token has ex
   await bench.close();
 });
 
-test("relists back off if every watch gets 410", async () => {
+test("if every watch fails with 410 Gone, the client backs off before it lists the objects again", async () => {
   const server = await scriptedServer((exchange) => {
     if (isList(exchange)) exchange.json(200, listOf("10", []));
     else {
@@ -401,7 +401,7 @@ test("unsubscribing from a watch stops all requests, whether it is listing, watc
   }
 });
 
-test("a flood of events is delivered in order without blocking the event loop", async () => {
+test("a flood of watch events is delivered in order without blocking the event loop", async () => {
   const { bench, watch } = await watching();
   const padding = "ü".repeat(2_000);
   let text = "";

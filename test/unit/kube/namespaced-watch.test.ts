@@ -29,7 +29,7 @@ test("a multi-namespace watch is synced once every namespace is listed, and incl
   assert.equal(send("b", "SYNCED"), ["PAGE y z w", "SYNCED"]);
 });
 
-test("a relist affects only its own namespace, and other namespaces' events do not clear its watch error", () => {
+test("in a multi-namespace watch, each namespace relists and recovers from errors independently", () => {
   const send = start();
   send("a", "RELIST", "PAGE x y", "SYNCED");
   send("b", "RELIST", "PAGE w", "SYNCED");

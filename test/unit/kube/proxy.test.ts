@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { selectProxy } from "../../../src/kube/index.ts";
 
-test("NO_PROXY matches ranges, addresses, domains and ports as in Go", () => {
+test("NO_PROXY bypasses the proxy for matching CIDR ranges, IP addresses, domains and ports", () => {
   for (const [host, noProxy, isDirect] of [
     ["10.96.0.1", "example.com, 10.96.0.0/12", true],
     ["10.112.0.1", "10.96.0.0/12,10.0.0.0/99,,", false],
@@ -24,14 +24,14 @@ test("NO_PROXY matches ranges, addresses, domains and ports as in Go", () => {
   }
 });
 
-test("HTTP_PROXY does not apply to HTTPS, upper case wins, and the kubeconfig's proxy goes first", () => {
+test("an HTTPS API server's proxy is the kubeconfig's, else HTTPS_PROXY before https_proxy, never HTTP_PROXY", () => {
   const server = "https://example.com";
   assert.is(selectProxy({ server }, { HTTP_PROXY: "a" }), undefined);
   assert.is(selectProxy({ server }, { HTTPS_PROXY: "a", https_proxy: "b" })?.host, "a");
   assert.is(selectProxy({ server, proxyUrl: "http://c" }, { HTTPS_PROXY: "a", NO_PROXY: "*" })?.host, "c");
 });
 
-test("an invalid proxy is reported without its password", () => {
+test("the error for an invalid proxy URL does not reveal the URL's password", () => {
   assert.throws(
     () => selectProxy({ server: "https://example.com" }, { HTTPS_PROXY: "http://u:secret@:x" }),
     /^HTTPS_PROXY is not a valid proxy address$/,

@@ -33,7 +33,7 @@ test("a list page that gets 429 is retried with the same continue token, at most
   assert.is(sent("continue").length, 3 + 11);
 });
 
-test("lists are requested and read with gzip", async () => {
+test("the Kubernetes client requests gzip for list responses and decompresses them", async () => {
   const { client } = await setUp(({ headers, response }) =>
     response
       .writeHead(200, { "content-encoding": headers["accept-encoding"] })
@@ -70,7 +70,7 @@ test("readObjects uses one GET each for a few objects, and a single LIST for man
   assert.equal(client.counters.requests, { get: 3, list: 1 });
 });
 
-test("only a 404 means that a group version is not served", async () => {
+test("API discovery treats a 404 as an API group version without resources, but a 503 as an error", async () => {
   const { client } = await setUp((exchange, index) => exchange.json(index === 0 ? 404 : 503, {}));
   assert.equal(await client.resources("example.com/v1"), []);
   assert.is(await client.resources("example.com/v1").catch((error) => error.status), 503);

@@ -72,7 +72,7 @@ test("64-bit integers stay exact through YAML and JSON", () => {
   }
 });
 
-test("formatted YAML reads back unchanged", () => {
+test("random strings are unchanged after they are written as YAML and parsed again", () => {
   const lines = fc
     .array(fc.constantFrom("a", " ", "\n", "\t", "\r", "---", "#", "<<", "y", "\uFEFF"))
     .map((parts) => parts.join(""));
@@ -94,12 +94,12 @@ for (const [name, text, expected] of [
   ["a duplicate key", "a: 1\na: 2", /^f\.yaml:2: YAML: duplicate key "a"$/],
   ["an unquoted template", "a: {{ x }}", "quote values that start with {{"],
   ["an unclosed quote", 'a: 1\nb: "x\nc: 1\nd: 1\n', /^f\.yaml:2: .*close the quote/],
-  ["exponential aliases", levels(12, (alias) => Array(9).fill(alias).join()), "limit of 32 MiB"],
+  ["exponentially expanding YAML aliases", levels(12, (alias) => Array(9).fill(alias).join()), "limit of 32 MiB"],
   ["a code fence", "```yaml\na: 1\n```", "remove the Markdown code fence"],
   ["a non-breaking space", "a:\u00A01\nb: 2", /^f\.yaml:1: .*non-breaking space/],
   ["a comment in JSON", '// note\n{\n"a": 1}', /^f\.yaml:1: .*JSON has no comments/],
-  ["deep JSON", "[".repeat(1e5) + "]".repeat(1e5), "limit of 200 levels"],
-  ["depth built from aliases", levels(300, (alias) => alias), "limit of 200 levels"],
+  ["too deeply nested JSON", "[".repeat(1e5) + "]".repeat(1e5), "limit of 200 levels"],
+  ["too deeply nested YAML aliases", levels(300, (alias) => alias), "limit of 200 levels"],
   [
     "a nameless list item",
     `kind: List\nitems:\n- ${map("a")}\n- ${map()}`,
@@ -110,12 +110,12 @@ for (const [name, text, expected] of [
     assert.match(problemsOf(text), expected));
 }
 
-test("an anchor can be used many times, and __proto__ is an ordinary key", () => {
+test("the YAML parser allows many aliases of one anchor, and treats __proto__ as an ordinary key", () => {
   const [{ list }] = parseYaml(`a: &a {__proto__: 1}\nlist: [${Array(500).fill("*a").join()}]`);
   assert.is(JSON.stringify(list[499]), '{"__proto__":1}');
 });
 
-test("JSON streams and typed lists yield all their objects", () => {
+test("the manifest reader returns every object of concatenated JSON and of lists such as ConfigMapList", () => {
   assert.equal(namesOf(`${map("a")}\n${map('}"')}${map("c")}`), ["ConfigMap a", 'ConfigMap }"', "ConfigMap c"]);
   assert.equal(namesOf('{"apiVersion":"v1","kind":"ConfigMapList","items":[{"metadata":{"name":"a"}}]}'), [
     "ConfigMap a",
@@ -161,7 +161,7 @@ const configMaps = (count) =>
 const yamlList = (count) =>
   `apiVersion: v1\nkind: List\nitems:\n${"- apiVersion: v1\n  kind: ConfigMap\n  metadata:\n    name: c\n".repeat(count)}`;
 
-test("a YAML List that does not fit the heap is rejected, and the same objects are read as JSON", () => {
+test("a YAML List over the parser's memory limit is rejected with a hint to use JSON, which fits the limit", () => {
   const parse = (text) => parseDocuments(text, "f", new MemoryBudget(2 ** 21));
   const { documents, problems } = parse(`a: 1\n---\n${yamlList(1_000)}`);
   assert.equal([documents.length, problems.length, problems[0].line], [1, 1, 2]);

@@ -56,7 +56,7 @@ test("docs/reference/metrics.md lists exactly the registered metrics, with their
   assert.equal(documented.toSorted(), existing.toSorted());
 });
 
-test("a scrape of the controller reports the event bus, resource count, publishing and build metrics", async () => {
+test("the controller's Prometheus metrics include internal event counts, resource counts and build info", async () => {
   const text = await metrics().registry.metrics();
   for (const line of [
     "haptic_events_published_total 7",
@@ -74,7 +74,7 @@ test("a scrape of the controller reports the event bus, resource count, publishi
     assert.ok(text.split("\n").includes(line), line);
 });
 
-test("a scrape of the agent reports its gauges and counts its applies, rejections and reloads", async () => {
+test("the HAProxy agent's Prometheus metrics count applied updates, rejected updates and reloads", async () => {
   const figures = agentMetrics();
   const result = { mode: "rejected", error: { stage: "reload", message: "" } };
   figures.recordResponse({ status: 200, body: { mode: "runtime" } });

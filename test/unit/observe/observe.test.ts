@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { EventHistory, FaultRegistry, startDebugServer } from "../../../src/observe/index.ts";
 
-test("an object's fault keeps its start time when reported again, and is cleared once no longer reported", () => {
+test("an error reported repeatedly for an object keeps its first timestamp, and is cleared when reports stop", () => {
   let now = 0;
   const changes: string[] = [];
   const faults = new FaultRegistry(
@@ -26,7 +26,7 @@ test("an object's fault keeps its start time when reported again, and is cleared
   assert.equal(changes, ["Thing a Bad began", "Thing a Bad began", "Thing b Refused began", "Thing a Bad ended"]);
 });
 
-test("the event history keeps the public names of internally renamed events and fields, such as PLAN.REFUSED", () => {
+test("the debug event history shows events and fields under their public names, not their internal ones", () => {
   const history = new EventHistory();
   history.add(1, { type: "PLAN.REJECTED" });
   history.add(2, { type: "WATCH.FAULTED", isRejected: true });
@@ -61,7 +61,7 @@ test("the event history lists the newest events first and drops the oldest when 
   });
 });
 
-test("the debug server serves its variables and health, and nothing else", async () => {
+test("the debug server answers /debug/vars and health probes, and rejects unknown variables and POST", async () => {
   let ready = false;
   const server = await startDebugServer({
     host: "127.93.0.1",

@@ -16,7 +16,7 @@ const texts = (schema: StructuralSchema, value: unknown, old?: unknown): readonl
     (error) => `${error.field}: ${error.message}`,
   );
 
-test("unknown fields are pruned and reported, and declared and free-form ones stay", () => {
+test("a custom resource's unknown fields are pruned and reported, unless its schema preserves them", () => {
   const schema = within({
     type: "object",
     properties: { a: { type: "string" }, free: { type: "object", "x-kubernetes-preserve-unknown-fields": true } },
@@ -27,7 +27,7 @@ test("unknown fields are pruned and reported, and declared and free-form ones st
   assert.equal(unknown, ["spec.b"]);
 });
 
-test("defaults fill absent or null fields, but not fields of an absent parent", () => {
+test("CRD defaults fill absent or null fields, but not the fields of an absent parent object", () => {
   const schema: StructuralSchema = {
     type: "object",
     properties: {
@@ -41,7 +41,7 @@ test("defaults fill absent or null fields, but not fields of an absent parent", 
   assert.equal(value, { n: 1, made: { x: "z" } });
 });
 
-test("a wrong type, a violated limit and a missing field get the API server's messages", () => {
+test("CRD validation reports wrong types, exceeded limits and missing fields in kube-apiserver's wording", () => {
   const schema: StructuralSchema = {
     type: "object",
     required: ["name"],
@@ -68,7 +68,7 @@ test("a wrong type, a violated limit and a missing field get the API server's me
   ]);
 });
 
-test("a CEL rule computes with integers, and is skipped after a blocking schema error", () => {
+test("a CRD's CEL rule can do integer arithmetic, and is not evaluated if a field has the wrong type", () => {
   const schema: StructuralSchema = {
     type: "object",
     properties: { min: { type: "integer" }, max: { type: "integer" } },
@@ -93,7 +93,7 @@ test("a CEL transition rule is checked on update, but not on create", () => {
   assert.equal(texts(schema, { fixed: "b" }, { fixed: "a" }), ['spec.fixed: Invalid value: "b": fixed is immutable']);
 });
 
-test("an old value that a tightened schema refuses stays allowed while it is unchanged", () => {
+test("an update may keep an unchanged value that a stricter CRD schema now forbids (validation ratcheting)", () => {
   const schema: StructuralSchema = {
     type: "object",
     properties: { a: { type: "string", maxLength: 1 }, b: { type: "string" } },

@@ -88,7 +88,7 @@ test("removing a field by JSONPath copies only its ancestors, and returns the sa
   assert.equal(Object.keys(withoutPath(object, parseJsonPath("spec.replicas")).spec), ["rules", "on", "empty"]);
 });
 
-test("A field selector compares any selected value as text", () => {
+test("a fieldSelector matches strings, numbers and booleans as text, and treats a missing field as empty", () => {
   const matches = (text: string): boolean => parseFieldSelector(text).matches(object);
   assert.ok(matches(""));
   assert.ok(matches("metadata.namespace=n"));
@@ -107,7 +107,7 @@ test("A field selector compares any selected value as text", () => {
   );
 });
 
-test("a wildcard path returns its values in document order", () => {
+test("a JSONPath with a wildcard returns the matching values in document order", () => {
   assert.equal(allValues(parseJsonPath("spec.rules[*].host"), object), ["one", "two"]);
   assert.equal(allValues(parseJsonPath("spec.rules[5]"), object), []);
 });

@@ -98,7 +98,7 @@ const bare = (object: KubeObject): unknown => {
 };
 const bareAll = (list: readonly KubeObject[]): unknown[] => list.map(bare);
 
-test("After any sequence of writes and relists the store equals a naive model, and old snapshots stay what they were", () => {
+test("after random writes and relists, the object cache matches a reference model and old snapshots are intact", () => {
   fc.assert(
     fc.property(steps, (sequence) => {
       const store = new ObjectStore(OPTIONS, "demo.io/v1");
@@ -180,7 +180,7 @@ test("After any sequence of writes and relists the store equals a naive model, a
   );
 });
 
-test("A tree of many objects stays ordered through growth, shrinking and interleaved versions", () => {
+test("the object cache stays sorted through random inserts and deletes, and an earlier listing is unchanged", () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(1500), fc.boolean()), { minLength: 500, maxLength: 3000 }), (writes) => {
       const store = new ObjectStore({ indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" }, "v1");
@@ -217,7 +217,7 @@ test("A tree of many objects stays ordered through growth, shrinking and interle
   );
 });
 
-test("a relist whose objects differ only in their versions leaves the store unchanged", () => {
+test("a relist in which only resourceVersions and ignored fields differ leaves the object cache unchanged", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   const list = (version: string): KubeObject[] =>
     ["a", "b", "c"].map((name) => objectOf("n", name, { key: "k", on: "yes", value: 1 }, version, Number(version)));
@@ -229,7 +229,7 @@ test("a relist whose objects differ only in their versions leaves the store unch
   assert.is(store.version(), before);
 });
 
-test("a relist removes missing objects only when it completes", () => {
+test("cached objects that are absent from a relist are removed only when the relist completes", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   const make = (name: string): KubeObject => objectOf("n", name, { key: "k", on: "yes", value: 1 });
   store.page([make("a"), make("b")]);
@@ -246,7 +246,7 @@ test("a relist removes missing objects only when it completes", () => {
   );
 });
 
-test("an object that loses an indexed field is removed and listed as unindexed until the field returns", () => {
+test("an object that loses an indexBy field is dropped from the cache and reported until the field is back", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   assert.ok(store.upsert(objectOf("n", "a", { key: "k", on: "yes", value: 1 })));
   assert.ok(store.upsert(objectOf("n", "a", { on: "yes", value: 1 })));
@@ -305,7 +305,7 @@ test("a very deeply nested object is stored, compared and trimmed without a stac
   assert.ok(store.upsert(deep(2)));
 });
 
-test("An overlay replaces, moves, adds and hides objects without changing the store", () => {
+test("simulated creates, updates and deletes on a cache snapshot do not change the object cache itself", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   const set = createStoreSet([["things", store]]);
   const empty = set.snapshot();
@@ -325,7 +325,7 @@ test("An overlay replaces, moves, adds and hides objects without changing the st
   assert.is(overlay.alias("things")!.fetch(["n", "moved"])[0], overlay.alias("things")!.get("n/o1"));
 });
 
-test("the snapshot of all stores is reused until one changes, and swapping in an equal store reports no change", () => {
+test("a cache snapshot is reused while nothing changes, and adding or replacing an empty cache gives no diff", () => {
   const options = { indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" };
   const store = new ObjectStore(options, "v1");
   const set = createStoreSet([["things", store]]);
@@ -343,7 +343,7 @@ test("the snapshot of all stores is reused until one changes, and swapping in an
   assert.equal(set.snapshot().changesSince(s1), []);
 });
 
-test("a store lookup with no key, or more keys than the index has, finds nothing", () => {
+test("an object cache lookup finds nothing if it has no key, or more keys than indexBy defines", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   store.upsert(objectOf("n", "a", { key: "k", on: "yes", value: 1 }));
   assert.equal(store.version().fetch([]), []);

@@ -22,7 +22,7 @@ function setUp(cacheBytes?: number) {
   return { store, loader: store.loader!, stubs: store.version().fetch(["g"]) };
 }
 
-test("an on-demand store indexes objects without content, then loads and caches them without ignored fields", async () => {
+test("with 'store: on-demand', a Secret's data is loaded on first use and cached without ignored fields", async () => {
   const { loader, stubs } = setUp();
   assert.not.match(JSON.stringify(stubs), "hidden");
   assert.is(loader.peek(stubs[0]), undefined);
@@ -32,7 +32,7 @@ test("an on-demand store indexes objects without content, then loads and caches 
   assert.is(loader.peek(object), object);
 });
 
-test("an on-demand store reports an update only if the content differs, and caches both versions", async () => {
+test("with 'store: on-demand', a Secret counts as changed only if its content differs; old data is kept", async () => {
   const { store, loader, stubs } = setUp();
   await loader.load(stubs);
   assert.equal([store.upsert(secret("a", "hidden", "2")), store.upsert(secret("a", "new", "3"))], [false, true]);
@@ -42,7 +42,7 @@ test("an on-demand store reports an update only if the content differs, and cach
   );
 });
 
-test("an on-demand store's cache evicts the oldest object when it exceeds its size limit", async () => {
+test("with 'store: on-demand', the oldest object is evicted when the cache exceeds its size limit", async () => {
   const { loader, stubs } = setUp(250);
   await loader.load(stubs);
   assert.equal(

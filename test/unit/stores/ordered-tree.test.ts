@@ -5,7 +5,7 @@ import { OrderedTree } from "../../../src/stores/ordered-tree.ts";
 const COUNT = 12_000;
 const key = (i: number): string => String(i).padStart(6, "0");
 
-test("a three-level tree keeps its entries sorted and old snapshots intact through mass inserts and deletes", () => {
+test("OrderedTree keeps its entries sorted and old snapshots intact through mass inserts and deletes", () => {
   // Delete in different orders, so that different nodes become empty first.
   const orders: ((i: number) => number)[] = [
     (i) => i,

@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { storeKey, streamKey } from "../../../src/stores/index.ts";
 
-test("watches that request different objects use different streams", () => {
+test("watches share an API connection only if apiVersion, resource, namespace and label selector are equal", () => {
   const base = { apiVersion: "v1", resource: "pods" };
   assert.is(streamKey(base), streamKey({ ...base, namespace: "", labelSelector: "" }));
   for (const other of [
@@ -15,7 +15,7 @@ test("watches that request different objects use different streams", () => {
   }
 });
 
-test("a store's key depends on indexBy, ignoreFields and fieldSelector, but not on the order of ignoreFields", () => {
+test("watches share an object cache only if indexBy, fieldSelector and the set of ignoreFields are equal", () => {
   const base = { indexBy: ["a", "b"], ignoreFields: ["x", "y"], fieldSelector: "" };
   assert.is(storeKey(base), storeKey({ ...base, ignoreFields: ["y", "x", "x"] }));
   for (const other of [

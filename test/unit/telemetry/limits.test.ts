@@ -12,7 +12,7 @@ const datagram = (name, { reason = "-", status = 200 } = {}) =>
   `<134>1 2026-01-01T00:00:00Z - haproxy 7 - haptic1 ingress/ns/${name}/0 ns_web_80 ${reason} ${status} 7 80 90 - {}`;
 const lines = (metrics, pattern) => [...metrics.format()].join("").match(pattern) ?? [];
 
-test("routes beyond the cardinality limit share one overflow series, until other routes' series expire", () => {
+test("routes over the metrics cardinality limit are counted in one 'overflow' series until idle routes expire", () => {
   const metrics = new RouteMetrics(2);
   for (const name of ["a", "b", "c", "d", "a"]) metrics.observe(parseRecord(datagram(name)));
   const counts = () =>
@@ -33,7 +33,7 @@ test("route metrics cap rejection reasons at 32, count no redirect as rejected, 
   assert.match(lines(metrics, /.*duration_seconds_count.*/g)[0], / 41$/);
 });
 
-test("each scraper gets 0 for a new series first, and never a lower value afterwards", () => {
+test("each Prometheus server first scrapes a new counter as 0, and never sees it decrease afterwards", () => {
   const metrics = new RouteMetrics(2);
   const scrape = (id, isPrometheus = true) =>
     [...metrics.format({ id, isPrometheus })]

@@ -28,7 +28,7 @@ async function countSpans(status, records, reply) {
   return Object.fromEntries(values.map(({ labels, value }) => [labels.result, value]));
 }
 
-test("only sampled requests have spans, and a rejected batch counts as failed", async () => {
+test("trace spans are sent only for sampled requests, and count as failed if the collector answers 400", async () => {
   assert.equal(await countSpans(400, ["00", "01", "02", "03"].map(recordWith)), { exported: 0, failed: 4, dropped: 0 });
 });
 

@@ -22,7 +22,7 @@ const machine = setup({
   },
 }) as AnyStateMachine;
 
-test("state machine mutation negates each guard, and drops, retargets and strips actions from each transition", () => {
+test("mutation testing generates mutants that negate a guard, drop or redirect a transition, or drop actions", () => {
   assert.equal(
     mutantsOf(machine)
       .map(({ description }) => description)

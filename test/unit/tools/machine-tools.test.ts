@@ -83,7 +83,7 @@ test("the state machine lint command fails on an unknown delay, transition targe
   assert.match(lost.text, /porbing/);
 });
 
-test("the mutation tool passes a thorough model test and fails a weak one", ({ copy }) => {
+test("mutation testing succeeds if the tests kill all state machine mutants, and fails if one survives", ({ copy }) => {
   const thorough = copy.run("mutation/machines");
   assert.is(thorough.code, 0, thorough.text);
   assert.match(thorough.text, "podProbe: 17 of 17 mutants killed");
@@ -95,7 +95,7 @@ test("the mutation tool passes a thorough model test and fails a weak one", ({ c
   assert.match(weak.text, "survived: podProbe.waiting after backoff #0: targets podProbe.admitted");
 });
 
-test("the mutation tool rejects a stale allowlist entry", ({ copy }) => {
+test("mutation testing fails if its allowlist names a mutant that no longer exists", ({ copy }) => {
   copy.edit("tools/mutation/allowlist.ts", "new Map<string, string>()", 'new Map([["podProbe.gone: dropped", "why"]])');
   const { code, text } = copy.run("mutation/machines");
   assert.is(code, 1);

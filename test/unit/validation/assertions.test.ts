@@ -89,7 +89,7 @@ test("a failed validation test shows its name, assertion, line and nearby output
   assert.not.match(JSON.stringify(result), "PRIVATE-MATERIAL");
 });
 
-test("a failed haproxy_valid assertion shows the rejected line, and identical outputs are checked once", async () => {
+test("haproxy_valid assertions show the line that HAProxy rejects, and run it once for identical configs", async () => {
   const valid = { assertions: [{ type: "haproxy_valid" }] };
   const outcome = await run({
     haproxyConfig: { template: `${HEAD}  bogus <&>\n` },

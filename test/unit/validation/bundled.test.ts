@@ -23,13 +23,13 @@ const overriding = load({
   ),
 });
 
-test("user tests see the user's settings, while bundled tests keep their defaults and need no new mocks", async () => {
+test("a user's settings apply to the user's validation tests, but not to those of the bundled libraries", async () => {
   const result = await runTests(overriding);
   assert.equal(Object.keys(failures(result)), ["own-tls"]);
   assert.ok(result.passedTests > 2);
 });
 
-test("an exported merged configuration gives the same test results as its sources", async () => {
+test("a configuration exported with its libraries merged in gives the same validation test results", async () => {
   const merged = loadText(toYaml(toMergedConfig(overriding.config, overriding.merged)));
   assert.equal(Object.keys(failures(await runTests(merged, { patterns: ["own-*", "ingress-*"] }))), ["own-tls"]);
 });
@@ -58,7 +58,7 @@ const ingress = (spec = {}) => ({
 });
 const services = [{ metadata: { name: "web" }, spec: { ports: [{ port: 80 }] } }];
 
-test("an HAProxy error is traced to the innermost snippet that wrote the line, in any extension point", async () => {
+test("an HAProxy config error is reported with the template snippet, file and line that produced it", async () => {
   for (const [name, line] of [
     ["frontend-filters-300-region", "http-response set-heder X-Region eu"],
     ["global-settings-500-mine", "maxcon 5"],
@@ -89,7 +89,7 @@ test("a failed validation test shows the Kubernetes Events that its render recor
   assert.match(summary, /Event: Warning IngressClassNotFound .* default\/shop: IngressClass "hatpic" does not exist/);
 });
 
-test("an Ingress fixture of class haptic is routed, and the legacy name 'endpoints' refers to EndpointSlices", async () => {
+test("validation tests route an Ingress of class haptic, and accept 'endpoints' for EndpointSlices", async () => {
   const endpoints = [
     {
       metadata: { name: "web-1", labels: { "kubernetes.io/service-name": "web" } },

@@ -26,7 +26,7 @@ test("a configuration without validation tests starts no test process", async ()
   assert.is(children.length, 0);
 });
 
-test("a failed validation test names the assertion but no output, and an unchanged suite is not run again", async () => {
+test("a validation test failure names the assertion, omits rendered text, and is cached for equal input", async () => {
   const gate = new TestGate(() => {});
   const failing = request({ a: { assertions: [{ type: "not_contains", pattern: "bind" }] } });
   const message = await gate.check(failing, signal);
@@ -56,7 +56,7 @@ test("an aborted or killed validation test run ends in an error that is not cach
   );
 });
 
-test("a mistake that fails several tests is reported once, without HAProxy's keyword list", async () => {
+test("an HAProxy syntax error that fails several validation tests is reported once, in shortened form", async () => {
   const template = `${HEAD}{{ extraContext.padding }}  http-response set-hedaer a b\n`;
   const padded = (padding) => ({ extraContext: { padding }, assertions: [{ type: "haproxy_valid" }] });
   const spec = { haproxyConfig: { template }, validationTests: { a: padded(""), b: padded("# moved\n") } };

@@ -12,7 +12,7 @@ const service = (name, type) => ({ metadata: { name }, spec: { type } });
 const libraryRefs = [{ name: "base", revision: "1" }];
 const valid = { assertions: [{ type: "haproxy_valid" }] };
 
-test("_global fixtures of libraries and config merge, and a test's same-named fixture overrides for it alone", async () => {
+test("validation tests share the _global fixtures, and a test that overrides one does not affect others", async () => {
   const result = await run(
     {
       ...printing(
@@ -76,7 +76,7 @@ test("a test's extraContext overrides _global, which overrides testExtraContext 
   assert.equal(failures(result), {});
 });
 
-test("validation fails if the real extraContext breaks the output, even though the test assertions pass", async () => {
+test("validation fails if HAProxy accepts the config with test settings but not with production settings", async () => {
   const { tests } = await run({
     haproxyConfig: { template: `${HEAD}  mode {{ extraContext["mode"] }}\n` },
     templatingSettings: { extraContext: { mode: "bogus" }, testExtraContext: { mode: "http" } },
@@ -107,7 +107,7 @@ test("a validation test passes its currentServers, currentConfig or currentFiles
   assert.equal(failures(result), { both: "set currentServers or currentConfig, not both" });
 });
 
-test("a rendering error fails a test unless the test asserts on it", async () => {
+test("a template error fails a validation test, unless the test expects it with target rendering_error", async () => {
   const expects = { type: "contains", target: "rendering_error", pattern: "boom" };
   const [extraContext, fixtures] = [{ fail: true }, { services: [service("a")] }];
   const result = await run({
@@ -130,7 +130,7 @@ test("a rendering error fails a test unless the test asserts on it", async () =>
   assert.match(failures(result).unexpected, /boom[^]*c\.yaml:\d+/);
 });
 
-test("a malformed test fails without affecting the other tests", async () => {
+test("a malformed validation test fails without affecting the other validation tests", async () => {
   const result = await run({
     validationTests: {
       alias: { ...valid, fixtures: { servcies: [] } },
@@ -167,7 +167,7 @@ test("a validation test is skipped if its required resource, field or HAProxy ve
   assert.equal(await skipped({ clusterSchemas: [] }), ["field", "resource", "version"]);
 });
 
-test("http.Fetch gets mocked content, and a URL without a mock is an error", async () => {
+test("in a validation test, http.Fetch returns mocked content, and fails for a URL without a mock", async () => {
   const url = "https://lists.example/a";
   const result = await run({
     ...printing('{{ http.Fetch(tostring(extraContext["url"])) }} {{ http.Pending(tostring(extraContext["url"])) }}'),
@@ -184,7 +184,7 @@ test("http.Fetch gets mocked content, and a URL without a mock is an error", asy
   assert.match(failures(result).unmocked, `no httpResources entry for ${url}b`);
 });
 
-test("64-bit integers reach templates exactly", async () => {
+test("64-bit integers are passed to templates without loss of precision", async () => {
   const id = 9_007_199_254_740_993n;
   const result = await run({
     ...printing(

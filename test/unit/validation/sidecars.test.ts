@@ -41,7 +41,7 @@ test.after.each(() => {
 });
 test.after(() => rmSync(folder, { recursive: true }));
 
-test("each check sends a validator sidecar the matching config and data files, over one reused connection", async () => {
+test("a validator sidecar is sent the rendered files that match its globs, over one reused connection", async () => {
   await start(undefined, { dataFiles: ["*/*.conf"] });
   const files = plan(["haproxy.cfg", "general/a.toml", "general/b.conf", "general/sub/c.toml"]);
   for (let run = 0; run < 2; run++) assert.is((await validators.check(files, signal)).passed, true);
@@ -89,7 +89,7 @@ for (const [problem, bytes] of [
   ["closed before a complete response", frame().subarray(0, 9)],
   ["timed out after 0.05s", undefined],
 ]) {
-  test(`a faulty validator sidecar causes an error instead of a pass or fail result: ${problem}`, async () => {
+  test(`a broken response from a validator sidecar raises an error that contains "${problem}"`, async () => {
     await start((socket) => bytes && socket.end(bytes), bytes ? {} : { timeoutMs: 50 });
     const error = await validators.check(plan(), signal).catch((thrown) => thrown);
     assert.equal([error.code, validators.wasInterrupted], ["HAPTIC_E_VALIDATOR", true]);
@@ -97,7 +97,7 @@ for (const [problem, bytes] of [
   });
 }
 
-test("a file too large for a validator sidecar is rejected unsent, and a missing socket fails the health probe", async () => {
+test("an oversized file is not sent to a validator sidecar, and a stopped sidecar fails its health check", async () => {
   await start();
   assert.match(
     (await validators.check(plan(undefined, Buffer.alloc(5 * 2 ** 20, "\n")), signal)).message,

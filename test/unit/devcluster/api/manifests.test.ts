@@ -10,7 +10,7 @@ const test = suite("manifests folder");
 
 const until = (holds: () => boolean) => poll(holds.toString(), holds);
 
-test("a manifests folder is applied and watched, and a broken file keeps its previous objects", async () => {
+test("the dev API server syncs objects from a manifests folder, and keeps them if a file becomes invalid", async () => {
   const folder = await mkdtemp(join(tmpdir(), "haptic-manifests-"));
   const file = join(folder, "things.yaml");
   const said: string[] = [];
@@ -51,7 +51,7 @@ spec:
   }
 });
 
-test("a JSON manifest is read like YAML, and invalid JSON is reported", async () => {
+test("the dev API server loads JSON manifest files, and reports a file with invalid JSON", async () => {
   const folder = await mkdtemp(join(tmpdir(), "haptic-manifests-"));
   const said: string[] = [];
   const map = (name: string) => ({ apiVersion: "v1", kind: "ConfigMap", metadata: { name }, data: { v: "1" } });
@@ -77,7 +77,7 @@ test("a JSON manifest is read like YAML, and invalid JSON is reported", async ()
   }
 });
 
-test("a deleted object returns when its own file is saved again, but not when another file is", async () => {
+test("an object deleted from the dev API server is recreated only when its own manifest is saved again", async () => {
   const folder = await mkdtemp(join(tmpdir(), "haptic-manifests-"));
   const text = (name: string, value: string): string =>
     `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\ndata: {v: "${value}"}\n`;

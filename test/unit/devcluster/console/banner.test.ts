@@ -25,7 +25,7 @@ test("the haptic dev banner suggests scaling a Deployment only if it exists", ()
   assert.match(bannerWith(["Service"]), "Host: a.localhost");
 });
 
-test("the haptic dev banner names the backend pod only if the probe's response identifies it", () => {
+test("haptic dev's startup message names the backend pod that served its test request, if the pod is known", () => {
   const pod = "haproxy-1";
   assert.is(describeTraffic("a", [{ pod, backend: "web-1" }]), "live traffic: a is served by web-1 through haproxy-1");
   assert.is(describeTraffic("a", [{ pod, backend: "" }]), "live traffic: a is served through haproxy-1");

@@ -33,7 +33,7 @@ test("haptic dev prints a 'deployed' line for later changes, but not for the ini
   assert.equal([told, reached], [["Ingress default/two: deployed on 1 pod after 0.0 ms, no reload"], [1, 1]]);
 });
 
-test("haptic dev collects the reasons for both controller-requested and agent-initiated reloads", () => {
+test("haptic dev collects the reasons for HAProxy reloads, whether the controller or the pod started them", () => {
   const { reporter, logs } = site();
   logs({ event: "pod.applied", pod: "p", plan: "1", mode: "scheduled", reasons: ["global changed"] });
   logs({ event: "pod.reloaded", pod: "p", plan: "1", mode: "reload", reasons: ["the worker differs"] });
@@ -57,7 +57,7 @@ test("haptic dev prints HAProxy's rejection of a configuration once, although th
   assert.is(told.length, 4, "after it was mended it is news");
 });
 
-test("HAProxy's alerts are printed without its closing summary lines", () => {
+test("haptic dev prints HAProxy's parse error, but omits generic lines such as 'Fatal errors found'", () => {
   const { reporter, told } = site();
   for (const line of [
     "[NOTICE]   (1) : haproxy version is 3.4.7",

@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { RolloutTracker } from "../../../../src/devcluster/console/rollout-tracker.ts";
 import { formatRollout } from "../../../../src/devcluster/console/reporter.ts";
 
-test("a change is reported as deployed, with its duration, only when the last pod has applied it", () => {
+test("haptic dev reports a change as deployed, with its duration, only when all HAProxy pods have applied it", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Ingress a/x", 1_000);
   ledger.changed("Ingress a/x", 1_001);
@@ -17,7 +17,7 @@ test("a change is reported as deployed, with its duration, only when the last po
   });
 });
 
-test("a change made during a rollout is reported with the next rollout", () => {
+test("haptic dev reports a Service edited during a config rollout as deployed only after the next rollout", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 5);
@@ -32,7 +32,7 @@ test("a change made during a rollout is reported with the next rollout", () => {
   });
 });
 
-test("the changes of a superseded rollout are reported with the next one, timed from the earliest change", () => {
+test("if a newer config rollout overtakes an unfinished one, haptic dev reports the changes of both together", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 5);
@@ -42,7 +42,7 @@ test("the changes of a superseded rollout are reported with the next one, timed 
   assert.equal([reached.objects, reached.tookMs, reached.mode], [["Service a", "Service b"], 20, "reload"]);
 });
 
-test("no rollout is reported for a no-op apply, an apply without a change, or a change without effect", () => {
+test("haptic dev reports a deployment only for object changes that led to an update of HAProxy", () => {
   const ledger = new RolloutTracker(1);
   assert.is(ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 5), undefined);
   ledger.changed("Pod a", 10);
@@ -51,7 +51,7 @@ test("no rollout is reported for a no-op apply, an apply without a change, or a 
   assert.equal(ledger.applied({ pod: "1", plan: "p2", mode: "runtime" }, 5_003)!.objects, ["Service b"]);
 });
 
-test("a configuration change is reported with the first rollout after its acceptance, however late", () => {
+test("haptic dev reports a template edit as deployed only after it is validated and applied, however late", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.changed("Route b", 1);
@@ -66,7 +66,7 @@ test("a configuration change is reported with the first rollout after its accept
   });
 });
 
-test("a configuration change is not reported with a rollout of the old configuration, but with the next one", () => {
+test("haptic dev does not report a template edit as deployed when a pod applies output of the old templates", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.changed("Route b", 1);
@@ -77,7 +77,7 @@ test("a configuration change is not reported with a rollout of the old configura
   assert.equal(overtaking.objects, ["HAProxyTemplateConfig a", "Route c"]);
 });
 
-test("a configuration change with unchanged output is reported as deployed once, when it is accepted", () => {
+test("haptic dev reports a template edit that leaves the output unchanged as deployed once, without a reload", () => {
   const ledger = new RolloutTracker(2);
   ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 0);
   ledger.applied({ pod: "2", plan: "p1", mode: "reload" }, 1);
@@ -90,7 +90,7 @@ test("a configuration change with unchanged output is reported as deployed once,
   assert.equal(ledger.applied({ pod: "2", plan: "p2", mode: "runtime" }, 30_003)!.objects, ["Route b"]);
 });
 
-test("a configuration change with unchanged output is reported only when the running rollout has finished", () => {
+test("haptic dev reports a template edit with unchanged output only once every pod has applied that output", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Route b", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 2);
@@ -102,13 +102,13 @@ test("a configuration change with unchanged output is reported only when the run
   ]);
 });
 
-test("accepting a configuration that was not edited reports no rollout", () => {
+test("haptic dev reports no deployment when the controller accepts an unedited HAProxyTemplateConfig", () => {
   const ledger = new RolloutTracker(1);
   ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 0);
   assert.is(ledger.configurationAccepted("p1", 5), undefined);
 });
 
-test("a rollout's duration runs from the accepted configuration change, not from an earlier rejected one", () => {
+test("haptic dev measures deployment time from the valid template edit, not from an earlier rejected edit", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.configurationRejected();
@@ -117,7 +117,7 @@ test("a rollout's duration runs from the accepted configuration change, not from
   assert.is(ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 120)!.tookMs, 20);
 });
 
-test("a rollout is reported with a pending reload if one pod deferred it, even if another has reloaded", () => {
+test("haptic dev reports a pending reload if one HAProxy pod has deferred it, even if another has reloaded", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "scheduled" }, 5);

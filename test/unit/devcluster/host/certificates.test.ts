@@ -10,7 +10,7 @@ import { createAuthority, writeIdentity } from "../../../../src/devcluster/host/
 
 const now = new Date("2030-05-05T00:00:00Z");
 
-test("a certificate is signed by its CA, has the requested SANs and matches its key", async () => {
+test("a generated certificate is signed by its CA, has the requested SANs and matches its private key", async () => {
   const authority = await createAuthority("dev", now);
   const issued = await authority.issue(["agent.example.svc", "127.0.0.1"], "server");
   const [root, leaf] = [new X509Certificate(authority.certificate), new X509Certificate(issued.certificate)];

@@ -20,7 +20,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-test("a process's output arrives line by line, and its exit is reported with the cause", async () => {
+test("the process supervisor relays a child's output by line, and reports its exit code or spawn error", async () => {
   const own = mkdtempSync(join(folder, "a-"));
   const supervisor = new ProcessSupervisor(own);
   const said: string[] = [];
@@ -38,7 +38,7 @@ test("a process's output arrives line by line, and its exit is reported with the
   assert.not(existsSync(own));
 });
 
-test("a process that does not exit is killed together with its children", async () => {
+test("the process supervisor kills a process that ignores SIGTERM, together with its children", async () => {
   const supervisor = new ProcessSupervisor(mkdtempSync(join(folder, "b-")));
   const said: string[] = [];
   const script = "trap '' TERM; sleep 60 & echo $!; wait; wait";

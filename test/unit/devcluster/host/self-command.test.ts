@@ -21,7 +21,7 @@ function launched(args: readonly string[]): string[] {
 }
 
 for (const args of [["agent", "health"], ["run"], ["dev", "--once"]]) {
-  test(`a self-started \`haptic ${args.join(" ")}\` gets the same Node flags as from bin/haptic.mjs`, () => {
+  test(`\`haptic ${args.join(" ")}\` gets the same Node flags as a subprocess as when run by bin/haptic.mjs`, () => {
     assert.equal(hapticCommand(args).slice(1), launched(args));
   });
 }

@@ -126,7 +126,7 @@ test("a dev cluster Deployment gets ready pods and endpoints that serve HTTP, an
   await close();
 });
 
-test("a new pod template moves every pod to a new address, starting the new pods first", async () => {
+test("changing a Deployment's pod template replaces all pods with new IPs, starting the new pods first", async () => {
   const { api, slice, close } = await cluster();
   api.objects.create(service);
   api.objects.create(deployment(2));

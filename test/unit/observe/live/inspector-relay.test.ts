@@ -28,7 +28,7 @@ const createFeed = (actors, ticks) =>
     ticks,
   });
 
-test("an XState inspector relay that starts late gets machine definitions and transitions, but no payloads", async () => {
+test("an XState inspector started late receives state machines and transitions, but no event payloads", async () => {
   const relay = await reserveRelay();
   const room = createActor(createMachine({ invoke: { id: "lamp", src: lamp, input: SECRET } }), { id: "room" }).start();
   const child = room.getSnapshot().children.lamp;

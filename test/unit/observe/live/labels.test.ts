@@ -12,7 +12,7 @@ function causeOf(...changes) {
   return cause(traces.list()[0]);
 }
 
-test("the live view labels a render with the first three changed objects and a count of the rest", () => {
+test("the dashboard shows the cause of a render as the first three changed objects and a count of the rest", () => {
   const hello = { alias: "ingresses", count: 1, objects: ["Ingress default/hello"] };
   assert.is(causeOf(hello), "Ingress default/hello");
   assert.is(
@@ -22,7 +22,7 @@ test("the live view labels a render with the first three changed objects and a c
   assert.is(causeOf({ alias: "services", count: 2, objects: [] }), "services ×2");
 });
 
-test("the live view translates state machine states into short labels such as 'serving' or 'leader'", () => {
+test("the dashboard shows the controller's internal states as short labels such as 'serving' or 'leader'", () => {
   const serving = ["features.running", "serving.iteration", "term.leading"];
   for (const [machine, actors, label] of [
     ["controller", [[...serving, "configuration.accepted"]], "serving"],

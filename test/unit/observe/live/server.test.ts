@@ -94,7 +94,7 @@ const ask = (port: number, path: string, headers: Record<string, string> = {}): 
   });
 
 test(
-  "the live view's page and assets are served with a restrictive Content-Security-Policy",
+  "the dashboard's page and assets are served with a restrictive Content-Security-Policy",
   withServer(async ({ url }) => {
     const page = await fetch(`${url}/live`);
     assert.is(page.url, `${url}/live/`);
@@ -118,7 +118,7 @@ test(
 );
 
 test(
-  "the live view serves no file other than its own assets",
+  "the dashboard's HTTP server serves no file other than its own assets",
   withServer(async ({ port }) => {
     for (const path of [
       "/live/../package.json",
@@ -165,7 +165,7 @@ test(
 );
 
 test(
-  "the log level can be read and changed, and an unknown level is rejected",
+  "the debug server lets a client read and change the log level, and rejects an unknown level",
   withServer(async ({ url }) => {
     const put = async (body: string): Promise<[number, unknown]> => {
       const answer = await fetch(`${url}/debug/log-level`, { method: "PUT", body });
@@ -182,7 +182,7 @@ test(
 );
 
 test(
-  "the live view's stream sends the current state, then changes, and ends when the client disconnects",
+  "the dashboard's event stream sends a snapshot, then state machine transitions, until the client disconnects",
   withServer(async ({ url, feed, actor, ticks }) => {
     const leave = new AbortController();
     const answer = await fetch(`${url}/live/stream`, { signal: leave.signal });

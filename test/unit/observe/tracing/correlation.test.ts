@@ -7,7 +7,7 @@ const triggered = () => ({ type: "RECONCILE.TRIGGERED", reason: "resource_change
 const rendered = (planId: string, seq: number) =>
   ({ type: "PLAN.RENDERED", planId, seq, iteration: 1, reasons: ["resource_change"] }) as const;
 
-test("an event published while another is handled inherits its correlation id, and others get a new one", () => {
+test("an internal event inherits the correlation id of the event that caused it, or else gets a new id", () => {
   const correlator = new Correlator("t");
   const first = changed();
   assert.is(correlator.note(first, undefined), "t-1");
@@ -15,7 +15,7 @@ test("an event published while another is handled inherits its correlation id, a
   assert.is(correlator.note(changed(), undefined), "t-2");
 });
 
-test("a render keeps its trigger's correlation id when other triggers arrive while it runs", () => {
+test("a render keeps the correlation id of the change that started it, even if more changes arrive meanwhile", () => {
   const correlator = new Correlator("t");
   const [first, second] = [changed(), changed()];
   correlator.note(first, undefined);
@@ -42,7 +42,7 @@ test("deployment, pod and validation events get the correlation id of the render
   assert.is(correlator.note({ type: "PLAN.PASSED", planId: "p" }, undefined), "t-1");
 });
 
-test("an apply result gets the correlation id of the deployed render, not of a later identical render", () => {
+test("a pod's config update gets the correlation id of the deployed render, not of a later identical render", () => {
   const correlator = new Correlator("t");
   const { id } = correlator.renderStarted();
   correlator.note(rendered("p", 1), undefined);
@@ -52,7 +52,7 @@ test("an apply result gets the correlation id of the deployed render, not of a l
   assert.is(correlator.note({ type: "POD.APPLIED", pod: "x", planId: "p", mode: "reload" }, undefined), id);
 });
 
-test("only the newest 512 correlation ids are kept while triggers pile up without a render", () => {
+test("of 5,000 queued render requests, only the newest 512 keep their correlation ids", () => {
   const correlator = new Correlator("t");
   for (let number = 0; number < 5_000; number += 1) correlator.note(triggered(), undefined);
   const { id, merged } = correlator.renderStarted();

@@ -50,7 +50,7 @@ function begin(limit?: number) {
   };
 }
 
-test("a render's trace records the time from its trigger to each step, and each pod's result", () => {
+test("a reconciliation trace records render, validation and deployment times, and each HAProxy pod's result", () => {
   const { traces, ended, at, render, schedule, complete, trace } = begin();
   render(1_000, "c1", "p1", 1);
   schedule(1_006, "c1", "p1", 1);
@@ -93,7 +93,7 @@ test("a render's trace records the time from its trigger to each step, and each 
   );
 });
 
-test("superseded, unchanged and rejected renders each end their trace once, with that outcome", () => {
+test("a reconciliation trace ends once, stating if its config was deployed, superseded, unchanged or rejected", () => {
   const { ended, at, render, schedule, complete } = begin();
   render(1_000, "c1", "p1", 1);
   schedule(1_005, "c1", "p1", 1);
@@ -118,7 +118,7 @@ test("superseded, unchanged and rejected renders each end their trace once, with
   );
 });
 
-test("apply results that arrive after a deployment timed out still complete the render's trace", () => {
+test("a reconciliation trace is marked as deployed even if the pods apply the config after the timeout", () => {
   const { ended, at, render, schedule, trace } = begin();
   const timedOut = {
     type: "DEPLOYMENT.COMPLETED",
@@ -144,7 +144,7 @@ test("apply results that arrive after a deployment timed out still complete the 
   );
 });
 
-test("only the newest traces are kept, and a repeated query returns those that changed", () => {
+test("only the newest reconciliation traces are kept, and polling returns those changed since the last poll", () => {
   const { traces, at, render } = begin(3);
   for (let number = 1; number <= 5; number += 1) render(1_000 + number * 10, `c${number}`, `p${number}`, number);
   const ids = (after?: number): string[] => traces.list(after).map(({ id }) => id);
@@ -155,7 +155,7 @@ test("only the newest traces are kept, and a repeated query returns those that c
   assert.equal(ids(seen), ["c4"]);
 });
 
-test("a trace is logged as one line with a constant message and durations, and without error texts", () => {
+test("each reconciliation is logged as one line with its outcome and timings, but without HAProxy's error text", () => {
   const { ended, at, render, schedule, complete } = begin();
   render(1_000, "c1", "p1".repeat(10), 1);
   schedule(1_006, "c1", "p1".repeat(10), 1);

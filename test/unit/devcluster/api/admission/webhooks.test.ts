@@ -96,7 +96,7 @@ const append =
     return { allowed: true, patchType: "JSONPatch", patch };
   };
 
-test("a denial carries the webhook's message and warnings, and stores nothing", async (world) => {
+test("a create denied by an admission webhook returns its message and warnings, and stores nothing", async (world) => {
   configure(world, "Validating", [{}]);
   world.reply = () => ({ allowed: false, status: { message: "not today" }, warnings: ["look out"] });
   const answer = await call(world.api, "POST", maps, map("a", { x: "1" }));
@@ -106,7 +106,7 @@ test("a denial carries the webhook's message and warnings, and stores nothing", 
   assert.is((await call(world.api, "GET", `${maps}/a`)).status, 404);
 });
 
-test("a webhook timeout denies by default, and is skipped with Ignore", async (world) => {
+test("an admission webhook timeout fails the request, unless failurePolicy is Ignore", async (world) => {
   configure(world, "Validating", [{ timeoutSeconds: 1 }]);
   world.reply = () => undefined;
   const refused = await call(world.api, "POST", maps, map("a"));
@@ -133,7 +133,7 @@ test("mutating webhooks see each other's changes, and IfNeeded reinvokes one aft
   assert.equal(made.body["data"], { trail: ">abca" });
 });
 
-test("a webhook behind a Service is called at its endpoint, under the Service's name", async (world) => {
+test("an admission webhook behind a Service is called once the Service exists and has an endpoint", async (world) => {
   const { api, server, caBundle } = world;
   const service = { name: "hook", namespace: "default", port: 443, path: "/x" };
   configure(world, "Validating", [{ clientConfig: { service, caBundle } }]);
@@ -169,7 +169,7 @@ test("a webhook whose CA is not in the caBundle is not trusted", async (world) =
   assert.equal(world.asked, []);
 });
 
-test("a write during a webhook call is not overwritten, because the patch is applied again", async (world) => {
+test("a PATCH keeps a concurrent write that happened while it waited for an admission webhook", async (world) => {
   await call(world.api, "POST", maps, map("a", { one: "1" }));
   configure(world, "Validating", [{}]);
   let first = true;
@@ -184,7 +184,7 @@ test("a write during a webhook call is not overwritten, because the patch is app
   assert.is(world.asked.length, 2);
 });
 
-test("in-process writes, webhook configurations and unmatched kinds bypass webhooks", async (world) => {
+test("admission webhooks are not called for the API server's own writes or for unmatched kinds", async (world) => {
   configure(world, "Validating", [{}]);
   world.reply = () => ({ allowed: false });
   world.api.objects.create({ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "inside" } });

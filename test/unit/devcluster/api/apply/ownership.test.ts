@@ -61,7 +61,7 @@ const setOf = (managers: Managers, name: string): unknown => {
   return found === undefined ? undefined : toFieldsV1(found.set);
 };
 
-test("a manager owns the fields that it applies, and keyed list items by their defaulted keys", () => {
+test("server-side apply records applied fields in managedFields, with defaults filled into list item keys", () => {
   const { managers } = apply({}, { color: "red", plain: ["x"], tags: ["a"], ports: [{ port: 80 }] }, "one", none);
   assert.equal(setOf(managers, "one"), {
     "f:spec": {
@@ -73,7 +73,7 @@ test("a manager owns the fields that it applies, and keyed list items by their d
   });
 });
 
-test("managers share a field with equal values, and a different value conflicts unless it is forced", () => {
+test("in server-side apply, managers co-own a field with equal values, and other values conflict unless forced", () => {
   const one = apply({}, { color: "red" }, "one", none);
   const two = apply(one.object, { color: "red" }, "two", one.managers);
   assert.is(two.managers.size, 2);
@@ -90,7 +90,7 @@ test("managers share a field with equal values, and a different value conflicts 
   );
 });
 
-test("a field that a manager drops is removed unless another manager owns it", () => {
+test("server-side apply removes a field that its manager omits, unless another manager also owns it", () => {
   const one = apply({}, { color: "red", tags: ["a", "b"], ports: [{ port: 80 }, { port: 81 }] }, "one", none);
   const two = apply(one.object, { tags: ["b"], ports: [{ port: 81, name: "x" }] }, "two", one.managers);
   const less = apply(two.object, { tags: [], ports: [{ port: 80 }] }, "one", two.managers);

@@ -71,7 +71,7 @@ test("TokenRequest rejects an unknown service account and a lifetime under ten m
   assert.equal([short.status, short.body.reason], [422, "Invalid"]);
 });
 
-test("access reviews allow everything, and every user is the administrator", async ({ api }) => {
+test("the dev API server allows every SubjectAccessReview and treats callers as kubernetes-admin", async ({ api }) => {
   for (const path of [
     "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
     "/apis/authorization.k8s.io/v1/subjectaccessreviews",

@@ -22,7 +22,7 @@ test.after.each(async (context) => {
 const revision = async (api: EmbeddedApi): Promise<string> =>
   String((await call(api, "GET", maps)).body.metadata["resourceVersion"]);
 
-test("a watch from a list's revision delivers every later change in order", async ({ api }) => {
+test("a watch from a list's resourceVersion delivers every later change in order", async ({ api }) => {
   const from = await revision(api);
   api.objects.create(map("a"));
   const open = await watch(api, `${maps}?watch=true&resourceVersion=${from}`);
@@ -56,7 +56,7 @@ test("a watch sends DELETED, with the old labels, for an object that stops match
   open.close();
 });
 
-test("initial events end with an initial-events-end bookmark", async ({ api }) => {
+test("a watch with sendInitialEvents gets existing objects, then an initial-events-end bookmark", async ({ api }) => {
   api.objects.create(map("a"));
   api.objects.create(map("b"));
   const open = await watch(
@@ -103,7 +103,7 @@ test("an expired continue token gets 410 with a new token that lists the remaini
   );
 });
 
-test("a dropped watch ends, and a stalled watch delivers its events when it resumes", async ({ api }) => {
+test("fault injection can close a watch, or pause it and deliver its events after it resumes", async ({ api }) => {
   const dropped = await watch(api, `${maps}?watch=true`);
   api.faults.dropWatches();
   await dropped.ended;

@@ -26,7 +26,7 @@ test("a PUT with an old resourceVersion gets a conflict", async ({ api }) => {
   assert.match(lost.body.message, /the object has been modified/);
 });
 
-test("OpenAPI v2 is a document without types, also in the protobuf that kubectl asks for", async ({ api }) => {
+test("the dev API server serves a minimal OpenAPI v2 document as JSON and, for kubectl, protobuf", async ({ api }) => {
   const json = await call(api, "GET", "/openapi/v2");
   assert.is(json.body["swagger"], "2.0");
   const accept = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
@@ -35,7 +35,7 @@ test("OpenAPI v2 is a document without types, also in the protobuf that kubectl 
   assert.is(bytes.body.message, "\n\u00032.0\u0012\u0015\n\nKubernetes\u0012\u0007v1.37.2");
 });
 
-test("of two writers who take a Lease by compare-and-swap one wins", async ({ api }) => {
+test("of two Lease updates with the same resourceVersion, only one succeeds", async ({ api }) => {
   const lease = {
     apiVersion: "coordination.k8s.io/v1",
     kind: "Lease",
@@ -52,7 +52,7 @@ test("of two writers who take a Lease by compare-and-swap one wins", async ({ ap
   assert.is((await call(api, "PUT", `${leases}/l`, lease)).status, 422);
 });
 
-test("a write that changes nothing keeps the revision and causes no watch event", async ({ api }) => {
+test("a write that changes nothing keeps the resourceVersion and causes no watch event", async ({ api }) => {
   const { body } = await call(api, "POST", maps, map("a"));
   const told: string[] = [];
   api.onChange((resource) => told.push(resource));

@@ -36,7 +36,7 @@ test("label selectors match by equality, set membership, existence and numeric c
   }
 });
 
-test("an object without labels matches only selectors for absence", () => {
+test("an object without labels matches only negative label selectors", () => {
   assert.not.ok(matches("a=b"));
   assert.ok(matches("!a"));
   assert.ok(matches("a notin (b)"));
@@ -46,13 +46,13 @@ test("an empty label selector selects everything", () => {
   assert.is(parseLabelSelector(" "), undefined);
 });
 
-test("a malformed label selector is refused with its position", () => {
+test("a malformed label selector is rejected with an error that names the expected token", () => {
   assert.throws(() => parseLabelSelector("a=b=c"), /found '=', expected: ',' or 'end of string'/);
   assert.throws(() => parseLabelSelector("a in"), /expected: '\('/);
   assert.throws(() => parseLabelSelector("=b"), /expected: !, identifier/);
 });
 
-test("a field selector exposes the name that it requires, and rejects unknown fields", () => {
+test("a field selector matches on metadata.name and metadata.namespace, and an unsupported field is rejected", () => {
   const refuse = (field: string): string => `no ${field}`;
   const selector = parseFieldSelector("metadata.name=a,metadata.namespace!=x", metadataFields, refuse);
   assert.is(selector?.name, "a");

@@ -21,7 +21,7 @@ const object = (name: string, value: number): ApiObject => ({
 const shown = (store: ResourceStore): readonly string[] =>
   store.records().map((record) => `${record.key}@${record.revision}`);
 
-test("the object store lists in key order, and can reproduce the list at any retained revision", () => {
+test("the dev API server lists objects in key order, also as of an earlier resourceVersion", () => {
   const operation = fc.record({ name: fc.constantFrom("a", "b", "b.c", "b-c", "d"), remove: fc.boolean() });
   fc.assert(
     fc.property(fc.array(operation, { maxLength: 40 }), (operations) => {
@@ -58,7 +58,7 @@ test("a list returned by the object store is not changed by later writes", () =>
   assert.is(store.records().length, 2);
 });
 
-test("the watch history refuses an expired revision, and returns every change since a retained one", () => {
+test("the watch history returns all changes since a resourceVersion, unless that version has expired", () => {
   const store = newStore(3);
   for (let i = 0; i < 10; i++) store.put("a/x", object("x", i));
   assert.is(store.history.since(6), undefined);
@@ -68,7 +68,7 @@ test("the watch history refuses an expired revision, and returns every change si
   );
 });
 
-test("a deletion event has its own revision and the object's last state", () => {
+test("deleting a stored object emits one deletion event, which carries a new resourceVersion", () => {
   const store = newStore(10);
   const told: string[] = [];
   store.put("a/x", object("x", 1));

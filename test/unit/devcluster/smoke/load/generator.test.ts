@@ -127,7 +127,7 @@ test("the load generator retries and counts HTTP/2 streams that the server refus
   server.close();
 });
 
-test("after an HTTP/2 GOAWAY a new session opens, and no request is lost", async () => {
+test("after an HTTP/2 GOAWAY, the load generator opens a new connection and loses no request", async () => {
   let [sessions, n] = [0, 0];
   const server = createHttp2Server();
   server.on("session", () => (sessions += 1));
