@@ -165,7 +165,7 @@ trafficSuite(
     const both = onBothSchemes(test);
     const distinct = async (count, send) => [...new Set(await repeat(count, send))].sort();
 
-    both("a timeout gives 504, and a failed GET is retried but a POST is not", async (get) => {
+    both("a backend timeout gives 504, and a failed GET is retried on another pod but a POST is not", async (get) => {
       assert.is((await get("timeout/hang")).status, 504);
       assert.equal(await distinct(4, () => get("retry")), ["web"]);
       assert.equal(await distinct(4, () => get("retry", { method: "POST" })), ["sick", "web"]);
@@ -190,7 +190,7 @@ trafficSuite(
       assert.equal(await distinct(4, () => get("by-name", { headers: { cookie: "pod=sick" } })), ["sick"]);
     });
 
-    both("compression and snippets apply only to their Ingress", async (get) => {
+    both("compression and config snippet annotations do not affect other Ingresses", async (get) => {
       const request = { method: "POST", body: "x".repeat(2000), headers: { "accept-encoding": "gzip" } };
       assert.is((await get("gzip/a", request)).headers["content-encoding"], "gzip");
       assert.is((await get("snippet", request)).echo.body, request.body);

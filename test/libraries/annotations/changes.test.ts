@@ -8,7 +8,7 @@ import { allDialects, native, nginx, opaque, site } from "./fixtures.ts";
 
 const pods = (...numbers) => endpointSlice("web", { endpoints: numbers.map((n) => ({ addresses: [`192.0.2.${n}`] })) });
 
-test("admission denies invalid annotation values, but not a missing Secret or another Ingress's errors", async () => {
+test("admission denies an Ingress for its invalid annotations, not for a missing Secret or another Ingress", async () => {
   const live = allDialects().put(service("web"), site("stored", nginx({ "limit-rps": "many" })));
   const denial = (annotations) =>
     live
@@ -47,7 +47,7 @@ test("admission denies a misspelled security annotation, and ignores other produ
   ]);
 });
 
-test("settings can allow cross-namespace Secrets, ignore an annotation and define custom annotations", async () => {
+test("cluster-wide settings can allow cross-namespace Secrets, ignore an annotation and add custom annotations", async () => {
   const company = {
     detect: { annotationPrefixes: ["example.com/"] },
     annotations: { "office-only": { setting: "allowlist-source-range", values: { true: ["10.0.0.0/8"] } } },

@@ -112,7 +112,7 @@ trafficSuite(
       assert.equal([await outcome("127.0.1.1"), await outcome("127.0.1.2")], ["solver", 403]);
     });
 
-    test("the ACME challenge path needs no credentials, unless a rewrite or regex reaches other paths", ({ proxy }) =>
+    test("an ACME challenge path skips authentication, unless a rewrite or regex lets it reach other paths", ({ proxy }) =>
       assertRoutes(proxy, {
         [`folder.test${TOKEN}`]: "solver",
         [`moved.test${TOKEN}`]: 503,
@@ -153,7 +153,7 @@ const admit = (libraries, object, alias) =>
       ({ message }) => /Rule \w+|is reserved/.exec(message)?.[0] ?? message,
     );
 
-plain("governance exempts ACME solvers from required fields, but checks their hosts and values", async () => {
+plain("an ACME solver is admitted without the fields that admins require, but not with a forbidden host or value", async () => {
   const ruleFor = (resource, fields) => ({ enabled: true, resource, ...fields });
   const owner = { path: "metadata.annotations.owner", required: true, pattern: "^team-" };
   const rules = {
@@ -189,7 +189,7 @@ plain("governance exempts ACME solvers from required fields, but checks their ho
 });
 
 plain(
-  "an ACME solver route for a reserved host is admitted in the Gateway's namespace, but not in a third one",
+  "an ACME solver HTTPRoute for another namespace's host is admitted only in the Gateway's namespace",
   async () => {
     const live = withGatewayClass({ extraContext: { reserveHosts: true } }).put(edge, solverRoute("first", "shop"));
     assert.is(await admit(live, route("team/shop", [rule("/", "web")], on("edge", "shop")), "httpRoutes"), "admitted");

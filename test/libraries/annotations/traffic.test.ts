@@ -171,7 +171,7 @@ trafficSuite(
       assert.equal([echo.url, echo.headers.host], ["/a?b", "paths.test"]);
     });
 
-    both("redirect and HSTS annotations set the status and headers", async (get, { scheme }) => {
+    both("redirect annotations set the status and Location, and the HSTS header is sent only over HTTPS", async (get, { scheme }) => {
       const plain = (result) => (scheme === "http" ? result : "web /");
       await assertResults(get, {
         "permanent/a?b": "301 https://new.test/a?b",
@@ -241,12 +241,12 @@ trafficSuite(
       for (const name of ["cors", "cors-regex"]) assert.equal(await grants(name, "https://a.ok.test.x.test"), []);
     });
 
-    both("a host alias has its Ingress's access rules, and loses to an Ingress rule for the same host", async (get) => {
+    both("a host alias enforces its Ingress's IP restriction, and an Ingress rule for that host takes precedence", async (get) => {
       await assertResults(get, { second: "web /", "pr-7": "web /", "pr-x": "404", taken: "other /" });
       for (const name of ["second", "pr-7"]) assert.is((await get(name, { from: "127.0.1.9" })).status, 403);
     });
 
-    both("a canary is chosen by header, then cookie, then weight", async (get, { rendered }) => {
+    both("canary annotations route a request by header first, then by cookie, then by weight", async (get, { rendered }) => {
       const seen = async (name, headers, count = 8) =>
         [...new Set(await repeat(count, () => get(name, { headers })))].sort().join();
       assert.is(await seen("split", { "x-canary": "never", cookie: "beta=always" }), "web");

@@ -119,7 +119,7 @@ trafficSuite(
       assert.equal(reasons(rendered, "Ingress default/dual"), []);
     });
 
-    test("a host's second certificate gets CertificateConflict if it is for another name or from a newer Ingress", async ({
+    test("an Ingress gets a CertificateConflict Event for a host's second certificate that is not served", async ({
       proxy,
       rendered,
     }) => {

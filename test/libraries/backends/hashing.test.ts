@@ -34,7 +34,7 @@ trafficSuite(
   (version) => allDialects({ version }).put(...objects),
   (test) => {
     for (const name of Object.keys(dialects)) {
-      test(`${name}: a hash key maps to the same pod regardless of the order of the servers`, async ({ proxy }) => {
+      test(`with ${name} annotations, a URI hashes to the same pod regardless of server order`, async ({ proxy }) => {
         const assignment = (order) =>
           repeat(30, (i) => proxy.request({ host: `${name}-${order}.test`, path: `/${i}` }));
         const rising = await assignment("rising");

@@ -247,7 +247,7 @@ trafficSuite(
       assert.not(checks.has("/up/wrong"));
     });
 
-    test("a route whose BackendTLSPolicy was excluded as invalid returns 500 instead of using plain text", async ({
+    test("a route with a rejected BackendTLSPolicy returns 500 instead of reaching the pod without TLS", async ({
       proxy,
       rendered,
     }) => {

@@ -39,7 +39,7 @@ for (const version of haproxyVersions) {
     await cluster.settled();
   };
 
-  test("setup: the controller and one HAProxy pod start with a test DNS server", async () => {
+  test("the controller and an HAProxy pod start when a custom DNS nameserver is configured", async () => {
     dns = await startDnsServer({});
     cluster = new Cluster({
       api: apiServers.embedded,

@@ -14,7 +14,7 @@ trafficSuite(
     });
 
     onBothApis(test)(
-      "with the cache disabled, an annotated route is served and gets a CacheDisabled Event",
+      "with caching disabled globally, a route with cache annotations is served and gets a CacheDisabled Event",
       async (get, { rendered, api }) => {
         const { outcome, headers } = await get("shop");
         assert.equal([outcome, headers["x-cache"]], ["web", undefined]);

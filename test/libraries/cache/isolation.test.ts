@@ -143,7 +143,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     assert.is(await results("open/url", [{}, { tls: true, port: 8443 }, { host: "open.test:81" }]), "MISS MISS MISS");
   });
 
-  test("requests with Cookie or Authorization bypass the cache if cache-key does not include `consumer`", async ({
+  test("requests with Cookie or Authorization bypass the cache unless the cache key includes the user", async ({
     results,
   }) => {
     const requests = [headers({ cookie: "a=1" }), {}, headers({ authorization: "x" }), headers({ cookie: "a" }), {}];
@@ -196,7 +196,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("Varnish and HAProxy's port for cache misses return 403 without the shared cache token", async ({
+  test("direct requests to Varnish or to HAProxy's cache-miss port get 403 without their shared secret", async ({
     proxies,
     shards,
   }) => {
@@ -219,7 +219,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("HAProxy with an empty cache token returns 403 on its port for cache misses, but still serves routes", async ({
+  test("if the secret shared with Varnish is empty, HAProxy's cache-miss port returns 403 but routes work", async ({
     rendered,
   }) => {
     const proxy = await serve(rendered, { HAPTIC_CACHE_TOKEN: "" });
@@ -231,7 +231,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("the cache token leaks to no backend, client, file or log, and internal cache headers are stripped", async (fleet) => {
+  test("the secret shared with Varnish reaches no backend, client, file or log, and internal headers are removed", async (fleet) => {
     const response = await fleet.get("open/last");
     const internal = /x-haptic|varnish|c4che/i;
     assert.not.match(JSON.stringify([web.requests, other.requests, auth.requests, response.headers]), internal);

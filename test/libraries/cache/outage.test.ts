@@ -52,7 +52,7 @@ cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
     assert.is(await load(fleet), "MISS");
   });
 
-  test("with all Varnish instances down, requests go to the backend and are logged as cache_degraded", async (fleet) => {
+  test("with all Varnish instances down, the backend serves requests and the access log flags the cache outage", async (fleet) => {
     fleet.shards[1].signal("SIGKILL");
     for (const path of ["/failing", "/down"]) {
       for (const proxy of fleet.proxies) assert.is((await proxy.request({ host: "shop.test", path })).outcome, "web");
@@ -63,7 +63,7 @@ cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
     }
   });
 
-  test("a Varnish instance with the wrong cache token stays down, and the other one serves the requests", async (fleet) => {
+  test("a Varnish instance with the wrong shared secret stays marked down, and the other one serves requests", async (fleet) => {
     fleet.shards[0].start("another");
     fleet.shards[1].start();
     await fleet.untilUp(1);

@@ -76,7 +76,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
       assert.is((await get("shop/guarded", { headers })).status, 412);
   });
 
-  test("on a cached route, a response with trailers keeps its body, and a repeat also gets trailers and 103", async (fleet) => {
+  test("a cached route delivers a backend's trailers and 103 Early Hints when the URL is requested again", async (fleet) => {
     hooks.set("/trailed", (_, response) => {
       response.writeEarlyHints({ link: "</a.css>; rel=preload" });
       response.setHeader("trailer", "x-sum").write("body");
@@ -101,7 +101,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
     assert.is(web.requests.length, 2);
   });
 
-  test("a cache bypass for an uncacheable URL is not logged as cache_degraded", async ({ proxies: [proxy] }) => {
+  test("the access log does not flag a cache outage when an uncacheable URL bypasses the cache", async ({ proxies: [proxy] }) => {
     const path = "/ordinary?cache-control=private";
     await proxy.request({ host: "shop.test", path });
     await proxy.request({ host: "shop.test", path, from: "127.0.0.77" });

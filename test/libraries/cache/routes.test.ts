@@ -61,7 +61,7 @@ const objects = [
 ];
 
 cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
-  test("a route policy caches separately per user, rule and vary header, and still requires authentication", async ({
+  test("a cache policy keeps separate entries per user, HTTPRoute rule and listed header, and still enforces auth", async ({
     results,
     get,
   }) => {

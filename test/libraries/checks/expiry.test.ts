@@ -8,7 +8,7 @@ const DAY_MS = 86_400_000;
 const start = Date.now();
 
 // The certificates are valid for 30 days.
-test("certificate expiry Events follow the clock, and each change re-renders only one template", async () => {
+test("a TLS Secret gets CertificateExpiring, then CertificateExpired as time passes, each from one template run", async () => {
   let days = 0;
   const live = new Libraries({ wallClock: () => start + days * DAY_MS }).put(initialObjects(["tls", "plain"]));
   await live.render();
@@ -26,7 +26,7 @@ test("certificate expiry Events follow the clock, and each change re-renders onl
   ]);
 });
 
-test("existing certificate expiry warnings do not increase the templates rendered for a new TLS Ingress", async () => {
+test("adding a TLS Ingress re-renders the same number of templates whether or not other certificates are expiring", async () => {
   const costs = [];
   for (const days of [0, 20]) {
     const names = Array.from({ length: 40 }, (_, index) => `app${index}`);

@@ -111,7 +111,7 @@ test(`incremental and full config validation give the same result and errors for
   assert.ok(counts.reduced > CHANGES * 0.8, JSON.stringify(counts));
 });
 
-test("the config validated for a new TLS Ingress has the same size among 300 Ingresses as among 30", async () => {
+test("the config that haproxy -c checks for a new TLS Ingress is the same size with 300 Ingresses as with 30", async () => {
   const sizes = [];
   for (const count of [30, 300]) {
     const world = await setUp(apps(count));
@@ -175,7 +175,7 @@ test("incremental validation does not load a certificate again that it has alrea
   assert.not.match(certificatesIn(world.runs[0]).join(), "app4");
 });
 
-test("an unloadable renewed certificate gets the same error as in full validation, and fails no other change", async () => {
+test("incremental validation rejects an unloadable certificate like a full check, but accepts unrelated changes", async () => {
   const world = await setUp(apps(60));
   const { message } = await world.check(tlsSecret("app50", 0, weakAuthority));
   assert.match(message, "app50");
@@ -198,13 +198,13 @@ const backendOf = (world, name) => [...world.plan.backends.entries()].find(([eac
 
 for (const [what, first, second, alert] of [
   [
-    "a proxy id that another backend has",
+    "a backend id that another backend already uses",
     () => [raw("app1", "id 9001")],
     () => raw("app5", "id 9001"),
     /same custom id/,
   ],
   [
-    "a GUID that another server has",
+    "a server GUID that another server already uses",
     () => [raw("app1", "server a 10.1.0.1:80 guid same")],
     () => raw("app5", "server b 10.1.0.2:80 guid same"),
     /duplicate/i,
@@ -225,7 +225,7 @@ for (const [what, first, second, alert] of [
     /not a valid IPv4 or IPv6 address/,
   ],
   [
-    "a new reader that cannot parse an old map entry",
+    "a new map_ip rule that cannot parse an existing map entry",
     () => [typed("app5", "not-an-address")],
     () => raw("app1", "http-request set-var(txn.x) src,map_ip(maps/typed.map)"),
     /not a valid IPv4 or IPv6 address/,
@@ -249,7 +249,7 @@ test("removing a stick table that another backend uses gives the same error in i
   assert.not.match(textOf(world.runs.at(-1), "haproxy.cfg"), backendOf(world, "app33"));
 });
 
-test("if full validation rejects a config that passed incrementally, validation stays full until one passes", async () => {
+test("after incremental validation misses an error, the whole config is validated until a full check passes", async () => {
   const world = await setUp(apps(8));
   const isFull = () => world.runs.at(-1).length === world.plan.files.size;
   await world.check(app("app1", { retries: "1" }));

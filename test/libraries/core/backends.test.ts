@@ -108,11 +108,11 @@ trafficSuite(
   "backends",
   (version) => new Libraries({ version, extraContext }).put(...objects),
   (test) => {
-    test("an ExternalName without ports serves the first request after a start", ({ proxy }) =>
+    test("an ExternalName Service without ports is reachable on the first request after HAProxy starts", ({ proxy }) =>
       assertRoutes(proxy, { "portless.test/": "right" }));
 
     for (const name of Object.keys(shapes))
-      test(`requests reach the right endpoint for the Service variant "${name}"`, ({ proxy }) =>
+      test(`requests through an Ingress reach the endpoint that its Service port refers to (${name})`, ({ proxy }) =>
         assertRoutes(proxy, { [`${name}.test/1`]: "right", [`${name}.test/2`]: "right" }));
 
     test("a dual-stack Service gets servers only for its first IP family", ({ rendered }) => {

@@ -20,7 +20,7 @@ const ingressClass = (name, controller, isDefault) => ({
 });
 
 for (const version of ["3.0", "3.4"]) {
-  test(`hosts, certificates and rollouts need no reload on HAProxy ${version}`, async () => {
+  test(`changes to Ingress hosts, certificates and endpoints need no reload on HAProxy ${version}`, async () => {
     const live = new Libraries({ version }).put(secret("default-certificate", first), service("web"), pods("web", 1));
     // Only 3.4 can add a backend at run time.
     if (version !== "3.4") live.put(ingress("existing", { "existing.test/": "web" }));
@@ -69,7 +69,7 @@ test("the number of templates re-rendered for a change does not grow with the ro
   assert.equal(costs[0].slice(0, 2), [1, 0]);
 });
 
-test("deleting the oldest of conflicting Ingresses gives the path to the next oldest, as a fresh render does", async () => {
+test("when the oldest of several Ingresses with the same path is deleted, the next oldest gets the path", async () => {
   const [oldest, ...rest] = ["z", "m", "a"].map((name) => ingress(name, { "shop.test/": "web" }));
   const live = new Libraries().put(service("web"), rest.toReversed(), oldest);
   assert.equal(reasons(await live.render(), "Ingress default/m"), ["RouteConflict"]);
@@ -79,7 +79,7 @@ test("deleting the oldest of conflicting Ingresses gives the path to the next ol
   assert.equal(after.files, (await new Libraries().put(rest, service("web")).render()).files);
 });
 
-test("classless Ingresses belong to the default class, unless a setting overrides it", async () => {
+test("an Ingress without a class is served unless only another IngressClass is the default, or as configured", async () => {
   const ours = (isDefault) => ingressClass("haptic", "haproxy-haptic.org/ingress", isDefault);
   const expected = { auto: [true, false, true], serve: [true, true, true], ignore: [false, false, false] };
   for (const [classlessIngresses, served] of Object.entries(expected)) {

@@ -74,7 +74,7 @@ explainedSuite(
   (version) => new Libraries({ version }).put(...objects),
   (test) => {
     for (const [target, outcome] of Object.entries(scenarios))
-      test(`a request for ${target} gets the backend or status "${outcome}"`, ({ proxy }) =>
+      test(`Ingress host and path matching answers ${target} with the backend or status "${outcome}"`, ({ proxy }) =>
         assertRoutes(proxy, { [target]: outcome }));
 
     test("a TLS host is served with a certificate that the client verifies", async ({ proxy }) => {
@@ -93,7 +93,7 @@ explainedSuite(
       });
     });
 
-    test("100 requests reach all 10 replicas", async ({ proxy }) => {
+    test("100 requests to a Service with 10 pods are load-balanced so that every pod gets some", async ({ proxy }) => {
       const reached = new Set();
       for (let sent = 0; sent < 100; sent++) reached.add((await proxy.request({ host: "scaled.test" })).outcome);
       assert.equal(reached, new Set(replicas.map(({ name }) => name)));

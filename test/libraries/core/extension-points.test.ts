@@ -80,7 +80,7 @@ explainedSuite(
       assert.is((await proxy.request({ host: "site.test" })).echo.headers["x-literal"], literal);
     });
 
-    test("X-Forwarded-For is replaced, appended to, set if missing or left alone, as a snippet's mode selects", async ({
+    test("a custom snippet can make HAProxy replace, append to, set if missing or keep X-Forwarded-For", async ({
       proxy,
     }) => {
       const modes = {
@@ -98,7 +98,7 @@ explainedSuite(
       }
     });
 
-    test("one Ingress's settings do not reach another on the same Service", async ({ proxy, rendered }) => {
+    test("headers and maxconn set for one Ingress do not apply to another Ingress with the same Service", async ({ proxy, rendered }) => {
       const observe = async (path) => {
         const { echo, headers } = await proxy.request({ host: "site.test", path, tls: true });
         return [echo.headers["x-tuned"], headers["strict-transport-security"]];

@@ -52,7 +52,7 @@ explainedSuite(
   "governance",
   (version) => governed({ rules }, version).put(defaultCertificate, workload(web), sites),
   (test) => {
-    test("governance rules default or clamp an existing Ingress's rate limit, and report clamping in an Event", async ({
+    test("admin-defined rules default or clamp an Ingress's rate limit, and an Event reports the clamping", async ({
       proxy,
       rendered,
     }) => {
@@ -65,7 +65,7 @@ explainedSuite(
   },
 );
 
-plain("each kind of governance rule denies a violating object at admission and admits a compliant one", async () => {
+plain("admission denies an object that breaks any kind of admin-defined field rule, and admits a compliant one", async () => {
   const libraries = governed({
     exemptNamespaces: ["platform"],
     rules: {
@@ -102,14 +102,14 @@ plain("each kind of governance rule denies a violating object at admission and a
   assert.match(await admit(libraries, service("web"), "services"), /metadata.labels.team must be set/);
 });
 
-plain("the governance guide's example Helm values deny an Ingress without TLS, unless governance is off", async () => {
+plain("the documented example rules make admission deny an Ingress without TLS, unless they are switched off", async () => {
   const values = parse(/```yaml\n(.*?)```/s.exec(readFileSync("docs/guides/governance.md", "utf8"))[1]);
   const { governance } = values.controller.config.templatingSettings.extraContext;
   assert.match(await admit(governed(governance), site("a")), /^Rule tls: spec.tls must be set\./);
   assert.deepEqual(await admit(governed({ ...governance, enabled: false }), site("a")), []);
 });
 
-plain("an invalid governance rule fails the render with an error that says how to correct it", async () => {
+plain("an invalid admin-defined admission rule fails config generation with an error that says how to fix it", async () => {
   const cases = [
     [{ resource: "ingresses", satisfiedBy: "tls" }, /rules.bad: set enabled/],
     [onIngresses({ path: "spec.tls", selector: {} }), /selector is not supported\. Limit the rule/],

@@ -74,7 +74,7 @@ trafficSuite(
   (suite) => {
     const test = needing(suite, missingAioquic());
 
-    test("an Ingress serves QUIC clients, although TCP clients need a PROXY header", async ({ proxy }) => {
+    test("HTTP/3 requests are served even when TCP connections must use the PROXY protocol", async ({ proxy }) => {
       assert.is((await sendH3(proxy, 8443)).outcome, "web");
     });
 

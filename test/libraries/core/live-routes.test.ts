@@ -145,7 +145,7 @@ test("the routes API marks a host as failing only if its own TLS or auth Secret 
   });
 });
 
-test("the routes and explain APIs find an unserved Ingress or HTTPRoute by its host, and give the cause", () =>
+test("the route debugging API reports why an Ingress or HTTPRoute for a given host is not served", () =>
   serving(
     withGatewayClass().put(
       pods("web", 1),
@@ -197,7 +197,7 @@ test("the routes API builds its table on the first request, and again only after
     assert.is((await list()).code, 503);
   }));
 
-test("the sandbox HAProxy of the explain API gets no password hashes, API keys or private keys", () =>
+test("the temporary HAProxy that simulates requests for debugging gets no password hashes, API or private keys", () =>
   serving(site, async (_, { plan }) => {
     const files = await listPublicFiles(plan, "shop.example.com");
     const given = new Map(files.map(({ path, chunks }) => [path, Buffer.concat(chunks).toString()]));
@@ -214,7 +214,7 @@ test("the sandbox HAProxy of the explain API gets no password hashes, API keys o
     for (const text of given.values()) assert.not.match(text, /PRIVATE KEY-----\s+\w/);
   }));
 
-test("the explain API reveals neither whether an API key is valid nor a redirect's location", () =>
+test("the request simulation API reveals neither whether an API key is valid nor a redirect's location", () =>
   serving(site, async ({ explain }) => {
     const right = await explain(`http://api.example.com/v1?key=${SECRET}`);
     assert.equal([right.code, right.status, right.rule.object], [200, 401, "Ingress default/api"]);
@@ -224,7 +224,7 @@ test("the explain API reveals neither whether an API key is valid nor a redirect
     assert.not.match(JSON.stringify(moved), SECRET);
   }));
 
-test("the routes and explain APIs reject cross-site requests, credentials and oversized input", () =>
+test("the route debugging API returns 4xx for cross-site calls, oversized input and input with credentials", () =>
   serving(site, async ({ explain, list, origin, counts }) => {
     const url = "http://shop.example.com/";
     for (const [code, body, headers] of [
@@ -268,7 +268,7 @@ test("the routes API discards its cached table after a minute without requests",
   }).finally(() => mock.timers.reset());
 });
 
-test("the explain API rejects concurrent calls, limits time per call and in total, and leaves no temp files", async () => {
+test("the request simulation API rejects concurrent calls, enforces time limits and leaves no temp files", async () => {
   const [before, folder] = [tmpdir(), mkdtempSync(join(tmpdir(), "routes-"))];
   let [time, step] = [Date.now(), 0];
   process.env["TMPDIR"] = folder;
@@ -294,7 +294,7 @@ test("the explain API rejects concurrent calls, limits time per call and in tota
   }
 });
 
-test("the explain API returns 422 for a configuration that loads a custom Lua script", () =>
+test("the request simulation API returns 422 for a configuration that loads a custom Lua script", () =>
   serving(
     new Libraries({
       snippets: {

@@ -26,18 +26,18 @@ explainedSuite(
   "rejected routes",
   (version) => withGatewayClass({ version }).put(objects),
   (test) => {
-    test("an Ingress excluded as invalid returns 503 on its paths, and takes no path from an older Ingress", ({
+    test("an Ingress whose config HAProxy rejects returns 503 on its paths, except those an older Ingress serves", ({
       proxy,
     }) => assertRoutes(proxy, { "shop.test/": "web", "shop.test/admin/users": 503, "shop.test/exact": 503 }));
 
-    test("the TLS host of an Ingress excluded as invalid still presents its certificate, and returns 503", async ({
+    test("the TLS host of an Ingress whose config HAProxy rejects still presents its certificate, and returns 503", async ({
       proxy,
     }) => {
       const { status, certificate } = await proxy.request({ host: "vault.test", tls: true });
       assert.equal([status, certificate], [503, "vault.test"]);
     });
 
-    test("a rejected HTTPRoute answers 503 and is not reported as accepted", async ({ proxy, rendered }) => {
+    test("an HTTPRoute whose config HAProxy rejects returns 503 and reports Accepted=False", async ({ proxy, rendered }) => {
       const outcome = async (path) => (await proxy.request({ port: podPort(rendered), path })).outcome;
       assert.equal([await outcome("/"), await outcome("/admin/users")], ["web", 503]);
       assert.is(routeProblems(rendered, "admin"), "Accepted=False/UnsupportedValue");

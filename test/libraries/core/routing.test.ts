@@ -116,11 +116,11 @@ explainedSuite(
     test("hosts match regardless of case, port, trailing dot and length", ({ proxy }) =>
       assertRoutes(proxy, { "SITE.test:8082/": "front", "site.test./": "front", [`${longHost}/`]: "docs" }));
 
-    test("a Host header cannot supply part of the path", async ({ proxy }) => {
+    test("a request whose Host header contains a path reaches no pod", async ({ proxy }) => {
       assert.is((await proxy.request({ host: "site.test/staff" })).echo, undefined);
     });
 
-    test("equivalent spellings of a path take the same route, and dot segments cannot leave it", ({ proxy }) =>
+    test("percent-encoded letters and double slashes match the plain path's route, and .. out of a route gets 400", ({ proxy }) =>
       assertRoutes(proxy, {
         "site.test/docs/../staff": 400,
         "site.test/docs/%2e%2E/staff": 400,
@@ -201,7 +201,7 @@ explainedSuite(
       }
     });
 
-    test("a client's forwarding headers are replaced", async ({ proxy }) => {
+    test("client-sent X-Forwarded-* and X-Real-IP headers are overwritten, and Forwarded is removed", async ({ proxy }) => {
       const names = [
         "x-forwarded-for",
         "x-real-ip",

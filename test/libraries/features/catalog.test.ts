@@ -174,7 +174,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
     },
   );
 
-  suite("a route policy's status names the routes that fail closed because of it", ({ rendered }) => {
+  suite("a route policy's status names the routes that it causes to reject all requests", ({ rendered }) => {
     assert.match(statusOf(rendered, KIND, "platform").ancestors[0].conditions[0].message, "HTTPRoute default/forged");
     assert.equal(reasons(rendered, `${KIND} default/platform`), ["RoutesClosed"]);
   });
@@ -292,7 +292,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
   );
 });
 
-test("admission denies auth options without authentication, but admits an unused per-consumer limit", async () => {
+test("admission denies a route with auth options but no auth method, and admits a policy that no route uses", async () => {
   const live = build().put(policy("unused", byConsumer));
   const verdict = (alias, name) => live.render({ alias, id: `default/${name}` }).then(() => "admitted", String);
   assert.match(await verdict("ingresses", "realm"), "auth-realm: it needs a valid annotation for auth-secret");
@@ -311,7 +311,7 @@ test("admission denies auth options without authentication, but admits an unused
     assert.is(await verdict(alias, name), "admitted");
 });
 
-test("the annotation libraries' validation tests still pass after a user adds a custom request check", async () => {
+test("the built-in annotation templates still pass their self-tests after a user adds a custom request check", async () => {
   const template = `{%- import "util-route-filters" for Filter -%}
     {%- if s["require-content-type"] %}{{ Filter("require_headers", "x-new") }}{% end -%}`;
   const spec = { templateSnippets: { "route-guard-request-499-new": { template } } };
@@ -329,7 +329,7 @@ test("migrate-check does not report a security annotation that has no effect as 
   assert.equal(applyEvents({ kind: "Ingress", namespace: "a", name: "b", findings }, notices, rules, {}), findings);
 });
 
-test("every implemented annotation belongs to a catalog feature and is listed as supported on Ingresses", () => {
+test("the annotation reference lists every implemented annotation under a feature and as valid on Ingresses", () => {
   const { features, dialects } = loadCatalog();
   const names = new Set(features.map(({ name }) => name));
   const implemented = dialects

@@ -95,7 +95,7 @@ trafficSuite(
       assert.is(await located(get, "port/a", { headers: { host: "port.test:8000" } }), "web");
     });
 
-    both("plain HTTP is redirected before a password is asked for", async (get, context) => {
+    both("a plain HTTP request gets its redirect to HTTPS before any basic auth challenge", async (get, context) => {
       const secure = overTls(context);
       assert.is(await located(get, "scheme/a?q=1"), "301 https://scheme.test/a?q=1");
       assert.is(await located(get, "scheme/a", secure), 401);

@@ -28,7 +28,7 @@ trafficSuite(
     return withEdge({ version, snippets, extraContext: templatingSettings.extraContext }).put(...objects);
   },
   (suite) =>
-    onBothApis(suite)("steps on separate lines guard the route, also beside other features", async (get) => {
+    onBothApis(suite)("a custom snippet's IP allow list and response header apply, even with a rewrite and CORS", async (get) => {
       for (const name of ["alone", "rewritten"]) {
         const { outcome, headers } = await get(name, { from: "127.0.1.1" });
         assert.equal([outcome, headers["x-robots-tag"]], ["web", "none"]);

@@ -22,7 +22,7 @@ for (const kind of ["Ingress", "HTTPRoute"]) {
   const placements = pairs.flatMap((pair) => sample(placementsOf(pair, kind), wanted ? Infinity : 2));
   const sites = sitesOf(wanted || isFullTier ? placements : sample(placements, 100));
   featureSuite(`pairs of features on an ${kind}`, sites, (test) => {
-    test(`${sites.length} pairs of route features work or report a conflict, and still enforce access (seed ${seed})`, async (context) => {
+    test(`two features on one route both take effect or report a conflict (${sites.length} pairs, seed ${seed})`, async (context) => {
       assert.is(await collectFaults(sites, (site) => faultsOf(context, site)), "");
     });
   });

@@ -13,7 +13,7 @@ const options = { haproxyVersion: "3.2.0", agentOps: new Set(agentOpsForVersion(
 const newRoute = ingress("new", { "new.test/": "web" });
 
 for (const kind of ["Ingress", "HTTPRoute"]) {
-  test(`adding any feature to an ${kind} while a reload is pending causes no 503 and uses no unloaded backend`, async () => {
+  test(`enabling a feature on an ${kind} during a pending reload routes neither to 503 nor to a backend not yet loaded`, async () => {
     const libraries = withGatewayClass({ version: "3.2", ...featureOptions });
     const placements = features.flatMap((feature) => placementsOf([feature], kind));
     const faults = [];

@@ -186,7 +186,7 @@ explainedSuite(
       await assertOutcomes(site, { "match.test/path/12": "b", "match.test/path/12x": "a" });
     });
 
-    test("a missing Service answers 500 and one without endpoints 503", (site) =>
+    test("an HTTPRoute returns 500 if its Service is missing, and 503 if the Service has no endpoints", (site) =>
       assertOutcomes(site, { "shop.test/missing": 500, "shop.test/empty": 503 }));
 
     test("HAProxy syntax in a filter's header value or rewritten path is not interpreted", async (site) => {
@@ -270,7 +270,7 @@ explainedSuite(
       assert.equal(copies.sort(), ["chunked", "expected", "frames"]);
     });
 
-    test("a redirect behind a proxy that ends TLS omits the listener's port", async (site) => {
+    test("a redirect's Location omits the listener's port if a trusted proxy in front has terminated TLS", async (site) => {
       const location = async (from, scheme) => {
         const options = { from, port: podPort(site.rendered, 8080), headers: { "x-forwarded-proto": scheme } };
         return (await get(site, "filter.test/elsewhere", options)).headers.location;
@@ -297,7 +297,7 @@ explainedSuite(
       assert.is(routeProblems(site.rendered, "invalid.test"), "PartiallyInvalid=True/UnsupportedValue");
     });
 
-    test("listed codes, resets and backend timeouts are retried within the request timeout", async (site) => {
+    test("an HTTPRoute retries on its listed status codes, resets and backend timeouts until the request timeout", async (site) => {
       const status = async (path: string, ...steps: typeof script) => {
         script.splice(0, Infinity, ...steps);
         return (await get(site, `retry.test${path}`)).status;

@@ -232,7 +232,7 @@ plain("admission denies broken policies, and warns about a route whose policy is
   assert.is(await admit("httpRoutes", "broken"), "admitted");
 });
 
-plain("a route's status reports the deletion of its policy", async () => {
+plain("a route's status reports PolicyNotFound after the policy that it references is deleted", async () => {
   const guards = policy("app", { sourceAddress: { allow: ["10.0.0.1"] } });
   const live = withEdge().put(workload(web), site("app"), guards);
   assert.is(routeProblems(await live.render(), "app"), "");

@@ -36,7 +36,7 @@ async function render(libraries, ...objects) {
 }
 const created = async (libraries, object = edge) => assigned(serviceOf(await render(libraries, object), "edge"));
 
-test("a Gateway's new Service inherits the load balancer settings, and a second render leaves it unchanged", async () => {
+test("a Gateway's new Service gets the default load balancer settings, and reconciling again changes nothing", async () => {
   const service = await created(internal);
   const { ports: _ports, selector: _selector, ...spec } = service.spec;
   assert.equal(spec, { type: "LoadBalancer", ...inherited.spec });
@@ -47,7 +47,7 @@ test("a Gateway's new Service inherits the load balancer settings, and a second 
   assert.is(problems(statusOf(rendered, "Gateway", "edge")), "");
 });
 
-test("a Gateway's existing Service inherits mutable settings, and immutable ones give RecreationRequired", async () => {
+test("new load balancer defaults update a Gateway's Service, but immutable ones get a RecreationRequired Event", async () => {
   const rendered = await render(internal, edge, await created(plain));
   const { metadata, spec } = serviceOf(rendered, "edge");
   assert.equal([spec.loadBalancerSourceRanges, spec.externalTrafficPolicy], [["10.0.0.0/8"], "Local"]);
@@ -71,7 +71,7 @@ test("a Gateway's internal load balancer stays internal when the Service default
   }
 });
 
-test("a default annotation removed from a Gateway's Service is restored, and others' fields are not drift", async () => {
+test("a Gateway's Service regains a deleted default annotation, and fields set by other tools cause no warning", async () => {
   const edited = structuredClone(await created(internal));
   delete edited.metadata.annotations[`${AWS}scheme`];
   assert.is(serviceOf(await render(internal, edge, edited), "edge").metadata.annotations[`${AWS}scheme`], "internal");
@@ -81,7 +81,7 @@ test("a default annotation removed from a Gateway's Service is restored, and oth
   assert.not(outdated(await render(plain, edge, mutated)));
 });
 
-test("a Gateway's annotations apply to an existing load balancer, except HAPTIC's tracking annotation", async () => {
+test("a Gateway can override its existing Service's annotations, except the controller's internal one", async () => {
   const own = withAnnotations({ [`${AWS}scheme`]: "internet-facing", [RECORD]: "x" });
   const rendered = await render(internal, own, await created(internal));
   const { annotations } = serviceOf(rendered, "edge").metadata;

@@ -155,7 +155,7 @@ trafficSuite(
       assert.equal(await distinct(() => get("same/b", resuming(b))), [b.outcome]);
     });
 
-    test("absoluteTimeout ends a session of any type", async (get) => {
+    test("cookie-based and header-based sticky sessions expire after absoluteTimeout", async (get) => {
       const [session, permanent, header] = await Promise.all(
         ["session", "permanent", "header"].map((path) => get(`brief/${path}`)),
       );
@@ -168,7 +168,7 @@ trafficSuite(
       assert.ok(renewed.headers["x-session"]);
     });
 
-    test("a session keeps its backend pod on another HAProxy pod", async (get, { rendered }) => {
+    test("a session cookie issued by one HAProxy instance selects the same backend pod on another instance", async (get, { rendered }) => {
       const other = await serve(rendered);
       try {
         for (let i = 0; i < 4; i++) {
@@ -205,7 +205,7 @@ trafficSuite(
       }
     });
 
-    test("sessionPersistence fields of other Gateway API versions apply or get an UnsupportedField Event", async (get, {
+    test("sessionPersistence applies cookie.name and cookie.path, but idleTimeout gets an UnsupportedField Event", async (get, {
       rendered,
     }) => {
       assert.match((await get("later")).headers["set-cookie"][0], /^new=[\w-]+; Path=\/shop;/);

@@ -43,7 +43,7 @@ test("a Gateway of an unknown class and its routes are ignored", async () => {
   );
 });
 
-test("valid listeners with incompatible protocols on one port conflict, but an invalid one causes no conflict", async () => {
+test("HTTP and TCP listeners on one port get ProtocolConflict, but an invalid listener causes no conflict", async () => {
   const rendered = await renderWith(
     gateway("edge", [
       listener("invalid", "HTTPS", 443, { tls: certificates("absent") }),
@@ -170,7 +170,7 @@ test("a route's status is limited to 32 parents and to messages of 1,024 charact
   assert.ok(parents[0].conditions[0].message.length <= 1024);
 });
 
-test("a Gateway is programmed once its Service has an address, and keeps the Service when it turns invalid", async () => {
+test("a Gateway is Programmed once its Service has an address, and an invalid Gateway keeps its Service", async () => {
   const pending = await renderWith(edge);
   assert.is(problems(statusOf(pending, "Gateway", "edge")), "Programmed=False/AddressNotAssigned");
   const assigned = { ...serviceOf(pending, "edge"), status: { loadBalancer: { ingress: [{ hostname: "lb.test" }] } } };
@@ -210,7 +210,7 @@ test("a listener on a port that the HAProxy pods already use gets PortUnavailabl
   assert.not.match(rendered.cfg, ":9101");
 });
 
-test("routes, matches, weights, backends, filters and certificates change without a reload", async () => {
+test("changes to an HTTPRoute's matches, weights and filters, and to Gateway certificates, need no reload", async () => {
   const base = [
     gateway("edge", [http, listener("https", "HTTPS", 443, { tls: certificates("site") })]),
     secret("site", await issue(["site.test"])),

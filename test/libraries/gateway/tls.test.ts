@@ -121,7 +121,7 @@ trafficSuite(
       ...objects,
     ),
   (test) => {
-    test("HTTPS, passthrough and terminating listeners share a port", async (site) => {
+    test("HTTPS, TLS Passthrough and TLS Terminate listeners on one port each serve their own SNI names", async (site) => {
       const seen = [];
       for (const name of ["x", "own", "pass", "plain"]) {
         const response = await get(site, 443, { host: `${name}.site.test`, tls: true });
@@ -143,7 +143,7 @@ trafficSuite(
       assert.is(headers["access-control-allow-origin"], "https://app.test");
     });
 
-    test("a request for another listener's host gets 421", async (site) => {
+    test("an HTTPS request gets 421 if its Host header and its SNI name match different listeners", async (site) => {
       assert.is((await get(site, 443, { host: "own.site.test", tls: { servername: "x.site.test" } })).outcome, 421);
     });
 
@@ -180,7 +180,7 @@ trafficSuite(
       assert.is((await get(site, 8443, { tls: { cert: client.certificate, key: client.key } })).outcome, "a");
     });
 
-    test("the oldest TCPRoute serves only its own listener, and a UDP listener gets UnsupportedProtocol", async (site) => {
+    test("a TCP listener serves only its oldest TCPRoute, and a UDP listener gets UnsupportedProtocol", async (site) => {
       assert.equal([(await get(site, 53)).outcome, (await get(site, 9092)).outcome], ["b", "closed"]);
       assert.match(listenerProblems(site.rendered, "edge").udp, "Accepted=False/UnsupportedProtocol");
     });

@@ -65,7 +65,7 @@ const cases: Record<string, Case> = {
     "test",
     hang,
   ),
-  "ejects a hanging pod that answers probes": leavesAndReturns(
+  "ejects a pod that hangs on client requests but answers health probes": leavesAndReturns(
     gatewayRoute,
     "gateway.test",
     (app) => (app.answersProbes = hang(app)),
@@ -172,7 +172,7 @@ const cases: Record<string, Case> = {
       assert.equal(await everDown(pod, name, send, 8), { servers: [], outcomes: ["200", "504"] });
     },
   },
-  "does not eject a pod for ignoring probes if the healthy pods ignore them too": {
+  "does not eject a pod for ignoring health probes if the healthy pods ignore them too": {
     pods: 2,
     routes: (name) => [site(name, { ...STICKY, ...ABORTS })],
     async run(pod, apps, name) {
@@ -182,7 +182,7 @@ const cases: Record<string, Case> = {
       assert.equal(await everDown(pod, name, send, 10), { servers: [], outcomes: ["given up"] });
     },
   },
-  "ejects a pod that refuses connections, even if the application answers no probes": {
+  "ejects a pod that refuses connections, even if no pod of the Service answers health probes": {
     ...leavesAndReturns(
       (name) => [site(name)],
       "test",
@@ -190,7 +190,7 @@ const cases: Record<string, Case> = {
     ),
     prepare: (app) => (app.ignoresProbes = true),
   },
-  "ejects a pod that answers probes but fails several clients on several paths": {
+  "ejects a pod that answers health probes but hangs for several clients on several paths": {
     routes: (name) => [site(name, SHORT)],
     async run(pod, [bad], name) {
       bad.answersProbes = hang(bad);
@@ -217,7 +217,7 @@ const cases: Record<string, Case> = {
 
 podSuite("ejection", { agent: { metricsPort: 9101 } }, (test) => {
   const running = new Map<string, Promise<Error | undefined>>();
-  test("setup: the routes of all outlier detection scenarios are deployed with one reload", async (pod) => {
+  test("deploying many routes with outlier detection at once takes one HAProxy reload", async (pod) => {
     const sites = await Promise.all(
       Object.entries(cases).map(async ([title, each], index) => ({
         ...each,

@@ -96,7 +96,7 @@ podSuite("a pending reload", { agent }, (test) => {
     assert.is(await pod.outcome("switched.test"), version === "3.4" ? "app-2" : "app-1");
   });
 
-  test("a route that drops its allow list and switches Service returns 503 until the reload, not the old Service", async (pod) => {
+  test("a route that drops its IP allow list and switches to a new Service returns 503 until HAProxy reloads", async (pod) => {
     assert.is(await pod.outcome("moved.test"), 403);
     await defer(pod, annotated("moved", "unrouted", { affinity: "cookie", "session-cookie-name": "moved" }));
     assert.is(await pod.outcome("moved.test"), 503);
@@ -110,7 +110,7 @@ podSuite("a pending reload", { agent }, (test) => {
     assert.is(await pod.outcome("tls.test", { path: "/admin" }), 503);
   });
 
-  test("after a leader change during a pending reload, served routes still update and blocked ones stay at 503", async (pod) => {
+  test("after a controller failover, runtime updates still apply, and routes that await a reload still return 503", async (pod) => {
     const outcomes = (...hosts: string[]) => Promise.all(hosts.map((host) => pod.outcome(host, { from: "127.0.0.9" })));
     await pod.failOver();
     pod.actLarge();
@@ -122,7 +122,7 @@ podSuite("a pending reload", { agent }, (test) => {
     assert.equal(await outcomes("sticky.test", "newer.gateway.test", "moved.test"), ["app-2", "app-2", 503]);
   });
 
-  test("a new leader that lacks a pod's last configuration still updates its allow lists and endpoints", async (pod) => {
+  test("a new controller leader updates allow lists and endpoints without knowing HAProxy's last configuration", async (pod) => {
     await pod.failOver({ hasPlans: true });
     await defer(pod, annotated("guarded", "web", allow("127.0.0.1/32")), serving("web", [three]));
     assert.equal(
@@ -131,7 +131,7 @@ podSuite("a pending reload", { agent }, (test) => {
     );
   });
 
-  test("the pending reload activates all deferred changes", async (pod) => {
+  test("new backends and affinity cookie changes that awaited a reload take effect once HAProxy reloads", async (pod) => {
     await pod.agent().close();
     await pod.startAgent();
     await until("the reload", async () => (await pod.outcome("moved.test")) === "app-2");
@@ -338,7 +338,7 @@ podSuite("pending frontend rules", { agent, snippets }, (test) => {
     assert.is((await pod.client.state()).worker_ops_plan_id, "");
   });
 
-  test("routes that return 503 until a pending reload still do so after the regex path map is replaced", async (pod) => {
+  test("routes that await a reload keep returning 503 after the regex path map is replaced at runtime", async (pod) => {
     const regex = (name: string) => service(name, undefined, { annotations: { regex: `^${name}\\.test/[0-9]+` } });
     await pod.deploy(regex("z"), annotated("z", "web", {}, "z.test/other"), annotated("a", "web", {}, "a.test/other"));
     await pod.deploy(regex("a"));

@@ -145,7 +145,7 @@ export function podSuite(name: string, options: Options, define: (test: Define) 
     let pod: LivePod | undefined;
     define((title, run) =>
       test(`${title} (${version})`, async () => run((pod ??= await startLivePod(version, options)), version)));
-    test(`the agent logs no mismatch between HAProxy's actual and expected runtime state (${version})`, () =>
+    test(`the agent never logs that the running HAProxy differs from the deployed configuration (${version})`, () =>
       assert.equal(pod?.log().match(/.*agent\.(worker_diverged|invariant_violated).*/g), null));
     test.after(() => pod?.close());
     test.run();

@@ -44,7 +44,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.equal(await answers(pod, first, stranger), ["web", 401]);
   });
 
-  test("a namespace's first rate limit gets its own stick tables without a reload, and freed ones are reused", async (pod) => {
+  test("a namespace's first rate limit takes a spare or freed stick table and is enforced without a reload", async (pod) => {
     const limit = async (name) => {
       assert.is(
         await pod.deploy(site(`${name}/app`, { "rate-limit-requests": 2, "rate-limit-period": "1h" })),
@@ -85,7 +85,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     assert.is(response.resume().statusCode, 200);
   });
 
-  test("timeouts.request with retries changes without a reload on HAProxy 3.4", async (pod, version) => {
+  test("changing timeouts.request of an HTTPRoute with retries needs no reload on HAProxy 3.4", async (pod, version) => {
     if (version !== "3.4") return;
     const get = (path) => pod.get("deadline.gateway.test", { path, headers: { "x-haptic-next": "internal_error" } });
     for (const [timeout, outcome] of [

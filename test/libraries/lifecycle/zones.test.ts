@@ -225,7 +225,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     assert.match((await pod.libraries.render()).events.join(), /TopologyIgnored Service default\/app: .* by hash/);
   });
 
-  test("slow start ramps up a pod that is added, and a reload gives all pods their full share", async (pod) => {
+  test("with slow start, a newly added pod gets under 10 % of requests, but an equal share after a reload", async (pod) => {
     const routes = [site("warm", { "slow-start": "1h" }), httpRoute("warm", "warm", uses("warm"))];
     await pod.deploy(serving("warm", [b[0]]), routes, policy("warm", { backend: { slowStart: "1h" } }), ...reloading());
     assert.is(await pod.deploy(serving("warm", [b[0], b[1]])), "runtime");

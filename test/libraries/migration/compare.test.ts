@@ -58,7 +58,7 @@ trafficSuite(
   "--compare",
   (version) => allDialects({ version }).put(workload(web), unchanged, changed),
   (test) => {
-    test("--compare exits 0 if both proxies answer alike, sending only GET, HEAD and OPTIONS within --concurrency", async ({
+    test("migrate-check --compare exits 0 if both proxies answer alike, using safe methods within --concurrency", async ({
       proxy,
     }) => {
       mostOpen = 0;
@@ -73,7 +73,7 @@ trafficSuite(
       }
     });
 
-    test("--compare lists newly allowed requests first, then newly blocked ones, then other differences", async ({
+    test("migrate-check --compare lists newly allowed requests, then newly blocked ones, then other differences", async ({
       proxy,
     }) => {
       const { code, out } = await compare(oldAddress, `http://${proxy.address}:8080`, "-f", "changed.json");
@@ -85,7 +85,7 @@ trafficSuite(
       assert.match(different, /framed.test\/: 200 -> 200 .*\n +x-frame-options: DENY -> \(none\)/);
     });
 
-    test("--compare requests every path that an NGINX snippet annotation names", async ({ proxy }) => {
+    test("migrate-check --compare requests every path that an NGINX snippet annotation names", async ({ proxy }) => {
       const { err } = await compare(oldAddress, `http://${proxy.address}:8080`, "-f", "guarded.json");
       const urls = new Set(old[0].requests.map(({ url }) => url));
       const paths = "/actuator /metrics /.sql /.env /my%20files /%C3%BCber /c++ /staff /ops /debug /.git".split(" ");
@@ -96,7 +96,7 @@ trafficSuite(
       );
     });
 
-    test("--compare exits 2 with a connection error if a proxy is unreachable", async ({ proxy }) => {
+    test("migrate-check --compare exits 2 with a connection error if a proxy is unreachable", async ({ proxy }) => {
       const { code, err } = await compare(`${proxy.address}:8081`, `${proxy.address}:8080`, "-f", "changed.json");
       assert.equal(code, 2);
       assert.match(err, /cannot connect to .* on port 8081: ECONNREFUSED/);
@@ -104,7 +104,7 @@ trafficSuite(
   },
 );
 
-plainTest("--compare accepts a host with optional ports or a URL as a proxy address, and rejects other forms", () => {
+plainTest("migrate-check --compare accepts only a URL or a host with optional ports as a proxy address", () => {
   assert.deepEqual(parseAddress("::1"), { host: "::1", ports: { http: 80, https: 443 } });
   assert.deepEqual(parseAddress("https://[::1]:8443/"), { host: "::1", ports: { https: 8443 } });
   for (const text of ["", "a:0", "a:1:2:3", "http://a/path", "http://a:1:2"])

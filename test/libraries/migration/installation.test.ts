@@ -123,7 +123,7 @@ trafficSuite(
       assert.deepEqual([others, eventsFor("websocket-services")], [[], []]);
     });
 
-    test("after a migration, access annotations of ingress-nginx, HAPTIC and other IngressClasses still give 403", async ({
+    test("after a migration, access restrictions still give 403 on ingress-nginx, HAPTIC and other-class Ingresses", async ({
       proxy,
     }) => {
       for (const name of ["office", "native", "other"]) assert.equal(await outcome(proxy, name), 403, name);
@@ -168,7 +168,7 @@ trafficSuite(
   },
 );
 
-plainTest("annotations unknown to ingress-nginx neither fail migrate-check nor enable another template library", () => {
+plainTest("annotations unknown to ingress-nginx neither fail migrate-check nor make it turn on support for them", () => {
   for (const { name } of lacking.map(({ metadata }) => metadata)) {
     const [finding, ...rest] = findingsOf(report, name);
     assert.deepEqual([finding?.ignored, finding?.impact, rest], [true, undefined, []], name);
@@ -220,7 +220,7 @@ plainTest(
 );
 
 plainTest(
-  "migrate-check reports an Ingress as blocked if the ConfigMap's server-snippet cannot be translated",
+  "migrate-check warns that an Ingress would stop serving if the global server-snippet is untranslatable",
   async () => {
     const checked = await check([service("web"), own("a", {}), settings("main", { "server-snippet": "auth_jwt on;" })]);
     assert.match(findingsOf(checked, "a").find(({ impact }) => impact === "blocked").message, /serverSnippet: line 1/);

@@ -11,7 +11,7 @@ import { check, settings } from "./controller.ts";
 
 const test = needing(plainTest, missingHaproxy("3.4"));
 
-test("the annotation libraries pass their validation tests with the Helm values that migrate-check suggests", async () => {
+test("the annotation templates pass their self-tests with the Helm values that migrate-check suggests", async () => {
   const { helmValues } = await check([
     site("shop", nginx({ "enable-cors": true })),
     settings("main", { "proxy-body-size": "50m", "use-gzip": "true", "block-user-agents": "~*scanner" }),

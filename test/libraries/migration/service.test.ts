@@ -44,7 +44,7 @@ const internal = [
   ),
 ];
 
-needing(test, missingPrograms("helm"))("an internal load balancer stays internal, also for Gateways", async () => {
+needing(test, missingPrograms("helm"))("migrate-check's Helm values keep an internal load balancer internal", async () => {
   const report = await check(internal);
   const release = await renderChart(report.helmValues);
   const { metadata, spec } = release.all("Service").find(({ spec }) => spec.type === "LoadBalancer");
@@ -72,7 +72,7 @@ test("migrate-check warns of exposure if the controller's Service is private onl
   assert.deepEqual(verdicts(report, "edge"), { "metallb.io/loadBalancerIPs": "exposed" });
 });
 
-test("migrate-check copies the controller Service's type and ports, and reports a second Service as lost", async () => {
+test("migrate-check copies the controller Service's type and ports, and reports a second one as not migrated", async () => {
   const report = await check([
     shop,
     controller({}, "--tcp-services-configmap=nginx/tcp"),

@@ -106,7 +106,7 @@ trafficSuite(
       assert.equal(await post("uploads", 9000), "web");
     });
 
-    test("the ConfigMap's allow list applies to the address that a trusted proxy reports", async ({ proxy }) => {
+    test("the ingress-nginx ConfigMap's IP allow list checks the client IP that a trusted proxy forwards", async ({ proxy }) => {
       const from = (address, headers = {}, name = "plain") => outcome(proxy, name, { from: address, headers });
       assert.equal(await from("127.0.1.1"), 403);
       assert.equal(await from("127.0.1.1", {}, "public"), "web");
@@ -194,7 +194,7 @@ const verdicts = ({ objects }) =>
   );
 
 plainTest(
-  "migrate-check translates every setting of the sample ingress-nginx installation, reporting none as lost",
+  "migrate-check translates every setting of a sample ingress-nginx installation into Helm values",
   () => {
     assert.deepEqual(new Set(Object.values(verdicts(report))), new Set(["same", "different"]));
     assert.equal(extraContext.timeouts.server, "120s");
@@ -202,7 +202,7 @@ plainTest(
 );
 
 plainTest(
-  "migrate-check reports an allow list missing from the Helm values as exposed, and a body limit as lost",
+  "migrate-check flags an allow list missing from Helm values as a security risk, but not a body size limit",
   async () => {
     const { routeDefaults: _, ...rest } = extraContext;
     const found = verdicts(
@@ -257,7 +257,7 @@ plainTest(
 );
 
 plainTest(
-  "migrate-check rates an untranslatable identity header as a security risk, but a timestamp header as lost",
+  "migrate-check flags an untranslatable identity header as a security risk, but not a timestamp header",
   async () => {
     const { objects } = await check([
       site("plain", {}),

@@ -142,7 +142,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     });
 
   both(
-    "a download with a bandwidth limit takes longer than twenty unlimited ones, as in NGINX",
+    "a download with limit-rate is slower than twenty unthrottled downloads, as in NGINX",
     "overtaken",
     (server) => {
       const others = async () => {
@@ -153,7 +153,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
     },
   );
 
-  test("a read timeout gives 504 as in NGINX, but a connect timeout 503", async ({ nginx: oracle, proxy }) => {
+  test("a backend read timeout gives 504 as in NGINX, while a connect timeout gives 503 unlike NGINX", async ({ nginx: oracle, proxy }) => {
     const statuses = ["reading.test", "connecting.test"].flatMap((host) =>
       [oracle, proxy].map(async (server) => (await server.request({ host, path: "/held" })).status),
     );

@@ -62,7 +62,7 @@ trafficSuite(
   (suite) => {
     const test = (name, run) => suite(name, ({ proxy }) => run(client(proxy), proxy));
 
-    test("a canary is chosen by header, then by cookie, then by weight", async (get) => {
+    test("ingress-nginx canary annotations route a request by header first, then by cookie, then by weight", async (get) => {
       const cases = [
         ["header", "always", "never", "next"],
         ["header", "never", "always", "web"],
@@ -83,7 +83,7 @@ trafficSuite(
       }
     });
 
-    test("a canary's share of requests is canary-weight over canary-weight-total, which counts as at least 100", async (get) => {
+    test("a canary gets canary-weight / canary-weight-total of the requests, with totals below 100 raised to 100", async (get) => {
       for (const name of ["tenth", "floor"]) {
         const count = (await repeat(200, () => get(name))).filter((outcome) => outcome === "next").length;
         assert.ok(count > 0 && count < 60, `${name}: ${count} of 200`);

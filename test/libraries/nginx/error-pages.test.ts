@@ -81,7 +81,7 @@ trafficSuite(
         }
     });
 
-    test("an error page replaces an empty, large or endless response, also for a large request", async (get) => {
+    test("a custom error page replaces a pod's empty, large or endless error body, even after a 900 kB upload", async (get) => {
       for (const mode of ["empty", "large", "stream"])
         assertPage(await get("web/90000", failing(500, mode)), 500, 90_000);
       release();
@@ -159,7 +159,7 @@ trafficSuite(
       socket.destroy();
     });
 
-    test("only routes with an error page Service are proxied twice, and their access log still names the pod", async (get, proxy) => {
+    test("with custom error pages, the access log still has the pod and status, and other routes log their backend", async (get, proxy) => {
       const logged = async (name) => {
         await get(`${name}/logged-${name}`);
         return JSON.parse(await proxy.logLine(`/logged-${name}`));

@@ -40,7 +40,7 @@ trafficSuite(
     const test = (name, expected) =>
       suite(name, async ({ proxy }) => assert.equal(await outcomes(client(proxy), expected), expected));
 
-    test("an unmatched path goes to the default backend on an ingress-nginx host, elsewhere to a hostless rule", {
+    test("an unmatched path gets the default backend if its host has NGINX annotations, else the rule without a host", {
       plain: "system/missing",
       native: "web",
     });

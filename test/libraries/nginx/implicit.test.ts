@@ -130,7 +130,7 @@ oracleSuite(
       assert.equal([(await same("regex.test/prefix")).status, (await same("regex.test/exact")).status], [404, 200]);
     });
 
-    test("the route table lists a host's fallback for unmatched paths only if that fallback redirects", async ({
+    test("the route listing has a catch-all entry for a host only if its unmatched paths are redirected", async ({
       rendered,
     }) => {
       const { rows } = await buildTable(
@@ -164,7 +164,7 @@ oracleSuite(
       }
     });
 
-    test("a path with %2F needs the basic auth of the route it matches literally, even if it decodes to an open one", async ({
+    test("a path with %2F needs the basic auth of the route it matches as sent, even if it decodes to a public path", async ({
       proxy,
     }) => {
       const get = (options) => proxy.request({ host: "closed.test", path: "/open%2Fa", ...options });
@@ -181,13 +181,13 @@ oracleSuite(
       }
     });
 
-    test("a malformed cors-allow-origin means *, unless it has a valid origin", async ({ same, proxy }) => {
+    test("a malformed cors-allow-origin allows every origin, unless it also lists a valid one", async ({ same, proxy }) => {
       const headers = { origin: "https://other.test" };
       assert.is((await same("variable.test/", { headers })).headers["access-control-allow-origin"], "*");
       assert.not((await proxy.request({ host: "mixed.test", headers })).headers["access-control-allow-origin"]);
     });
 
-    test("a preflight response and the HTTPS redirect have the headers of a snippet", async ({ same }) => {
+    test("headers added by an NGINX snippet also appear on CORS preflight responses and HTTPS redirects", async ({ same }) => {
       const preflight = await same("network.test/", { method: "OPTIONS" });
       assert.equal([preflight.status, preflight.headers["access-control-allow-private-network"]], [204, "true"]);
       const { status, headers } = await same("sent.test/");
@@ -208,7 +208,7 @@ oracleSuite(
       for (const name of ["tuned", "hashed", "mesh"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
     });
 
-    test("X-Accel-* headers are hidden from clients, and `internal` gets an Event", async ({ same, rendered }) => {
+    test("X-Accel-* headers are hidden from clients, and NGINX's internal directive is reported as unsupported", async ({ same, rendered }) => {
       assert.is((await same("mesh.test/")).headers["x-accel-buffering"], undefined);
       assert.is((await same("files.test/a")).status, 404);
       assert.equal(reasons(rendered, "Ingress default/files"), ["UnsupportedDirective"]);
@@ -244,7 +244,7 @@ oracleSuite(
       assert.is(echo.headers["ssl-client-verify"], "SUCCESS");
     });
 
-    test("the set directive can read the client's original X-Forwarded-Host", async ({ same }) => {
+    test("an NGINX snippet's `set` directive can read the client's original X-Forwarded-Host", async ({ same }) => {
       const { echo } = await same("kept.test/", { headers: { "x-forwarded-host": "sent.test" } });
       assert.is(echo.headers["x-sent"], "sent.test");
     });

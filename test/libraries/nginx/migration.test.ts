@@ -168,7 +168,7 @@ trafficSuite(
       await expect(get, { "mtls/b": 308, "mtls/.well-known/acme-challenge/token": "web" });
     });
 
-    test("an untrusted client certificate gets 403, the error page redirect or a closed connection, never a pod", async (_, {
+    test("a client with an untrusted certificate is rejected with 403, a redirect or a closed connection", async (_, {
       secure,
     }) => {
       await expect(secure, { "mtls/a": 403, "mtls/b": 403, help: 302, optional: 403 }, untrusted);
@@ -213,7 +213,7 @@ trafficSuite(
       assert.equal(reasons(rendered, "Ingress default/listed"), ["AnnotationValueSkipped"]);
     });
 
-    test("an error page replaces the pod's response, with or without a default backend", async (get) => {
+    test("custom-http-errors replaces an error body with the default backend's page, or else a built-in page", async (get) => {
       const failing = { headers: { "x-status": 500 } };
       assert.is((await get("pages/40000", failing)).body, pageOf(40_000));
       assert.is((await get("pages/300000", { from: "127.0.1.9" })).body, pageOf(300_000));

@@ -166,7 +166,7 @@ const build = (version) =>
   );
 
 trafficSuite("unsupported snippets", build, (test) => {
-  test("an unsupported snippet directive fails only the requests that it could have protected", async ({ proxy }) => {
+  test("an unsupported NGINX snippet directive gives 503 only for requests whose access it might restrict", async ({ proxy }) => {
     await assertRoutes(proxy, {
       "scoped.test/admin/users": 503,
       "scoped.test/": "web",

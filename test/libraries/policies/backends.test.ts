@@ -158,7 +158,7 @@ trafficSuite(
     );
 
     both(
-      "routes with the same policy share a backend's connection limit, unless the policy sets standalone",
+      "routes with the same policy share one backend connection limit, but get one each with standalone: true",
       async ({ outcome }) => {
         for (const [name, other, expected] of [
           ["single", "single-too", 503],
@@ -204,7 +204,7 @@ trafficSuite(
       assert.is(attempts.get(`/flaky-${kind}`), 3);
     });
 
-    http("timeouts.tunnel closes an idle tunnel", async (context) => {
+    http("a route policy's timeouts.tunnel closes an idle upgraded connection", async (context) => {
       const socket = open(context, "tunnel", "GET /", "connection: upgrade\r\nupgrade: chat\r\n");
       assert.match(await text(socket), /^HTTP\/1.1 101/);
     });

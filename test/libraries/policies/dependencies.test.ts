@@ -123,7 +123,7 @@ trafficSuite("broken route policies", build, (suite) => {
   const both = onKinds(suite);
 
   both(
-    "a route with an invalid policy answers 503, and both objects report Accepted=False",
+    "a route with an invalid policy answers 503, and the route and the policy report Accepted=False",
     async ({ outcome, rendered, kind }) => {
       assert.equal([await outcome("valid"), routeProblems(rendered, "valid", kind)], ["web", ""]);
       for (const { name, reason, message } of cases) {
@@ -163,7 +163,7 @@ test("admission denies an invalid policy, routes that reference it, and a route'
   assert.match(await denial(live, "routePolicies", "twice"), "already limit the rule's concurrent requests");
 });
 
-test("a WAF policy is rejected without the spoa-hub library or allowCatalogs", async () => {
+test("a WAF policy with custom rules is rejected unless SPOE support and spoaHub.allowCatalogs are enabled", async () => {
   const waf = { waf: { policy: "strict", catalogRef: { name: "rules" } } };
   for (const [libraries, spec, message] of [
     [[], waf, "needs the library spoa-hub"],

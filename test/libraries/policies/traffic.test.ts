@@ -63,26 +63,26 @@ trafficSuite(
   (suite) => {
     const [both, http] = [onKinds(suite), onKinds(suite, ["HTTPRoute"])];
 
-    both("responseRewrites changes Location and a cookie's domain and path", async ({ get }) => {
+    both("a route policy rewrites a response's Location header and its cookie's domain and path", async ({ get }) => {
       const { headers } = await get("legacy");
       assert.equal(headers["set-cookie"], ["a=1; Domain=shop.test; Path=/cart"]);
       assert.is(headers.location, "https://shop.test/next");
     });
 
-    both("forwardedFor appends the client's address, and requestID fills its header if absent", async ({ get }) => {
+    both("a route policy appends the client IP to X-Forwarded-For, and adds a request ID header if it is missing", async ({ get }) => {
       const headers = { "x-forwarded-for": "192.0.2.1", "x-trace": "mine" };
       const { echo } = await get("legacy", { headers, from: "127.0.1.1" });
       assert.equal([echo.headers["x-forwarded-for"], echo.headers["x-trace"]], ["192.0.2.1, 127.0.1.1", "mine"]);
       assert.match((await get("legacy")).echo.headers["x-trace"], /^[\da-f]{32}$/);
     });
 
-    both("hsts sets Strict-Transport-Security on HTTPS responses", async ({ get }) => {
+    both("a route policy with HSTS sets Strict-Transport-Security on HTTPS responses", async ({ get }) => {
       const { headers } = await get("secure", { via: "tls", listenerPort: 443, tls: true });
       assert.is(headers["strict-transport-security"], "max-age=600; includeSubDomains; preload");
       assert.is((await get("legacy")).headers["strict-transport-security"], undefined);
     });
 
-    both("accessLog disables logging, or captures a truncated header", async ({ get, proxy, kind }) => {
+    both("a route policy can turn off the access log, or log a request header cut to a maximum length", async ({ get, proxy, kind }) => {
       await get(`quiet/unlogged-${kind}`);
       await get(`legacy/logged-${kind}`, { headers: { "x-tenant": "0123456789" } });
       const { path, capture } = JSON.parse(await proxy.logLine(`logged-${kind}`));

@@ -54,7 +54,7 @@ for (const version of haproxyVersions) {
   const both = onKinds(test);
   let agent, folder;
 
-  test("WAF rule catalogs are rendered as files for the SPOE agent, and HAProxy starts without warnings", async (context) => {
+  test("WAF rule sets are written as files for the SPOE agent, and HAProxy starts without warnings", async (context) => {
     folder = new Folder();
     agent = spawn(spopPython(), [join(import.meta.dirname, "../spoa/agent.py"), join(folder.path, "spoa-hub-words")], {
       stdio: ["ignore", "pipe", "ignore"],
@@ -76,7 +76,7 @@ for (const version of haproxyVersions) {
   });
 
   both(
-    "the WAF blocks a request only by the rules of the policy and rule catalog that its route references",
+    "the WAF blocks a request only by the rules that its own route's policy references",
     async ({ get }) => {
       const outcomes = (name) => repeat(3, (i) => get(`${name}/${["forbidden", "secret", "different"][i]}`));
       assert.equal(await outcomes("default"), [403, "web", "web"]);
@@ -98,7 +98,7 @@ for (const version of haproxyVersions) {
     },
   );
 
-  both("a route cannot weaken the operator's or the Gateway's WAF", async ({ outcome, rendered, kind }) => {
+  both("a route's own WAF settings cannot let through requests that the admin's or the Gateway's WAF blocks", async ({ outcome, rendered, kind }) => {
     assert.is(await outcome("forced", { method: "POST", body: "forbidden" }), 403);
     for (const name of ["weaker", "annotated"]) assert.is(await outcome(`${name}/forbidden`, { via: "strict" }), 403);
     assert.equal(reasons(rendered, `${kind} default/weaker`), ["WAFPolicyOverridden"]);

@@ -17,13 +17,13 @@ for (const version of haproxyVersions) {
   let fleet, store;
   test.after(() => fleet?.close());
 
-  test("without the rate limit sidecar, each HAProxy pod enforces the limit locally and logs rate_limit_degraded", async () => {
+  test("without the rate limit sidecar, each HAProxy pod counts requests on its own and logs that fallback", async () => {
     fleet = await startFleet({ version });
     assert.equal(await fleet.count("small", 8), { web: 6, 429: 2 });
     assert.is(JSON.parse(await fleet.proxies[0].logLine("small.test")).rate_limit_degraded, "true");
   });
 
-  test("the degraded metric counts every request for which a shared rate limit falls back to local counting", async () => {
+  test("a metric counts every request for which a cluster-wide rate limit falls back to per-pod counting", async () => {
     await fleet.count("exact", 40, { parallel: 8 });
     assert.equal(await fleet.degraded(), { open: 48, closed: 0 });
   });
@@ -55,7 +55,7 @@ for (const version of haproxyVersions) {
     await until("a request passes", async () => (await send()).web);
   });
 
-  test("a rate limit counts per pod without an algorithm and across pods with one; neither is reported degraded", async () => {
+  test("a rate limit is shared across HAProxy pods only if it names an algorithm, and otherwise counts per pod", async () => {
     const before = await fleet.degraded();
     assert.equal(await fleet.count("local", 8), { web: 6, 429: 2 });
     assert.equal(await fleet.count("small", 8), { web: 3, 429: 5 });

@@ -28,7 +28,7 @@ for (const [failClosed, degraded] of [
   });
 
   for (const name of ["store", "sidecar"]) {
-    test(`requests are answered as failClosed says while the rate limit ${name} hangs, then shared counting resumes`, async () => {
+    test(`while the rate limit ${name} hangs, requests get 503 with failClosed and per-pod limits without it`, async () => {
       for (const child of parts[name]) child.kill("SIGSTOP");
       const mode = failClosed ? "closed" : "open";
       const before = await fleet.degraded();
@@ -96,7 +96,7 @@ test("a Valkey primary that restarts after a failover rejoins as a replica", asy
   await fleet.untilShared();
 });
 
-test("rate limit sidecars follow a planned Valkey failover, and a Sentinel's late notice causes no reconnect", async () => {
+test("rate limit sidecars switch to the new Valkey primary, and stay connected when a lagging Sentinel catches up", async () => {
   const [late, ...others] = fleet.hosts;
   const former = await primaryOf(others[0]);
   await untilSentinelsAgree(fleet.hosts);

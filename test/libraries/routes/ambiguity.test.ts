@@ -139,7 +139,7 @@ trafficSuite(
     );
 
     both(
-      "an encoded path gets 400 if it matches only when decoded, or decodes to a broken or other tenant's route",
+      "an encoded path gets 400 if it matches only when decoded, or decodes to an invalid or other-namespace route",
       async (get, { proxy }) => {
         await expect(get, { "lonely/@acme%2flib": 400, "closed/@acme%2flib": 400, "foreign/@acme%2fx": 400 }, office);
         assert.is(JSON.parse(await proxy.logLine("/@acme%2fx")).reason, "ambiguous_path");
@@ -167,7 +167,7 @@ trafficSuite(
       },
     );
 
-    both("dot segments that leave their route or the root get 400", (get) =>
+    both("a request gets 400 if .. segments in its path cross a route's prefix or climb above /", (get) =>
       expect(get, {
         "two/public/../admin": 400,
         "two/public/../unrouted": 400,

@@ -270,7 +270,7 @@ trafficSuite(
       assert.is(await admitted((from) => get("shop/own", from)), "127.0.3.1");
     });
 
-    test("annotations of a host-defaults Ingress apply only to Ingresses with the same host and namespace", async (context) => {
+    test("an Ingress marked host-defaults passes its annotations only to Ingresses of the same host and namespace", async (context) => {
       const get = clientOf(context, "Ingress");
       assert.is(await admitted((from) => get("shop/sibling", from)), "127.0.2.1");
       assert.is((await get("shop/own")).headers["x-layer"], "host");
@@ -278,14 +278,14 @@ trafficSuite(
         assert.is(await admitted((from) => get(target, from)), "127.0.1.1");
     });
 
-    test("an invalid host-defaults Ingress makes its host answer 503, and a second one for a host gets an Event", async (context) => {
+    test("a host returns 503 if the Ingress with its default annotations is invalid, and a duplicate gets an Event", async (context) => {
       const expected = { rejected: 503, "rejected/admin": 503, unreadable: 503 };
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected, { from: CLIENTS[0] }), expected);
       assert.equal(reasons(context.rendered, "Ingress default/second"), ["HostDefaultsConflict"]);
       assert.equal(reasons(context.rendered, "Ingress default/defaults"), []);
     });
 
-    test("a Gateway's annotations are the defaults of its routes", async ({ proxy, rendered }) => {
+    test("an HTTPRoute inherits the IP allow list annotation of its Gateway", async ({ proxy, rendered }) => {
       const port = podPort(rendered, 80, "inner");
       assert.is(await admitted((from) => proxy.request({ port, ...from })), "127.0.2.1");
       assert.equal(reasons(rendered, "HTTPRoute default/inner"), []);
@@ -306,7 +306,7 @@ trafficSuite(
       },
     }).put(workload(web), ingress("all", { "/": "web" })),
   (test) => {
-    test("a route map entry that names an unknown filter gets 500, logged as unknown_step", async ({ proxy }) => {
+    test("a request gets 500 and a logged reason if its route's map entry names an unknown filter", async ({ proxy }) => {
       assert.is((await proxy.request({ path: "/unknown" })).outcome, 500);
       assert.is(JSON.parse(await proxy.logLine("/unknown")).reason, "unknown_step");
     });
@@ -334,7 +334,7 @@ plain("rendering fails if a snippet names an unknown route filter or routeDefaul
   assert.match(await defaults({ canary: true }), "cannot be a default");
 });
 
-plain("an ingress.kubernetes.io auth annotation gets an Event if no enabled template library handles it", async () => {
+plain("an ingress.kubernetes.io auth annotation gets an Event if support for that prefix is not enabled", async () => {
   const rendered = await new Libraries()
     .put(service("web"), ingress("a", { "/": "web" }, {}, { "ingress.kubernetes.io/auth-type": "basic" }))
     .render();

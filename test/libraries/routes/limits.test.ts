@@ -135,7 +135,7 @@ trafficSuite(
       },
     );
 
-    both("the proxy's own answers to a gRPC call carry a gRPC status", async (get, context) => {
+    both("error responses that HAProxy itself generates for a gRPC call carry a grpc-status", async (get, context) => {
       const expected = { empty: "14", refusing: "14", unknown: "12", denied: "7", basic: "16", fixed: "2" };
       for (const [name, status] of Object.entries(expected))
         assert.equal(
@@ -147,7 +147,7 @@ trafficSuite(
     });
 
     both(
-      "a flood of wrong passwords gets 429, while other clients and namespaces still have theirs checked",
+      "a client that floods basic auth with wrong passwords gets 429, while other clients are not throttled",
       async (get, { api }) => {
         const guess = (i) => get("slow", basic("ann", `${api}${i}`));
         const results = await repeat(30, guess);
@@ -261,7 +261,7 @@ trafficSuite(
 );
 
 plain(
-  "users beyond a namespace's total password hash cost are dropped with an Event, newest Secret first",
+  "basic auth users over a namespace's limit on password hashing cost are dropped with an Event, newest first",
   async () => {
     const live = new Libraries().put(
       service("web"),

@@ -138,7 +138,7 @@ trafficSuite(
       },
     );
 
-    both("without JWT keys a route answers 503, except to an allowed address", async (get, { rendered, api }) => {
+    both("a route whose JWT keys are unavailable returns 503, except to client IPs that need no token", async (get, { rendered, api }) => {
       for (const name of ["down", "empty", "down-or-office"]) {
         assert.equal(await statuses(get, name, [{}, bearer()]), [503, 503]);
         assert.equal(reasons(rendered, `${api} default/${name}`), ["JWTKeysUnavailable"]);
@@ -219,14 +219,14 @@ trafficSuite(
       assert.equal(await statuses(clientOf(context, "HTTPRoute"), "required", tokens), [200, 401, 401, 401]);
     });
 
-    test("if one list item of a policy names several required claims, a JWT that lacks any of them gets 401", async (context) => {
+    test("a JWT gets 401 if it lacks any of several required claims that a policy lists in a single string", async (context) => {
       const all = { sub: "ann", org: { unit: "ops" }, exp: inSeconds(600) };
       const lacking = Object.keys(all).map((name) => ({ ...all, [name]: undefined }));
       const tokens = [all, ...lacking].map((claims) => bearer(claims));
       assert.equal(await statuses(clientOf(context, "HTTPRoute"), "listed", tokens), [200, 401, 401, 401]);
     });
 
-    test("if one list item of a policy names several JWT claims to forward, each reaches the pod as a header", async (context) => {
+    test("several JWT claims that a policy lists in a single string are each forwarded to the pod as a header", async (context) => {
       const token = bearer({ sub: "ann", role: "ops", "custom:cost center": "7" });
       const { headers } = (await clientOf(context, "HTTPRoute")("pairs", token)).echo;
       assert.equal([headers["x-user"], headers["x-role"], headers["x-cost"]], ["ann", "ops", "7"]);

@@ -156,7 +156,7 @@ test("the redirect after sign-in stays on the same host, even if the path starts
   }
 });
 
-test("abandoned sign-ins leave at most ten cookies and 5 kB, and the newest still finishes", async () => {
+test("unfinished OIDC sign-ins leave at most ten cookies and 5 kB in the browser, and a new sign-in succeeds", async () => {
   const visitor = newVisitor();
   for (let tab = 0; tab < 15; tab++) await visitor.request(`${APP}${tab}`);
   assert.is(suffixes(visitor).length, 10);

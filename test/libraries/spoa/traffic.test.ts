@@ -104,10 +104,10 @@ for (const version of haproxyVersions) {
     for (const tls of [false, true]) await assertRoutes(proxy, expected, tls);
   });
 
-  test("with spoaHub.routes, a path gets 400 if it has dot segments or decodes to another route", () =>
+  test("if the admin assigns WAF policies by route, a path with .. or one that decodes to another route gets 400", () =>
     assertRoutes(proxy, { "closed.test/public%2Fa": 400, "plain.test/a/../b": 400, "plain.test/a%2Fb": "web" }));
 
-  test("the most specific spoaHub.routes key decides whether the WAF inspects an HTTPRoute", async () => {
+  test("a WAF exemption for one HTTPRoute overrides the WAF policy assigned to all HTTPRoutes", async () => {
     const paths = ["/", "/forbidden", "/exempt/forbidden"];
     assert.equal(await Promise.all(paths.map((path) => outcome({ port: podPort(rendered), path }))), [
       "web",

@@ -77,7 +77,7 @@ if (program === undefined) {
   test.run();
 } else
   podSuite("Prometheus", { extraContext: { telemetry: { enabled: true, port: PORT } } }, (test) => {
-    test("Prometheus scrapes exact counts for 10,000 requests across a reload, and the queries return data", async (pod) => {
+    test("Prometheus scrapes exact per-route counts for 10,000 requests, even across an HAProxy reload", async (pod) => {
       await pod.deploy(...objects);
       const folder = mkdtempSync(join(tmpdir(), "haptic-prometheus-"));
       const children = startProcesses(folder);

@@ -68,7 +68,7 @@ trafficSuite(
   (version) => withEdge({ version, extraContext }).put(...objects),
   (base) => {
     const test = needing(base, python ? undefined : "needs opentelemetry-proto from PyPI");
-    test("exported spans link the caller's traceparent to the pod's, and are flushed when the sidecar exits", async ({
+    test("OpenTelemetry spans continue the client's trace to the pod, and are flushed when the sidecar exits", async ({
       proxy,
     }) => {
       const child = spawnSidecar(PORT, `--otlp-endpoint=${collector.endpoint}`, "--cluster-name=eu");
