@@ -125,7 +125,7 @@ function setUp(stored = [], overrides = {}) {
 for (const [what, extra, maxChecks] of [
   ["no invalid one", [], 1],
   ["a template failure", [route("bad", { strict: "1" })], 1],
-  ["a bad line of its own", [route("bad", { line: "nonsense" })], 4],
+  ["one invalid backend directive", [route("bad", { line: "nonsense" })], 4],
   ["a bad line in the root template", [rule("bad", "nonsense")], 18],
 ]) {
   test(`150 concurrent admission requests with ${what} need at most ${maxChecks} HAProxy checks`, async () => {
@@ -170,7 +170,7 @@ test("the webhook denies the second of two conflicting writes, but ignores confl
   );
 });
 
-test("admission skips haproxy -c for unchanged output, finalizer edits, terminating and unwatched objects", async () => {
+test("admission skips haproxy -c for unchanged output, finalizer edits, terminating or unwatched objects", async () => {
   const world = setUp([route("a")]);
   const bad = (metadata) => route("bad", { line: "nonsense" }, metadata);
   const decisions = await world.review(
@@ -182,7 +182,7 @@ test("admission skips haproxy -c for unchanged output, finalizer edits, terminat
   assert.equal([results(decisions), world.checks], [["allowed", "allowed", "allowed", "unregistered"], 0]);
 });
 
-test("an invalid object already in the cluster is quarantined and does not block the admission of others", async () => {
+test("an invalid object already in the cluster does not make the webhook deny other objects", async () => {
   const world = setUp([route("lenient", { strict: "1" }), route("broken", { line: "nonsense" })]);
   assert.equal(results(await world.review(route("a"))), ["allowed"]);
   assert.equal(
@@ -199,19 +199,19 @@ test("while the current haproxy.cfg is invalid, the webhook denies only requests
   assert.equal(await world.review(route("broken")), [{ result: "allowed", warnings: [] }]);
 });
 
-test("while rendering already fails, the webhook denies only objects that have an error of their own", async () => {
+test("while templates already fail to render, the webhook denies only objects with their own error", async () => {
   const world = setUp([rule("broken", "fail")], { isolate: async () => {} });
   const decisions = await world.review(route("a"), route("b", { class: "theirs" }), route("c", { strict: "1" }));
   assert.equal(results(decisions), ["allowed", "allowed", "denied"]);
   assert.equal(await world.review(rule("broken", "")), [{ result: "allowed", warnings: [] }]);
 });
 
-test("in a batch of admission requests, the main template can deny a single one through admissionSubject", async () => {
+test("a template that checks admissionSubject denies only the offending one of two concurrent requests", async () => {
   const [a, reserved] = await setUp([], { needsSingleSubject: true }).review(route("a"), route("reserved"));
   assert.equal([a.result, reserved.message], ["allowed", "the name is reserved"]);
 });
 
-test("a problem in another namespace is reported only to the request that caused it, with names masked", async () => {
+test("only the admission request that breaks another namespace's route is told so, with names masked", async () => {
   const victim = route("private", { breaksOn: "a", warnsOn: "b" }, { namespace: "private" });
   const world = setUp([
     victim,
@@ -227,7 +227,7 @@ test("a problem in another namespace is reported only to the request that caused
   assert.match(d.detail, "unable to find required default_backend");
 });
 
-test("a denial keeps words from the submitted object and masks other names and addresses", () => {
+test("a webhook denial message masks names and addresses that are not in the submitted object", () => {
   const text =
     "[ALERT] config : 'nonsense' isn't valid for 'umbra' at 10.1.2.3, <umbra> or umbra_web_80\n  acme secret";
   assert.is(
@@ -236,7 +236,7 @@ test("a denial keeps words from the submitted object and masks other names and a
   );
 });
 
-test("the webhook relays a validator's warning, and a validator outage blocks only changes to the output", async () => {
+test("the webhook relays external validators' warnings; their outage blocks only configuration changes", async () => {
   const warnings = ["validator waf: the mode is deprecated"];
   assert.equal(await setUp([], { check: async () => ({ passed: true, warnings }) }).review(route("a")), [
     { result: "allowed", warnings },
@@ -245,7 +245,7 @@ test("the webhook relays a validator's warning, and a validator outage blocks on
   assert.equal(results(await world.review(route("a"), route("b", { silent: "1" }))), ["unavailable", "allowed"]);
 });
 
-test("a shared admission check is cancelled only when all requests that wait for it have timed out", async () => {
+test("a validation shared by several admission requests is cancelled only when all have timed out", async () => {
   const aborted = [];
   const world = setUp([], {
     async check(_plan, _comparison, signal) {

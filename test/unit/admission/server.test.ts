@@ -108,7 +108,7 @@ test("the webhook denies requests on a timeout or before it is ready, but allows
   assert.is((await call(review({ operation: "DELETE", object: null }))).allowed, true);
 });
 
-test("with failurePolicy Ignore, only an invalid request is denied", async () => {
+test("with failurePolicy Ignore, the webhook allows objects it cannot validate, but denies invalid ones", async () => {
   await start({ failurePolicy: "Ignore" });
   for (const result of ["overloaded", "error", "unavailable", "denied"]) {
     server.handler = ({ decide }) => decide({ result, message: "The reason. Try again.", detail: "private" });
@@ -148,7 +148,7 @@ test("the webhook accepts only client certificates of the configured CA, also af
   assert.equal(await connects(), [false, false, true]);
 });
 
-test("a request in progress still gets its response when the server closes", async () => {
+test("an admission request in progress still gets its response when the webhook server shuts down", async () => {
   await start();
   const response = call();
   const { decide } = await new Promise((resolve) => (server.handler = resolve));

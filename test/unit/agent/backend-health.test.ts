@@ -44,7 +44,7 @@ function backend() {
   return { a, b, health, round, secondsUntilTrial };
 }
 
-test("each failed retry of an ejected server doubles its wait, up to a minute, and a response restores it", () => {
+test("a failing server's ejection time doubles per failed retry, up to 60 s, and ends once it responds", () => {
   const { a, round, secondsUntilTrial } = backend();
   for (const seconds of [10, 20, 40, 60, 60]) {
     assert.is(secondsUntilTrial(), seconds);
@@ -56,14 +56,14 @@ test("each failed retry of an ejected server doubles its wait, up to a minute, a
   assert.equal(round(), ["restore 50"]);
 });
 
-test("an ejected server that is being retried is ejected again as soon as requests queue for it", () => {
+test("a server on probation after an outlier ejection is ejected again as soon as requests queue for it", () => {
   const { a, round, secondsUntilTrial } = backend();
   secondsUntilTrial();
   a.queued = 1;
   assert.equal(round(), ["eject 50"]);
 });
 
-test("an ejected server that is being retried is ejected again after an HAProxy reload", () => {
+test("a server on probation after an outlier ejection is ejected again when HAProxy reloads", () => {
   const { round, secondsUntilTrial } = backend();
   secondsUntilTrial();
   assert.equal(round(true), ["eject"]);
@@ -74,7 +74,7 @@ for (const [name, change] of Object.entries({
   "it becomes unready": ({ a }) => (a.isEnabled = false),
   "the other server fails its health check": ({ b }) => (b.isDown = true),
 }))
-  test(`an ejected server returns to load balancing when ${name}`, () => {
+  test(`a server ejected for failing requests returns to load balancing when ${name}`, () => {
     const state = backend();
     change(state);
     assert.equal(state.round(), ["restore"]);
@@ -83,7 +83,7 @@ for (const [name, change] of Object.entries({
 for (const [name, [ops, expected]] of Object.entries({
   "disables the other server": [[{ kind: "server_disable", server: "b" }], ["restore"]],
   "sets the other server's weight to 0": [[{ kind: "server_set_weight", server: "b", weight: 0 }], ["restore"]],
-  "moves the server": [[{ kind: "server_set_addr", server: "a", address: "::1", port: 80 }], ["restore"]],
+  "changes its address": [[{ kind: "server_set_addr", server: "a", address: "::1", port: 80 }], ["restore"]],
   "changes a weight": [[{ kind: "server_set_weight", server: "b", weight: 2 }], []],
 }))
   test(`an ejected server ${expected.length > 0 ? "is restored before" : "stays ejected during"} an update that ${name}`, () => {

@@ -7,13 +7,13 @@ import { testSeed } from "../../support/tier.ts";
 
 const SEED = testSeed(20_261_130);
 
-test("after an agent crash at any write, the files are all old or all new, and the next agent reports which", async () => {
+test("after an agent crash at any write, files are all old or all new, and a new agent reports which", async () => {
   const report = await cuts(200, SEED);
   assert.equal(report.violations, []);
   assert.ok(report.claimed.old > 20 && report.claimed.new > 20, JSON.stringify(report));
 });
 
-test("a temporarily full, failing or read-only disk leaves no partial configuration, and the agent recovers", async () => {
+test("a briefly full, failing or read-only disk leaves no partial configuration, and the agent recovers", async () => {
   const report = await errors(200, SEED);
   assert.equal(report.violations, []);
   assert.ok(Object.keys(report.struck).length > 8, JSON.stringify(report));

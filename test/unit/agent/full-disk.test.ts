@@ -61,7 +61,7 @@ const bootstrap = (base: string) => ({
   listenSocket: join(base, "listen.sock"),
 });
 
-test("a journal record that hit a full disk does not hide later records", () => {
+test("after a journal write fails on a full disk, records appended later can still be read", () => {
   const path = join(dir, "journal");
   const { journal } = Journal.open(path);
   journal.append(token(1));
@@ -75,7 +75,7 @@ test("a journal record that hit a full disk does not hide later records", () => 
   );
 });
 
-test("a journal opens on a disk too full to rewrite it", () => {
+test("the agent can open its journal even if the disk is too full to rewrite it", () => {
   const path = join(dir, "opened");
   const first = Journal.open(path).journal;
   first.append(token(1));
@@ -94,7 +94,7 @@ test("a journal opens on a disk too full to rewrite it", () => {
   );
 });
 
-test("a short write is continued, so that no file is truncated", async () => {
+test("after a partial write() the agent writes the remaining bytes, so that no file is truncated", async () => {
   const base = join(dir, "short");
   const tree = new Tree({ baseDir: base, now: () => 0 });
   await withShortWrites(
@@ -105,7 +105,7 @@ test("a short write is continued, so that no file is truncated", async () => {
   assert.equal((await new Tree({ baseDir: base, now: () => 0 }).load())?.damaged, []);
 });
 
-test("a checkpoint on a full disk leaves no partial files and keeps the current configuration", async () => {
+test("saving the agent's state on a full disk leaves no partial files and keeps the configuration", async () => {
   const base = join(dir, "left");
   const tree = new Tree({ baseDir: base, now: () => 0 });
   const model = await ensureSet(tree, bootstrap(base));
@@ -128,7 +128,7 @@ test("a checkpoint on a full disk leaves no partial files and keeps the current 
   assert.is(model.files.size, tree.lastCheckpoint?.files.size);
 });
 
-test("a disk too full for a checkpoint does not block HAProxy's start if a configuration is already on disk", async () => {
+test("a full disk does not block HAProxy's start if a configuration is already on disk", async () => {
   const base = join(dir, "start");
   const options = {
     baseDir: base,

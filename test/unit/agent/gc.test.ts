@@ -43,7 +43,7 @@ test("the agent forces a full garbage collection at most every ten seconds", () 
   assert.equal(asked, ["minor", "major"]);
 });
 
-test("memory is not measured if V8 does not expose its collector", () => {
+test("the agent skips its memory check if V8's gc() function is unavailable", () => {
   const fail = (): never => {
     throw new Error("measured");
   };

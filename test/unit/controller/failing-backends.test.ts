@@ -23,7 +23,7 @@ function explainWith(plan, ...reports) {
   return withFacts(forwarded, { failing, quarantined: [] });
 }
 
-test("a backend is unavailable only if one HAProxy pod can use none of its ready servers", () => {
+test("BackendUnavailable is reported only if all of a backend's ready servers fail on the same HAProxy pod", () => {
   assert.is(judge(planOf(2), [report("pod-0")], [report("pod-1")]).reason, "ServersFailing");
   const { reason, object, message } = judge(planOf(2), [report("pod-0"), report("pod-1", "down")], []);
   assert.equal([reason, object], ["BackendUnavailable", "Service shop/web"]);

@@ -73,7 +73,7 @@ test("reloads from before the controller started are not reported", async () => 
   assert.equal(on.records, []);
 });
 
-test("an agent-initiated reload counts as a reload but not as an apply, and an Event gives its reason", () => {
+test("an agent-initiated reload emits an Event and raises the reload counter, but not the update counter", () => {
   const book = new FaultReporter({
     faults: new FaultRegistry(
       () => new Date(0),
@@ -90,7 +90,7 @@ test("an agent-initiated reload counts as a reload but not as an apply, and an E
   assert.is(book.eventQueue.next()?.message, "HAProxy is reloaded: why");
 });
 
-test("a fallback reload names its cause: a failed operation, a limit, an error or a pending reload", () => {
+test("a reload that replaces a Runtime API update is reported with its cause, such as a refused command", () => {
   const reasons = (result: Partial<ApplyResult>): string =>
     agentReasons({ op_results: [], ...result } as ApplyResult, [], undefined)
       .map(({ rule, text }) => `${rule}: ${text}`)

@@ -58,7 +58,7 @@ test("a reload Event lists the reasons that fit in 1,024 characters and counts t
   assert.ok(told(book)[0]!.length < 1024);
 });
 
-test("runtime changes and rejected plans cause no reload Event", () => {
+test("Runtime API updates and rejected configurations emit no HAProxyReloaded Event", () => {
   const book = records();
   book.noteApply(apply({ mode: "runtime", reasons: [] }));
   book.noteApply(apply({ mode: "file_only", reasons: [] }));

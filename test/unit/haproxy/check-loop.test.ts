@@ -35,7 +35,7 @@ const processes = () =>
   });
 
 for (const version of haproxyVersions) {
-  test(`a prestarted HAProxy ${version} validates configurations with the same results as a fresh process`, async () => {
+  test(`a prestarted HAProxy ${version} validates configurations with the same results as a new process`, async () => {
     const [plain, prestarted] = [false, true].map((prestart) =>
       createChecker({ binary: testHaproxy(version), spawner, parent, prestart }),
     );

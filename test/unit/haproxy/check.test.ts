@@ -44,7 +44,7 @@ ${more}`),
   );
 const map = (text: string): PlanFile => planFile("maps/paths.map", "map", cutBlocks(text));
 
-test("a valid configuration is accepted without a message", async () => {
+test("a valid configuration passes the haproxy -c check without any message", async () => {
   const verdict = await checker.check([config(), map("/a b\n")], never);
   assert.is(verdict.accepted, true, verdict.message);
   assert.is(verdict.message, "");
@@ -151,7 +151,7 @@ test("aborting a running child process rejects its promise with the abort reason
   );
 });
 
-test("the spawner returns a child's status and output, and passes arguments unchanged", async () => {
+test("running a child process passes its arguments unchanged and returns its exit status and output", async () => {
   const { code, output } = await spawner.run({
     command: ["sh", "-c", "printf '%s|' \"$@\"; exit 7", "sh", "a b", "$HOME", "*", "x;y"],
     cwd: "/",
@@ -193,7 +193,7 @@ test("the configuration checker reports the version of its HAProxy binary", asyn
   assert.ok(version.major >= 3, version.fullVersion);
 });
 
-test("the spawner reports a child's CPU time, without the time it waited", async () => {
+test("a child process's reported CPU time excludes the time that it spent waiting", async () => {
   const own = createSpawner();
   const run = (...command: string[]) => own.run({ command, cwd: "/", signal: new AbortController().signal });
   const [idle, busy] = await Promise.all([

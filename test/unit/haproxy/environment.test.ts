@@ -8,13 +8,13 @@ import { haproxyEnvironment } from "../../../src/haproxy/binary/environment.ts";
 import { createSpawner, summarizeRejection } from "../../../src/haproxy/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 
-test("in a pod HAProxy gets PATH and HAPTIC_HAPROXY_ENV_* variables, and outside a pod also the others", () => {
+test("HAProxy inherits only PATH and HAPTIC_HAPROXY_ENV_* in a pod, but other variables too outside Kubernetes", () => {
   const env = { PATH: "/bin", OTHER: "1", HAPTIC_HAPROXY_ENV_MAXCONN: "10" };
   assert.equal(haproxyEnvironment({ ...env, KUBERNETES_SERVICE_HOST: "api" }), { PATH: "/bin", MAXCONN: "10" });
   assert.is(haproxyEnvironment(env)["OTHER"], "1");
 });
 
-test("haproxy -c expands forwarded variables, and its errors do not reveal them", async () => {
+test("haproxy -c expands the environment variables passed to it, and its errors hide their values", async () => {
   Object.assign(process.env, { HAPTIC_HAPROXY_ENV_MODE: "http", HAPTIC_HAPROXY_ENV_PASSWORD: "hunter22" });
   const cwd = mkdtempSync(join(tmpdir(), "haptic-env-"));
   const spawner = createSpawner();

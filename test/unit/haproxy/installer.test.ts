@@ -21,7 +21,7 @@ const systems = [
 ] as const;
 
 for (const [system, commands, advice] of systems) {
-  test(`on ${system}, install-haproxy.sh without its prerequisites exits with a one-line fix`, () => {
+  test(`on ${system}, install-haproxy.sh exits with a one-line hint if its prerequisites are missing`, () => {
     const PATH = mkdtempSync(join(scratch, "bin-"));
     for (const [name, output] of Object.entries(commands)) {
       writeFileSync(join(PATH, name), `#!/bin/sh\necho "${output}"\n`, { mode: 0o755 });
@@ -40,7 +40,7 @@ function launchOnMac(command: string, env = {}) {
     .stderr;
 }
 
-test("on macOS the launcher advises Node 24, and a container for haptic dev", () => {
+test("on macOS, the CLI says to install Node 24 if it is missing, and to run haptic dev in Docker", () => {
   const message = launchOnMac("version", { HAPTIC_NODE: "/bin/false" });
   assert.match(message, "Install Node 24");
   assert.not.match(message, "npm ci");

@@ -54,7 +54,7 @@ test("a requested HAProxy version is found in the cache under XDG_CACHE_HOME", a
   assert.equal((await locate("3.4", { XDG_CACHE_HOME: cache })).slice(0, 2), [real, "cache"]);
 });
 
-test("a configured HAProxy binary that is missing, too old or another program gives an error with its path", async () => {
+test("a configured HAProxy binary that is missing, too old or another program is reported with its path", async () => {
   for (const [wanted, environment] of [
     ["/nonexistent/haproxy", {}],
     [pretending("2.8.0"), {}],

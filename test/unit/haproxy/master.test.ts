@@ -13,7 +13,7 @@ test("a reload counts as successful only if the master CLI answers Success=1 wit
   assert.throws(() => parseReloadVerdict("Unknown command"), /could not be read/);
 });
 
-test("after a failed reload the worker that serves is listed as an old one", () => {
+test("'show proc' output after a failed reload is parsed as a master and one old worker", () => {
   const text = `#<PID>          <type>          <reloads>       <uptime>        <version>
 27576           master          1 [failed: 1]   0d00h00m10s     3.4.7-1
 # workers

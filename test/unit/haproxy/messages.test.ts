@@ -131,7 +131,7 @@ test("a misspelled keyword is shown with HAProxy's suggestion, and without the l
   }
 });
 
-test("a keyword lookalike with a digit or a capital, such as admin1, is masked in an HAProxy error", async () => {
+test("a possible password that resembles a keyword, such as admin1, is masked in an HAProxy error", async () => {
   for (const word of ["admin1", "Backup", "s3rver"]) assert.match((await check(`retries 3 ${word}`)).message, "'***'");
 });
 

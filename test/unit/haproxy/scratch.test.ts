@@ -10,7 +10,7 @@ import { claimScratch } from "../../../src/haproxy/binary/scratch.ts";
 const parent = mkdtempSync(join(tmpdir(), "haptic-scratch-test-"));
 test.after(() => rmSync(parent, { recursive: true, force: true }));
 
-test("a killed process's scratch folder is removed by the next one, and all other folders stay", async () => {
+test("a new process removes the temporary directory of a killed process, and no other directory", async () => {
   mkdirSync(join(parent, "other-1"));
   mkdirSync(join(parent, "part-without-owner"));
   const living = await claimScratch(parent, "part-");
@@ -31,7 +31,7 @@ test("a killed process's scratch folder is removed by the next one, and all othe
   assert.equal(readdirSync(parent).toSorted(), ["other-1", "part-without-owner"]);
 });
 
-test("a scratch folder is created even if its path is too long for a socket", async () => {
+test("a temporary directory is created even if its path is too long for a Unix socket", async () => {
   const deep = join(parent, "x".repeat(100));
   mkdirSync(deep);
   const scratch = await claimScratch(deep, "part-");

@@ -43,7 +43,7 @@ test("a server line that references a CA file is found in the middle of a long c
   assert.is(findStaleReference("ssl/ca.pem", planOf(filler + filler, "1\n")), undefined);
 });
 
-test("a changed CA file of servers without a client certificate needs a reload, with that reason", () => {
+test("changing the CA file of servers without a client certificate needs a reload, and the cause is reported", () => {
   const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
   const servers = "backend b\n    server s 10.0.0.1:443 ssl ca-file ssl/ca.pem\n";
   const deaf = diffPlans(planOf(servers, "2\n"), planOf(servers, "1\n"), options);

@@ -44,7 +44,7 @@ function plan(count: number, address = "10.0.0.1"): RenderPlan {
   });
 }
 
-test("a serialized and decoded plan has the same id and gives the same diff as the original", async () => {
+test("a rendered configuration has the same ID and gives the same diff after serializing and decoding", async () => {
   const before = plan(2000);
   const blob = (await encodePlan(before, pause)) as Buffer;
   const back = await decodePlan(blob, pause);
@@ -54,13 +54,13 @@ test("a serialized and decoded plan has the same id and gives the same diff as t
   assert.is(diffPlans(plan(2000, "10.0.0.9"), back, options).ops.length, 1);
 });
 
-test("a serialized plan omits the content of certificates, but keeps that of maps", async () => {
+test("a serialized configuration omits the content of certificates, but keeps that of maps", async () => {
   const back = await decodePlan((await encodePlan(plan(3), pause)) as Buffer, pause);
   assert.is(back.files.get("ssl/a.pem")?.blocks[0]?.bytes.length, 0);
   assert.is(back.files.get("maps/m")?.blocks[0]?.bytes.length, back.files.get("maps/m")?.size);
 });
 
-test("decoding a plan rejects data that is truncated, corrupted or in another format", async () => {
+test("decoding a serialized configuration rejects truncated or corrupt data and other formats", async () => {
   const blob = (await encodePlan(plan(50), pause)) as Buffer;
   const refused = async (bytes: Uint8Array): Promise<void> => {
     try {
@@ -78,7 +78,7 @@ test("decoding a plan rejects data that is truncated, corrupted or in another fo
   await refused(other);
 });
 
-test("serializing a plan keeps crt-list flags and a backend's source object, which does not affect the plan id", async () => {
+test("serializing a configuration keeps its crt-list flags and the route that each backend came from", async () => {
   const trees = emptyTrees();
   const backend = planBackend({ name: "a", servers: [], shape: "dynamic" }, "backend a\n");
   const of = (origin: string): RenderPlan =>
@@ -96,7 +96,7 @@ test("serializing a plan keeps crt-list flags and a backend's source object, whi
   assert.is(read.files.get("l")?.defaultFirst, false);
 });
 
-test("a plan stored by an earlier release is decoded with the same id", async () => {
+test("a configuration serialized by an earlier release is decoded with the same ID", async () => {
   const blob = Buffer.from(readFileSync(new URL("released-plan.txt", import.meta.url), "utf8"), "base64");
   const stored = await decodePlan(blob, pause);
   assert.is(stored.id, "dbc9f5bdc8eceb621e526ae9352aa8bd49b11e63cd945a891278ea9998a2b59b");

@@ -30,7 +30,7 @@ test("a block split from a long text does not retain the whole text's buffer in 
   for (const block of cutBlocks(lines(20_000)).slice(1, 3)) assert.ok(block.bytes.buffer.byteLength < 100_000);
 });
 
-test("a line inserted in a long text changes at most a few blocks", () => {
+test("inserting a line in a long file changes only a few of the blocks that the file is split into", () => {
   const text = lines(20_000);
   const at = text.indexOf("\n", text.length / 2) + 1;
   const before = cutBlocks(text);
@@ -50,7 +50,7 @@ test("a file's digest is the SHA-256 over raw block digests and big-endian sizes
   assert.is(rootDigest(blocks), expected.digest("hex"));
 });
 
-test("applying the diff of two block lists to the old list gives the new list", () => {
+test("applying the block-level diff of two file versions to the old version gives the new one", () => {
   const pool = Array.from({ length: 12 }, (_, i) => blockOf(Buffer.from(`block ${i}\n`)));
   const list = fc
     .array(fc.integer({ min: 0, max: 11 }), { maxLength: 14 })
@@ -73,7 +73,7 @@ test("applying the diff of two block lists to the old list gives the new list", 
   );
 });
 
-test("a block list derived from another has the same digest and size as one built from scratch", () => {
+test("a file's incrementally updated digest and size equal those computed from scratch", () => {
   const pool = Array.from({ length: 60 }, (_, i) => blockOf(Buffer.from(`block ${i}\n`.repeat(i + 1))));
   const list = fc
     .array(fc.integer({ min: 0, max: 59 }), { minLength: 15, maxLength: 40 })
@@ -93,7 +93,7 @@ test("a block list derived from another has the same digest and size as one buil
   );
 });
 
-test("the diff of two equal block lists is empty", () => {
+test("the block-level diff of two identical files is empty", () => {
   const blocks = cutBlocks(lines(5000));
   assert.equal(splices(blocks, cutBlocks(lines(5000))), []);
 });

@@ -19,7 +19,7 @@ test("a crt-list diff compares a new line without SNI filters with every entry",
   assert.is(affected(lines.toSpliced(5_000, 0, "any.pem"))[0].length, lines.length);
 });
 
-test("a crt-list with a malformed line gives no entry-level diff", () => {
+test("a crt-list with a malformed line is not compared entry by entry", () => {
   assert.is(affected([...lines, "a.pem [alpn"]), undefined);
 });
 

@@ -16,7 +16,7 @@ import {
 import { blockOf } from "../../../src/plan/tree/chunks.ts";
 import { ALL_OPS, diff, kinds, OPTIONS, plan, PROFILE, server, type World } from "./worlds.ts";
 
-test("an unchanged configuration is a no-op, and a pod in an unknown state needs all files and a reload", () => {
+test("an unchanged configuration is a no-op, and a pod with an unknown one gets all files and a reload", () => {
   const world: World = { backends: { a: { servers: [server("s1")] } } };
   assert.is(diff(world, world).verdict, "noop");
   const unknown = diffPlans(plan(world), undefined, OPTIONS);
@@ -138,7 +138,7 @@ test("a new backend needs a reload before HAProxy 3.4, with a stick-table, or wi
   assert.is(diff(next, {}).verdict, "runtime");
 });
 
-test("with a reload pending, servers of existing backends change in place, nothing is deleted and new backends wait", () => {
+test("while a reload is pending, servers are added, changed and disabled at run time, but backends are not", () => {
   const server = (name: string, port: number) => ({ name, address: "10.0.0.1", port });
   const before = plan({
     backends: { a: { servers: [server("s1", 1), server("s2", 2)] }, b: { servers: [server("s1", 1)] } },
@@ -178,7 +178,7 @@ test("changing a backend's mode, balance, guid, directives or default-server giv
   }
 });
 
-test("comments and blank lines in a backend's text cause no change", () => {
+test("comments and blank lines in a backend section do not count as a configuration change", () => {
   const withText = (text: string): RenderPlan => {
     const record: BackendRecord = { name: "a", servers: [], shape: "structural" };
     const trees = emptyTrees();
@@ -200,7 +200,7 @@ test("adding a server needs a reload if the backend's raw directives contain bal
   assert.match(reasons[0] as string, "balance source");
 });
 
-test("changed text under a section header needs a reload that names the section", () => {
+test("changing a haproxy.cfg section needs a reload, and the reported reason names the section", () => {
   const { reasons } = diff({ structure: { "frontend http": "2" } }, { structure: { "frontend http": "1" } });
   assert.equal(reasons, ["frontend http changed"]);
 });

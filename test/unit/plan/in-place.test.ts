@@ -24,7 +24,7 @@ const standIn = (loaded: object, planned: object, shared: World = {}) =>
     { ...shared, backends: { loaded, planned }, maps: { ...shared.maps, [ROUTES]: "new planned\n" } },
   );
 
-test("until a reload, a new route borrows a loaded backend only if upstream, access rules and protocol match", () => {
+test("a route whose backend awaits a reload uses a running one only if upstream, ACLs and protocol match", () => {
   const [deny, marked] = [{ body: "http-request deny" }, { body: "http-request set-header a b # haptic:no-guard" }];
   const connecting = (extra: string) => app({ servers: [server("s", "10.0.0.1", { extra })] });
   assert.is(standIn(app(), app(marked)), "loaded");
@@ -41,7 +41,7 @@ test("until a reload, a new route borrows a loaded backend only if upstream, acc
   }
 });
 
-test("a backend that forwards to one awaiting a reload is not added; its route uses a loaded equivalent", () => {
+test("a route that reaches a not yet loaded backend through another is mapped to an equivalent running one", () => {
   const [relay, structural] = [{ forwardsTo: "planned" }, app({ shape: "structural" })];
   const before = plan({ backends: { loaded: app() }, maps: { [ROUTES]: "" } });
   const after = plan({ backends: { loaded: app(), relay, planned: structural }, maps: { [ROUTES]: "new relay\n" } });
@@ -49,7 +49,7 @@ test("a backend that forwards to one awaiting a reload is not added; its route u
   assert.equal(ops, [{ kind: "map_add", path: ROUTES, key: "new", value: "loaded" }]);
 });
 
-test("until a reload, a new route borrows a loaded backend only if their access-control map entries match", () => {
+test("a route whose backend awaits a reload uses a running one only if their access-control map entries match", () => {
   const path = "maps/haptic-setting-limit.map";
   const lookUp = `http-request set-var(txn.limit) be_name,map_str(${path})`;
   const profiles = (rule: string) => [planProfile(PROFILE.name, `mode http\n${lookUp}\n${rule}\n`)];
@@ -63,7 +63,7 @@ test("until a reload, a new route borrows a loaded backend only if their access-
   assert.is(standIn(app(), app(), { maps: { "maps/sizes.map": "planned 1\n" } }), CLOSED);
 });
 
-test("until a reload, a retargeted route keeps its old backend only if its access rules are unchanged", () => {
+test("a route moved to a backend that awaits a reload keeps its old one only if its access rules are unchanged", () => {
   const move = (from: string, to: string, more: World = {}) =>
     valueAfter(
       { ...more, backends: { old: app() }, maps: { [ROUTES]: `new old${from}\n` } },
@@ -77,7 +77,7 @@ test("until a reload, a retargeted route keeps its old backend only if its acces
   assert.is(move(",x", ",y"), `${CLOSED},y`);
 });
 
-test("names of unloaded backends are replaced in a map's declared fields, or everywhere if none are declared", () => {
+test("a not yet loaded backend's name is replaced anywhere in a map value, unless backend fields are declared", () => {
   const change = (more: World) =>
     valueAfter(
       { ...more, backends: { loaded: app() }, maps: { [ROUTES]: "" } },
@@ -86,7 +86,7 @@ test("names of unloaded backends are replaced in a map's declared fields, or eve
   assert.equal([change({ fields }), change({})], ["loaded:planned", `loaded:${CLOSED}`]);
 });
 
-test("until a reload, a backend with an outdated CRL gets new servers with that CRL, but no new routes", () => {
+test("while a CRL change awaits a reload, the backend gets new servers with the old CRL, but no new routes", () => {
   const verified = (crl: string, ...names: string[]) =>
     app({ servers: names.map((name) => server(name, "10.0.0.1", { extra: `ssl crl-file ${crl}` })) });
   const [before, after] = [
@@ -113,7 +113,7 @@ test("until a reload, a backend with an outdated CRL gets new servers with that 
   );
 });
 
-test("saved worker state gives the same runtime operations when restored, but not for another worker or plan", () => {
+test("a saved record of Runtime API changes is restored only for the same HAProxy worker and configuration", () => {
   const world = (name: string, address: string): World => ({
     backends: { [name]: app({ servers: [server("s", address)] }) },
     maps: { [ROUTES]: `new ${name}\n` },

@@ -10,7 +10,7 @@ const step = fc.array(fc.tuple(key, fc.option(fc.integer({ min: 0, max: 5 }), { 
   maxLength: 60,
 });
 
-test("a tree's chunks and digest depend on its content, not on the order of changes", () => {
+test("a hash tree's chunks and digest depend on its content, not on the order of changes", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
       let tree = ChunkedTree.empty(digestOf);
@@ -37,7 +37,7 @@ test("a tree's chunks and digest depend on its content, not on the order of chan
   );
 });
 
-test("removing a key that began a chunk gives the same tree as never adding it", () => {
+test("removing the first key of a hash tree's chunk gives the same tree as never adding that key", () => {
   const names = Array.from({ length: 2_000 }, (_, i) => `ns/name-${i}`);
   const tree = ChunkedTree.from(
     names.map((name, i) => [name, i] as const),
@@ -63,7 +63,7 @@ test("removing a key that began a chunk gives the same tree as never adding it",
   }
 });
 
-test("an update without changes returns the same tree, and changing one key reuses all other chunks", () => {
+test("a no-op update returns the same hash tree, and changing one key reuses all other chunks", () => {
   const tree = ChunkedTree.from(
     Array.from({ length: 10_000 }, (_, i) => [`k${i}`, i] as const),
     digestOf,
@@ -101,7 +101,7 @@ test("trees whose keys concatenate to the same string (ab, c and a, bc) have dif
   assert.is.not(a.digest, b.digest);
 });
 
-test("the diff of two trees lists exactly the keys that differ, with their old and new values", () => {
+test("the diff of two hash trees lists exactly the keys that differ, with their old and new values", () => {
   const content = fc.dictionary(key, fc.integer({ min: 0, max: 3 }), { maxKeys: 200 });
   fc.assert(
     fc.property(content, step, (entries, changes) => {

@@ -41,7 +41,7 @@ const change = fc.record({
 const entriesOf = (lines: readonly string[]): Map<string, string> =>
   new Map(lines.map((each) => each.split(" ") as [string, string]));
 
-test("per-entry operations turn the old map into the new file's content", () => {
+test("the Runtime API commands computed for a changed map file turn its old entries into the new ones", () => {
   const keys = fc.uniqueArray(fc.integer({ min: 0, max: 60 }), { maxLength: 40 });
   const lines = (of: readonly number[], salt: number): string[] => of.map((key) => `k${key} v${(key * salt) % 3}`);
   let single = 0;

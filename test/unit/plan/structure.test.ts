@@ -35,7 +35,7 @@ const guards = (text: string): string =>
     .pieces.map((piece) => piece.guardDigest)
     .join();
 
-test("a line marked haptic:no-guard changes its section's digest, but not the digest of access rules", () => {
+test("adding a line marked haptic:no-guard counts as a haproxy.cfg change, but not as an access-rule change", () => {
   const base = "frontend web\n    bind :80\n";
   const marked = `${base}    bind :81 # haptic:no-guard\n`;
   assert.is.not(digests(marked), digests(base));
@@ -43,7 +43,7 @@ test("a line marked haptic:no-guard changes its section's digest, but not the di
   assert.is.not(guards(`${marked}    http-request deny\n`), guards(base));
 });
 
-test("haptic:no-guard on a section header excludes lines from the access-rule digest up to the next header", () => {
+test("edits in a section marked haptic:no-guard are not access-rule changes, but those in the next section are", () => {
   const users = (name: string) => `userlist all # haptic:no-guard\n    user ${name}\n`;
   assert.equal(headers(users("a")), ["userlist all"]);
   assert.is(guards(users("a")), guards(users("b")));
@@ -51,11 +51,11 @@ test("haptic:no-guard on a section header excludes lines from the access-rule di
     assert.is.not(guards(`${users("a")}${header}\n`), guards(`${users("a")}${header}\n    http-request deny\n`));
 });
 
-test("a line marked haptic:deferred does not change its section's digest", () => {
+test("adding a line marked haptic:deferred does not count as a change to its haproxy.cfg section", () => {
   assert.is(digests("peers all\n    table a size 1 # haptic:deferred\n"), digests("peers all\n"));
 });
 
-test("sectionOf() returns the section header that was passed to structureKey()", () => {
+test("a haproxy.cfg section's header, such as 'frontend web', can be read back from its lookup key", () => {
   assert.is(sectionOf(structureKey("frontend web", "mount 1 x")), "frontend web");
 });
 

@@ -43,7 +43,7 @@ for (const [what, before, after, kind] of [
   ["weight", { weight: 1 }, { weight: 0 }, "server_set_weight"],
   ["admin state", {}, { disabled: true }, "server_set_state"],
 ] as const) {
-  test(`a server's address, port, weight and state change at run time: ${what}`, () => {
+  test(`a server's ${what} is changed through the Runtime API, without a reload`, () => {
     for (const haproxyVersion of ["3.0.1", "3.2.1", "3.4.7"]) {
       const { verdict, ops } = diff(withServer(after), withServer(before), { haproxyVersion });
       assert.equal([verdict, kinds(ops)], ["runtime", [kind]]);
@@ -58,7 +58,7 @@ test("a changed server weight needs a reload if the balance algorithm has no dyn
   reloads(diff(world(2), world(1)), /server s: balance static-rr takes no weight at run time/);
 });
 
-test("a server with a literal IP and runtime keywords is added at run time from 3.0 on", () => {
+test("a server with an IP address and keywords that 'add server' supports needs no reload on HAProxy 3.0+", () => {
   const before: World = { backends: { a: {} } };
   for (const haproxyVersion of ["3.0.1", "3.2.1", "3.4.7"]) {
     const added = diff(withServer({ extra: "maxconn 9" }), before, { haproxyVersion });
@@ -72,7 +72,7 @@ test("a server with a literal IP and runtime keywords is added at run time from 
   reloads(diff(withServer({ extra: "resolvers r" }), before), /keyword resolvers/);
 });
 
-test("a server is added at run time with roundrobin, leastconn, random, first or consistent hashing, but not static-rr", () => {
+test("servers are added live with roundrobin, leastconn, random, first or consistent hashing, not static-rr", () => {
   const change = (fields: object) =>
     diff({ backends: { a: { ...fields, servers: [server("s")] } } }, { backends: { a: fields } });
   for (const balance of ["roundrobin", "leastconn", "random", "random(2)", "first"])
@@ -84,7 +84,7 @@ test("a server is added at run time with roundrobin, leastconn, random, first or
   reloads(change({ balance: "static-rr" }), /balance static-rr/);
 });
 
-test("a new server's certificate and CA file are loaded first if the plan has them, and otherwise need a reload", () => {
+test("a new server's TLS files are loaded at run time if the controller manages them, else by a reload", () => {
   const before: World = {
     backends: { a: {} },
     certs: { "ssl/c.pem": "c" },
@@ -140,7 +140,7 @@ test("adding a keyword such as inter to an existing server needs a reload", () =
   );
 });
 
-test("a dynamic backend with loaded defaults is added and removed without a reload only from HAProxy 3.4 on", () => {
+test("a backend that uses an existing defaults section is added or removed without a reload only on 3.4+", () => {
   const one: World = { backends: { a: { servers: [server("s")] } } };
   const added = diff(one, {});
   assert.equal(
@@ -198,7 +198,7 @@ test("a new defaults section needs a reload, but removing an unused one does not
   reloads(other, "profile haptic-be-1 changed its text");
 });
 
-test("a change of any section's text needs a reload", () => {
+test("changing the text of a haproxy.cfg section needs a reload", () => {
   for (const section of ["global", "frontend http", "listen l", "defaults base", "userlist u"])
     reloads(
       diff({ structure: { [section]: "2" } }, { structure: { [section]: "1" } }),
@@ -212,7 +212,7 @@ test("a change of any section's text needs a reload", () => {
   reloads(diff({ structure: { ...order, "listen l": "1" } }, {}), "listen l is new");
 });
 
-test("a backend needs a reload if its rendered text changes while its declared fields and servers do not", () => {
+test("a backend needs a reload if its haproxy.cfg text changes in a way that its metadata does not describe", () => {
   const of = (text: string): RenderPlan => {
     const record: BackendRecord = { name: "a", servers: [server("s")], shape: "structural" };
     const backend = { ...planBackend(record, text), origin: "Route default/web" };
@@ -229,7 +229,7 @@ test("a backend needs a reload if its rendered text changes while its declared f
 
 const map = (text: string, ordered = false): World => ({ maps: { "maps/m": text }, ordered });
 
-test("an unordered map changes entry by entry, or is replaced if that is cheaper or necessary", () => {
+test("an unordered map is updated per entry, but replaced whole for bulk changes, duplicate or unsafe keys", () => {
   const loaded = loadedWith({ maps: ["maps/m"] });
   assert.equal(kinds(diff(map("a 1\nb 3\nd 4\n"), map("a 1\nb 2\nc 3\n"), { loaded }).ops), [
     "map_set",
@@ -268,7 +268,7 @@ test("a map or crt-list entry of 12 KiB or more needs a reload", () => {
   assert.equal(kinds(diff(wideList(10), wideList(1_000), inList).ops), ["crtlist_set"]);
 });
 
-test("a map that is not loaded is only written to disk", () => {
+test("a changed map file that HAProxy has not loaded is only written to disk", () => {
   assert.is(diff(map("a 2\n"), map("a 1\n"), { loaded: loadedWith({}) }).verdict, "file_only");
   assert.is(diff(map("a 1\n"), {}).verdict, "file_only");
   assert.is(diff({}, map("a 1\n")).verdict, "file_only");
@@ -287,7 +287,7 @@ test("certificates and CA files are created, updated and unloaded at run time", 
   assert.is(diff({}, cas("1"), { loaded: loadedWith({}) }).verdict, "file_only", "nothing to unload");
 });
 
-test("a CA file in use is not unloaded, and a changed one needs a reload if the agent lacks ca_set", () => {
+test("a CA file in use is not unloaded, and changing it needs a reload if the agent cannot 'set ssl ca-file'", () => {
   const withCa = withServer({ extra: "ssl ca-file ssl/ca.pem" });
   const loaded = loadedWith({ caFiles: ["ssl/ca.pem"] });
   const gone = diff(withCa, { ...withCa, caFiles: { "ssl/ca.pem": "1" } }, { loaded });
@@ -310,7 +310,7 @@ const inList = {
   loaded: loadedWith({ crtLists: LIST, certs: ["0.pem", "a.pem", "b.pem", "d.pem"] }),
 };
 
-test("entries of a loaded crt-list change at run time, but adding, removing or reordering a list needs a reload", () => {
+test("loaded crt-list entries change at run time, but adding, removing or reordering a list needs a reload", () => {
   const before = list("d.pem *\na.pem a.example\n");
   const added = diff(list("d.pem *\na.pem a.example\nb.pem b.example\n"), before, inList);
   assert.equal([added.verdict, kinds(added.ops)], ["runtime", ["crtlist_add"]]);
@@ -328,7 +328,7 @@ test("entries of a loaded crt-list change at run time, but adding, removing or r
   reloads(diff({}, before), "crt-list general/list.txt is gone");
 });
 
-test("a new crt-list entry's certificate is loaded first, and one that the plan lacks needs a reload", () => {
+test("a new crt-list entry's certificate is loaded at run time if the controller manages it, else by a reload", () => {
   const certs = { "a.pem": "a", "d.pem": "d" };
   const [before, after] = [list("d.pem\n"), list("d.pem\na.pem a.example\n")];
   const options = { loaded: loadedWith({ crtLists: ["general/list.txt"], certs: ["d.pem"] }) };
@@ -346,7 +346,7 @@ test("the first entry of a crt-list without a default certificate is added and r
   assert.is(diff(one, list("", false), inList).verdict, "reload", "it had a default certificate before");
 });
 
-test("a changed or removed general file reloads only with reloadOnPush", () => {
+test("changing or removing an auxiliary file reloads HAProxy only if the file sets reloadOnPush", () => {
   const general = (text: string, reload: boolean): World => ({ general: { "general/e": { text, reload } } });
   reloads(diff(general("2", true), general("1", true)), "file general/e changed", "content");
   reloads(diff({}, general("1", true)), "file general/e is gone");
@@ -359,7 +359,7 @@ test("a changed or removed general file reloads only with reloadOnPush", () => {
     assert.is(diff(next, before).verdict, "file_only");
 });
 
-test("a pod is reloaded if its plan is unknown or of another schema version, or its agent lacks an operation", () => {
+test("a pod is reloaded if its configuration is unknown or in another format, or its agent lacks a command", () => {
   const next = plan(withServer({}));
   const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
   assert.equal(diffPlans(next, undefined, options).reasons, ["the pod's current plan is unknown"]);
@@ -371,7 +371,7 @@ test("a pod is reloaded if its plan is unknown or of another schema version, or 
   assert.equal([verdict, told[0]?.text], ["reload", "the agent does not know the operation server_set_weight"]);
 });
 
-test("a diff against a pod's serialized plan gives the same operations as one against the in-memory plan", async () => {
+test("diffing against a pod's serialized configuration gives the same commands as against the original", async () => {
   const before: World = { ...withServer({}), ...map("a 1\nb 2\n"), ...list("d.pem *\n") };
   const after: World = { ...withServer({ weight: 9 }), ...map("a 1\nb 3\n"), ...list("d.pem *\ne.pem e.example\n") };
   const pause = async (): Promise<void> => {};

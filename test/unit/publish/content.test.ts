@@ -41,13 +41,13 @@ test("a file's checksum depends only on its bytes, and computing it yields to th
   assert.ok(pauses >= 2, `${pauses} pauses over ${content.length} bytes`);
 });
 
-test("computing the checksum of a file whose content was not retained fails with reason Outdated", async () => {
+test("computing the checksum of a file whose content is no longer in memory fails with reason Outdated", async () => {
   const file = text("global\n");
   const hollow = { ...file, blocks: file.blocks.map((block) => ({ ...block, bytes: new Uint8Array(0) })) };
   assert.is((await refused(checksumOf(hollow, () => Promise.resolve()))).reason, "Outdated");
 });
 
-test("a rendered file is stored in Kubernetes as plain text up to the compression threshold, and compressed above it", async () => {
+test("a file is stored in Kubernetes as plain text up to a size threshold, and compressed above it", async () => {
   const content = lines(1_000);
   assert.equal(await storedContent(text(content), content.length), { content, compressed: false });
   const packed = await storedContent(text(content), content.length - 1);
@@ -64,7 +64,7 @@ test("text that does not shrink stays uncompressed, and binary content is always
   assert.equal(zstdDecompressSync(Buffer.from(stored.content, "base64")), broken);
 });
 
-test("a configuration too large for a Kubernetes object is compressed even below the compression threshold", async () => {
+test("a file too large for a Kubernetes object is compressed even below the compression threshold", async () => {
   const content = lines(40_000);
   assert.ok(content.length > MAX_STORED_BYTES);
   const stored = await storedContent(text(content), 100 * MAX_STORED_BYTES);
@@ -78,20 +78,20 @@ test("text is compressed if JSON escaping would make it too large for a Kubernet
   assert.is(stored.compressed, true);
 });
 
-test("a file too large for a Kubernetes object even when compressed is refused with its name, sizes and a hint", async () => {
+test("a file too large for Kubernetes even when compressed is refused with its name, sizes and a hint", async () => {
   const error = await refused(storedContent(bytes(randomBytes(MAX_STORED_BYTES + 10)), 1_000));
   assert.is(error.reason, "TooLarge");
   assert.match(error.message, /^general\/b has 1\.3 MB, compressed 1\.7 MB; one object holds 1\.3 MB$/);
   assert.match(error.hint ?? "", /split it/);
 });
 
-test("publishing refuses a file over 64 MiB without trying to compress it", async () => {
+test("a file over 64 MiB is refused as too large for Kubernetes without an attempt to compress it", async () => {
   const file = { ...text("a"), size: MAX_FILE_BYTES + 1, blocks: [] };
   assert.match((await refused(storedContent(file, 1))).message, /at most 64 MiB/);
   assert.match((await refused(storedBytes(file, 1))).message, /at most 64 MiB/);
 });
 
-test("Secret data is stored unchanged up to the threshold, and as raw zstd above it", async () => {
+test("Secret data is stored unchanged up to the compression threshold, and zstd-compressed above it", async () => {
   const pem = Buffer.from(lines(100));
   assert.equal(await storedBytes(bytes(pem), pem.length), { bytes: pem, compressed: false });
   const packed = await storedBytes(bytes(pem), 10);

@@ -56,7 +56,7 @@ test("a file's status is Ready if every pod's configuration has the same content
   assert.is(ready(status), "True OnEveryPod 2 of 2 HAProxy pods run it");
 });
 
-test("a pod with another version of a file is listed with its checksum, if that is known", () => {
+test("a file's status lists a pod that has another version of it, with that version's checksum if known", () => {
   const status = lacking(file(), [pod("a", "other"), pod("b", "none"), pod("c", ""), pod("d", "now")]);
   assert.equal(had(status), ["a sha256:other", "b -", "c -", `d ${OWN}`]);
   assert.is(ready(status), "False NotOnEveryPod 1 of 4 HAProxy pods run it");
@@ -67,7 +67,7 @@ test("a file's Ready condition is False with reason ReloadDue while a pod has th
   assert.is(ready(status), "False ReloadDue 1 of 2 HAProxy pods run it");
 });
 
-test("a file's status stays unchanged if its pods report a plan id that the controller no longer knows", () => {
+test("a file's status stays unchanged if its pods report a configuration that the controller no longer knows", () => {
   const before = lacking(file(), [pod("a", "other"), pod("b", "now")]);
   assert.is(lacking(file(before), [pod("a", "forgotten"), pod("b", "forgotten")], LATER), undefined);
   const fresh = lacking(file(), [pod("a", "forgotten")]);
@@ -83,7 +83,7 @@ test("a pod's error appears only in the status of the files that the pod lacks",
   );
 });
 
-test("a file without pods is not ready, an unchanged status is not rewritten, and times change only with their field", () => {
+test("a file's Ready condition is False without pods, and lastTransitionTime changes only when it flips", () => {
   const nowhere = lacking(file(), []);
   assert.is(ready(nowhere), "False NoPods no HAProxy pod is known");
   assert.is(lacking(file(nowhere), [], LATER), undefined);
@@ -94,7 +94,7 @@ test("a file without pods is not ready, an unchanged status is not rewritten, an
   assert.is(there?.observedGeneration, 1);
 });
 
-test("a superseded file that is about to be deleted gets no status", () => {
+test("no status is written to the Kubernetes object of an old file version that is about to be deleted", () => {
   const told: ReportedFile = { path: PATH, checksum: "sha256:former", status: undefined };
   const news = { pods: [pod("a", "now")], planId: "now", plan: (id: string) => plans[id], checksum: () => OWN };
   assert.is(lackingStatuses([["k", { reported: { ...told, key: "" } }]], news, NOW).size, 0);

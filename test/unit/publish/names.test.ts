@@ -6,7 +6,7 @@ const parent = { name: "main-haproxycfg", uid: "u1" };
 const map = carrierOf("map", false);
 const SUM = `sha256:${"1".repeat(64)}`;
 
-test("a published file's object name identifies the file, and differs by content, path, use and owner", () => {
+test("a file's Kubernetes object is named after it, with a hash of its content, path, type and owner", () => {
   const name = fileObjectName(map, "maps/Host_1.map", SUM, parent);
   assert.match(name, /^haproxy-map-host-1-map-[0-9a-f]{20}$/);
   assert.is(fileObjectName(map, "maps/Host_1.map", SUM, parent), name);
@@ -21,7 +21,7 @@ test("a published file's object name identifies the file, and differs by content
   assert.is(new Set([name, ...others]).size, others.length + 1);
 });
 
-test("object names of published files are valid Kubernetes names, without the extension except for maps", () => {
+test("file names are converted to valid Kubernetes object names, and only map files keep their extension", () => {
   assert.match(
     fileObjectName(carrierOf("cert", true), "ssl/example_com.pem", SUM, parent),
     /^haproxy-cert-example-com-/,
@@ -32,7 +32,7 @@ test("object names of published files are valid Kubernetes names, without the ex
   assert.ok(fileObjectName(map, `maps/${"x".repeat(240)}.map`, SUM, parent).length <= 253);
 });
 
-test("certificates, CA files and any file with key material are published as Secrets", () => {
+test("certificates, CA files and any file with key material are stored in Kubernetes as Secrets", () => {
   assert.is(carrierOf("cert", true).kind, "Secret");
   assert.is(carrierOf("cert", false).kind, "Secret");
   assert.is(carrierOf("ca", false).kind, "Secret");

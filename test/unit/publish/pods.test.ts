@@ -16,7 +16,7 @@ const silent = (): { applied: string; running: string } => ({ applied: "", runni
 const entries = (from: PodTracker, published: readonly DeployedToPod[] = []): readonly DeployedToPod[] =>
   from.entries(published, silent, (planId) => (planId === "" ? undefined : `sum of ${planId}`));
 
-test("a pod's status entry shows the mode, reload reasons, plan id and time of its last update", () => {
+test("a pod's status entry shows how and when it was last updated, to which configuration, and reload reasons", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "reload", ok: true, reasons: ["section x changed"] });
   made.applied(pod("a").id, "p1", "reload");
@@ -36,7 +36,7 @@ test("a pod's status entry shows the mode, reload reasons, plan id and time of i
   ]);
 });
 
-test("a reload that the agent starts itself replaces the mode and reasons in the pod's status entry", () => {
+test("a pod's status entry shows an agent-initiated reload and its reasons in place of the previous update", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "runtime", ok: true, reasons: [] });
   made.applied(pod("a").id, "p1", "runtime");
@@ -50,7 +50,7 @@ test("a reload that the agent starts itself replaces the mode and reasons in the
   assert.equal([entry?.appliedPlanID, entry?.deployedAt], ["p1", NOW]);
 });
 
-test("a pod's status entry shows the plan that the pod reports as running, even if a newer one was sent", () => {
+test("a pod's status entry shows the configuration that the pod runs, even if a newer one was sent", () => {
   const made = book("a");
   made.applied(pod("a").id, "p2", "scheduled");
   const [entry] = made.entries([], () => ({ applied: "p2", running: "p1" }), nothing);

@@ -127,7 +127,7 @@ test("nothing is written to the Kubernetes API until HAProxy has accepted a rend
   assert.equal(api.counters.writes, {});
 });
 
-test("each kind of rendered file is published as an owned Kubernetes object, with private keys only in Secrets", async () => {
+test("each kind of rendered file is stored as an owned Kubernetes object, private keys only in Secrets", async () => {
   const it = await scene();
   const { api } = it;
   it.accept(plan("global\n", WHOLE));
@@ -177,7 +177,7 @@ test("each kind of rendered file is published as an owned Kubernetes object, wit
   assert.is(condition(it.cfg(), "Ready"), "True OnEveryPod");
 });
 
-test("publishing the same files again causes no API write, even after a leader change", async () => {
+test("files already stored in Kubernetes are not written again, even after a leader change", async () => {
   const it = await scene();
   it.accept(plan("global\n", WHOLE));
   await it.pass();
@@ -190,7 +190,7 @@ test("publishing the same files again causes no API write, even after a leader c
   assert.equal(it.writes(), before);
 });
 
-test("publishing a new render with identical file contents causes no API write", async () => {
+test("a new configuration with identical file contents causes no Kubernetes API write", async () => {
   const it = await scene();
   it.accept(plan("global\n", [planFile("general/a", "general", cutBlocks("a"), { reloadOnChange: true })]));
   await it.pass();
@@ -202,7 +202,7 @@ test("publishing a new render with identical file contents causes no API write",
   assert.equal({ ...it.writes(), "haproxycfgs/status": 0 }, { ...before, "haproxycfgs/status": 0 });
 });
 
-test("an unchanged file keeps its published Kubernetes object, and a changed file gets a new one", async () => {
+test("an unchanged map file keeps its Kubernetes object, and a changed one gets a new object", async () => {
   const it = await scene();
   it.accept(plan("global\n", [file("maps/host.map", "map", "a b\n"), file("maps/path.map", "map", "c d\n")]));
   await it.pass();
@@ -217,7 +217,7 @@ test("an unchanged file keeps its published Kubernetes object, and a changed fil
   assert.equal(it.names(), [], "what belongs to no file is gone");
 });
 
-test("file objects are created before the HAProxyCfg refers to them, and deleted only once it no longer does", async () => {
+test("file objects are created before the HAProxyCfg refers to them, and deleted only when unreferenced", async () => {
   const it = await scene();
   it.accept(plan("one\n", [file("maps/host.map", "map", "a b\n")]));
   await it.pass();
@@ -237,7 +237,7 @@ test("file objects are created before the HAProxyCfg refers to them, and deleted
   ]);
 });
 
-test("a new leader completes an interrupted publication and removes its leftovers", async () => {
+test("a new leader finishes an interrupted HAProxyCfg update and deletes the obsolete file objects", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   await it.pass();
@@ -255,7 +255,7 @@ test("a new leader completes an interrupted publication and removes its leftover
   assert.is(it.desk.differs(), false);
 });
 
-test("a published object that someone deletes or modifies is restored at the next drift check", async () => {
+test("an HAProxyCfg or file object that someone edits or deletes is restored at the next drift check", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -278,7 +278,7 @@ test("a published object that someone deletes or modifies is restored at the nex
   assert.is(it.desk.differs(), false);
 });
 
-test("above the threshold content is compressed, and the checksum stays that of the plain text", async () => {
+test("a large haproxy.cfg is stored compressed in the HAProxyCfg, with the checksum of the plain text", async () => {
   const it = await scene();
   const content = "  server a 10.0.0.1:80\n".repeat(2_000);
   it.accept(plan(content));
@@ -293,7 +293,7 @@ test("above the threshold content is compressed, and the checksum stays that of 
   assert.is(other.cfg().spec.checksum, checksum);
 });
 
-test("repeated HAProxy rejections show in status conditions, and the last valid configuration stays published", async () => {
+test("the HAProxyCfg keeps the last valid configuration and shows repeated rejections in its conditions", async () => {
   const it = await scene();
   it.accept(plan("good\n"));
   await it.pass();
@@ -313,7 +313,7 @@ test("repeated HAProxy rejections show in status conditions, and the last valid 
   assert.is(condition(it.cfg(), "ConfigPinned"), "False NotPinned");
 });
 
-test("an oversized file sets Synced to TooLarge, and the old configuration stays published until one fits", async () => {
+test("an oversized file sets Synced=False (TooLarge), and the HAProxyCfg keeps its previous content", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -344,7 +344,7 @@ for (const [status, reason, what] of [
   [409, "Conflict", "apply haproxycfgs"],
   [503, "Unavailable", "create secrets"],
 ] as const) {
-  test(`HTTP ${status} from the API server on ${what} sets Synced to ${reason}, and a retry recovers`, async () => {
+  test(`HTTP ${status} on ${what} sets the HAProxyCfg's Synced=False (${reason}) until a retry succeeds`, async () => {
     const it = await scene();
     it.accept(plan("one\n", []));
     await it.pass();
@@ -363,7 +363,7 @@ for (const [status, reason, what] of [
   });
 }
 
-test("a former leader does not overwrite the new leader's objects", async () => {
+test("a former leader does not overwrite the HAProxyCfg that the new leader wrote", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -379,7 +379,7 @@ test("a former leader does not overwrite the new leader's objects", async () => 
   assert.is(it.cfg().spec.content, "two\n");
 });
 
-test("an aborted publication stops at once and reports no error", async () => {
+test("a cancelled HAProxyCfg update stops creating file objects and writes no error to the status", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   const abort = new AbortController();
@@ -392,7 +392,7 @@ test("an aborted publication stops at once and reports no error", async () => {
   assert.ok(it.names().length < WHOLE.length);
 });
 
-test("a rejected plan that is rendered repeatedly does not block status updates", async () => {
+test("rendering the same invalid configuration again does not block HAProxyCfg status updates", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -404,7 +404,7 @@ test("a rejected plan that is rendered repeatedly does not block status updates"
   assert.is(it.desk.differs(), true);
 });
 
-test("the publisher reports no pending work, lag or objects after it loses leadership", async () => {
+test("a controller that loses leadership reports no pending HAProxyCfg writes, lag or stored objects", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -429,7 +429,7 @@ const fileStatuses = (it: Scene): string[] =>
 const fileWrites = (it: Scene): number =>
   Object.entries(it.writes()).reduce((sum, [what, count]) => sum + (what.endsWith("files/status") ? count : 0), 0);
 
-test("each file's status lists its pods in one write, and an unchanged file is not rewritten", async () => {
+test("a file object's status lists its pods after one API write, and is not rewritten while unchanged", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   await it.pass();
@@ -449,7 +449,7 @@ test("each file's status lists its pods in one write, and an unchanged file is n
   assert.is(it.desk.differs(), false);
 });
 
-test("a pod that fails to update shows its error in the status of each file it lacks, until it catches up", async () => {
+test("a pod that fails to update shows its error in the status of each file it lacks, until it recovers", async () => {
   const it = await scene();
   const first = plan("one\n", WHOLE);
   it.accept(first);
@@ -474,7 +474,7 @@ test("a pod that fails to update shows its error in the status of each file it l
   assert.not.match(JSON.stringify(it.api.all("haproxymapfiles")), "connection refused");
 });
 
-test("a modified file status is repaired at the next check, and an unchanged one is not read again", async () => {
+test("a drift check restores an HAProxyMapFile's edited status without fetching unchanged file objects", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   await it.pass();
@@ -493,7 +493,7 @@ test("a modified file status is repaired at the next check, and an unchanged one
   assert.is(fileStatuses(it)[2], "maps/host.map one this 0 OnEveryPod");
 });
 
-test("forbidden writes of file statuses are reported and block nothing else", async () => {
+test("a 403 on writing a file object's status sets Synced=False, but the HAProxyCfg is still updated", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -510,7 +510,7 @@ test("forbidden writes of file statuses are reported and block nothing else", as
   assert.equal(fileStatuses(it), ["maps/host.map one this 0 OnEveryPod"]);
 });
 
-test("pod statuses are not written while HAProxy checks a render", async () => {
+test("per-pod status is not written to the HAProxyCfg while a new configuration is being validated", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -523,7 +523,7 @@ test("pod statuses are not written while HAProxy checks a render", async () => {
   assert.is(it.desk.differs(), true, "the verdict does not come");
 });
 
-test("10,000 certificates are published in bundles, and a renewal rewrites one", async () => {
+test("10,000 certificates are grouped into shared Secrets, and renewing one replaces only one Secret", async () => {
   const it = await scene();
   const certificates = Array.from({ length: 10_000 }, (_, i) => file(`ssl/${i}.pem`, "cert", `${KEY} ${i}\n`));
   it.accept(plan("global\n", certificates));
@@ -540,7 +540,7 @@ test("10,000 certificates are published in bundles, and a renewal rewrites one",
   assert.is(await it.pass(), 0);
 });
 
-test("bundles of large certificates stay below the size limit of a Secret", async () => {
+test("Secrets that hold several large certificates each stay below the Kubernetes size limit", async () => {
   const it = await scene();
   it.accept(
     plan(
@@ -553,7 +553,7 @@ test("bundles of large certificates stay below the size limit of a Secret", asyn
   assert.ok(sizes.length < 10 && Math.max(...sizes) < 2 ** 20 && sizes.reduce((a, b) => a + b) > 2_200_000);
 });
 
-test("a published configuration reads back the same, even compressed, but an edited file fails its checksum", async () => {
+test("a configuration stored in Kubernetes reads back unchanged, and an edited file fails its checksum", async () => {
   const it = await scene();
   const read = () => readPublished(it.api, NAMESPACE, "main", signal);
   assert.is(await read(), undefined);
@@ -566,7 +566,7 @@ test("a published configuration reads back the same, even compressed, but an edi
   assert.match(String(await failing(read())), "maps/host.map does not match its checksum");
 });
 
-test("a private key in any output is published only in Secrets", async () => {
+test("a private key in any rendered file is stored only in Secrets, never in a custom resource", async () => {
   const s = await scene();
   s.accept(
     plan(`global\n# ${KEY}\n`, [file("general/a.key", "general", `${KEY}\n`), file("maps/k.map", "map", `k ${KEY}\n`)]),
@@ -580,7 +580,7 @@ test("a private key in any output is published only in Secrets", async () => {
   assert.match(s.cfg().spec.content, "published as a Secret");
 });
 
-test("currentFiles holds the published files after a leader change, then those of the last unrejected render", async () => {
+test("templates see the latest non-rejected files in currentFiles, even right after a leader change", async () => {
   const s = await scene();
   const withKey = (key) => plan("global\n", [file("general/key", "general", key)]);
   const [store, term] = [startPlanStore(), { epoch: 0 }];

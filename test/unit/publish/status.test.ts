@@ -27,7 +27,7 @@ const said = (status: HAProxyCfgStatus, type: string): string => {
   return found === undefined ? "" : `${found.status} ${found.reason} ${found.message}`;
 };
 
-test("in a healthy state every condition reports success for the current generation", () => {
+test("when every pod runs a valid configuration, all HAProxyCfg conditions report success for its generation", () => {
   const status = made();
   assert.is(said(status, "ConfigValidated"), "True HAProxyAccepted HAProxy accepts the newest render");
   assert.is(said(status, "ConfigPinned"), "False NotPinned new renders are deployed");
@@ -37,7 +37,7 @@ test("in a healthy state every condition reports success for the current generat
   assert.is(status.observedGeneration, 3);
 });
 
-test("a rejected configuration sets ConfigValidated to False with HAProxy's message; repeats set ConfigPinned", () => {
+test("a rejected configuration sets ConfigValidated=False, and repeated rejections set ConfigPinned=True", () => {
   const status = made({ gate: { rejection: "[ALERT] unknown keyword", isPinned: true } });
   assert.match(said(status, "ConfigValidated"), /^False HAProxyRefused .*\[ALERT\] unknown keyword$/);
   assert.match(said(status, "ConfigPinned"), /^True RefusedRepeatedly /);
@@ -45,7 +45,7 @@ test("a rejected configuration sets ConfigValidated to False with HAProxy's mess
   assert.ok(said(long, "ConfigValidated").length < 5_000, "it must fit beside the configuration");
 });
 
-test("a new leader keeps the ConfigValidated and ConfigPinned conditions until it has its own result", () => {
+test("a new leader keeps the HAProxyCfg's validation conditions until it has validated a configuration itself", () => {
   const before = made({ gate: { rejection: "no", isPinned: true } });
   const after = made({ gate: undefined }, before, LATER);
   assert.equal(
@@ -92,7 +92,7 @@ test("a changed error message updates the Synced condition for reason TooLarge, 
   assert.is(said(made({ problem: { reason: "TooLarge", message: "b" } }, large), "Synced"), "False TooLarge b");
 });
 
-test("the status keeps its file list and metadata while a new configuration cannot be published", () => {
+test("the HAProxyCfg status keeps its file list and metadata while a new configuration cannot be stored", () => {
   const before = made();
   const after = made({ set: undefined }, before);
   assert.equal([after.auxiliaryFiles, after.metadata], [before.auxiliaryFiles, before.metadata]);

@@ -39,7 +39,7 @@ const ask = (model: Model, asked: Manifest, lkgPlanId = "p1", lkgChecksum = ""):
   return verdict.ok ? verdict.way : verdict.conflict.reason;
 };
 
-test("an apply request's mode and operations select a file write, runtime update, reload or deferred reload", () => {
+test("the agent only writes files, uses the Runtime API, or reloads now or later, as an update requires", () => {
   assert.is(ask(holding(), manifest()), "file_only");
   assert.is(ask(holding(), manifest({ ops: [op] })), "runtime");
   assert.is(ask(holding(), manifest({ mode: "reload" })), "reload");
@@ -52,7 +52,7 @@ test("an apply request's mode and operations select a file write, runtime update
   );
 });
 
-test("an apply request from a previous leader is refused as stale_epoch, even for the current plan", () => {
+test("the agent refuses every update from a former leader with stale_epoch, even a repeat or a rollback", () => {
   assert.is(ask(holding(), manifest({ token: { leader_epoch: 2, render_seq: 99 } })), "stale_epoch");
   assert.is(ask(holding(), manifest({ plan_id: "p1", token: { leader_epoch: 2, render_seq: 99 } })), "stale_epoch");
   assert.is(
@@ -62,14 +62,14 @@ test("an apply request from a previous leader is refused as stale_epoch, even fo
   assert.is(ask(holding({ maxEpoch: 9 }), manifest()), "stale_epoch", "an epoch seen before a roll back counts");
 });
 
-test("an apply request that is out of order or expects another previous plan is refused as prev_mismatch", () => {
+test("the agent refuses an update that is out of order or based on a configuration it does not have", () => {
   assert.is(ask(holding(), manifest({ expected_prev_plan_id: "p0" })), "prev_mismatch");
   assert.is(ask(holding(), manifest({ token: { leader_epoch: 3, render_seq: 6 } })), "prev_mismatch");
   assert.is(ask(holding(), manifest({ expected_prev_token: { leader_epoch: 3, render_seq: 1 } })), "prev_mismatch");
   assert.is(ask(holding(), manifest({ expected_prev_token: { leader_epoch: 3, render_seq: 7 } })), "file_only");
 });
 
-test("an agent that does not know its current plan refuses deltas, and accepts all files with a reload", () => {
+test("an agent that lost track of its configuration refuses incremental updates, but accepts a full one", () => {
   const unknown = holding({ planId: "", runningPlanId: "", workerOpsPlanId: "" });
   const full = manifest({ files: [], expected_prev_plan_id: "", mode: "reload" });
   delete full.changed;
@@ -79,7 +79,7 @@ test("an agent that does not know its current plan refuses deltas, and accepts a
   assert.is(ask(unknown, full), "reload");
 });
 
-test("runtime operations are refused unless the worker has the expected plan, by default the previous one", () => {
+test("the agent refuses Runtime API commands computed for a configuration that HAProxy is not running", () => {
   const behind = holding({ workerOpsPlanId: "" });
   assert.is(ask(behind, manifest({ ops: [op] })), "worker_ops_mismatch");
   assert.is(ask(holding(), manifest({ ops: [op], expected_worker_ops_plan_id: "p0" })), "worker_ops_mismatch");
@@ -98,7 +98,7 @@ test("a reload request for an outdated HAProxy worker is refused if the worker h
   assert.is(ask(holding(), { ...rest, files: [] }), "reload", "the full set is asked for whatever runs");
 });
 
-test("resending the current plan is a no-op, even as a reload request, unless the worker is out of date", () => {
+test("resending the current configuration causes no reload, unless the HAProxy worker is out of date", () => {
   const again = manifest({ plan_id: "p1", expected_prev_plan_id: "p0" });
   assert.is(ask(holding(), again), "noop");
   assert.is(ask(holding(), { ...again, mode: "reload" }), "noop");
@@ -106,7 +106,7 @@ test("resending the current plan is a no-op, even as a reload request, unless th
   assert.is(ask(behind, { ...again, mode: "reload", expected_prev_plan_id: "p1" }), "reload");
 });
 
-test("an apply request with a wrong plan checksum is refused, and an empty checksum is not compared", () => {
+test("the agent refuses an update with a wrong configuration checksum, but accepts an empty checksum", () => {
   const held = {
     path: "haproxy.cfg",
     kind: "config",
@@ -133,12 +133,12 @@ test("an apply request with a wrong plan checksum is refused, and an empty check
   assert.is(ask(model, { ...revert, plan_proof: right }, "p0", other), "prev_mismatch");
 });
 
-test("batched runtime operations are accepted only if the HAProxy worker has the expected plan", () => {
+test("the agent accepts batches of Runtime API commands only if HAProxy runs the expected configuration", () => {
   assert.is(ask(holding(), manifest({ op_batches: [[op]] })), "runtime");
   assert.is(ask(holding({ workerOpsPlanId: "p0" }), manifest({ op_batches: [[op]] })), "worker_ops_mismatch");
 });
 
-test("a rollback is refused without a last good configuration, or if it expects another current plan", () => {
+test("the agent refuses a rollback if it has no last good configuration, or not the one to be undone", () => {
   const revert = manifest({ mode: "revert_lkg" });
   assert.is(ask(holding(), revert, ""), "unknown_baseline");
   assert.is(ask(holding(), revert, "p0"), "revert");

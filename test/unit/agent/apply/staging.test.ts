@@ -160,7 +160,7 @@ test("journal replay fails if an entry expects another version of a file than th
   );
 });
 
-test("a delta that turns a file into a folder, or the reverse, is rejected", async () => {
+test("the agent rejects an incremental update that replaces a file with a directory, or the reverse", async () => {
   const text = Buffer.from("x\n");
   const block = blockOf(text);
   const plain = (path: string): ManifestFile => ({

@@ -45,7 +45,7 @@ const WAYS: Readonly<Record<string, (from: string, to: string) => void>> = {
 for (const [way, turn] of Object.entries(WAYS))
   for (const given of ["", "..data"]) {
     if (given !== "" && way !== "turned by another link") continue;
-    test(`TLS files that are ${way} are reloaded from ${given === "" ? "the directory" : given}`, async () => {
+    test(`replaced TLS files (${way}) are reloaded from ${given === "" ? "the directory" : given}`, async () => {
       const [dir, next] = [await identity(), await identity()];
       const directory = new CredentialDirectory(join(dir, given));
       assert.not(directory.refresh());
@@ -56,7 +56,7 @@ for (const [way, turn] of Object.entries(WAYS))
     });
   }
 
-test("certificate, key and CA are reloaded when the kubelet swaps its link, even within one clock tick", async () => {
+test("TLS files are reloaded when the kubelet updates the Secret volume, even within one clock tick", async () => {
   const dir = await identity();
   const directory = new CredentialDirectory(join(dir, "..data"));
   let before = told(directory);
@@ -71,7 +71,7 @@ test("certificate, key and CA are reloaded when the kubelet swaps its link, even
   }
 });
 
-test("incomplete, truncated or mismatched credentials keep the previous ones in use, and are reported once", async () => {
+test("incomplete or mismatched TLS files are reported once, and the agent keeps its previous certificate", async () => {
   const [dir, next] = [await identity(), await identity()];
   const heard: string[] = [];
   const directory = new CredentialDirectory(dir, (error) => heard.push(String(error.cause)));
@@ -93,7 +93,7 @@ test("incomplete, truncated or mismatched credentials keep the previous ones in 
   assert.equal(told(directory), told(new CredentialDirectory(next)));
 });
 
-test("loading TLS credentials fails if their directory is empty or the key does not match the certificate", async () => {
+test("loading TLS files fails if their directory is empty or the key does not match the certificate", async () => {
   const empty = join(base, "empty");
   mkdirSync(empty);
   assert.throws(() => new CredentialDirectory(empty), /certificates in .*empty cannot be used/);

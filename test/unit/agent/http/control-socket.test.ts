@@ -23,7 +23,7 @@ test("a starting agent waits until HAProxy's startup wrapper releases their shar
   await (await agent).release();
 });
 
-test("a second agent fails to start while the first holds the lock", async () => {
+test("a second agent fails to start while another agent holds the single-instance lock", async () => {
   const path = join(dir, "agent.sock");
   const living = (await LocalLock.tryTake(path))!;
   living.serve(async () => ({ status: 200, body: {} }));

@@ -119,7 +119,7 @@ test("an uploaded file is not written through a symlink that exists at its tempo
   assert.is(readFileSync(target, "utf8"), "as it was");
 });
 
-test("the manifest is validated before any file content is stored", async () => {
+test("the agent validates an upload's manifest before it stores any of the uploaded files", async () => {
   const { body, contentType } = encodeApply(manifest, new Map([["a", [Buffer.alloc(100)]]]));
   await read(body, contentType, [], () => {
     throw new Error("refused at once");

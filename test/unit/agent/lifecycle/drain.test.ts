@@ -16,13 +16,13 @@ https,FRONTEND,0,3,0,
 web,BACKEND,0,99,1,
 `;
 
-test("the drain counts frontend connections, but not those of ignored frontends or backends", () => {
+test("connection draining counts only frontend connections, and skips frontends on the ignore list", () => {
   assert.is(acceptedConnections(TABLE, new Set(["status"])), 10);
   assert.is(acceptedConnections(TABLE, new Set()), 50);
   assert.is(acceptedConnections("", new Set()), 0);
 });
 
-test("a stopped HAProxy counts as drained after the quiet period", async () => {
+test("connection draining finishes without waiting for its timeout if HAProxy is not running", async () => {
   const drained = await drain({
     workerSocket: join(dir, "none.sock"),
     quietMs: 20,
@@ -32,7 +32,7 @@ test("a stopped HAProxy counts as drained after the quiet period", async () => {
   assert.equal(drained, { end: "quiet", came: 0 });
 });
 
-test("the socket answers GET /drain when the drain ends, and serves nothing else", async () => {
+test("the agent answers GET /drain once connections have drained, and POST /drain with 404", async () => {
   const path = join(dir, "drain.sock");
   const options = {
     workerSocket: join(dir, "none.sock"),

@@ -11,12 +11,12 @@ const refused = (path: string, reserved?: ReadonlySet<string>): void => {
   );
 };
 
-test("plain relative paths of up to 254 bytes are accepted", () => {
+test("the agent accepts plain relative file paths of up to 254 bytes", () => {
   for (const path of ["haproxy.cfg", "maps/host.map", "ssl/example_com.pem", "a/b/c/d", "ä/ö.map", "x".repeat(254)])
     checkPath(path);
 });
 
-test("paths that leave the directory, are hidden or would break a header are rejected", () => {
+test("the agent rejects file paths that escape its directory, are hidden or would break an HTTP header", () => {
   for (const path of [
     "",
     "/etc/passwd",
@@ -39,7 +39,7 @@ test("paths that leave the directory, are hidden or would break a header are rej
     refused(path);
 });
 
-test("a file path is rejected if it starts with a name that the agent reserves, but may contain it deeper down", () => {
+test("a name that the agent reserves is rejected at the start of a file path, but allowed in a subdirectory", () => {
   refused("current");
   refused("current/haproxy.cfg");
   refused("haproxy-worker.sock", new Set(["haproxy-worker.sock"]));

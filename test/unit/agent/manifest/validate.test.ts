@@ -24,7 +24,7 @@ const splice = { index: 0, remove: 1, insert: [block] };
 
 const check = (more: object): void => checkManifest({ ...manifest, ...more } as unknown as Manifest, new Set());
 
-test("an apply manifest with whole files, patches or optional fields passes validation", () => {
+test("the agent accepts an update manifest with whole files, patches or optional fields", () => {
   check({ changed: [{ ...file, blocks: [block] }] });
   check(patch([splice]));
   check({
@@ -48,7 +48,7 @@ const wrong: Record<string, object> = {
   "a patch whose base digest is a number": { changed: [{ ...file, patch: { base_digest: 7, splices: [splice] } }] },
   "splices that are a number": patch(7),
   "a splice that is null": patch([null]),
-  "a splice that inserts no list": patch([{ ...splice, insert: block }]),
+  "a patch whose inserted blocks are not a list": patch([{ ...splice, insert: block }]),
   "a splice at a negative index": patch([{ ...splice, index: -1 }]),
   "a splice with a negative remove count": patch([{ ...splice, remove: -1 }]),
   "a splice at a fractional index": patch([{ ...splice, index: 0.5 }]),
@@ -59,10 +59,10 @@ const wrong: Record<string, object> = {
   "an operation's path that is a number": { ops: [{ kind: "map_add", path: 5, key: "a", value: "b" }] },
   "files that are null": { changed: undefined, removed: undefined, files: null },
   "a path that is invalid Unicode": { removed: ["maps/\ud800"] },
-  "a line break in its plan ID": { plan_id: "a\nb" },
+  "a line break in its configuration ID": { plan_id: "a\nb" },
   "no plan_schema_version": { plan_schema_version: undefined },
   "an operation without its server": { ops: [{ kind: "server_enable", backend: "b" }] },
-  "an operation whose words are a number": {
+  "an operation whose server keywords are a number": {
     ops: [{ kind: "server_add", backend: "b", server: "s", address: "::1", keywords: 5 }],
   },
   "an operation whose weight is a text": {
@@ -82,12 +82,12 @@ const wrong: Record<string, object> = {
   "a list as validated_plan_proof": { validated_plan_proof: [] },
   "a previous token that is null": { expected_prev_token: null },
   "a previous token that is a text": { expected_prev_token: "1" },
-  "a worker's plan that is a number": { expected_worker_ops_plan_id: 7 },
-  "a worker's next plan that is a number": { worker_ops_plan_id: 7 },
-  "a validated plan that is a number": { validated_plan_id: 7 },
+  "a numeric ID of the worker's configuration": { expected_worker_ops_plan_id: 7 },
+  "a numeric ID of the worker's next configuration": { worker_ops_plan_id: 7 },
+  "a numeric ID of the validated configuration": { validated_plan_id: 7 },
 };
 for (const [name, more] of Object.entries(wrong)) {
-  test(`a manifest with ${name} is rejected as a client error`, () => {
+  test(`the agent rejects an update manifest with ${name} as a client error`, () => {
     assert.throws(
       () => check(more),
       (error: unknown) => error instanceof AgentRequestError && error.status === 400,

@@ -5,12 +5,12 @@ import { anonymousMemory, ReloadLimiter, reloadInterval } from "../../../../src/
 const MIB = 1024 * 1024;
 const rules = { leastMs: 5_000, mostMs: 600_000, memoryBytes: 512 * MIB };
 
-test("each old worker doubles the reload interval, up to the maximum", () => {
+test("each old HAProxy worker that is still running doubles the wait between reloads, up to the maximum", () => {
   const seconds = [0, 1, 2, 3, 4, 7, 50].map((count) => reloadInterval(rules, { count, bytes: undefined }) / 1_000);
   assert.equal(seconds, [5, 10, 20, 40, 80, 600, 600]);
 });
 
-test("the reload interval grows with old workers' memory, and is the maximum if no further worker fits", () => {
+test("the wait between reloads grows with old workers' memory use, to its maximum near their memory limit", () => {
   assert.is(reloadInterval(rules, { count: 8, bytes: 0 }), 5_000);
   assert.is(reloadInterval(rules, { count: 8, bytes: 128 * MIB }), 10_000);
   assert.is(reloadInterval(rules, { count: 8, bytes: 256 * MIB }), 20_000);
@@ -26,7 +26,7 @@ test("a reload interval of zero never grows, and a maximum below the minimum is 
   assert.is(reloadInterval({ ...rules, mostMs: 1_000 }, { count: 9, bytes: 900 * MIB }), 5_000);
 });
 
-test("the reload interval runs from the start of the last reload, and the next reload resets it to the minimum", () => {
+test("the wait between reloads counts from the last reload's start, and each reload resets it to the minimum", () => {
   let now = 1_000_000;
   const pacer = new ReloadLimiter(rules, () => now);
   assert.is(pacer.restMs, 0, "the first one is immediate");

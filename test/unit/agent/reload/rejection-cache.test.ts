@@ -18,14 +18,14 @@ test("a second rejection of the same configuration replaces the cached message a
   assert.equal(known.find("a", 100_000), { output: "second", at: 50_000, until: 110_000 });
 });
 
-test("the oldest rejection is evicted when the cache is full", () => {
+test("a full cache of configurations that HAProxy rejected evicts its oldest entry", () => {
   const known = new RejectionCache();
   for (let n = 0; n < 17; n++) known.remember(String(n), "no", n);
   assert.is(known.find("0", 20), undefined);
   for (let n = 1; n < 17; n++) assert.ok(known.find(String(n), 20), String(n));
 });
 
-test("the error for a cached rejection gives its time, the earliest retry and HAProxy's message", () => {
+test("the error for a recently rejected configuration has the time, the next retry and HAProxy's message", () => {
   const told = describeRejection({ output: "[ALERT] no", at: 0, until: 60_000 });
   assert.match(told, "rejected these files at 1970-01-01T00:00:00.000Z");
   assert.match(told, "not retried before 1970-01-01T00:01:00.000Z: [ALERT] no");

@@ -65,7 +65,7 @@ test("journal records and their file content are unchanged after encoding and de
   );
 });
 
-test("a journal truncated anywhere yields the complete records before the cut", () => {
+test("reading a journal truncated at any byte returns every record that is still complete", () => {
   const parts = [entry(1, [10]), entry(2, [3, 4]), entry(3)].map((record, i) =>
     encodeRecord(record, bytesOf([[10], [3, 4], []][i]!)),
   );

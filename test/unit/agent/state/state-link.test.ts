@@ -72,7 +72,7 @@ test("--state-file is rejected if it collides with a path that the agent or HAPr
   for (const stateFile of ["haproxy.cfg.json", "../state.json", "currents/s.json"]) agentPaths({ baseDir, stateFile });
 });
 
-test("the --state-file symlink shows existing state at once, and the new state after a checkpoint", async () => {
+test("the --state-file symlink always resolves to the state that the agent last saved", async () => {
   const baseDir = folder();
   const first = open(baseDir);
   await first.recover();
@@ -94,7 +94,7 @@ test("the --state-file symlink shows existing state at once, and the new state a
   second.close();
 });
 
-test("the --state-file symlink can be outside the base directory, and a dangling one of the agent is repaired", () => {
+test("the agent creates the --state-file symlink even outside its directory, and repairs it if it dangles", () => {
   const baseDir = folder();
   mkdirSync(join(baseDir, "current"));
   writeFileSync(join(baseDir, "current/.haptic-agent.json"), "{}");

@@ -66,7 +66,7 @@ async function twoSets(): Promise<string> {
 /** Corrupts a file in place, keeping its inode, as a disk fault or a manual edit would. */
 const spoil = (base: string): void => writeFileSync(join(base, "current", "maps", "b.map"), "spoilt\n");
 
-test("a file changed or deleted externally is detected at agent start, and replaced when it is sent again", async () => {
+test("a file changed or deleted externally is detected at agent start, and replaced when sent again", async () => {
   for (const harm of [spoil, (base: string) => rmSync(join(base, "current", "maps", "b.map"))]) {
     const base = await twoSets();
     harm(base);
@@ -85,7 +85,7 @@ test("a file changed or deleted externally is detected at agent start, and repla
   }
 });
 
-test("a checkpoint requested before or during recovery changes no file", async () => {
+test("saving the agent's state before its startup recovery has finished changes no configuration file", async () => {
   const base = await twoSets();
   const before = readlinkSync(join(base, "current"));
   const store = holdingAt(base);
@@ -100,7 +100,7 @@ test("a checkpoint requested before or during recovery changes no file", async (
   store.close();
 });
 
-test("files that HAProxy is reading survive a concurrent checkpoint", async () => {
+test("the agent does not delete an old configuration directory while HAProxy is reading it", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();
@@ -121,7 +121,7 @@ test("files that HAProxy is reading survive a concurrent checkpoint", async () =
   store.close();
 });
 
-test("a running agent that finds a file missing drops it from its state and marks its plan as unknown", async () => {
+test("an agent that finds one of its files deleted stops listing it and marks its configuration unknown", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();
@@ -152,7 +152,7 @@ test("if the current configuration directory is gone, the agent falls back to th
   store.close();
 });
 
-test("the agent detects a directory restored from a copy, keeps its files and marks its plan as unknown", async () => {
+test("an agent whose directory was restored from a copy keeps the files but marks their version unknown", async () => {
   const base = await twoSets();
   const copy = `${base}-copy`;
   cpSync(base, copy, { recursive: true, verbatimSymlinks: true });
@@ -165,7 +165,7 @@ test("the agent detects a directory restored from a copy, keeps its files and ma
   store.close();
 });
 
-test("a checkpoint drops completed journal entries, even if the agent dies before it truncates the journal", async () => {
+test("journal entries already saved in a checkpoint are not pending again after an agent crash", async () => {
   const store = holdingAt(dir);
   await store.recover();
   const worker = { pid: 1, startMicros: 1 };
@@ -205,7 +205,7 @@ test("a checkpoint drops completed journal entries, even if the agent dies befor
   next.close();
 });
 
-test("a file's content is readable throughout a checkpoint", async () => {
+test("the agent reads a map's newest content correctly while it writes the previous version to disk", async () => {
   for (let round = 0; round < 20; round++) {
     bases += 1;
     const base = join(dir, `base-${bases}`);
@@ -243,7 +243,7 @@ test("a file's content is readable throughout a checkpoint", async () => {
   }
 });
 
-test("a checkpoint copies unchanged ranges from the previous file, and fails if that was truncated", async () => {
+test("writing a patched file copies unchanged bytes from the old file, and fails if that was truncated", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();
@@ -263,7 +263,7 @@ test("a checkpoint copies unchanged ranges from the previous file, and fails if 
   store.close();
 });
 
-test("a reload's files reach the disk even while a checkpoint and a server deletion run concurrently", async () => {
+test("the files for a reload are written even while the agent saves its state and deletes a server", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();

@@ -27,7 +27,7 @@ function result(mode: ApplyResult["mode"], more: Partial<ApplyResult> = {}): App
 
 const op = { kind: "server_add" as const, ok: true, output: "" };
 
-test("the agent reports no invariant violation if an apply result matches the observed reloads", () => {
+test("the agent's self-check passes if an update's reported result matches the reloads that happened", () => {
   const same: ObservedState = { ...before, generation: 5 };
   assert.equal(findViolations(result("runtime", { op_results: [op] }), before, same), []);
   assert.equal(findViolations(result("file_only"), before, same), []);
@@ -39,7 +39,7 @@ test("the agent reports no invariant violation if an apply result matches the ob
   assert.equal(findViolations(result("rejected", { ok: false }), before, { ...before, generation: 6 }), []);
 });
 
-test("an inconsistent apply result, such as a runtime update that reloaded, is reported as a violation", () => {
+test("the agent's self-check flags a contradictory result, such as a Runtime API update that reloaded", () => {
   assert.equal(findViolations(result("noop"), before, { ...before, generation: 3 }), ["generation_monotonic"]);
   assert.equal(findViolations(result("runtime", { reload }), before, before), ["runtime_mode_does_not_reload"]);
   assert.equal(findViolations(result("reload"), before, { ...before, worker: another }), ["reload_mode_reloads"]);

@@ -31,7 +31,7 @@ function follow() {
   return { signals, lines, followed, asked };
 }
 
-test("the agent credentials come from the Secret's first listing and follow its changes", () => {
+test("the controller loads its credentials for agents from a Secret, and again when the Secret changes", () => {
   const { signals, followed, asked, lines } = follow();
   assert.match(asked, '"secrets","namespace":"haptic"');
   assert.match(asked, "metadata.name=credentials");

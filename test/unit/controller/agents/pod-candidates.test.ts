@@ -53,7 +53,7 @@ test("an agent that is a native sidecar is found among the init containers", () 
   assert.equal(candidatesOf([sidecar({ terminated: {} })], 5555), []);
 });
 
-test("a terminating pod gets changes until its agent is unready or one of its containers has exited", () => {
+test("a terminating HAProxy pod gets configuration updates until its agent is unready or a container exits", () => {
   const going = (haproxy: object, ready = true): readonly unknown[] =>
     candidatesOf(
       [

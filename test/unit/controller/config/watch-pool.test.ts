@@ -125,7 +125,7 @@ test("an open API watch is reused only for the same selector, ignored fields and
   assert.ok(anew!.watch.value !== both!.watch.value && streams[4]!.signals.observed, "the last one has closed it");
 });
 
-test("a released cache of a shared API watch gets no more objects and emits no change events", async () => {
+test("a cache that unsubscribes from a shared Kubernetes watch stops updating, while the others continue", async () => {
   const { pool, streams, said } = rig();
   const things = request("things");
   const [both] = pool.acquire([things, byColour]);

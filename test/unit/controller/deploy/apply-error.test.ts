@@ -20,12 +20,12 @@ const refused = (performed: boolean, output = OUTPUT): Pick<ApplyResult, "op_res
   reload: { performed, ok: false, worker_pid: 1, took_ms: 0, output },
 });
 
-test("a rejected reload is reported by its alerts only, with quoted passwords masked", () => {
+test("the error for a failed reload contains only HAProxy's [ALERT] lines, with passwords masked", () => {
   const error = { stage: "reload", message: OUTPUT } as const;
   assert.is(describeRejection({ ...refused(true), error }), `reload: ${WORDS}`);
 });
 
-test("a cached rejection is reported with its time and HAProxy's original message", () => {
+test("the error for a configuration that HAProxy rejected earlier has the original time and message", () => {
   const error = { stage: "known_bad", message: `HAProxy rejected these files at noon: ${OUTPUT}` } as const;
   assert.is(
     describeRejection({ ...refused(false), error }),
@@ -43,7 +43,7 @@ test("a worker that exits without an alert is reported with all of HAProxy's out
   );
 });
 
-test("an error unrelated to a reload is reported with the agent's message", () => {
+test("a pod update that fails for a reason other than a reload is reported with the agent's error message", () => {
   const error = { stage: "files", message: "ENOSPC" };
   assert.is(describeRejection({ op_results: [], error }), "files: ENOSPC");
   const failed = { kind: "map_add", ok: false, output: "no such map" } as const;

@@ -54,7 +54,7 @@ const line = (number: number): string => `line ${number} ${"x".repeat(60)}\n`;
 const long = (changed = -1): string =>
   Array.from({ length: 3_000 }, (_, i) => (i === changed ? "changed\n" : line(i))).join("");
 
-test("a delta request lists only changed and removed files, and names the plan that the pod must have", () => {
+test("an incremental update lists only changed and removed files, and the configuration it is based on", () => {
   const before = planWith({ "general/a": long(), "general/gone": "old\n" });
   const after = planWith({ "general/a": long(1_500), "general/new": "new\n" });
   const { manifest, parts, verdict } = deltaDelivery(after, before, podAt(before), token);
@@ -69,7 +69,7 @@ test("a delta request lists only changed and removed files, and names the plan t
   assert.ok(sent < long().length / 3, `${sent} bytes were sent for one changed line`);
 });
 
-test("applying a delta request's patch to the old file gives the new file's digest", () => {
+test("applying an incremental update's patch to the old file gives the new file's digest", () => {
   const before = planWith({ "general/a": long() });
   const after = planWith({ "general/a": long(1_500) });
   const patched = deltaDelivery(after, before, podAt(before), token).manifest.changed?.[0];
@@ -96,7 +96,7 @@ test("a file patch that only deletes content is uploaded with an empty body", ()
   );
 });
 
-test("a pod whose worker has an unknown runtime state gets a reload instead of runtime operations", () => {
+test("a pod is reloaded if it is unknown which Runtime API changes its HAProxy worker has received", () => {
   const before = planWith({ "general/a": "1\n" });
   const after = planWith({ "general/a": "2\n" });
   const { manifest, reasons } = deltaDelivery(after, before, podAt(before, { workerOps: "" }), token);
@@ -106,7 +106,7 @@ test("a pod whose worker has an unknown runtime state gets a reload instead of r
   assert.is(reasons.length, 1);
 });
 
-test("a reload request for an outdated HAProxy worker names the plan that the worker is expected to have", () => {
+test("a reload request for an outdated HAProxy worker names the configuration it is assumed to run", () => {
   const [before, after] = [planWith({ "general/a": "1\n" }), planWith({ "general/a": "2\n" })];
   const { manifest } = deltaDelivery(after, before, podAt(before, { workerOps: "waits" }), token);
   assert.is(manifest.mode, "reload");
@@ -182,7 +182,7 @@ test("9,000 certificate updates need no reload if the agent supports many_batche
   );
 });
 
-test("an apply request carries the checksums of the new plan and of the plan that the pod must have", () => {
+test("an update sent to a pod carries the checksums of both the new and the previous configuration", () => {
   const [before, after] = [planWith({ "general/a": "old\n" }), planWith({ "general/a": "new\n" })];
   const checksums = { applied: planChecksum(before), workerOps: planChecksum(before), lastGood: "" };
   const { manifest } = deltaDelivery(after, before, podAt(before, { checksums }), token);
@@ -214,7 +214,7 @@ test("version skew is reported for an agent with another API version or without 
   assert.match(podStateOf({ ...state, features: [] }).skew!, "the worker's runtime state");
 });
 
-test("a request to mark a plan as validated changes no files, and a rollback names the last good plan", () => {
+test("a request to mark a configuration as valid changes no files, and a rollback names the last good one", () => {
   const plan = planWith({});
   const promote = promotion(plan.id, podAt(plan), token);
   assert.equal([promote.mode, promote.validated_plan_id, promote.changed, promote.ops], ["auto", plan.id, [], []]);

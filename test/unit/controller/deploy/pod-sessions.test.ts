@@ -33,12 +33,12 @@ const throwing = (status) => () => {
   throw new AgentClientError("failed", status);
 };
 
-test("a failed reload is classified as a rejected configuration, even if the worker crashed without an alert", async () => {
+test("a failed reload counts as a rejected configuration, even if the worker crashed without an alert", async () => {
   const output = "[WARNING] Failed to load worker (2) exited with code 139";
   assert.is((await send(rejecting(output, { performed: true, ok: false, output }))).cause, "configRejected");
 });
 
-test("an apply that fails without a reload is not classified as a rejected configuration, even with [ALERT]", async () => {
+test("an update that fails without a reload does not mark the configuration invalid, even with [ALERT]", async () => {
   assert.is((await send(rejecting("cannot write general/[ALERT]"))).cause, "other");
 });
 
@@ -47,7 +47,7 @@ test("an agent's 503 is classified as HAProxy being unavailable, and its 500 is 
   assert.instance(await send(throwing(500)).catch((error) => error), AgentClientError);
 });
 
-test("a pod counts as having loaded a plan only if its worker runs that plan with a known runtime state", async () => {
+test("a configuration counts as loaded on a pod only if the agent confirms that HAProxy is running it", async () => {
   const isLoaded = async (change) => (await send((result) => ({ ...result, ...change }))).known.isLoaded;
   assert.is(await isLoaded({}), true);
   assert.is(await isLoaded({ mode: "noop", running_plan_id: "older" }), false);

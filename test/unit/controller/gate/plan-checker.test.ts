@@ -23,7 +23,7 @@ const { signal } = new AbortController();
 /** Lets pending promise callbacks run. */
 const settled = (): Promise<void> => new Promise((done) => setImmediate(done));
 
-test("concurrent and repeated requests to validate the same plan run only one HAProxy check", async () => {
+test("concurrent and repeated requests to validate the same configuration run haproxy -c only once", async () => {
   const { ends, told, verdicts } = rig();
   const plan = planOf("global\n");
   const both = [verdicts.checkPlan(plan, signal), verdicts.checkPlan(plan, signal)];
@@ -32,7 +32,7 @@ test("concurrent and repeated requests to validate the same plan run only one HA
   assert.equal([ends.length, told, verdicts.of(plan.id)?.passed], [1, [plan.id], true]);
 });
 
-test("HAProxy checks run one at a time, and a cancelled one leaves the queue", async () => {
+test("configuration checks run one at a time, and a cancelled check is removed from the queue", async () => {
   const { ends, told, verdicts } = rig();
   const [first, cancelled, last] = ["first\n", "cancelled\n", "last\n"].map(planOf);
   const abort = new AbortController();

@@ -18,7 +18,7 @@ test("an unclosed single or double quote is detected on any line of haproxy.cfg"
     assert.ok(isOpen(text), text);
 });
 
-test("quotes that are closed, escaped, nested or in a comment are not reported", () => {
+test("the haproxy.cfg check for unclosed quotes accepts closed, escaped, nested and commented-out quotes", () => {
   for (const text of [
     "",
     "global\n    maxconn 10\n",

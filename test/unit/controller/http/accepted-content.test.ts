@@ -97,20 +97,20 @@ async function start(objects, responses, root = '{{ render "backend" }}') {
   return { ...world, first: first.message ?? textOf(first.plan) };
 }
 
-test("at startup, valid fetched content is used, while invalid content and invalid objects are each reported", async () => {
+test("at startup, valid http.Fetch content is used, and invalid content and objects are each reported", async () => {
   const objects = { a: { path: "/a" }, b: { path: "/b" }, c: { line: "BAD" }, d: { path: "/d", critical: "y" } };
   const world = await start(objects, { "/a": "a", "/b": "BAD", "/d": "d" });
   assert.equal([world.first, world.problems()], ["a;;d;", ["HAProxyValidationFailed", "HTTPContentRejected"]]);
 });
 
-test("invalid content from one HTTP source blocks no other source and quarantines no object", async () => {
+test("a URL that returns invalid content keeps its previous content, while other URLs still update", async () => {
   const world = await start({ a: { path: "/a" }, b: { path: "/b" } }, { "/a": "a1", "/b": "b1" });
   assert.equal([await world.serve({ "/a": "BAD", "/b": "b2" }), world.problems()], ["a1;b2;", ["HTTPContentRejected"]]);
   assert.not(world.http.isPromotionDue);
   assert.equal([await world.serve({ "/a": "", "/b": undefined }), world.problems()], [";b2;", []]);
 });
 
-test("an object is left out of the output until its critical HTTP source returns valid content", async () => {
+test("an object that requires a URL's content is left out of haproxy.cfg until that content is valid", async () => {
   const world = await start({ a: { line: "a" } }, { "/b": undefined });
   world.put("b", { path: "/b", critical: "y" });
   await world.deploy();
@@ -118,7 +118,7 @@ test("an object is left out of the output until its critical HTTP source returns
   assert.equal([await world.serve({ "/b": "b" }), world.problems()], ["a;b;", []]);
 });
 
-test("when fetched content points to a new critical URL, the old output stays until that URL is fetched too", async () => {
+test("if fetched content refers to another required URL, haproxy.cfg changes only once both are fetched", async () => {
   const world = await start({ a: { path: "/a", critical: "y" } }, { "/a": "/v1", "/v1": "1", "/v2": "2" });
   assert.equal([world.first, await world.serve({ "/a": "/v2" }), await world.serve()], ["1;", "1;", "2;"]);
 });
@@ -132,7 +132,7 @@ test("newly fetched content that conflicts with a new object is rolled back unti
   assert.is(await world.serve(), "ONCE;");
 });
 
-test("HTTP content survives a credential rotation, and is not shared with other credentials", async () => {
+test("cached http.Fetch content survives a credential rotation, and is not shared across credentials", async () => {
   const world = await start(
     { a: { path: "/a", token: "1" } },
     { "/a": (response, { headers }) => response.end(headers.authorization) },
@@ -143,7 +143,7 @@ test("HTTP content survives a credential rotation, and is not shared with other 
   assert.is(world.http.store.requests.size, 2);
 });
 
-test("an admission render uses cached HTTP content, downloads nothing and tolerates an unfetched critical URL", async () => {
+test("the admission webhook uses only cached http.Fetch content, and tolerates an uncached required URL", async () => {
   const { put, service, inputs, http } = await start({ a: { path: "/a" } }, { "/a": "a" });
   put("b", { path: "/b", critical: "y" });
   put("c", { path: "/a" });

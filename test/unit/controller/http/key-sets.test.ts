@@ -84,7 +84,7 @@ test("a new leader uses the newer of its own JWKS and the one that the previous 
   ]);
 });
 
-test("a JWKS stays persisted until a render confirms that nothing uses it", async () => {
+test("a stored JWKS is dropped only once the rendered configuration is known not to use it", async () => {
   const own = replica();
   await own.refresh(keySet("a"));
   own.store.used.clear();

@@ -113,7 +113,7 @@ for (const [what, data, reason, most] of [
   ["a failing root template", { owner: "sales" }, "RenderFailed", 1],
   ["a bad line in the root template", { rule: "nonsense" }, "HAProxyValidationFailed", Math.ceil(Math.log2(1_000)) + 3],
 ] as const) {
-  test(`among 1,000 new routes, one with ${what} is quarantined within ${most} HAProxy checks`, async () => {
+  test(`among 1,000 new routes, one with ${what} is found and rejected within ${most} haproxy -c runs`, async () => {
     const world = cluster(1_000);
     world.put("r371", data);
     assert.ok("plan" in (await world.load()));
@@ -143,7 +143,7 @@ for (const [what, data, reason, most] of [
   });
 }
 
-test("several invalid objects created at once are each quarantined with their own error, and the rest served", async () => {
+test("invalid objects created together are each rejected with their own error, and valid ones are served", async () => {
   const world = cluster(20);
   await world.load();
   const bad = {
@@ -167,7 +167,7 @@ test("several invalid objects created at once are each quarantined with their ow
   assert.not.match(message, "'balanse'");
 });
 
-test("of two conflicting objects, the newer is quarantined until the older is deleted", async () => {
+test("of two conflicting routes, the newer is rejected until the older is deleted", async () => {
   const world = cluster(5);
   world.put("z-older", { host: "same" });
   world.put("a-newer", { host: "same" });
@@ -188,7 +188,7 @@ test("a deleted route's backend stays in haproxy.cfg until no other object refer
   assert.not.match(await world.settle(true), "backend r1");
 });
 
-test("at startup only the invalid object is quarantined, even if the templates fail without a newer object", async () => {
+test("at startup only the invalid route is rejected, even if the templates fail without some valid route", async () => {
   const world = cluster(9);
   world.put("r2", { owner: "sales" });
   await world.load((text) =>
@@ -200,7 +200,7 @@ test("at startup only the invalid object is quarantined, even if the templates f
   assert.equal(world.rejected(), ["r2 RenderFailed"]);
 });
 
-test("broken templates get the configuration rejected, instead of its objects quarantined", async () => {
+test("a template error that breaks every route rejects the configuration, not the routes", async () => {
   const breakBackends = (text: string) => text.replace("backend {{", "bakend {{");
   const breakSnippet = (text: string) => text.replace("!=", "==");
   for (const edit of [breakBackends, breakSnippet, (text: string) => text.replace("mode http", "mod http")]) {
@@ -212,7 +212,7 @@ test("broken templates get the configuration rejected, instead of its objects qu
   }
 });
 
-test("a quarantined object keeps its last valid version across template changes, until one makes it valid", async () => {
+test("an invalid route is served in its last valid version until a template change makes it valid", async () => {
   const world = cluster(5);
   await world.load();
   world.put("r1", { owner: "sales" });
@@ -224,7 +224,7 @@ test("a quarantined object keeps its last valid version across template changes,
   assert.match(await world.settle(true), "# sales");
 });
 
-test("an EndpointSlice update that breaks a route's template is not applied, even after configuration changes", async () => {
+test("an EndpointSlice update that fails to render keeps the old endpoints, even across template changes", async () => {
   const world = cluster(3);
   await world.load();
   for (const [name, address] of [
@@ -251,7 +251,7 @@ test("an EndpointSlice update that breaks a route's template is not applied, eve
   assert.equal(world.rejected(), ["late-1 TemplateFailed"]);
 });
 
-test("if most objects are invalid at startup, the error lists them and is at first marked inconclusive", async () => {
+test("if most routes fail at first startup, the error lists them and says the configuration may be wrong", async () => {
   const world = cluster(4);
   for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
   const { message } = await world.load();
@@ -260,7 +260,7 @@ test("if most objects are invalid at startup, the error lists them and is at fir
   assert.is(isInconclusive((await world.load(undefined, true)).message), false);
 });
 
-test("when a fixed route's endpoints bring in an invalid certificate, only the EndpointSlice is quarantined", async () => {
+test("an EndpointSlice whose servers need an invalid certificate is rejected, but its route is served", async () => {
   const world = cluster(3);
   const certificate = String.raw` ssl verify none crt {{ fileRegistry.Register(\"cert\", \"c.pem\", \"garbage\") }}`;
   await world.load((text) =>
@@ -276,7 +276,7 @@ test("when a fixed route's endpoints bring in an invalid certificate, only the E
   assert.equal(world.rejected(), ["new-1 HAProxyValidationFailed"]);
 });
 
-test("an invalid edit falls back to the object's last valid version, even if HAProxy had not yet checked it", async () => {
+test("an invalid edit falls back to the object's last valid version, even one not yet checked by HAProxy", async () => {
   const world = cluster(3);
   await world.load();
   for (const line of ["retries 7", "retrys", "balanse"]) {
@@ -287,7 +287,7 @@ test("an invalid edit falls back to the object's last valid version, even if HAP
   assert.match(world.inputs.quarantine.get("routes default/r1")!.message, "'balanse'");
 });
 
-test("a fail-closed object is dropped when invalid, and its deletion applies even if it breaks another object", async () => {
+test("a fail-closed route never keeps its old version, even if its deletion breaks another route", async () => {
   const world = cluster(5, { failClosed: new Set(["routes"]) });
   world.put("user", { rule: "use_backend r1 if TRUE" });
   await world.load();
@@ -298,7 +298,7 @@ test("a fail-closed object is dropped when invalid, and its deletion applies eve
   assert.equal(world.rejected(), ["r2 HAProxyValidationFailed", "user HAProxyValidationFailed"]);
 });
 
-test("a rejected object is left out entirely if its runsWhenRejected fallback output is invalid too", async () => {
+test("an invalid route is left out of haproxy.cfg if the fallback rendered for it is invalid too", async () => {
   const world = cluster(3, { closable: new Set(["routes"]) });
   await world.load((text) => text.replace('"source":"routes"', '$&,"runsWhenRejected":true'));
   world.put("claims", { rule: "nonsense" });
@@ -307,7 +307,7 @@ test("a rejected object is left out entirely if its runsWhenRejected fallback ou
   assert.equal((await world.settle()).match(/^backend [^r].*/gm), ["backend claims"]);
 });
 
-test("a restart restores quarantined objects' last valid versions without checks, and rechecks changed ones", async () => {
+test("invalid routes keep their last valid version after a restart, and are revalidated only if edited", async () => {
   const world = cluster(4);
   for (const name of ["r0", "r1", "r2", "r3"]) world.put(name, { line: `retries 1${name[1]}` });
   await world.load();
@@ -328,14 +328,14 @@ test("a restart restores quarantined objects' last valid versions without checks
   assert.equal((await world.settle()).match(/retries \d+/g), ["retries 20", "retries 11", "retries 13"]);
 });
 
-test("a previously validated configuration loads even if most objects are invalid", async () => {
+test("templates that passed validation before are accepted after a restart even if most routes fail", async () => {
   const world = cluster(4);
   for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
   assert.ok("plan" in (await world.load(undefined, true, { wasValidated: true })));
   assert.is(world.rejected().length, 3);
 });
 
-test("no object is quarantined when the validation fails because HAProxy cannot start", async () => {
+test("no route is marked invalid when validation fails because HAProxy cannot start", async () => {
   const world = cluster(3);
   await world.load();
   world.put("new");

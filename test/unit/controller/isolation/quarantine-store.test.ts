@@ -33,7 +33,7 @@ const open = (configName: string, haproxyVersion = "3.4.0") =>
 const record = (id: string, bytes = 0) => ({ at: { alias: "a", id }, message: randomBytes(bytes).toString("base64") });
 const writes = () => Object.values(kube.counters.writes).reduce((sum, count) => sum + count, 0);
 
-test("a second process reads the stored quarantine records and does not rewrite them", async () => {
+test("a second controller reads the stored list of rejected objects and does not rewrite it unchanged", async () => {
   const stored = { validated: "mark", records: [record("one")] };
   assert.equal(await open("config").read(signal), { validated: "", records: [] });
   await open("config").write(stored, uid, signal);
@@ -43,20 +43,20 @@ test("a second process reads the stored quarantine records and does not rewrite 
   assert.is(writes(), before);
 });
 
-test("user input quoted in a quarantine record of an earlier release is masked when the record is read", async () => {
+test("user input in a rejection message stored by an earlier release is masked when it is read", async () => {
   const alert = (word) => `[ALERT] config : parsing [/etc/haproxy/haproxy.cfg:9] : unknown keyword '${word}'`;
   const records = [{ ...record("old"), reason: "HAProxyValidationFailed", message: alert("hunter2") }];
   await open("config").write({ validated: "", records }, uid, signal);
   assert.equal((await open("config").read(signal)).records, [{ ...records[0], message: alert("***") }]);
 });
 
-test("a quarantine record too large for the Secret is skipped, and a smaller one is still stored", async () => {
+test("a rejected object's record is skipped if too large for the Secret, and a smaller one is stored", async () => {
   const records = [record("huge", 1_100_000), record("small")];
   assert.is(await open("config").write({ validated: "", records }, uid, signal), 1);
   assert.equal((await open("config").read(signal)).records, [records[1]]);
 });
 
-test("an oversized JWKS or quarantine record does not keep smaller ones out of their shared Secret", async () => {
+test("an oversized JWKS or rejected-object record does not stop smaller ones being saved in the Secret", async () => {
   const keySets = [600_000, 10].map((size) => ({ source: `${size}`, url: "", body: { data: "k".repeat(size) } }));
   const records = [record("huge", 1_100_000), record("small")];
   assert.is(await open("config").write({ validated: "", records, keySets }, uid, signal), 2);
@@ -64,7 +64,7 @@ test("an oversized JWKS or quarantine record does not keep smaller ones out of t
   assert.equal([stored.records, stored.keySets], [[records[1]], [keySets[1]]]);
 });
 
-test("a corrupt quarantine Secret is read as empty, with a warning that omits its content", async () => {
+test("a corrupt Secret of rejected objects is read as empty, with a warning that omits its content", async () => {
   const stringData = { "quarantine.json.gz": "private" };
   api.objects.apply({ apiVersion: "v1", kind: "Secret", metadata: { name: "damaged-quarantine" }, stringData });
   assert.equal((await open("damaged").read(signal)).records, []);

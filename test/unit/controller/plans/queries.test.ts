@@ -31,7 +31,7 @@ function settled(ports = {}) {
   };
 }
 
-test("a deployed plan is reported as enforced only after every pod has finished its pending reload", () => {
+test("a configuration is reported as in effect only after every pod has finished its pending reload", () => {
   const it = settled();
   it.render("p2");
   it.deploy("p2", false);
@@ -44,14 +44,14 @@ test("a deployed plan is reported as enforced only after every pod has finished 
   assert.equal(queries.podsAwaitingReload(it.state()), []);
 });
 
-test("a pod whose agent restarted is reported as lagging, while the rolled-out plan stays the same", () => {
+test("a pod whose agent restarted is reported as out of date, but the last rollout still counts as done", () => {
   const it = settled();
   it.send("PODS.CHANGED", { pods: [podRef("a"), podRef("b", "b2")] });
   it.clock.now = 10_000;
   assert.equal([it.progress()[2], it.lagging(), queries.isConverged(it.state())], ["p1", ["n/b"], false]);
 });
 
-test("a pod that advances to a newer plan is not reported as lagging, but one that makes no progress is", () => {
+test("a pod stuck on an old configuration is reported as lagging, but one that is catching up is not", () => {
   const it = settled();
   for (const planId of ["p2", "p3"]) {
     it.render(planId);
@@ -64,7 +64,7 @@ test("a pod that advances to a newer plan is not reported as lagging, but one th
   assert.equal(it.lagging(), ["n/b"]);
 });
 
-test("a plan counts as deployed when a slow pod applies it after the rollout has ended", () => {
+test("a configuration counts as deployed when a slow pod applies it after the rollout has ended", () => {
   const it = settled();
   it.render("p2");
   it.schedule("p2");
@@ -74,7 +74,7 @@ test("a plan counts as deployed when a slow pod applies it after the rollout has
   assert.is(it.progress()[1], "p2");
 });
 
-test("a render with unchanged output counts as validated and rolled out at once", () => {
+test("a re-rendered but unchanged configuration counts as validated and rolled out at once", () => {
   const it = settled();
   it.clock.now = 5;
   it.render("p1");
@@ -83,7 +83,7 @@ test("a render with unchanged output counts as validated and rolled out at once"
   assert.ok(queries.isConverged(it.state()));
 });
 
-test("a plan that failed validation is not deployed again when a later render produces it again", () => {
+test("a configuration that failed validation is not redeployed when the templates produce it again", () => {
   const it = settled();
   it.render("bad");
   it.deploy("bad");
@@ -96,7 +96,7 @@ test("a plan that failed validation is not deployed again when a later render pr
   assert.equal(it.lagging(), []);
 });
 
-test("a plan that fails validation is rolled back only if it was sent to pods", () => {
+test("a configuration that fails validation is rolled back only if it was sent to pods", () => {
   const it = settled();
   it.render("bad");
   it.deploy("bad");
@@ -107,7 +107,7 @@ test("a plan that fails validation is rolled back only if it was sent to pods", 
   assert.equal(queries.plansToRevert(it.state()), ["bad"]);
 });
 
-test("the validation state is 'holding' after one invalid plan, 'pinned' after two, 'open' after a valid one", () => {
+test("validation status tells one invalid configuration from two in a row, and resets after a valid one", () => {
   const it = settled();
   const gates = ["bad", "bad", "worse", "good"].map((planId) => {
     it.render(planId);
@@ -127,7 +127,7 @@ test("a rollout is reported as failed only when it fails on every pod", () => {
   assert.is(queries.failureOf(it.state()), "render");
 });
 
-test("fast-path updates build on the newest plan, or on the last loaded one if a pod rejects the newest", () => {
+test("endpoint updates are based on the newest configuration, or on the last loaded one if a pod rejects it", () => {
   const it = settled();
   it.render("p2");
   it.deploy("p2");
@@ -143,7 +143,7 @@ test("fast-path updates build on the newest plan, or on the last loaded one if a
   assert.is(it.base(), "p3");
 });
 
-test("fast-path updates build on a loaded plan that failed validation until a pod rolls it back", () => {
+test("endpoint updates are based on a running configuration that failed validation, until its rollback", () => {
   const it = settled();
   it.render("bad");
   it.deploy("bad");
@@ -153,7 +153,7 @@ test("fast-path updates build on a loaded plan that failed validation until a po
   assert.is(it.base(), "p1");
 });
 
-test("fast-path updates build on an unvalidated render only if all of it was sent to the pods", () => {
+test("endpoint updates are based on an unvalidated configuration only if all of it was sent to the pods", () => {
   const it = startPlanStore(["a"]);
   it.render("p1");
   it.send("PLAN.EXPEDITED", { planId: "p1", seq: 1, isWhole: false });
@@ -163,7 +163,7 @@ test("fast-path updates build on an unvalidated render only if all of it was sen
   assert.is(queries.fastLaneBase(it.state()).planId, "p1");
 });
 
-test("after one pod rejects fast-path updates twice in a row, they need validation until the next rollout", () => {
+test("after a pod rejects two endpoint updates in a row, later ones are validated first until the next rollout", () => {
   const it = settled();
   it.expedite("p1");
   for (const planId of ["p1", "p1"]) it.fail("a", planId);
@@ -178,7 +178,7 @@ test("after one pod rejects fast-path updates twice in a row, they need validati
   assert.equal([it.state().mustCheckExpedited, it.state().expediteFailures], [false, []]);
 });
 
-test("a slow HAProxy check still validates its plan after 4,200 later renders overflow the history", () => {
+test("the result of a slow haproxy -c check is still recorded after 4,200 newer configurations were rendered", () => {
   const it = settled({ isCached: (planId) => planId === "p2" });
   it.render("p2");
   it.send("CHECK.STARTED", { planId: "p2" });
@@ -191,7 +191,7 @@ test("a slow HAProxy check still validates its plan after 4,200 later renders ov
   assert.equal([it.state().validated.planId, it.state().validated.inputs], ["p2", { seq: 2 }]);
 });
 
-test("the render history drops older renders once newer ones are validated and deployed", () => {
+test("old configurations are dropped from the controller's history once newer ones are validated and deployed", () => {
   const it = settled();
   for (let index = 2; index < 20; index++) {
     it.accept(`p${index}`);

@@ -11,7 +11,7 @@ const plan = (text: string): RenderPlan =>
   });
 const plans = Array.from({ length: 30 }, (_, index) => plan(`${index}\n`));
 
-test("a full plan cache evicts the least recently used plan", () => {
+test("a full cache of rendered configurations evicts the least recently used one", () => {
   const cache = new PlanCache(2);
   for (const each of plans.slice(0, 2)) cache.put(each);
   assert.is(cache.get(plans[0]?.id ?? ""), plans[0]);
@@ -20,7 +20,7 @@ test("a full plan cache evicts the least recently used plan", () => {
   assert.is(cache.get(plans[0]?.id ?? ""), plans[0]);
 });
 
-test("the plan cache does not evict a plan while it is in use", () => {
+test("a rendered configuration is not evicted from the cache while it is in use", () => {
   const cache = new PlanCache(4);
   const [first, second] = plans as [RenderPlan, RenderPlan];
   let inUse = first;

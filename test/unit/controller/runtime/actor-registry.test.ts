@@ -5,7 +5,7 @@ import { RunningActors } from "../../../../src/controller/runtime/actor-registry
 
 const actor = (value: string): AnyActorRef => ({ getSnapshot: () => ({ value }) }) as unknown as AnyActorRef;
 
-test("the actor registry shows the newest actor of a name, and the older one again when that is removed", () => {
+test("looking up a name shared by several state machines returns the newest one that is still registered", () => {
   const added: string[] = [];
   const actors = new RunningActors((name) => added.push(name));
   const [serving, tried, triedAgain] = [actor("serving"), actor("tried"), actor("tried again")];

@@ -44,7 +44,7 @@ const turns = async (): Promise<void> => {
   for (let turn = 0; turn < 4; turn++) await new Promise((wake) => setImmediate(wake));
 };
 
-test("a deferred bus subscriber gets events in order, in a later event loop turn than other subscribers", async () => {
+test("an event bus subscriber that asks for deferred delivery gets events in order, after the others", async () => {
   const { bus } = make();
   const seen: string[] = [];
   const hear =
@@ -64,7 +64,7 @@ test("a deferred bus subscriber gets events in order, in a later event loop turn
   assert.is(bus.metrics().depth, 0);
 });
 
-test("an unsubscribed deferred subscriber gets no events, and an event published by a deferred one keeps its cause", async () => {
+test("deferred event delivery skips removed subscribers, reports errors and links replies to their cause", async () => {
   const { bus, failures } = make();
   let heard = 0;
   const causes: unknown[] = [];
@@ -116,7 +116,7 @@ test("a subscriber added during a delivery gets the next event, not the current 
   assert.equal(seen, ["late"]);
 });
 
-test("observers get every event before subscribers of specific types", () => {
+test("a catch-all event bus listener gets an event before the subscribers to that event's type", () => {
   const { bus } = make();
   const seen: string[] = [];
   bus.subscribe("named", ["TERM.BEGAN"], () => seen.push("named"));
@@ -127,7 +127,7 @@ test("observers get every event before subscribers of specific types", () => {
   assert.equal(seen, ["TERM.BEGAN", "named"]);
 });
 
-test("the bus records the longest wait in its queue", () => {
+test("the event bus metrics report the longest time that an event waited for delivery", () => {
   let now = 0;
   const { bus } = make(() => now);
   bus.subscribe("slow", ["TERM.BEGAN"], () => {

@@ -67,7 +67,7 @@ test("a rejected configuration's status lists HAProxy's alerts, and a new alert 
   assert.is(later.conditions[0]?.message, "[ALERT] third");
 });
 
-test("a failed or invalid render sets the status condition to False until a render passes validation", () => {
+test("the configuration's status condition is False from a template or validation error until the next success", () => {
   const failed = conditionState(accepted, { type: "RENDER.FAILED", iteration: 1, message: "bad object" });
   assert.equal(verdictOf(failed), { status: "False", reason: "ConfigInvalid", message: "bad object" });
   const refused = noteEvent(
@@ -83,13 +83,13 @@ test("a failed or invalid render sets the status condition to False until a rend
   assert.is(verdictOf(noteEvent(refused, { type: "PLAN.PASSED", planId: "r" }))?.status, "True");
 });
 
-test("while a configuration waits for a library, its condition says that the last good one keeps serving", () => {
+test("while a configuration waits for a template library, its status says that the last good one is serving", () => {
   const held = conditionState(accepted, { type: "CONFIG.HELD", generation: 5, message: "library at 1" });
   assert.match(verdictOf(held)?.message ?? "", /last-good.*library at 1/);
   assert.is(held.generation, 5);
 });
 
-test("status is Stalled only if the target controller revision rejects the configuration, else Reconciling", () => {
+test("an invalid configuration is marked Stalled by the upgraded controller, but Reconciling by the old one", () => {
   const invalid = { type: "CONFIG.INVALID", generation: 4, message: "typo" };
   const annotated = (status) => ({
     ...config(status),

@@ -29,7 +29,7 @@ test("a deleted configuration is reported as ConfigMissing with a hint, until a 
   assert.equal(ended, ["ConfigMissing"]);
 });
 
-test("repeated apply failures give one Warning Event on the configuration, which a success resolves", () => {
+test("repeated failures to update a pod emit one Warning Event, which a successful update resolves", () => {
   const records = new FaultReporter({
     faults: new FaultRegistry(
       () => new Date(0),
@@ -52,7 +52,7 @@ test("repeated apply failures give one Warning Event on the configuration, which
   assert.is(records.eventQueue.next()?.reason, "Resolved");
 });
 
-test("an unavailable HAProxy pod is reported after one failed apply if it ran before, and after seven if it is new", () => {
+test("an unavailable HAProxy pod is reported after one failed update, or after seven if the pod is new", () => {
   const faults = new FaultRegistry(
     () => new Date(0),
     () => {},

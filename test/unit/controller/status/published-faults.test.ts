@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { createFaultSummary } from "../../../../src/controller/status/published-faults.ts";
 import { FaultRegistry } from "../../../../src/observe/index.ts";
 
-test("the fault summary counts each object once, is limited in size, and updates when faults change", () => {
+test("the warning summary in the status counts each object once, is limited in size and drops fixed problems", () => {
   const faults = new FaultRegistry(
     () => new Date(0),
     () => {},

@@ -77,7 +77,7 @@ test("telemetry events are recorded asynchronously, with their original timestam
   observation.close();
 });
 
-test("a leader election event is added to the history at once, after all buffered events", () => {
+test("a leader election event is recorded in the event history at once, after all buffered events", () => {
   const { bus, observation, change } = rig();
   change();
   bus.publish({ type: "TERM.BEGAN", epoch: 7 }, "leaderElection");

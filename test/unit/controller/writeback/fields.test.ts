@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { isApplied } from "../../../../src/controller/writeback/fields.ts";
 import { checkOwnership, withTransitionTimes } from "../../../../src/controller/writeback/status-content.ts";
 
-test("server-side apply is needed for changed, added or dropped fields, not for defaults or others' fields", () => {
+test("an object is reapplied if the controller's own fields differ, but not for defaulted or foreign fields", () => {
   const live = {
     type: "ClusterIP",
     selector: { a: "1", b: "2" },
@@ -51,7 +51,7 @@ test("an unchanged condition keeps its lastTransitionTime when status parents ar
   );
 });
 
-test("a status patch's ownership selector is rejected if it is empty or does not match the entries", () => {
+test("a status patch is rejected if its selector for the list entries it owns is empty or does not match them", () => {
   const variants = { rendered: { parents: [{ controllerName: "a" }] } };
   assert.throws(() => checkOwnership({ variants, ownership: { parents: {} } }), /must be a map/);
   assert.throws(

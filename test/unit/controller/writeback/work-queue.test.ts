@@ -31,7 +31,7 @@ test("a slow work queue task blocks only its own key, and only that key's latest
   assert.equal(ran, ["other", "latest"]);
 });
 
-test("a failed API write is retried after its backoff or Retry-After, and a first 404 or 409 is not reported", async () => {
+test("a failed API write is retried after its backoff or Retry-After; a first 404 or 409 is not reported", async () => {
   const { state, queue, drain } = setUp();
   const failures = [{ status: 409 }, { status: 404 }, { status: 429, retryAfterMs: 7_000 }];
   queue.add("a", () => {
