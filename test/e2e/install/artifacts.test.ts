@@ -42,7 +42,7 @@ base.after(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-test("the checksums cover the SBOM, the package, the chart and the image", async () => {
+test("a release's SHA256SUMS file verifies its SBOM, npm package, Helm chart and container image", async () => {
   assert.deepEqual((await run(output, ["sha256sum", "--check", "SHA256SUMS"], { LC_ALL: "C" })).split("\n"), [
     `haptic-${version}.cdx.json: OK`,
     `haptic-${version}.tgz: OK`,
@@ -51,7 +51,7 @@ test("the checksums cover the SBOM, the package, the chart and the image", async
   ]);
 });
 
-test("the SBOM lists every dependency and both Node.js runtimes", () => {
+test("a release's SBOM lists every runtime dependency in package.json at its pinned version", () => {
   const { metadata, components } = JSON.parse(readFileSync(join(output, `haptic-${version}.cdx.json`), "utf8"));
   assert.equal(metadata.component.purl, `pkg:npm/haptic@${version}`);
   const listed = new Set(components.map((component) => component["bom-ref"]));
@@ -59,7 +59,7 @@ test("the SBOM lists every dependency and both Node.js runtimes", () => {
   for (const [name, pinned] of Object.entries(wanted)) assert.ok(listed.has(`${name}@${pinned}`), name);
 });
 
-test("the package installs and serves traffic", async () => {
+test("the released npm package installs, and its `haptic dev` serves requests without a failure", async () => {
   const project = join(scratch, "project");
   mkdirSync(project);
   writeFileSync(join(project, "package.json"), "{}");
@@ -71,7 +71,7 @@ test("the package installs and serves traffic", async () => {
   assert.ok(result.requests >= 1_000);
 });
 
-test("the chart installs the image of its own version and serves traffic", async () => {
+test("the released Helm chart deploys the image of the same version, and an Ingress is served", async () => {
   const image = `localhost/haptic:${version}`;
   await release.startWith([join(output, `haptic-image-${version}.tar`)]);
   // The application of web.yaml runs the same image under the tests' usual tag.

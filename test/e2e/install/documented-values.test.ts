@@ -81,7 +81,7 @@ test("the test cluster starts and accepts a Gateway and an Ingress with an HTTPS
 });
 test.after(() => release.stop());
 
-test("the recipe for bare metal works as written", () => follow("bare-metal.md"));
+test("the bare-metal install guide's commands give the documented output", () => follow("bare-metal.md"));
 
 test("with hostNetwork, a reloaded HAProxy runs as non-root with only NET_BIND_SERVICE", async () => {
   const [pod] = await release.podsOf("loadbalancer");
@@ -142,9 +142,9 @@ const promises = [
 const complete = examples.filter(({ values }) => !JSON.stringify(values).includes('"create":false'));
 for (const [index, { name, values }] of complete.entries()) {
   // The hook Jobs are slow, and the controller repeats preflight's checks.
-  test(`${name} serves a request`, () => serve(values, ...(index === 0 ? [] : ["--no-hooks"])));
+  test(`an Ingress is served with the values in ${name}`, () => serve(values, ...(index === 0 ? [] : ["--no-hooks"])));
   for (const [title, , check] of promises.filter(([, applies]) => applies(values)))
-    test(`${name}: ${title}`, () => settled(check));
+    test(`with the Helm values in ${name}, ${title}`, () => settled(check));
 }
 
 test("the guides have example Helm values for TLS offload, an internal Service and node addresses", () => {
@@ -155,7 +155,7 @@ test("the guides have example Helm values for TLS offload, an internal Service a
     );
 });
 
-test("a failing preStop hook runs, and then the pod drains", async () => {
+test("a deleted HAProxy pod still drains connections when the user's preStop hook fails", async () => {
   const command = ["sh", "-c", "touch /tmp/hook-ran; exit 1"];
   const slowDrain = "--set=haproxy.drain.quietPeriod=20s";
   await serve({ haproxy: { lifecycle: { preStop: { exec: { command } } } } }, "--no-hooks", slowDrain);
@@ -166,7 +166,7 @@ test("a failing preStop hook runs, and then the pod drains", async () => {
   await release.kubectl("exec", pod, "-c", "haproxy", "--", "test", "-e", "/tmp/hook-ran");
 });
 
-test("the recipe for an internal and an external release works as written", async () => {
+test("the guide to separate internal and external Helm releases gives the documented command output", async () => {
   try {
     await follow("internal-and-external.md");
   } finally {
@@ -174,6 +174,6 @@ test("the recipe for an internal and an external release works as written", asyn
   }
 });
 
-for (const { name, values } of switches) test(`${name} serves a request`, () => serve(values, "--no-hooks"));
+for (const { name, values } of switches) test(`an Ingress is served with these template libraries toggled: ${name}`, () => serve(values, "--no-hooks"));
 
 test.run();

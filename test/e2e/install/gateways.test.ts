@@ -90,7 +90,7 @@ async function install() {
 test.after(() => release.stop());
 
 // uvu hides errors that hooks throw, so the first test does the setup.
-test("Gateway Services inherit the release's internal load balancer annotations and source ranges", async () => {
+test("a Gateway's Service inherits the load balancer annotations and source ranges from the Helm values", async () => {
   await install();
   await untilServed();
   for (const { metadata, spec } of await ownedBy("services")) {

@@ -47,7 +47,7 @@ test.before(async () => {
 });
 test.after(() => release.stop());
 
-test("Helm 4 installs a release with a Gateway of another namespace, and serves the default certificate", async () => {
+test("after a Helm 4 install, a Gateway is Programmed and HTTPS serves the default certificate", async () => {
   await upgrade(values);
   const programmed = ["wait", "gateway/shop", "--for=condition=Programmed", "--timeout=120s"];
   await release.node.kubectl(...programmed);
@@ -56,7 +56,7 @@ test("Helm 4 installs a release with a Gateway of another namespace, and serves 
   assert.match(await release.node.exec(["curl", "-sk", "-m10", "-w", "%{certs}", url]), /default\.invalid/);
 });
 
-test("turning autoscaling on and upgrading again replaces no pod", async () => {
+test("Helm upgrades that enable autoscaling and keep it enabled replace no HAProxy pod", async () => {
   const pods = await release.podsOf("loadbalancer");
   for (const revision of [2, 3]) {
     await upgrade(autoscaled, chart, "--no-hooks");
@@ -64,7 +64,7 @@ test("turning autoscaling on and upgrading again replaces no pod", async () => {
   }
 });
 
-test("Helm 4's --wait fails for a rejected configuration, and a rollback recovers", async () => {
+test("Helm 4's upgrade --wait fails on an invalid configuration, and rollback restores the valid one", async () => {
   await assert.rejects(upgrade({ ...autoscaled, ...invalid }, chart, "--no-hooks"), /HAProxyTemplateConfig.*Failed/);
   assert.equal(await trueConditions(), "Stalled");
   assert.match(await curl(), /hello/);
@@ -82,7 +82,7 @@ test("Helm 3 refuses a second release with the same controller name, or with an 
   await release.node.exec([programPath("helm3"), "uninstall", "internal", "--namespace=internal"]);
 });
 
-test("a release that serves another release's IngressClass and GatewayClass reports it in Events and doctor", async () => {
+test("Events and `haptic doctor` report an IngressClass or GatewayClass served by two Helm releases", async () => {
   await upgradeInternal({ "ingressClass.shared": true, "preRolloutValidation.enabled": false });
   const events = ["get", "events", "--field-selector=reason=ClassOfAnotherRelease", "--output=json"];
   const subjects = async () =>
@@ -98,7 +98,7 @@ test("a release that serves another release's IngressClass and GatewayClass repo
   );
 });
 
-test("with its own controller name, the second release recreates its GatewayClass", async () => {
+test("changing a Helm release's controller name recreates its GatewayClass with the new controllerName", async () => {
   await kubectl("delete", "ingressclass", "internal");
   await upgradeInternal({ "ingressClass.controller": "example.com/internal", "preRolloutValidation.enabled": false });
   const controllerName = () => get("gatewayclass/internal", "{.spec.controllerName}").catch(String);

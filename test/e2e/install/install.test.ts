@@ -38,7 +38,7 @@ test.before(async () => {
 });
 test.after(() => release.stop());
 
-test("helm installs the chart into a restricted namespace, and an Ingress is served and gets its address", async () => {
+test("the chart installs under restricted Pod Security, and an Ingress is served and gets an address", async () => {
   await node.helm("lint", "--strict", chart, "--set=image.repository=x");
   await upgrade();
   await until("the Ingress is served", async () => (await curl()).includes("hello"));
@@ -59,7 +59,7 @@ test("The webhook admits a valid Ingress and denies an invalid one", async () =>
   assert.match(await createIngress("soon").catch(String), "denied the request");
 });
 
-test("Controllers and agents export the expiry of their certificates", async () => {
+test("controller and HAProxy pods export their mTLS certificate's expiry time as a Prometheus metric", async () => {
   for (const [component, port] of [
     ["controller", 9090],
     ["loadbalancer", 5557],
@@ -99,7 +99,7 @@ test("No container runs as root, writes its root file system or holds a capabili
   }
 });
 
-test("the agent's state can be read from inside its pod", async () => {
+test("`haptic agent state` in an HAProxy pod prints the HAProxy version and the configuration files", async () => {
   const [pod] = await podsOf("loadbalancer");
   const ask = (verb: string): Promise<string> => kubectl("exec", pod, "-c", "agent", "--", "haptic", "agent", verb);
   assert.equal(JSON.parse(await ask("health")), { ok: true, ready: true });
@@ -108,7 +108,7 @@ test("the agent's state can be read from inside its pod", async () => {
   assert.ok(Object.keys(state.files).includes("haproxy.cfg"));
 });
 
-test("Stand-in CRDs for cert-manager and Prometheus are established", async () => {
+test("the test cluster accepts stub CRDs for the cert-manager and Prometheus kinds that the chart uses", async () => {
   const crds = foreignKinds.map(({ group, kind, version }) => {
     const plural = `${kind.toLowerCase()}s`;
     const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
@@ -166,7 +166,7 @@ test("helm upgrade changes a template under load and updates an outdated CRD; he
   assert.match(await release.get(crd, "{..additionalPrinterColumns}"), "Checksum");
 });
 
-test("A HAProxy pod is deleted under load: no request fails, and it is gone long before its grace period", async () => {
+test("an HAProxy pod deleted under load fails no request and terminates before its grace period ends", async () => {
   await withoutLoss(async () => {
     const [victim] = await podsOf("loadbalancer");
     await kubectl("delete", "pod", victim, "--wait=true", "--timeout=45s");
@@ -205,7 +205,7 @@ later("The leader's pod is killed under load: no request fails, and another one 
   });
 });
 
-test("A pod that is deleted while it starts is gone long before its grace period", async () => {
+test("an HAProxy or controller pod that is deleted during its startup terminates within 60 seconds", async () => {
   for (const component of ["loadbalancer", "controller"]) {
     const [old] = await podsOf(component);
     await kubectl("delete", "pod", old, "--wait=false");
@@ -222,7 +222,7 @@ test("A pod that is deleted while it starts is gone long before its grace period
   await kubectl("rollout", "status", "deployment/haptic-controller", "--timeout=120s");
 });
 
-test("With all controllers down, traffic, deletion and rollback work, and uninstall leaves only the CRDs", async () => {
+test("with no controller running, HAProxy serves, helm rollback works and uninstall leaves only CRDs", async () => {
   const settings = ["--reuse-values", "--no-hooks", "--set=controller.replicas=0"];
   // With --wait, Helm 4 would wait for a controller to report on the configuration.
   const helmNoWait = (verb, ...args) => node.helm(verb, "haptic", ...args, `--namespace=${NAMESPACE}`);

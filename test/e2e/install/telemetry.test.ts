@@ -38,7 +38,7 @@ test("helm installs the telemetry sidecar into a namespace with the restricted P
   await until("the Ingress is served", async () => (await release.curl()).includes("hello"));
 });
 
-test("each pod's sidecar counts every request and exports its spans", async () => {
+test("each HAProxy pod's telemetry sidecar counts every request in its metrics and exports trace spans", async () => {
   const route = 'route_kind="ingress",route_namespace="default",route_name="web",backend_service="web"';
   const pods = await release.podsOf("loadbalancer");
   assert.is(pods.length, 2);
@@ -65,7 +65,7 @@ test("the telemetry sidecar runs without restarts and logs no problem", async ()
   }
 });
 
-test("explain runs in a controller pod and names the Ingress and its pods", async () => {
+test("`haptic explain` in a controller pod names the Ingress and the backend pods that serve a URL", async () => {
   const { outcome, rule, backend } = JSON.parse(
     await haptic("explain", `http://${HOST}/`, "-n", NAMESPACE, "-o", "json"),
   );
@@ -81,7 +81,7 @@ test("`haptic doctor --strict` finds no problem in a release with the telemetry 
   assert.match(await release.node.exec([...program, "doctor", "--strict", "-n", NAMESPACE]), "No problems found");
 });
 
-test("the sidecar does not delay the deletion of its pod", async () => {
+test("a deleted HAProxy pod with the telemetry sidecar terminates within 45 seconds", async () => {
   await release.kubectl("delete", "pod", (await release.podsOf("loadbalancer"))[0], "--wait=true", "--timeout=45s");
 });
 

@@ -37,7 +37,7 @@ test("a failing validationTests entry stops helm upgrade before any Deployment, 
   assert.equal(await generations(), before);
 });
 
-test("a new agent takes over the files and the worker of an old one without a reload", async () => {
+test("upgrading only the agent sidecar's image keeps HAProxy's configuration and causes no reload", async () => {
   const [pod] = await release.podsOf("loadbalancer");
   const state = () => release.agentState(pod).catch(() => undefined);
   await release.node.kubectl("rollout", "status", "deployment/web");
@@ -64,7 +64,7 @@ test("helm upgrade from 0.1.0 loses no request, and keeps the Service and the ce
   assert.match(await curl(), /^server: haptic/im);
 });
 
-test("the upgraded controllers accept a configuration change", async () => {
+test("after an upgrade from 0.1.0, a changed serverHeader Helm value shows up in HTTP responses", async () => {
   await upgrade({ "controller.config.templatingSettings.extraContext.serverHeader": "mine" }, chart, "--no-hooks");
   await until("the header changes", async () => /^server: mine/im.test(await curl()));
 });

@@ -14,7 +14,7 @@ export const foreignKinds: readonly { readonly group: string; readonly kind: str
 ];
 
 export const variants: readonly Variant[] = [
-  { name: "its own values", sets: [] },
+  { name: "default values", sets: [] },
   {
     name: "network policies, alerts, HTTP/3, sidecars and webhook client verification",
     sets: [
@@ -30,7 +30,7 @@ export const variants: readonly Variant[] = [
     ],
   },
   {
-    name: "as many HAProxy pods as traffic wants, and files of one's own",
+    name: "HAProxy autoscaling and extra volumes",
     sets: [
       "haproxy.autoscaling.enabled=true",
       "haproxy.autoscaling.behavior.scaleDown.stabilizationWindowSeconds=600",
@@ -45,7 +45,7 @@ export const variants: readonly Variant[] = [
     ],
   },
   {
-    name: "a DaemonSet on the nodes' ports",
+    name: "a DaemonSet with host ports",
     sets: [
       "haproxy.kind=DaemonSet",
       "haproxy.hostPorts.http=80",
@@ -54,7 +54,7 @@ export const variants: readonly Variant[] = [
     ],
   },
   {
-    name: "fixed node ports, local traffic and one replica of each",
+    name: "fixed node ports, externalTrafficPolicy Local and single replicas",
     sets: [
       "controller.replicas=1",
       "haproxy.replicas=1",
@@ -65,7 +65,7 @@ export const variants: readonly Variant[] = [
     ],
   },
   {
-    name: "certificates, configuration and default certificate of one's own",
+    name: "user-provided certificates and configuration",
     sets: [
       "tls.source=existing",
       "tls.agentSecret=a",
@@ -77,7 +77,7 @@ export const variants: readonly Variant[] = [
     ],
   },
   {
-    name: "cert-manager and an authority of the release's own, and monitors",
+    name: "a cert-manager CA created by the chart, and Prometheus monitors",
     sets: [
       "tls.source=certManager",
       "monitoring.podMonitor.enabled=true",
@@ -86,7 +86,7 @@ export const variants: readonly Variant[] = [
     ],
   },
   {
-    name: "cert-manager and an issuer of the cluster",
+    name: "an existing cert-manager ClusterIssuer",
     sets: [
       "tls.source=certManager",
       "tls.certManager.issuerRef.name=all",
@@ -94,7 +94,7 @@ export const variants: readonly Variant[] = [
     ],
   },
   {
-    name: "labels, annotations, places and rights of one's own",
+    name: "custom labels, annotations, pod scheduling and RBAC",
     sets: [
       "fullnameOverride=edge",
       "commonLabels.team=edge",

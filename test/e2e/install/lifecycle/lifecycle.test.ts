@@ -142,7 +142,7 @@ test.after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test(`the release of ${PREVIOUS} installs, and each of its features works`, async () => {
+test(`the older chart at ${PREVIOUS} installs, and serves requests with its optional features on`, async () => {
   await release.upgrade({}, previous.chart, VALUES, QUIET_PERIOD, `--set-string=image.tag=${PREVIOUS}`);
   await settles("the policy is admitted", () => node.exec(["kubectl", "apply", "-f-"], JSON.stringify(POLICY)));
   await rolledOut();
@@ -163,17 +163,17 @@ test("an Ingress edit that HAProxy rejects gets an Event, and the previous revis
   assert.equal(await features.status("edited.test"), 200);
 });
 
-test("an upgrade loses no request, and keeps the addresses and the credentials", async () => {
+test("helm upgrade under load loses no request, and keeps Service addresses and generated credentials", async () => {
   await transition(() => upgrade({}), RELEASED_FEATURES);
   assert.deepEqual(await identity(), installed);
 });
 
-test("a rollback loses no request, and keeps the addresses and the credentials", async () => {
+test("helm rollback under load loses no request, and keeps Service addresses and generated credentials", async () => {
   await transition(() => helm("rollback", "1"), RELEASED_FEATURES);
   assert.deepEqual(await identity(), installed);
 });
 
-test("a second upgrade, which turns on sign-in and zone-aware routing, loses no request", async () => {
+test("a Helm upgrade that enables OIDC sign-in and zone-aware routing under load loses no request", async () => {
   expected.intranet = [503, 401];
   await transition(() => upgrade(NEW_FEATURES), [...RELEASED_FEATURES, "signIn"]);
   expected.intranet = [401];
@@ -189,7 +189,7 @@ const componentIsGone = (name) =>
 // The upgrades above have run the preflight Job.
 const values = { ...NEW_FEATURES, "preRolloutValidation.enabled": false };
 
-test("turning off the cache, shared limits and telemetry loses no request, and removes their objects", async () => {
+test("disabling Varnish, shared rate limits and telemetry loses no request, and deletes their pods", async () => {
   Object.assign(values, {
     "cache.varnish.enabled": false,
     "rateLimit.shared.enabled": false,
@@ -205,7 +205,7 @@ test("turning off the cache, shared limits and telemetry loses no request, and r
   );
 });
 
-test("disabling sign-in and the WAF makes only the routes that require them answer 503", async () => {
+test("disabling OIDC sign-in and the WAF makes only the routes that require them answer 503", async () => {
   Object.assign(values, {
     signIn: { enabled: false },
     "spoaHub.agent": null,
@@ -216,7 +216,7 @@ test("disabling sign-in and the WAF makes only the routes that require them answ
   Object.assign(expected, { intranet: [503], inspected: [503] });
 });
 
-test("turning off Gateway API and the other optional libraries keeps the Ingresses, and removes the Gateways' Services", async () => {
+test("a Helm upgrade that disables Gateway API deletes the Gateways' Services and keeps Ingresses served", async () => {
   for (const key of ["gateway", "haproxytech", "haproxyIngress", "nginxIngress", "zoneAwareRouting", "governance"])
     values[`controller.templateLibraries.${key}.enabled`] = false;
   await transition(() => upgrade(values), ["ingress"]);
@@ -224,13 +224,13 @@ test("turning off Gateway API and the other optional libraries keeps the Ingress
   await isGone("gatewayclasses");
 });
 
-test("turning every feature on again loses no request", async () => {
+test("a Helm upgrade that re-enables Gateway API, cache, WAF and OIDC under load loses no request", async () => {
   Object.assign(expected, { intranet: [503, 401], inspected: [503, 200] });
   await transition(() => upgrade({ ...NEW_FEATURES, "preRolloutValidation.enabled": false }), ["ingress"]);
   await features.assertWorking(Object.keys(features.checks));
 });
 
-test("uninstalling leaves only the documented objects", async () => {
+test("helm uninstall leaves only CRDs, user objects, GatewayClass, Gateway Services and default TLS Secret", async () => {
   await helm("uninstall");
   const documented = [
     /^default\/HAProxyRoutePolicy\/read-only$/,
@@ -246,7 +246,7 @@ test("uninstalling leaves only the documented objects", async () => {
   );
 });
 
-test("a release with another name takes over the Ingresses and the Gateways", async () => {
+test("a reinstall under another Helm release name serves the existing Ingresses and Gateways", async () => {
   const services = await gatewayServices();
   release.name = "haptic-moved";
   await upgrade(NEW_FEATURES);
