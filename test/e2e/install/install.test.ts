@@ -140,10 +140,8 @@ for (const { name, sets } of variants) {
       "--set=image.repository=x",
       ...args,
     );
-    await node.exec(
-      ["kubectl", "apply", "--dry-run=server", "--validate=strict", "-n", NAMESPACE, "-f", "-"],
-      manifest,
-    );
+    const flags = ["--server-side", "--force-conflicts", "--dry-run=server", "--validate=strict"];
+    await node.exec(["kubectl", "apply", ...flags, "-n", NAMESPACE, "-f", "-"], manifest);
   });
 }
 
@@ -235,6 +233,8 @@ test("with no controller running, HAProxy serves, helm rollback works and uninst
   await helmNoWait("upgrade", chart, ...settings, "--set=haproxy.maxconn=1000");
   await helmNoWait("rollback");
   await helm("uninstall");
+  // This fails unless the default certificate, which is outside the manifest, has been kept.
+  await kubectl("delete", "secret", "haptic-default-certificate");
   await until("the pods are gone", async () => (await kubectl("get", "pods", "-o", "name")) === "");
   // The garbage collector deletes dependents only after their owner, so wait for it.
   const kinds =
