@@ -156,7 +156,7 @@ test.after(async () => {
   await cluster.stop();
 });
 
-test("the live page of `haptic dev` shows the leader, pods, stores and every state machine", async () => {
+test("the dashboard shows the leader, HAProxy pods, watched resources and controller state machines", async () => {
   const text = (selector: string): Promise<string> => page.locator(selector).innerText();
   assert.match(await text("#who"), "default/ingress");
   await page.locator("#chips", { hasText: "leading" }).waitFor();
@@ -175,7 +175,7 @@ test("the live page of `haptic dev` shows the leader, pods, stores and every sta
   assert.equal(complaints, []);
 });
 
-test("the dashboard's component diagram draws secondary edges only for the selected component", async () => {
+test("selecting a component in the dashboard's diagram shows its hidden connections until Escape", async () => {
   const sideEdges = page.locator(".flow:not(.main):visible");
   assert.is(await sideEdges.count(), 0);
   await page.locator('[data-component="isolator"]').click();
@@ -196,7 +196,7 @@ test("--inspect sends the XState inspector each state machine's definition befor
   assert.match(lines.join("\n"), "Connected to the inspector relay");
 });
 
-test("selecting an EndpointSlice change on the dashboard lists only its steps, from detection to each pod's update", async () => {
+test("selecting an EndpointSlice change on the dashboard shows its progress from watch to HAProxy pod", async () => {
   const service = { apiVersion: "v1", kind: "Service", name: "api", namespace: "default" };
   cluster.session.api.objects.patch(service, { spec: { selector: { app: "web" } } });
   await page.locator("#traces li", { hasText: "Service default/api" }).first().waitFor({ timeout: 10_000 });
@@ -231,7 +231,7 @@ test("selecting an EndpointSlice change on the dashboard lists only its steps, f
   assert.equal(complaints, []);
 });
 
-test("components and edges light up as events pass, including states that are left at once", async () => {
+test("the dashboard's diagram highlights each controller component that handles an endpoint change", async () => {
   await page.keyboard.press("Escape");
   await page.locator('[data-component="coordinator"]').focus();
   await page.keyboard.press("Enter");
@@ -344,7 +344,7 @@ test("the dashboard names an Ingress with a missing Service, and shows the raw e
   assert.equal(complaints, []);
 });
 
-test("the Routes view lists the routes of custom templates on both replicas, and explains one", async () => {
+test("the leader's and the standby's dashboards both list the routes rendered by custom templates", async () => {
   for (const [controller, state] of [
     [follower, "as rendered here"],
     [leader, "deployed"],
@@ -365,7 +365,7 @@ test("the Routes view lists the routes of custom templates on both replicas, and
   }
 });
 
-test("after the leader is killed, the standby's page shows it leading and deploying a change", async () => {
+test("after the leader is killed, the standby's dashboard shows it leading and deploying a change", async () => {
   const other = await open(1440, 1000, "light", follower);
   await other.locator("#chips", { hasText: `following ${leader.podName}` }).waitFor();
   assert.ok(
@@ -406,13 +406,13 @@ test("after the leader is killed, the standby's page shows it leading and deploy
   await other.close();
 });
 
-test("the page of a killed controller reconnects after its restart, as a standby", async () => {
+test("a killed controller's dashboard reconnects after the restart and shows it as a standby", async () => {
   await page.waitForSelector('body[data-connection="live"]', { timeout: 60_000 });
   await page.locator("#chips", { hasText: `following ${follower.podName}` }).waitFor({ timeout: 20_000 });
   [leader, follower] = [follower, leader];
 });
 
-test("no content overflows on a laptop or phone in either theme, and the keyboard reaches everything", async () => {
+test("the dashboard fits laptop and phone screens in both themes, and is usable by keyboard", async () => {
   for (const [width, height, scheme, name] of [
     [1280, 800, "dark", "laptop"],
     [390, 844, "light", "phone"],

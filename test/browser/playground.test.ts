@@ -43,7 +43,7 @@ async function replaceLine(old, text) {
   await page.keyboard.insertText(text);
 }
 
-test("the playground opens its output at the user's first line, and 'Your lines' jumps to the next", async () => {
+test("the playground scrolls to the first output line of the user's template, and a button to the next", async () => {
   const own = page.locator("#viewer .cm-activeLine.own-line", { hasText: "X-Region eu-west" });
   await own.waitFor();
   const [line, viewer] = [await own.boundingBox(), await page.locator("#viewer").boundingBox()];
@@ -63,7 +63,7 @@ test("the playground opens its output at the user's first line, and 'Your lines'
   await page.click("#theme");
 });
 
-test("a playground edit updates the output and the reload badge, and errors are marked until fixed", async () => {
+test("a playground edit updates the output, shows if HAProxy would reload, and marks errors", async () => {
   await badge("tests", "1 test passed");
   await badge("reload", "No change");
   await replaceLine("{{ extraContext.region }}", "http-response set-header X-Region {{ toUper(extraContext.region) }}");
@@ -122,7 +122,7 @@ test("the playground autocompletes resource fields, and keeps edits across a pag
   await shows("#editor .cm-line", "spec.rules) }} rule");
 });
 
-test("in the custom resource example, a new host changes a map without a reload", async () => {
+test("the playground shows a new host in its custom resource example as a map change with no reload", async () => {
   await page.selectOption("#workspace", "Custom resource");
   await badge("haproxy", "accepts");
   await page.getByRole("tab", { name: "demo.yaml" }).click();

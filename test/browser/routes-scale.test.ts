@@ -35,7 +35,7 @@ async function writeSite(folder: string): Promise<void> {
   writeFileSync(join(folder, "site.yaml"), documents.join("\n---\n"));
 }
 
-test("leader and standby count, sort, page, search and explain 10,000 routes of the bundled libraries", async () => {
+test("the dashboard sorts, paginates and searches 10,000 routes on both the leader and the standby", async () => {
   const manifests = mkdtempSync(join(tmpdir(), "routes-scale-"));
   await writeSite(manifests);
   const lines: string[] = [];

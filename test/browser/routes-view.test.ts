@@ -145,7 +145,7 @@ test("the routes table shows each route's host, object, policies, certificate, S
   assert.not.match(await page.content(), SECRET);
 });
 
-test("search, filter and sort order are in the URL, and survive a page reload and the Back button", async () => {
+test("the routes table keeps its search, filter and sort order across a page reload and Back", async () => {
   assert.equal(await search("https://shop.example.com/cart"), ["cart"]);
   assert.equal(await search("API.example jwt"), ["api-v2"]);
   assert.equal(await search("ServiceNotFound"), ["cart"]);
@@ -173,7 +173,7 @@ test("search, filter and sort order are in the URL, and survive a page reload an
   assert.equal(await names(), ["cart"]);
 });
 
-test("a route's detail page shows its certificate, rule, steps, servers and problems, but no secret value", async () => {
+test("a route's dashboard page shows its certificate, rule, servers and problems, but no Secret data", async () => {
   await visit("");
   await page.keyboard.press("/");
   await page.keyboard.type("admin.example.com\n");
@@ -193,7 +193,7 @@ test("a route's detail page shows its certificate, rule, steps, servers and prob
     assert.not.match(JSON.stringify(await server.get(`route?id=${id}`)), SECRET);
 });
 
-test("the explain form traces a typed URL and a table row's URL", async () => {
+test("the dashboard shows how a URL is routed, whether it is typed in or picked from the routes table", async () => {
   await visit("routes");
   await page.locator("#table tbody", { hasText: "traffic split" }).locator("button").click();
   assert.match(await answer(), /Gateway default\/edge.* store.example.com, expiry .*HTTPRoute default\/store/);
@@ -206,7 +206,7 @@ test("the explain form traces a typed URL and a table row's URL", async () => {
   assert.equal(complaints, []);
 });
 
-test("no view overflows on a laptop or phone in either theme", async () => {
+test("no dashboard page overflows a laptop or phone screen in the light or dark theme", async () => {
   await server.show(site, [], [refusing]);
   const [{ id }] = (await server.list("search=api.example.com/v2")).rows;
   const views = { health: "", routes: "routes", route: `route?id=${id}`, certificates: "certificates", pods: "pods" };
@@ -279,7 +279,7 @@ test("the dashboard lists a render failure first and counts failing pods, withou
   assert.match(await text("#findings li:first-child"), "The templates fail to render");
 });
 
-test("markup in object names, paths, findings and the address stays text", async () => {
+test("the dashboard escapes HTML in object names, paths, problem messages and the page URL", async () => {
   const [name, path, message] = ["<u>name", "/<u>path</u>", '<img src="x" onerror="document.title=1"><u>message</u>'];
   const libraries = new Libraries().put(pods("web", 1), ingress(name, { [`a.test${path}`]: "web" }));
   const expectText = async (selector: string) => {
@@ -299,7 +299,7 @@ test("markup in object names, paths, findings and the address stays text", async
   assert.equal(complaints, []);
 });
 
-test("the dashboard explains an empty cluster, bad input, and a missing route, configuration or controller", async () => {
+test("the dashboard shows a message for no routes, invalid input or an unreachable controller", async () => {
   await open("", new Libraries());
   assert.is(await text("#verdict"), "No routes yet");
   await visit("route?id=0");

@@ -152,7 +152,7 @@ test("parallel sign-ins in four tabs each return to their own URL and leave no t
   assert.is((await cookiesOf(first)).length, 3);
 });
 
-test("a user with 200 groups passes the group check with less than 3 kB of cookies", async () => {
+test("an OIDC user with 200 groups is authorized by group with less than 3 kB of session cookies", async () => {
   const page = await logIn(await openTab("/"), "many");
   assert.is(await userOn(page), "many");
   assert.ok((await cookieHeader(page)).length < 3_000);
@@ -213,7 +213,7 @@ test("during an OIDC provider outage, valid sessions keep working and expired on
   assert.equal([await userOn(page), provider.count("/auth")], ["alice", redirects]);
 });
 
-test("a changed cookie secret keeps sessions while the previous one is listed, and then causes a new sign-in", async () => {
+test("OIDC sessions survive a cookie secret rotation until the previous secret is removed", async () => {
   const page = await logIn(await openTab("/"), "alice");
   const [old, changed] = [await cookieHeader(page), { "cookie-secret": "the second cookie secret, long enough" }];
   writeSecret(changed);

@@ -19,7 +19,7 @@ function profiles(folder: string) {
   return Object.fromEntries(report.profiles.map((profile) => [profile.name, profile]));
 }
 
-test("the Gateway API conformance suite gives the results of the committed report", async () => {
+test("the Gateway API conformance suite's results match those recorded in report.yaml", async () => {
   const output = mkdtempSync(join(tmpdir(), "haptic-conformance-"));
   assert.ok(await runSuite({ output }), `the suite failed; its logs are in ${output}`);
   assert.equal(profiles(output), profiles(import.meta.dirname));

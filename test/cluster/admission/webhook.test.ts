@@ -86,7 +86,7 @@ test("a create, update or apply of an invalid Ingress is denied with HAProxy's e
   assert.is((await cluster.send("get", ingress("shop"))).body.metadata.annotations.raw, "retries 3");
 });
 
-test("a denial names a misspelled action and its correction, without HAProxy's list of keywords", async () => {
+test("the webhook's denial of a misspelled HAProxy action suggests the right one, not every keyword", async () => {
   const misspelled = ingress("new", { annotations: { raw: "http-request set-heder A b" } });
   const { message } = await expectCode(403, "create", misspelled);
   assert.match(message, "expects a known keyword, but got 'set-heder'. Did you mean 'set-header'");
@@ -186,7 +186,7 @@ test("a Secret with 60 bcrypt users of cost 12 does not block admission of anoth
   await expectCode(200, "delete", guarded);
 });
 
-test("an Ingress that an external validator rejects is denied, or quarantined if it bypassed the webhook", async () => {
+test("an Ingress that an external validator rejects is denied, or not deployed if already stored", async () => {
   const foreign = { className: "b", hosts: ["shop.example"] };
   const { message } = await expectCode(403, "create", ingress("foreign", foreign));
   assert.match(message, /validator domains: maps\/host.map:\d+:1: host "shop.example" is outside/);

@@ -42,7 +42,7 @@ for (const { name, values } of [...examples, ...switches, ...combinations, ...(i
   test(`the Helm values (${name}) pass preflight validation`, () => preflight(values));
 
 for (const { valuesKey, dependents } of switches.filter((each) => each.dependents.length > 0))
-  test(`disabling only the ${valuesKey} library fails with an error that names the libraries that need it`, async () => {
+  test(`the chart refuses to disable the ${valuesKey} template library and names those that need it`, async () => {
     const { stderr } = await render(switched({ [valuesKey]: false }).values).catch((error) => error);
     for (const key of dependents) assert.match(stderr, new RegExp(`Disable .*\\b${key}\\b`));
   });

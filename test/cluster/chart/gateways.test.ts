@@ -91,7 +91,7 @@ test("Gateway Services inherit the internal Service's annotations only if the ma
   assert.deepEqual((await inheritedFrom({ enabled: false, internal })).annotations, internal.annotations);
 });
 
-test("with the gateway library off, RBAC allows deleting its leftover objects but not creating any", async () => {
+test("with Gateway API disabled, RBAC lets the controller delete leftover objects but not create any", async () => {
   const templateLibraries = { gateway: { enabled: false } };
   const { all, get } = await renderChart({ controller: { templateLibraries, watchNamespaces: ["shop"] } });
   const [cluster, shop] = [get("ClusterRole", "edge-haptic"), all("Role").find((r) => r.metadata.namespace === "shop")];

@@ -12,7 +12,7 @@ import { chart, renderChart } from "./render.ts";
 const test = needing(base, missingPrograms("helm"));
 const page = readFileSync(`${chart}/../../docs/guides/migrate-from-go-haptic.md`, "utf8");
 
-test("every Helm value that the Go HAPTIC migration guide gives as a replacement exists in values.yaml", () => {
+test("every replacement Helm value named in the migration guide exists in values.yaml", () => {
   const values = parse(readFileSync(`${chart}/values.yaml`, "utf8"));
   const rows = [.../^## Helm values\n.*?(?=^## )/ms.exec(page)[0].matchAll(/^\| (`.*?) \| (.*) \|$/gm)];
   for (const name of [

@@ -124,7 +124,7 @@ test("dashboard queries are valid PromQL, and they and the alerts use documented
     assert.ok(page.includes(`\`${name.replace(/_bucket$/, "")}\``), name);
 });
 
-test("the agents' metrics Service targets a port number", () => {
+test("the agents' metrics Service has a numeric targetPort, not a named one", () => {
   assert.partialDeepStrictEqual(get("Service", "haptic-haproxy-metrics").spec.ports, [
     { name: "agent-metrics", targetPort: 5557 },
   ]);

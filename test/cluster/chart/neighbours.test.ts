@@ -21,7 +21,7 @@ test.before(async () => {
 test.after(() => cluster.plane?.close());
 
 for (const [title, program] of HELMS) {
-  test(`${title}: extraObjects in other namespaces bypass the webhook, but copies of them do not`, () => {
+  test(`${title}: Gateways in extraObjects skip the admission webhook, but a user's copy does not`, () => {
     const release = cluster.release(program, "extra");
     const templated = `${JSON.stringify(gateway("{{ .Release.Name }}"))}\n---\n${JSON.stringify(gateway("third"))}`;
     try {
@@ -35,7 +35,7 @@ for (const [title, program] of HELMS) {
     }
   });
 
-  test(`${title}: a second release with the same controller name is rejected unless it is marked as shared`, () => {
+  test(`${title}: a second release with the same controller name fails without ingressClass.shared`, () => {
     const [first, second] = ["public", "internal"].map((name) => cluster.release(program, name));
     const internal = (ingressClass, more) => ({ ingressClass: { name: "internal", ...ingressClass }, ...more });
     const own = { controller: "example.com/internal" };

@@ -53,7 +53,7 @@ test("preflight exits 1 on a failing validation test, template error, unknown va
   expectPreflight({}, 1, /not version 99\.0\.0/, "--expect-chart-version=99.0.0");
 });
 
-test("the single-file config uses the chart's port, and skips classless Ingresses if another class is default", () => {
+test("legacy config.spec values use the chart's port, and skip classless Ingresses if another class is default", () => {
   const backend = { service: { name: "web", port: { number: 80 } } };
   const rules = [{ host: "classless.example", http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }];
   const ingresses = [{ metadata: { name: "web", namespace: "default" }, spec: { rules } }];

@@ -80,7 +80,7 @@ const cases: readonly { readonly sets: readonly string[]; readonly says: readonl
 ];
 
 for (const { sets, says } of cases) {
-  test(`${sets.join(" and ")} is refused, and the values are named`, async () => {
+  test(`the chart rejects ${sets.join(" and ")} with an error that names the Helm values`, async () => {
     const said = await refusal(sets);
     for (const word of says) assert.ok(said.includes(word), `${word} in: ${said}`);
   });
@@ -104,7 +104,7 @@ test("the chart accepts a Service with its HTTP port disabled while HTTPS stays 
   assert.is(await refusal(["haproxy.service.http.enabled=false"]), "");
 });
 
-test("every documented form of an HTTP allow-list entry is accepted", async () => {
+test("the chart accepts wildcards, hosts, ports and CIDR ranges in controller.httpFetch.allow", async () => {
   assert.is(
     await refusal(["controller.httpFetch.allow={*,*.a.example,a.example:443,10.0.0.0/8:80,::1,fd00::/8,[::1]:8000}"]),
     "",

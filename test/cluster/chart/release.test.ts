@@ -69,7 +69,7 @@ test("the Varnish cache installs, and its token survives an upgrade and appears 
   assert.ok(!objects.includes(token) && !objects.includes(atob(token)));
 });
 
-test("the API server accepts the rate limit store, and an upgrade keeps its password", async () => {
+test("the chart installs Valkey for rate limits, and helm upgrade keeps its generated password", async () => {
   await upgrade({ rateLimit: everything.rateLimit, networkPolicy: everything.networkPolicy });
   const store = storeOf(JSON.parse(kubectl("get htplcfg haptic -o json")));
   kubectl("apply --server-side --validate=strict --dry-run=server -f -", store);
@@ -96,7 +96,7 @@ test("helm upgrade regenerates certificates only if their DNS names or validity 
   assert.equal(trusted, webhook.toString() + first[3]);
 });
 
-test("an expiring certificate is renewed, but a CA-issued default certificate is never replaced", async () => {
+test("helm upgrade renews an expiring generated certificate, but never replaces a CA-issued one", async () => {
   const authority = await createAuthority("company", new Date(Date.UTC(2001, 0)));
   const { certificate } = await authority.issue(["haptic-webhook.default.svc"], "server");
   const { validFromDate, validToDate } = new X509Certificate(certificate);
@@ -119,7 +119,7 @@ test("after kubectl changes a field that Helm owns, an upgrade needs --force-con
   assert.equal(kubectl("get htplcfg haptic -o jsonpath={.spec.dataplane.port}"), "5555");
 });
 
-test("with the webhook down, Ingress creates fail, but other classes, deletes, rollback and uninstall work", async () => {
+test("a webhook outage blocks new Ingresses of its class, but not deletes, helm rollback or uninstall", async () => {
   const controller = {
     config: {
       watchedResources: {

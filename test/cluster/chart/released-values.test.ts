@@ -98,7 +98,7 @@ function isListed(fact, patterns) {
 const changed = [...EQUIVALENTS, ...CHANGES.flatMap(({ facts }) => facts)];
 
 for (const each of CASES)
-  test(`the chart renders the last release's objects, apart from known differences: ${each.name}`, async () => {
+  test(`the chart's manifests match its previous version's, except for listed changes: ${each.name}`, async () => {
     const [before, after] = await Promise.all(
       [join(source, "charts/haptic"), chart].map((at) => renderFacts(at, each)),
     );
@@ -108,7 +108,7 @@ for (const each of CASES)
     assert.ok(lines.length === 0, `Unlisted differences:\n${lines.map((line) => line.slice(0, 240)).join("\n")}`);
   });
 
-test("every known difference from the last released chart shows up in at least one render", () =>
+test("every listed change since the previous chart version appears in at least one rendered manifest", () =>
   assert.deepEqual(
     [...ADDITIONS, ...changed].filter((pattern) => !usedEntries.has(pattern)),
     [],

@@ -81,7 +81,7 @@ for (const [title, program] of HELMS) {
     }
   });
 
-  scenario("an upgrade from the released chart keeps its certificates, and can be rolled back", (release) => {
+  scenario("an upgrade from the previous chart version keeps the certificates, and can be rolled back", (release) => {
     const { upgrade, helm, kubectl } = release;
     const certificates = () => kubectl("get secrets --field-selector=type=kubernetes.io/tls -o jsonpath={..data}");
     upgrade({}, [], released);
@@ -121,7 +121,7 @@ for (const [title, program] of HELMS) {
     assert.deepEqual(certificate(), issued);
   });
 
-  scenario("turning autoscaling on keeps the pods, and later upgrades keep the autoscaler's count", (release) => {
+  scenario("enabling autoscaling keeps the replica count, and later Helm upgrades keep the HPA's count", (release) => {
     const { upgrade, helm, kubectl } = release;
     const workloads = "deployment/haptic-haproxy statefulset/haptic-cache";
     const replicas = () => kubectl(`get ${workloads} -o jsonpath={.items[*].spec.replicas}`);

@@ -92,7 +92,7 @@ test("with hostNetwork, only the HAProxy container gets NET_BIND_SERVICE, and on
   assert.deepEqual(await summarize({}, withContext({ gateway: { podPorts: { first: 80 } } })), [...capable, 8443]);
 });
 
-test("with the nodeAddresses library, the ClusterRole covers Nodes but not Pods", async () => {
+test("with nodeAddresses enabled, the controller's ClusterRole grants access to Nodes but not Pods", async () => {
   const { get } = await render({ controller: { templateLibraries: { nodeAddresses: { enabled: true } } } });
   const watched = new Set(get("ClusterRole").rules.flatMap(({ resources }) => resources));
   assert.deepEqual([watched.has("nodes"), watched.has("pods")], [true, false]);

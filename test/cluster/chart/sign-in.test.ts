@@ -11,7 +11,7 @@ const sidecar = ({ pod }) => pod("haproxy").initContainers.find(({ name }) => na
 const settings = ({ get }) => get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.ssoAuth;
 const withSettings = (ssoAuth) => ({ controller: { config: { templatingSettings: { extraContext: { ssoAuth } } } } });
 
-test("enabling signIn adds its sidecar with the CA mounted, and lets Prometheus scrape its metrics", async () => {
+test("signIn.enabled adds the OIDC sidecar with its CA mounted, and lets Prometheus scrape it", async () => {
   const release = await renderChart({
     signIn: { ...signIn, caConfigMap: "company-ca" },
     networkPolicy: { enabled: true },
@@ -27,13 +27,13 @@ test("enabling signIn adds its sidecar with the CA mounted, and lets Prometheus 
   assert.ok(podMetricsEndpoints.some(({ port }) => port === ports[0].name));
 });
 
-test("allowedIssuers in Go HAPTIC's format is accepted, but adds no sidecar without signIn.enabled", async () => {
+test("the chart accepts legacy allowedIssuers values, but adds no OIDC sidecar without signIn.enabled", async () => {
   const go = withSettings({ allowedIssuers: signIn.allowedIssuers });
   assert.equal(sidecar(await renderChart(go)), undefined);
   assert.deepEqual(settings(await renderChart({ ...go, signIn: { enabled: true } })), signIn);
 });
 
-test("the chart rejects sign-in settings with no issuers, without signIn.enabled or with a port conflict", async () => {
+test("the chart rejects OIDC settings with no issuers, without signIn.enabled or with a port conflict", async () => {
   await assert.rejects(renderChart({ signIn: { enabled: true } }), /allowedIssuers is empty/);
   await assert.rejects(renderChart(withSettings(signIn)), /Set signIn.enabled/);
   await assert.rejects(renderChart({ signIn: { ...signIn, metricsPort: 8404 } }), /signIn.metricsPort/);

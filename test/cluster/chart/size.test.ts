@@ -80,7 +80,7 @@ test.after(async () => {
 });
 
 for (const [title, program] of HELMS)
-  test(`${title}: with every feature on, the release Secret is under 700 kB and within 8% of the estimate`, () => {
+  test(`${title}: with all features, the release Secret is under 700 kB and within 8% of the chart's estimate`, () => {
     assert.ok(measure(program, all, 0.08) < 700_000);
   });
 
@@ -125,7 +125,7 @@ for (const [title, program] of HELMS)
     release.uninstall();
   });
 
-test("with HELM_DRIVER=configmap, preflight is skipped on install and reads a manifest copy on upgrade", () => {
+test("with HELM_DRIVER=configmap, the validation hook skips an install, but gets an upgrade's manifests", () => {
   const release = cluster.release("helm", "elsewhere");
   const values = { ...withPreflight, config: { spec: { dataplane: { port: 5555 } } } };
   process.env.HELM_DRIVER = "configmap";

@@ -48,7 +48,7 @@ test("an SPOE agent with configuration files gets a read-only mount, a preStop s
   ]);
 });
 
-test("the Coraza example values mount the agent's config and a writable /tmp, and reject allowCatalogs", async () => {
+test("the chart mounts the Coraza WAF's config and a writable /tmp, and rejects its allowCatalogs value", async () => {
   const { pod, get } = await renderChart(recipeValues);
   const { initContainers, volumes } = pod("haproxy");
   const { volumeMounts, command } = initContainers.find(({ name }) => name === "spoa-hub");

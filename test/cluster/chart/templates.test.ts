@@ -78,7 +78,7 @@ test("controller.config is merged over the defaults, and RBAC, ports and webhook
   assert.partialDeepStrictEqual(traffic.ports, [{ port: 8000 }, { port: 8443, protocol: "UDP" }]);
 });
 
-test("config.spec is merged over the single-file example, and null removes a key", async () => {
+test("the legacy config.spec Helm value is merged over the default templates, and null removes a key", async () => {
   const overlay = { files: { "404.http": { template: "mine" } }, watchedResources: { secrets: null } };
   const { all, get } = await renderChart({ config: { spec: overlay } });
   const { spec } = get("HAProxyTemplateConfig", "haptic");
@@ -144,7 +144,7 @@ test("a provided caBundle replaces the generated webhook certificate", async () 
   assert.ok(pod("controller").containers[0].args.includes("--webhook-client-ca=/etc/webhook/certs/client-ca.crt"));
 });
 
-test("the start command binds IPv6 only in a pod with an IPv6 address", async () => {
+test("the HAProxy container binds IPv6 only if its pod has an IPv6 address", async () => {
   const { pod } = await renderChart({ config: { create: false } });
   const script = pod("haproxy").containers[0].args[0].replace(/config=.*/, 'printf %s "${HAPTIC_BIND_ADDRESS-*}"');
   const pods = [

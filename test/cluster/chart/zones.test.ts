@@ -25,10 +25,10 @@ const fields = ["metadata.labels['topology.kubernetes.io/zone']", "spec.nodeName
 test("zone-aware routing is off by default", async () =>
   assert.deepEqual(await summarize({}), { fields: [], nodeVerbs: undefined, seesHints: false }));
 
-test("the zone-aware routing values pass each pod its location and let the controller read Nodes", async () =>
+test("zone-aware routing gives HAProxy pods their zone and node, and lets the controller read Nodes", async () =>
   assert.deepEqual(await summarize(enabled), { fields, nodeVerbs: ["get", "list", "watch"], seesHints: true }));
 
-test("the zone-aware routing values for newer clusters grant no access to Nodes", async () => {
+test("zone-aware routing that relies only on the pod's zone label gets no RBAC access to Nodes", async () => {
   const values = { controller: { ...enabled.controller, ...withoutNodes.controller } };
   assert.deepEqual(await summarize(values), { fields, nodeVerbs: undefined, seesHints: true });
 });

@@ -133,7 +133,7 @@ const PUBLISHED: Readonly<Record<string, object>> = {
   HAProxyCRTListFile: { listName: "l", path: "general/l", entries: "a.pem\n", checksum: CHECKSUM, size: 6 },
 };
 const REFUSED_PUBLISHED: readonly [string, object, RegExp][] = [
-  ["a published configuration without content", object({ ...CFG, content: undefined }, "HAProxyCfg"), /spec\.content/],
+  ["an HAProxyCfg without content", object({ ...CFG, content: undefined }, "HAProxyCfg"), /spec\.content/],
   ["a checksum that is not SHA-256", object({ ...CFG, checksum: "md5:0" }, "HAProxyCfg"), /spec\.checksum/],
   [
     "HAProxyCfg content over 1.5 MB",
@@ -221,7 +221,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     }
   });
 
-  test("the CRD fills in defaults inside a given section, but none for ordered or reloadOnPush", async () => {
+  test("the HAProxyTemplateConfig CRD sets defaults in spec.dataplane, but none in maps or files", async () => {
     const answer = await create(
       api,
       object({ ...BASE, dataplane: { port: 5556 }, maps: { m: { template: "x" } }, files: { f: { template: "x" } } }),
@@ -262,7 +262,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is(unknown.status, 422);
   });
 
-  test("the content of map, general and crt-list file objects is immutable, but an HAProxyCfg's is not", async () => {
+  test("the CRDs make the content of map, crt-list and other files immutable, but not HAProxyCfg's", async () => {
     for (const [kind, spec] of Object.entries(PUBLISHED)) {
       const made = await call(api, "POST", pathOf({ kind }), object(spec, kind));
       assert.is(made.status, 201, made.body.message);
@@ -273,7 +273,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     }
   });
 
-  test("deployedToPods allows one entry per pod, known modes and at most eight reasons", async () => {
+  test("HAProxyCfg's status.deployedToPods rejects duplicate pods, unknown modes and over 8 reasons", async () => {
     const path = `${pathOf({ kind: "HAProxyCfg" })}/t`;
     const put = async (entries: readonly object[]): Promise<Answer> => {
       const { body } = await call(api, "GET", path);
@@ -299,7 +299,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     HAProxyGeneralFile: ["Name", "File", "Path", "Size", "Ready", "Pods", "Checksum", "Age"],
     HAProxyCRTListFile: ["Name", "List", "Path", "Size", "Ready", "Pods", "Checksum", "Age"],
   };
-  test("kubectl get shows columns for every kind", async () => {
+  test("kubectl get shows the printer columns of each of the controller's CRDs", async () => {
     for (const [kind, columns] of Object.entries(WIDE)) {
       const { body } = await call(
         api,

@@ -98,7 +98,7 @@ test("the controller leads again after its permission for Leases is restored", a
   await cluster.serves("restored");
 });
 
-test("an API server outage beyond the renew deadline does not disturb traffic", async () => {
+test("HAProxy keeps serving during an API server outage longer than the Lease's renew deadline", async () => {
   cluster.relay.down();
   await cluster.until("it stops leading", async () => {
     assert.is(await cluster.response(), "restored");

@@ -166,7 +166,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     );
   });
 
-  test("an object is recreated when its immutable field changes, unless someone else created it", async () => {
+  test("the controller recreates an object to change an immutable field only if it created the object", async () => {
     const annotations = { "haproxy-haptic.org/immutable-field": "data.owner" };
     const frozen = (name, owner) =>
       manifest("v1", "ConfigMap", { name, annotations }, { immutable: true, data: { owner } });
@@ -214,7 +214,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     assert.equal(await parents("b"), [FOREIGN]);
   });
 
-  test("withdrawing a custom resource's conditions keeps those of other controllers", async () => {
+  test("the controller removes its own status conditions from a resource and keeps other controllers'", async () => {
     const items = { ...ANY, required: ["type"], properties: { type: { type: "string" } } };
     const conditions = {
       type: "array",
@@ -249,7 +249,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasConditions("shared", "Foreign");
   });
 
-  test("each Ingress gets its address with one write, and loses it when it leaves the class", async () => {
+  test("an Ingress gets its status address in one write, and loses it when its IngressClass changes", async () => {
     for (let index = 0; index < INGRESSES; index++) await putIngress(`web-${index}`);
     await hasAddress(`web-${INGRESSES - 1}`, "192.0.2.1");
     await settled();
@@ -258,7 +258,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasAddress("web-0", undefined);
   });
 
-  test("an Ingress that leaves the class loses its address, unless another installed release also wrote it", async () => {
+  test("an Ingress moved to another class loses its status address, unless another release also set it", async () => {
     await cluster.put("HAProxyTemplateConfig", "other", {
       spec: { ...SPEC, podSelector: { matchLabels: { a: "b" } } },
     });
@@ -299,7 +299,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasAddress("web-1", "192.0.2.1");
   });
 
-  test("an idle controller writes only its Lease, also when the server normalizes an object", async () => {
+  test("an idle controller writes only its Lease, even if the API server normalizes a rendered object", async () => {
     const applied = () => replica.variables["writeBack"]().resourceApplier.applied;
     const appliedBefore = applied();
     await configure({
@@ -322,7 +322,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     assert.is(applied() - appliedBefore, 1);
   });
 
-  test("objects and status that became stale while no controller ran are cleaned up", async () => {
+  test("a starting controller removes generated objects and status that became stale while it was down", async () => {
     await replica.close();
     await configure();
     await putRoute("good", 80, "theirs");

@@ -373,7 +373,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     for (const name of ["kept", "comes"]) await client.delete(CONFIGMAPS, name);
   });
 
-  test("concurrent acquisitions of a Lease each get a different leader epoch", async () => {
+  test("controllers that acquire a Lease concurrently each get a unique, increasing fencing token", async () => {
     const ref = { namespace: NAMESPACE, name: "haptic-leader" };
     const now = (): number => Date.now();
     assert.is(await readLease(client, ref), undefined);
@@ -534,11 +534,11 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
 
   // Servers send the first bookmark after a minute.
   if (isFullTier)
-    test("a quiet watch gets bookmarks and stays open", async () => {
+    test("an idle watch receives bookmark events and stays open", async () => {
       await quiet!.until("a bookmark", () => quiet!.count("BOOKMARK") > 0, 100_000);
     });
 
-  test("a watch reconnects to a restarted server and gets its objects", async () => {
+  test("a watch reconnects after an API server restart and receives the server's objects", async () => {
     await client.create(CONFIGMAPS, configMap("restart", { v: "1" }));
     const follower = new Follower(client);
     await follower.until("the list", () => follower.content.includes("restart=1"));

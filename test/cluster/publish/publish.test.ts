@@ -136,7 +136,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
   });
   test.after(() => api.close());
 
-  test("rendered files are published as objects with the documented RBAC, and a new leader updates them", async () => {
+  test("rendered HAProxy files are stored as custom resources, and a new leader rewrites only changes", async () => {
     const first = whole("global\n", "a b\n");
     await publish(await open(), first);
     assert.is((await published()).length, 5);
@@ -154,7 +154,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     );
   });
 
-  test("publishing restores an edited HAProxyCfg and a deleted map file, and keeps labels that others added", async () => {
+  test("the controller restores an edited HAProxyCfg and a deleted HAProxyMapFile, keeping added labels", async () => {
     const desk = await open();
     const map = (await api.admin.list(MAPS)).items[0]!;
     await api.admin.mergePatch(CFGS, "main-haproxycfg", { metadata: { labels: { team: "edge" } } });
@@ -182,7 +182,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is((await cfg()).spec.content, "leader\n");
   });
 
-  test("files near the size limit are published with 150 pods in the status; larger ones report TooLarge", async () => {
+  test("an HAProxyCfg near the size limit is stored with 150 pod statuses; a larger one gets TooLarge", async () => {
     pods = 150;
     const desk = await open();
     for (let index = 0; index < pods; index += 1) {
@@ -205,7 +205,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is((await cfg()).status?.conditions?.find(({ type }) => type === "Synced")?.reason, "TooLarge");
   });
 
-  test("published files are owned by their HAProxyCfg, which is owned by the configuration", async () => {
+  test("ownerReferences link file resources to their HAProxyCfg, and that to its HAProxyTemplateConfig", async () => {
     for (const { kind, metadata } of await published()) {
       const owners = metadata["ownerReferences"] as { kind: string; uid: string }[];
       assert.equal(

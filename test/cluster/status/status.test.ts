@@ -242,7 +242,7 @@ test("a Gateway's EndpointSlice tracks pod readiness even while HAProxy's config
   check.resolve();
 });
 
-test("after a restart, all 1,200 Events of one namespace are written without delaying another namespace's", async () => {
+test("a backlog of 1,200 Events in one namespace is written without delaying other namespaces' Events", async () => {
   const paths = (name, length) =>
     Object.fromEntries(Array.from({ length }, (_, i) => [`${name}.test/${i}`, `absent-${i}`]));
   await stage.controller.close();

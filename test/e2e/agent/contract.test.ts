@@ -69,7 +69,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
   const check = needing(test, missingHaproxy(version));
 
   check(
-    `twelve thousand operations of one apply reach HAProxy ${version} in twelve batches, in their order`,
+    `the agent sends an update's 12,000 Runtime API operations to HAProxy ${version} in order, in 12 batches`,
     async () => {
       const { pod, controller, hosts, files } = await start(version, `127.107.11.${i + 1}`);
       const batches: Op[][] = Array.from({ length: 12 }, (_, batch) =>
@@ -209,7 +209,7 @@ check34(
 );
 
 check34(
-  "while a reload is pending, runtime operations run only if they expect the worker's current state",
+  "while a reload is pending, the agent runs only Runtime API changes computed for the running configuration",
   async () => {
     const { pod, controller, files } = await start("3.4", "127.107.15.1", 60_000);
     const running = (await pod.client.state()).running_plan_proof!;
@@ -244,7 +244,7 @@ check34(
   },
 );
 
-check34("the agent reloads if HAProxy accepted an operation that had no effect", async () => {
+check34("the agent reloads HAProxy if a Runtime API command reported success but had no effect", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.16.1");
   // HAProxy uses the first of two entries with the same key, so adding the correct entry succeeds but has no effect.
   await pod.runtime("add map maps/host.map two.example nobody");
@@ -279,7 +279,7 @@ check34("the agent reloads if HAProxy accepted an operation that had no effect",
 });
 
 check34(
-  "while the agent waits to reload a drifted worker, its state and update responses give the reason",
+  "the agent reports why a reload is pending when a map in the running HAProxy differs from its file",
   async () => {
     const { pod, controller, hosts, files } = await start("3.4", "127.107.18.1", 60_000);
     await pod.runtime("add map maps/host.map two.example nobody");
@@ -294,7 +294,7 @@ check34(
 );
 
 check34(
-  "runtime operations from before a reload are not seen as drift in the new worker, so no reload follows",
+  "a runtime map entry that a later reload removed does not make the agent reload HAProxy again",
   async () => {
     const { pod, controller, hosts, files } = await start("3.4", "127.107.17.1");
     hosts["two.example"] = "one";

@@ -11,7 +11,7 @@ const check = needing(test, missingHaproxy("3.4"));
 // The seed changes daily. Reproduce a failure with `npm run stress fuzz-agent -- --seed N`.
 const seed = testSeed(1);
 
-check(`malformed requests are rejected with a reason, change nothing and crash nothing (seed ${seed})`, async () => {
+check(`the agent rejects fuzzed API requests without a crash or a configuration change (seed ${seed})`, async () => {
   const report = await fuzz({ binary: testHaproxy("3.4")!, count: 500, seed, network: "127.121.2" });
   assert.equal(report.violations, []);
   assert.is(report.requests, 500);

@@ -82,7 +82,7 @@ const isInForce = async (pod: Pod): Promise<boolean> => {
   return applied !== "" && ops === applied && running === applied;
 };
 
-check34("a pending reload happens even if writing its files fails at first", async () => {
+check34("the agent still performs a delayed HAProxy reload after a temporary file write error", async () => {
   const { pod, controller } = await start();
   const before = await controller.load(one);
   const { mkdirSync } = fs;
@@ -253,7 +253,7 @@ function trickle(pod: Pod, path: string, head: Buffer, everyMs: number, declared
   });
 }
 
-check34("a slow request body is rejected and counted, and blocks no other request", async () => {
+check34("the agent rejects a request whose body arrives too slowly, and still answers other requests", async () => {
   const bodyTimes = { idleMs: 1_500, totalMs: 4_000 };
   const { pod, controller } = await start({ bodyTimes, metricsPort: 9101 });
   await controller.load(one);
@@ -308,7 +308,7 @@ check34("a slow request body is rejected and counted, and blocks no other reques
 });
 
 check34(
-  "a plan upload is streamed to disk, and a truncated, oversized or superseded one replaces nothing",
+  "a truncated, oversized or outdated upload does not replace the agent's stored configuration metadata",
   async () => {
     const { pod, controller } = await start();
     await controller.load(one);
@@ -395,7 +395,7 @@ check34("without TLS, the agent requires HTTP Basic credentials and never reveal
   assert.not.match(log, /w\u00f6rd|YWRtaW46/);
 });
 
-test("agent and client both reject certificates combined with HTTP Basic", () => {
+test("the agent and its API client both refuse to be configured with mTLS and HTTP Basic together", () => {
   const tls = { dir: identities.controllerDir, serverName: SERVER_NAME };
   assert.throws(() => createAgentClient({ url: "http://127.0.0.1:1", tls }), /HTTP Basic requires http/);
   assert.throws(
@@ -405,7 +405,7 @@ test("agent and client both reject certificates combined with HTTP Basic", () =>
 });
 
 check34(
-  "the agent records the applied configuration's ID in stateFile, and recovers it after a restart with another stateFile",
+  "a restarted agent recovers the ID of its applied configuration even if its stateFile path changed",
   async () => {
     const stateFile = join(root, "elsewhere/state.json");
     const { pod, controller } = await start({ stateFile });
@@ -447,7 +447,7 @@ const haptic = (args: readonly string[], env: Record<string, string>): string =>
   return stderr;
 };
 
-test("a username without a password, or the reverse, fails the start of agent and client with the missing name", () => {
+test("the agent and its API client refuse to start if only the username or only the password is set", () => {
   const both = { DATAPLANE_USERNAME: "u-secret", DATAPLANE_PASSWORD: "p-secret" };
   for (const [args, env, why] of [
     [["agent", "--no-tls"], {}, /DATAPLANE_USERNAME and DATAPLANE_PASSWORD are missing/],

@@ -38,7 +38,7 @@ frontend http
 
 for (const version of haproxyVersions) {
   needing(base, missingHaproxy(version))(
-    `HAProxy ${version} accepts changes whatever the template does to the stats socket`,
+    `the agent can update HAProxy ${version} regardless of the stats socket line in haproxy.cfg`,
     async () => {
       const root = scratch("master");
       const identities = await makeIdentities(root);

@@ -58,7 +58,7 @@ async function start(address: string, options: Partial<PodOptions> = {}) {
   return { pod, controller: new TestController(pod.client), figures };
 }
 
-check("the agent counts applies, rejections, reloads, rollbacks, operations and removals", async () => {
+check("the agent's metrics count configuration updates, rejections, reloads and server deletions", async () => {
   const { pod, controller, figures } = await start("127.120.1.1");
   const one = filesOf({ one: { s1: 9001, s2: 9002 } });
   const first = await controller.load(one);
@@ -116,7 +116,7 @@ check("the agent counts applies, rejections, reloads, rollbacks, operations and 
   assert.is((await fetch("http://127.120.1.1:9101/")).status, 404);
 });
 
-check("old workers with open connections lengthen the reload interval until they exit", async () => {
+check("the agent reloads less often while old HAProxy workers still have open connections", async () => {
   const { pod, controller, figures } = await start("127.120.1.2", {
     reloadIntervalMs: 1_000,
     pacing: { mostMs: 60_000, memoryBytes: 1024 * 1024 },

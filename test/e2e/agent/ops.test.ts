@@ -281,7 +281,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
   });
 
   check(
-    `an entry that exceeds the command limit of HAProxy ${version} is applied by a reload, and nothing else is lost`,
+    `a map or crt-list entry too long for the Runtime API of HAProxy ${version} is applied by a reload`,
     async () => {
       const { pod, controller, world } = await start(version, `127.93.18.${i + 1}`);
       const map = "maps/host.map";
@@ -314,7 +314,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
 const check34 = needing(test, testHaproxy("3.4") === undefined ? "HAProxy 3.4 is not there" : undefined);
 
 check34(
-  "on 3.4 a backend is added and deleted without a reload, and a name pending removal can be reused",
+  "HAProxy 3.4 adds and deletes a backend without a reload, and can reuse the name of one being deleted",
   async () => {
     const { pod, controller, world } = await start("3.4", "127.93.4.1");
     const worker = (await pod.client.state()).haproxy!.worker_pid;

@@ -68,7 +68,7 @@ function issuerShown(): Promise<string> {
   });
 }
 
-test("during a rotation both certificates and CAs are accepted, and the old ones only until the overlap ends", async () => {
+test("after an mTLS rotation, the old certificate and CA are accepted only during the overlap period", async () => {
   const [former, next] = [
     await createAuthority("the former", new Date()),
     await createAuthority("the next", new Date()),

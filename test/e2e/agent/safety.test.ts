@@ -152,7 +152,7 @@ check("a 20 MB update from a former leader gets a conflict response and leaves n
   assert.equal(readdirSync(join(pod.baseDir, ".haptic", "staging")), []);
 });
 
-check("an external reload is detected, and the new worker gets every acknowledged change", async () => {
+check("runtime server changes survive an HAProxy reload that the agent did not trigger", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const changed = await controller.change(two, [
@@ -201,7 +201,7 @@ check("an agent that has no configuration yet rejects an incremental update", as
   assert.is(conflictOf(await pod.client.apply(delta.manifest, delta.parts)).reason, "unknown_baseline");
 });
 
-check("the agent requests only the file contents that it lacks", async () => {
+check("the agent asks the controller to upload only the files that it does not already have", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const shipment = fullShipment(setOf(two), {
@@ -238,7 +238,7 @@ check("an uploaded file that does not match its digest gets 400, and the agent k
 });
 
 check(
-  "a repeated update changes nothing, and a revert restores the last configuration marked as validated",
+  "the agent ignores a duplicate update, and on request reverts to the last validated configuration",
   async () => {
     const { pod, controller } = await start();
     const first = await controller.load(one);
@@ -398,7 +398,7 @@ check("the agent uses its rotated mTLS certificate and CA for new connections wi
   writeIdentity(identities.agentDir, await identities.authority.issue([SERVER_NAME], "server"), identities.authority);
 });
 
-check("a mismatched certificate and key are ignored, and the previous pair keeps serving", async () => {
+check("the agent keeps its previous mTLS certificate if the new one does not match its key", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   const { authority, agentDir } = identities;
@@ -488,7 +488,7 @@ check(
 );
 
 check(
-  "the agent serves state and health on its Unix socket, and a second agent in its directory fails to start",
+  "the agent reports its health on a Unix socket, and a second agent in the same directory fails to start",
   async () => {
     const { pod, controller } = await start();
     await controller.load(one);
@@ -535,7 +535,7 @@ check("the agent rejects a file path outside its directory, or one that names it
   assert.is(current(pod, "escape/owned"), "x");
 });
 
-check("the agent stores an uploaded deployment plan only if its ID is that of the applied configuration", async () => {
+check("the agent stores uploaded configuration metadata only for the configuration it has applied", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   assert.is((await pod.client.state()).applied_plan_stored, false);
@@ -551,7 +551,7 @@ check("the agent stores an uploaded deployment plan only if its ID is that of th
   assert.is((await pod.client.state({ plan: false })).applied_plan, undefined);
 });
 
-check("the agent stores a 3 MiB deployment plan sent with an update, and leaves no temporary file", async () => {
+check("the agent stores 3 MiB of configuration metadata from an update, and leaves no temporary file", async () => {
   const { pod, controller } = await start();
   const plan = Buffer.alloc(3 * 1024 * 1024, 0x70);
   assert.ok((await controller.load(one, {}, plan)).ok);

@@ -221,7 +221,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     },
   );
 
-  check(`a file with 60 CA certificates is sent to HAProxy ${version} in several payloads`, async () => {
+  check(`a CA file with 60 certificates loads into HAProxy ${version} in several Runtime API commands`, async () => {
     const site = await Site.start(version, `127.107.2.${i + 1}`);
     const others = await Promise.all(Array.from({ length: 60 }, (_, n) => createAuthority(`number ${n}`, new Date())));
     site.files["ca/many.pem"] = [...others, authority].map(({ certificate }) => certificate).join("\n");
@@ -231,7 +231,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     assert.equal(await get(site.pod.address, "one.example"), { status: 200, body: "tls" });
   });
 
-  check(`a CA file that HAProxy ${version} cannot read leaves no transaction behind`, async () => {
+  check(`an invalid CA file leaves no open Runtime API transaction in HAProxy ${version}`, async () => {
     const site = await Site.start(version, `127.107.3.${i + 1}`);
     site.files["ca/up.pem"] = "no certificate at all\n";
     const result = await site.controller.change(site.set(), [{ kind: "ca_new", path: "ca/up.pem" }]);
@@ -273,7 +273,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
   });
 
   check(
-    `a certificate whose chain and key do not fit one payload is taken by HAProxy ${version} at run time`,
+    `a certificate chain too large for one Runtime API command loads into HAProxy ${version} without a reload`,
     async () => {
       const site = await Site.start(version, `127.107.5.${i + 1}`);
       const { pod, files, list } = site;

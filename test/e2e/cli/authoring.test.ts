@@ -23,7 +23,7 @@ spec:
 const FILTER = "frontend-filters-300-region";
 const haptic = (command) => folder.haptic(command.split(" "));
 
-test("render traces an HAProxy error and each output line to its snippet, file and line", async () => {
+test("haptic render traces an HAProxy error and each output line to its snippet, file and line", async () => {
   folder.write({ "bad.yaml": overrides(FILTER, "http-response set-heder X-Region {{ extraContext.region }}") });
   const { code, out, err } = await haptic("render -f bad.yaml --library default --check --explain-lines");
   assert.is(code, 1);
@@ -36,7 +36,7 @@ test("render traces an HAProxy error and each output line to its snippet, file a
   assert.ok(out.startsWith("==> haproxy.cfg <=="));
 });
 
-test("diff names the snippet and the object that cause a reload", async () => {
+test("`haptic diff` names the template snippet and the Kubernetes object that cause a reload", async () => {
   folder.write({
     "a.yaml": overrides("global-settings-500-mine", "tune.bufsize 32768"),
     "b.yaml": overrides(
@@ -60,7 +60,7 @@ test("diff names the snippet and the object that cause a reload", async () => {
   );
 });
 
-test("warnings fail validate only with --strict", async () => {
+test("`haptic validate` fails on warnings only with --strict", async () => {
   const template = `${HEAD}{% %}\n# {{ extraContext.regoin }}\n`;
   const validationTests = { renders: { fixtures: {}, assertions: [{ type: "contains", pattern: "web" }] } };
   const text = toYaml(
@@ -93,7 +93,7 @@ test("an invalid setting is reported at its line in the user's file, also when i
   assert.match(`${failed.position.file}:${failed.position.line}`, /value.yaml:5$/);
 });
 
-test("importing a macro that only the Go implementation has fails with a hint at its replacement", async () => {
+test("a template that imports a macro of the former Go controller fails with a hint at its replacement", async () => {
   const line =
     '{% import "util-macros" for CalculateShardCount, HeaderModifierRules, ValidateCidrList, ValidateConfigValue %}';
   folder.write({ "go.yaml": overrides(FILTER, line) });
@@ -109,7 +109,7 @@ test("`haptic schemas json` exits with 2 if --output-dir is a file", async () =>
   assert.match(err, "--output-dir: taken is a file");
 });
 
-test("render prints templated Kubernetes objects without Secret data, and --only selects one output", async () => {
+test("haptic render prints generated objects without Secret data, and --only selects one output", async () => {
   const k8sResources = {
     front: { template: "apiVersion: v1\nkind: Service\nmetadata: {name: front, namespace: default}\n" },
     key: {
@@ -132,7 +132,7 @@ test("render prints templated Kubernetes objects without Secret data, and --only
   assert.match(readFileSync(join(folder.path, "out/k8s/key.yaml"), "utf8"), "hunter2");
 });
 
-test("without a schema, render picks the first of a watch's apiVersions that the input files use", async () => {
+test("without schemas, `haptic render` uses the first watched apiVersion found in the manifests", async () => {
   const { apiVersion: _, ...routes } = watch("", "routes", { apiVersions: ["g.test/v1", "g.test/v1alpha2"] });
   const template = "{{ resources.routes.APIVersion() }} {{ len(resources.routes.List()) }}\n";
   const route = { apiVersion: "g.test/v1alpha2", kind: "Route", metadata: { name: "a" } };

@@ -31,7 +31,7 @@ async function manyHosts() {
 }
 
 needing(test, missingRealPlane() ?? missingGo)(
-  "the objects converted from a cluster pass its CRDs and the webhook, and the cluster is left as it was",
+  "`haptic convert` turns a cluster's Ingresses into routes that pass admission, and writes nothing to the cluster",
   async () => {
     const plane = await startRealPlane(ADDRESS);
     const cluster = await new InProcessCluster().open(plane);

@@ -63,7 +63,7 @@ test.before(async () => {
   result = JSON.parse(out);
 });
 
-test("Ingresses of every annotation dialect convert to Gateway API routes that answer requests identically", () => {
+test("Ingresses with each vendor's annotations convert to HTTPRoutes that answer requests identically", () => {
   const problems = CONVERTIBLE.map(({ metadata }) => reportOn(metadata.name)).filter(
     ({ converted, differences }) => !converted || differences.length > 0,
   );
@@ -71,7 +71,7 @@ test("Ingresses of every annotation dialect convert to Gateway API routes that a
   assert.ok(result.requests > 10 * CONVERTIBLE.length, `only ${result.requests} requests`);
 });
 
-test("convert turns Ingress annotations into policy fields and HTTPRoute filters where those exist", () => {
+test("haptic convert turns Ingress annotations into policy fields and HTTPRoute filters where those exist", () => {
   assert.deepEqual(find("HAProxyRoutePolicy", "shop").spec.rateLimit, { requests: 5, period: "5s", statusCode: 503 });
   assert.deepEqual(find("HAProxyRoutePolicy", "shop-api").spec.sourceAddress, { allow: ["10.0.0.0/8"] });
   assert.equal(find("HAProxyRoutePolicy", "frozen").spec.authentication.basic.secretRef.name, "frozen-users");
@@ -90,30 +90,30 @@ test("convert turns Ingress annotations into policy fields and HTTPRoute filters
   );
 });
 
-test("a weighted canary does not block the conversion of another path of its host", () => {
+test("`haptic convert` converts an Ingress although another path of its host has a weighted canary", () => {
   assert.deepEqual(find("HAProxyRoutePolicy", "beside-canary").spec.sourceAddress, { allow: ["10.0.0.0/8"] });
 });
 
-test("convert does not attach a wildcard host's HTTPRoute to the listener of a host with its own / rule", () => {
+test("haptic convert does not attach a wildcard host's HTTPRoute to the listener of a host with its own / rule", () => {
   assert.deepEqual(
     find("HTTPRoute", "wild").spec.parentRefs.map(({ sectionName }) => sectionName),
     ["http"],
   );
 });
 
-test("an Ingress that cannot be converted gets the reason and no route", () => {
+test("`haptic convert` emits no HTTPRoute for an unconvertible Ingress, and reports the reason", () => {
   for (const [name, [, reason]] of Object.entries(REFUSED).filter(([each]) => each !== "different")) {
     assert.match(reportOn(name).reasons.join(), reason);
     assert.equal(find("HTTPRoute", name), undefined);
   }
 });
 
-test("convert skips an Ingress that shares its host with one that cannot be converted", () => {
+test("haptic convert skips an Ingress that shares its host with one that cannot be converted", () => {
   assert.match(reportOn("neighbor").reasons.join(), /shares the host snippet\.test with Ingress default\/snippet/);
   assert.equal(find("HTTPRoute", "neighbor"), undefined);
 });
 
-test("convert refuses an Ingress whose route would lose an access restriction, even with --allow-differences", () => {
+test("`haptic convert` refuses an Ingress that would lose access control, even with --allow-differences", () => {
   for (const name of HOOKED) {
     const { converted, differences } = reportOn(name);
     assert.deepEqual([name, converted, differences[0]?.isExposed], [name, false, true]);
@@ -121,7 +121,7 @@ test("convert refuses an Ingress whose route would lose an access restriction, e
   }
 });
 
-test("--allow-differences keeps a route that differs in a header, and reports the header", () => {
+test("`haptic convert --allow-differences` emits an HTTPRoute that changes a header, and reports it", () => {
   const { converted, differences } = reportOn("different");
   assert.deepEqual([converted, differences.map(({ field }) => field)], [true, ["response header x-only-on-success"]]);
 });
@@ -146,7 +146,7 @@ ofRelease.before(async (context) => {
 });
 
 ofRelease(
-  "convert puts the release's Ingress defaults into one policy that a namespace's HTTPRoutes share",
+  "`haptic convert` turns global Ingress defaults into one HAProxyRoutePolicy per namespace",
   ({ objects }) => {
     assert.deepEqual(
       objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
@@ -166,7 +166,7 @@ ofRelease("if a global NGINX server snippet blocks a conversion, the reason name
   assert.match(ingresses.at(-1).reasons.join(), /^extraContext\.nginxIngress\.serverSnippet: .*template snippet/);
 });
 
-test("convert exits with 2 for several Ingress classes, no matching Ingress or an invalid Gateway name", async () => {
+test("haptic convert exits with 2 for mixed Ingress classes, no Ingress or an invalid Gateway name", async () => {
   const classes = ["public", "internal"].map((name) => ingress(name, { "a.test/": "web" }, { ingressClassName: name }));
   folder.write({ "classes.json": asList(classes) });
   for (const [args, message] of [

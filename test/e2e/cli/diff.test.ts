@@ -74,7 +74,7 @@ interface Told {
 const told = ({ out }: Ran): Told => JSON.parse(out) as Told;
 const verdicts = (answer: Told): string[] => answer.versions.map(({ haproxy, verdict }) => `${haproxy} ${verdict}`);
 
-test("diff of two manifest folders prints per HAProxy version how the change is applied, and exits with 1", async () => {
+test("`haptic diff` prints for each HAProxy version whether a manifest change needs a reload", async () => {
   const { code, out, err } = await folder.haptic(["diff", "-f", "config.yaml", "old", "new"]);
   assert.is(code, 1, err);
   assert.match(
@@ -100,12 +100,12 @@ function lineOf(text: string): number {
   return lines.findIndex((line) => line.includes(text)) - 1;
 }
 
-test("diff without changes exits with 0", async () => {
+test("haptic diff without changes exits with 0", async () => {
   const { code, out } = await folder.haptic(["diff", "-f", "config.yaml", "old", "same"]);
   assert.equal([code, out], [0, "HAProxy 3.4, 3.2, 3.0: nothing changes\n"]);
 });
 
-test("diff shows a new server timeout as one map operation on every HAProxy version", async () => {
+test("haptic diff shows a new server timeout as one map operation on every HAProxy version", async () => {
   const answer = told(await folder.haptic(["diff", "-f", "config.yaml", "old", "timed", "--json"]));
   assert.equal(verdicts(answer), ["3.4 runtime", "3.2 runtime", "3.0 runtime"]);
   for (const { operations } of answer.versions)
@@ -114,7 +114,7 @@ test("diff shows a new server timeout as one map operation on every HAProxy vers
     ]);
 });
 
-test("diff of two configurations prints the reason for the reload with its field and a hint", async () => {
+test("haptic diff of two configurations prints the reason for the reload with its field and a hint", async () => {
   const args = ["diff", "-f", "old", "config.yaml", "other.yaml", "--haproxy-version", "3.2", "-o", "json"];
   const ran = await folder.haptic(args);
   const answer = told(ran);
@@ -128,7 +128,7 @@ test("diff of two configurations prints the reason for the reload with its field
   );
 });
 
-test("diff of resources names the object that changed the template's line", async () => {
+test("`haptic diff` names the Service and the template line behind a change that needs a reload", async () => {
   const args = ["diff", "-f", "limited.yaml", "old", "limited", "--haproxy-version", "3.4", "--haproxy-version", "3.0"];
   const { code, out, err } = await folder.haptic(args);
   assert.is(code, 1, err);
@@ -145,7 +145,7 @@ test("diff of resources names the object that changed the template's line", asyn
   );
 });
 
-test("diff exits with 2 for bad files, templates or flags", async () => {
+test("haptic diff exits with 2 for bad files, templates or flags", async () => {
   const broken = await folder.haptic(["diff", "-f", "old", "config.yaml", "broken.yaml", "--json"]);
   assert.is(broken.code, 2);
   assert.equal([told(broken).ok, told(broken).problems?.[0]?.template], [false, "haproxy.cfg"]);
@@ -168,7 +168,7 @@ test("diff exits with 2 for bad files, templates or flags", async () => {
   }
 });
 
-test("diff --state predicts whether a pod would reload from the state that its agent reported", async () => {
+test("`haptic diff --state` predicts whether a change reloads a pod, given its agent's status report", async () => {
   const { outcome } = await new Example("ingress/config.yaml").put(...web).render();
   const plan = outcome.result!.plan;
   const state = {
@@ -192,7 +192,7 @@ test("diff --state predicts whether a pod would reload from the state that its a
   assert.match(unknown.notes.join(), "print it with `haptic agent state --plan`");
 });
 
-test("diff of an edit against a cluster renders both sides with the cluster's objects", async () => {
+test("`haptic diff` compares an edited configuration with the cluster's, using the cluster's objects", async () => {
   const api = await startEmbeddedApi({ host: "127.91.4.1", port: 0 });
   const kubeconfig = join(folder.path, "kubeconfig");
   writeFileSync(kubeconfig, api.kubeconfig);

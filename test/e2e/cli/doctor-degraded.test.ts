@@ -99,7 +99,7 @@ test.before(async () => {
 });
 test.after(() => installed.close());
 
-test("doctor reports errors if Valkey and Varnish have no pods, even without traffic", async () => {
+test("haptic doctor reports errors if Valkey and Varnish have no pods, even without traffic", async () => {
   assert.deepEqual(await findingsOf(["store", "cache", "degraded"]), [
     "error CacheUnavailable Service edge/haptic-cache",
     "error StoreUnavailable StatefulSet edge/haptic-valkey",
@@ -107,7 +107,7 @@ test("doctor reports errors if Valkey and Varnish have no pods, even without tra
   assert.deepEqual(Object.values(await counts()), [0, 0, 0, 0, 0]);
 });
 
-test("requests that find the rate-limit store, cache or WAF down are counted, and doctor reports each kind", async () => {
+test("`haptic doctor` reports requests that arrived while Valkey, Varnish or the WAF was down", async () => {
   const hosts = { limited: 1, cached: 2, open: 3, closed: 4 };
   for (const [host, requests] of Object.entries(hosts)) {
     await eventually(`${host} is served`, async () => (await send(address, { host })).status !== 404);
@@ -128,7 +128,7 @@ test("requests that find the rate-limit store, cache or WAF down are counted, an
   ]);
 });
 
-test("doctor warns about unready Valkey and Varnish pods by name, and not about ready ones", async () => {
+test("haptic doctor warns about unready Valkey and Varnish pods by name, and not about ready ones", async () => {
   for (const ordinal of [0, 1, 2]) await addPod("haptic-valkey", ordinal);
   for (const ordinal of [0, 1]) await addPod("haptic-cache", ordinal);
   assert.deepEqual(await findingsOf(["store", "cache"]), []);
@@ -140,7 +140,7 @@ test("doctor warns about unready Valkey and Varnish pods by name, and not about 
   ]);
 });
 
-test("without pods/proxy permission, doctor warns that it cannot tell if requests found Valkey, Varnish or the WAF down", async () => {
+test("`haptic doctor` warns that it needs pods/proxy access to detect Valkey, Varnish or WAF outages", async () => {
   const token = (await installed.kubectl("create token haptic")).trim();
   const kube = createKubeClient(await findConnection({ kubeconfig: installed.kubeconfigWith(token, "limited") }));
   const findings = await findingsOf(["degraded"], kube).finally(() => kube.close());

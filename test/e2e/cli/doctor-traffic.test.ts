@@ -74,7 +74,7 @@ test.after(async () => {
   folder.remove();
 });
 
-test("doctor reports an error with the cause if the HAProxy Service reaches no pod", async () => {
+test("haptic doctor reports an error with the cause if the HAProxy Service reaches no pod", async () => {
   await expectFindings("services", NONE);
   const { spec } = await installed.client.get(SERVICES, "haptic");
   const setSpec = (fields) => installed.client.mergePatch(SERVICES, "haptic", { spec: fields });
@@ -92,7 +92,7 @@ test("doctor reports an error with the cause if the HAProxy Service reaches no p
   await expectFindings("services", NONE);
 });
 
-test("doctor counts Ingresses with unresolved warnings, the worst first, until they are deleted", async () => {
+test("`haptic doctor` lists Ingresses with warnings, most severe first, until they are deleted", async () => {
   await addIngress("a-pattern", { "a.test/v[0-9]+": "web" });
   await addIngress("b-missing", { "b.test/": "absent" });
   await addIngress("c-missing", { "c.test/": "absent" });
@@ -105,7 +105,7 @@ test("doctor counts Ingresses with unresolved warnings, the worst first, until t
   await expectFindings("objects", NONE);
 });
 
-test("doctor warns about an expired Ingress certificate and names its Secret", async () => {
+test("haptic doctor warns about an expired Ingress certificate and names its Secret", async () => {
   const authority = await createAuthority("other", new Date(Date.now() - 40 * 86_400_000));
   const { certificate, key } = await authority.issue(["e.test"], "server");
   await installed.client.create(target("v1", "secrets"), {
@@ -120,7 +120,7 @@ test("doctor warns about an expired Ingress certificate and names its Secret", a
   await installed.kubectl("delete ingress --all");
 });
 
-test("a Gateway's rejected write, missing address and missing endpoints are reported until they are resolved", async () => {
+test("`haptic doctor` reports a Gateway with a rejected EndpointSlice, no address or no endpoints", async () => {
   await installed.client.create(GATEWAYS, {
     apiVersion: GATEWAYS.apiVersion,
     kind: "Gateway",
@@ -155,7 +155,7 @@ test("a Gateway's rejected write, missing address and missing endpoints are repo
   await expectFindings("writes", NONE);
 });
 
-test("doctor warns about a backend whose pods all refuse connections, and names its Service", async () => {
+test("haptic doctor warns about a backend whose pods all refuse connections, and names its Service", async () => {
   const backend = { object: "Service edge/web", reason: "BackendUnavailable", message: "2 of 2 refuse connections" };
   const release = { published: async () => ({ status: { failingBackends: [backend] } }) };
   const [{ severity, code, object, cause, fix }] = await Array.fromAsync(checkBackends(release));
@@ -163,7 +163,7 @@ test("doctor warns about a backend whose pods all refuse connections, and names 
   assert.match(fix, /targetPort/);
 });
 
-test("a credential in a rejected line reaches no Event, status, log, page or support bundle", async () => {
+test("a credential in an invalid config line leaks into no Event, status, log, UI or support bundle", async () => {
   const snippets = {
     typo: "http-request set-heder A b",
     unquoted: "http-request set-header Authorization Bearer planted-Zq7.one",

@@ -90,7 +90,7 @@ async function reissue(secret, host, daysAgo) {
 }
 
 function fault(title, inject, codes, pattern) {
-  test(`doctor reports ${title}`, async () => {
+  test(`haptic doctor reports ${title}`, async () => {
     const repair = await inject();
     try {
       assert.match(await expectCodes(codes), pattern);
@@ -118,7 +118,7 @@ test.after(async () => {
   folder.remove();
 });
 
-test("doctor reports no problem for a healthy Helm release", async () => {
+test("haptic doctor reports no problem for a healthy Helm release", async () => {
   assert.deepEqual(await doctor("--strict"), {
     code: 0,
     out: "No problems found in namespace edge (19 checks).\n",
@@ -146,13 +146,13 @@ test("the support bundle is a valid ZIP file without keys, templates or environm
   for (const secret of [PASSWORD, "PRIVATE KEY", ...values]) assert.ok(!text.includes(secret));
 });
 
-test("doctor reports an error and a fix if it cannot write the support bundle", async () => {
+test("haptic doctor reports an error and a fix if it cannot write the support bundle", async () => {
   const { code, err } = await doctor("--release=haptic", "--bundle=absent/support.zip", "-o", "json");
   assert.equal(code, 2);
   assert.match(err, /--bundle: .*absent\/support.zip[^]*Name a file/);
 });
 
-test("missing permissions, a wrong namespace and a wrong context are never reported as healthy", async () => {
+test("`haptic doctor` does not report healthy with missing RBAC or a wrong namespace or kube context", async () => {
   const denied = await doctor(
     `--kubeconfig=${installed.kubeconfigWith(installed.plane.powerlessToken, "dev")}`,
     "-o",
@@ -166,7 +166,7 @@ test("missing permissions, a wrong namespace and a wrong context are never repor
   assert.equal((await doctor("--context=absent")).code, 2);
 });
 
-test("a warning makes doctor fail only with --strict", async () => {
+test("`haptic doctor` fails on a warning only with --strict", async () => {
   const repair = await addIngress("typo", { ingressClassName: "haptik" });
   const [lenient, strict] = [await doctor(), await doctor("--strict")];
   await repair();
@@ -243,7 +243,7 @@ fault(
 );
 
 fault(
-  "mixed versions",
+  "controller pods that run different image versions",
   () => edit(PODS, "controller-2", ({ spec }) => (spec.containers[0].image = "example.com/haptic:0.0.1")),
   ["VersionSkew"],
   /haptic:0.0.1 \(controller-2\)/,
@@ -269,13 +269,13 @@ fault(
 );
 
 fault(
-  "a quarantined Ingress",
+  "an Ingress excluded from the configuration as invalid",
   () => addIngress("broken", {}, { break: "yes" }),
   ["ObjectQuarantined"],
   /warning ingresses edge\/broken: .*broken on purpose/,
 );
 
-test("doctor reports ApplyFailed for a ready pod whose agent does not answer", async () => {
+test("haptic doctor reports ApplyFailed for a ready pod whose agent does not answer", async () => {
   installed.reportsPodStatus = false;
   await installed.haproxy.withoutAgent(async () => {
     await addIngress("new");
@@ -285,14 +285,14 @@ test("doctor reports ApplyFailed for a ready pod whose agent does not answer", a
   await expectCodes([]);
 });
 
-test("doctor reports HAProxyNotReady for a pod whose agent crashes", async () => {
+test("haptic doctor reports HAProxyNotReady for a pod whose agent crashes", async () => {
   await installed.haproxy.withoutAgent(async () => {
     assert.match(await expectCodes(["HAProxyNotReady"]), /error Pod edge\/haproxy-1: .*agent: CrashLoopBackOff/);
   });
   await expectCodes([]);
 });
 
-test("doctor reports a rejected configuration, a missing leader and a missing CRD together", async () => {
+test("haptic doctor reports a rejected configuration, a missing leader and a missing CRD together", async () => {
   await installed.client.mergePatch(CONFIGS, "haptic", { spec: { maps: { "bad.map": { template: "{{ nmae }}" } } } });
   assert.match(await expectCodes(["ConfigInvalid"]), /undefined: nmae/);
   await installed.controller.end(10_000);

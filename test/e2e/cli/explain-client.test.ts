@@ -123,7 +123,7 @@ async function start(isFixed: boolean) {
 }
 
 let [broken, fixed] = [];
-test("explain's HAProxy sandbox starts for both the misconfigured and the corrected manifests", async () =>
+test("`haptic explain` starts its local HAProxy for both misconfigured and corrected manifests", async () =>
   void ([broken, fixed] = [await start(false), await start(true)]));
 
 async function assertFixed(url: string, headers = {}) {
@@ -160,7 +160,7 @@ for (const [url, code, object, mentions] of [
     /Fix: +List plain.test in the Ingress's spec.tls/,
   ],
 ])
-  test(`explain reports why clients reject the certificate of ${url}, and names the object at fault`, async () => {
+  test(`haptic explain says why clients reject the certificate of ${url}, and which object is at fault`, async () => {
     const { cause, findings, text } = await broken(url);
     assert.equal(
       [cause?.reason, cause?.object, findings.map((each) => each.code)],
@@ -172,7 +172,7 @@ for (const [url, code, object, mentions] of [
     await assertFixed(url);
   });
 
-test("explain reports no problem for a host one label below a wildcard certificate's domain", async () => {
+test("haptic explain reports no problem for a host one label below a wildcard certificate's domain", async () => {
   const { findings, events, certificate: served } = await broken("https://a.wild.test/");
   assert.equal([findings, events, served.secret], [[], [], "default/wild"]);
 });
@@ -184,7 +184,7 @@ for (const [url, source] of [
   ["http://forced.test/", `${NGINX}force-ssl-redirect of Ingress default/forced`],
   ["http://implied.test/", "the HTTPS redirect of Ingress default/implied"],
 ])
-  test(`explain traces the redirect loop of ${url} behind a load balancer to missing trustedProxies`, async () => {
+  test(`haptic explain traces the redirect loop of ${url} to a missing trustedProxies setting`, async () => {
     const { cause, text } = await broken(url, OFFLOADED);
     assert.is(cause.reason, "redirect_loop", text);
     assert.match(cause.message, source);
@@ -195,14 +195,14 @@ for (const [url, source] of [
     await assertFixed(url, OFFLOADED);
   });
 
-test("explain blames a loop on an unconditional RequestRedirect filter, not on trustedProxies", async () => {
+test("`haptic explain` traces a redirect loop to an unconditional RequestRedirect filter", async () => {
   const { cause, text } = await broken("http://filtered.test:8000/", OFFLOADED);
   assert.match(cause.message, /loop: .*\(RequestRedirect\) of HTTPRoute default\/filtered/, text);
   assert.match(cause.fix, /^Remove the redirect/);
   await assertFixed("http://filtered.test:8000/", OFFLOADED);
 });
 
-test("explain names both Ingress annotations that cause a redirect loop between two hosts", async () => {
+test("haptic explain names both Ingress annotations that cause a redirect loop between two hosts", async () => {
   const { cause, status } = await broken("http://ping.test/");
   assert.equal([status, cause.location], [302, "http://pong.test/"]);
   assert.match(
@@ -217,7 +217,7 @@ test("explain names both Ingress annotations that cause a redirect loop between 
   });
 });
 
-test("explain follows a redirect and reports its target's failure, but does not follow one to an external host", async () => {
+test("`haptic explain` follows a redirect and reports its target's failure, unless it is external", async () => {
   const { destination, text } = await broken("http://expired.test/");
   assert.equal([destination.url, destination.findings[0].code], ["https://expired.test/", "CertificateExpired"]);
   assert.match(text, /Fix: +The redirected request fails. Renew[^]*Redirects: +308 to https:\/\/expired.test\//);
@@ -225,7 +225,7 @@ test("explain follows a redirect and reports its target's failure, but does not 
   assert.equal([away.redirects.length, away.destination, away.findings], [1, undefined, []]);
 });
 
-test("with a catch-all host rule, explain reports no false redirect loop and still finds a misspelled class", async () => {
+test("with a catch-all host, `haptic explain` finds a misspelled class and no false redirect loop", async () => {
   const { cause, redirects } = await broken("http://unknown.test/moved");
   assert.equal([cause.reason === "redirect_loop", redirects.length], [false, 1]);
   const { outcome, findings } = await broken("http://misspelled.test/all");
@@ -234,7 +234,7 @@ test("with a catch-all host rule, explain reports no false redirect loop and sti
 
 const FORWARDED = { "x-forwarded-for": "203.0.113.7" };
 for (const url of ["http://office.test/", "http://legacy.test/", "http://policy.test:8000/"])
-  test(`explain says that the allow list of ${url} saw the load balancer's IP, and suggests trustedProxies`, async () => {
+  test(`haptic explain suggests trustedProxies if the allow list of ${url} sees a load balancer's IP`, async () => {
     const { status, cause, client } = await broken(url, FORWARDED);
     assert.equal([status, cause.reason, client.address], [403, "address_denied", BALANCER]);
     assert.match(cause.message, `allow list rejects the address ${BALANCER}. X-Forwarded-For was ignored`);
@@ -242,7 +242,7 @@ for (const url of ["http://office.test/", "http://legacy.test/", "http://policy.
     await assertFixed(url, FORWARDED);
   });
 
-test("explain's suggested fix for an IP allow list denial depends on the request's forwarding headers", async () => {
+test("haptic explain picks its fix for an IP allow list denial by the request's forwarding headers", async () => {
   const url = "http://office.test/";
   const twoProxies = { "x-forwarded-for": "203.0.113.7, 10.0.0.9" };
   for (const [ask, headers, expected] of [
@@ -261,7 +261,7 @@ test("explain's suggested fix for an IP allow list denial depends on the request
   await assertFixed(url, twoProxies);
 });
 
-test("explain warns about an ignored forwarding header, and notes a required PROXY protocol header", async () => {
+test("haptic explain reports an ignored forwarding header and a required PROXY protocol header", async () => {
   const { outcome, findings, conditions } = await broken("http://plain.test/", FORWARDED);
   assert.equal(
     [outcome, findings[0].code, findings[0].severity, conditions],
@@ -279,14 +279,14 @@ for (const [url, reason, object, message] of [
   ["http://misspelled.test/", "no_path", "Ingress default/misspelled", 'IngressClass "hatpic" does not exist'],
   ["http://foreign.test/", "no_path", "Ingress default/foreign", "belongs to the controller example.com/other"],
 ])
-  test(`explain names ${object} as the reason why ${url} has no route`, async () => {
+  test(`haptic explain names ${object} as the reason why ${url} has no route`, async () => {
     const { cause, text } = await broken(url);
     assert.equal([cause.reason, cause.object], [reason, object], text);
     assert.match(cause.message, message);
     await assertFixed(url);
   });
 
-test("explain assumes the IngressClass haptic if the manifests do not define it", async () => {
+test("haptic explain assumes the IngressClass haptic if the manifests do not define it", async () => {
   folder.write({ "app.json": list(web, site("app", {}, { ingressClassName: "haptic" })) });
   const args = ["http://app.test/", "--library=default", "-f", "app.json", "-o", "json"];
   const { code, out, err } = await folder.haptic(["explain", "--haproxy", testHaproxy("3.4"), ...args]);
@@ -296,7 +296,7 @@ test("explain assumes the IngressClass haptic if the manifests do not define it"
   assert.match(notes.join(), "assuming the IngressClass haptic");
 });
 
-test("explain and render name an Ingress so large that it exceeds the template step limit", async () => {
+test("`haptic explain` and `haptic render` name an Ingress too large for the template execution limit", async () => {
   const huge = site("huge");
   const { http } = huge.spec.rules[0];
   http.paths = Array.from({ length: 100_000 }, (_, i) => ({ ...http.paths[0], path: `/p${i}` }));

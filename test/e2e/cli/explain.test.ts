@@ -174,7 +174,7 @@ folder.write({
 let ask;
 let close = async () => {};
 
-test("explain's HAProxy sandbox starts with the configuration of the bundled template libraries", async () => {
+test("`haptic explain` starts its local HAProxy with the configuration of the bundled templates", async () => {
   const loaded = load([join(folder.path, "objects.json")], { bundled: ["nginx-ingress", "spoa-hub"] });
   const content = { loaded, watches: allWatches(loaded.spec), ...loadStores(loaded), schemas: loaded.schemas };
   const subject = await renderSubject(content, { version: "3.4", path: testHaproxy("3.4") }, {});
@@ -191,7 +191,7 @@ test("explain's HAProxy sandbox starts with the configuration of the bundled tem
   };
 });
 
-test("a URL is traced to its certificate, rule, steps, path, backend and endpoints", async () => {
+test("`haptic explain` shows the certificate, routing rule, backend and endpoints that serve a URL", async () => {
   const text = formatExplanation(await ask("https://shop.test/app/v1/x?q=1"));
   for (const line of [
     /^Result: +The request is forwarded to 127.0.0.1:\d+; the pod was not contacted \(conditional\)/m,
@@ -210,7 +210,7 @@ test("a URL is traced to its certificate, rule, steps, path, backend and endpoin
     assert.match(text, line);
 });
 
-test("explain gives the status and cause for an unknown host or path, a dead backend and a denied request", async () => {
+test("haptic explain gives status and cause for an unknown URL, a dead backend and a denied request", async () => {
   for (const [url, status, reason, mentions] of [
     ["http://none.test/", 404, "no_host", "Add a rule for the host"],
     ["http://foreign.test/", 404, "no_host", "IngressClassNotFound Ingress default/foreign"],
@@ -228,26 +228,26 @@ test("explain gives the status and cause for an unknown host or path, a dead bac
   }
 });
 
-test("explain shows that a path with an encoded slash is denied by the decoded path's allow list", async () => {
+test("haptic explain shows that a path with an encoded slash is denied by the decoded path's allow list", async () => {
   const { status, rule: chosen, steps } = await ask("http://npm.test/@acme%2flib");
   const answering = steps.find(({ answered }) => answered === 403);
   assert.equal([status, chosen.object, answering.name], [403, "Ingress default/registry", "allow"]);
 });
 
-test("allow lists and basic auth are evaluated with the given client address and headers", async () => {
+test("`haptic explain` evaluates allow lists and basic auth with the given client IP and headers", async () => {
   for (const client of ["10.1.2.3", "2001:db8::1"])
     assert.is((await ask("https://shop.test/office", { client })).outcome, "forwarded");
   const header = [["authorization", `Basic ${btoa("ann:hunter2")}`]];
   assert.is((await ask("https://shop.test/basic", { header })).outcome, "forwarded");
 });
 
-test("a misspelled --gateway lists only the ports of Gateways", async () => {
+test("`haptic explain` rejects an unknown --gateway name and lists the Gateways with their ports", async () => {
   const { hint } = await ask("https://shop.test/app", { gateway: "egde" }).catch((error) => error);
   assert.match(hint, /^Correct --gateway .*443 \(Gateway default\/edge\)/);
   assert.not.match(hint, "(status)");
 });
 
-test("a Gateway rule that did not match is listed with the failed header match", async () => {
+test("`haptic explain` lists an HTTPRoute rule that did not match, with the failed header match", async () => {
   const { rule: chosen, lostRules } = await ask("https://shop.test/app", { gateway: "edge" });
   assert.equal(
     [chosen.object, lostRules[0].reason],
@@ -255,7 +255,7 @@ test("a Gateway rule that did not match is listed with the failed header match",
   );
 });
 
-test("every request-processing step in the catalog has a description for explain to print", () => {
+test("`haptic explain` has a description for every request-processing step, such as basic auth", () => {
   const source = readFileSync(join(root, "charts/haptic/charts/libraries/base/route/step-catalog.yaml"), "utf8");
   const steps = Object.keys(parse(source).templatingSettings.extraContext.routeSteps);
   assert.ok(steps.includes("basic_auth"));
@@ -266,7 +266,7 @@ test("every request-processing step in the catalog has a description for explain
   );
 });
 
-test("explain names the policy or filter behind each processing step, and shows an invalid policy's Event", async () => {
+test("`haptic explain` names the policy or filter behind each action, and an invalid policy's Event", async () => {
   const { cause, steps } = await ask("https://shop.test/limited", { client: "10.9.9.9" });
   assert.is(cause.reason, "address_denied");
   assert.equal(sourcesOf({ steps }), {
@@ -280,7 +280,7 @@ test("explain names the policy or filter behind each processing step, and shows 
   assert.match(formatExplanation(broken), /InvalidRoutePolicy HAProxyRoutePolicy default\/broken: .*"absent"/);
 });
 
-test("explain names both the auth-url and auth-forward-body annotations as an external auth step's source", async () => {
+test("`haptic explain` attributes external auth to the auth-url and auth-forward-body annotations", async () => {
   for (const [name, step] of Object.entries({ grpc: "grpc_auth", body: "body_auth" }))
     assert.is(
       sourcesOf(await ask(`https://shop.test/${name}`))[step],
@@ -288,7 +288,7 @@ test("explain names both the auth-url and auth-forward-body annotations as an ex
     );
 });
 
-test("a shared rate limit that fails closed is noted as not evaluated, and its store is not needed", async () => {
+test("`haptic explain` skips a rate limit that needs the shared Valkey store, and says so", async () => {
   for (let i = 0; i < 2; i++) {
     const { outcome, conditions } = await ask("https://shop.test/limited");
     assert.is(outcome, "forwarded");
@@ -296,7 +296,7 @@ test("a shared rate limit that fails closed is noted as not evaluated, and its s
   }
 });
 
-test("explain evaluates NGINX snippets, and reports the original status and cause behind a custom error page", async () => {
+test("haptic explain evaluates NGINX snippets, and shows the real status behind a custom error page", async () => {
   const gone = await ask("https://shop.test/snippet?old=1");
   assert.equal([gone.status, gone.cause.reason], [410, "nginx_return"]);
   assert.match(sourcesOf(gone).nginx_location, "configuration-snippet of Ingress default/snippet");
@@ -308,7 +308,7 @@ test("explain evaluates NGINX snippets, and reports the original status and caus
   assert.equal([outcome, backend.source], ["forwarded", "Service default/web"]);
 });
 
-test("explain traces routes with caching or session persistence to their Service", async () => {
+test("haptic explain traces routes with caching or session persistence to their Service", async () => {
   const [cached, session] = [await ask("https://shop.test/cached"), await ask("https://shop.test/session")];
   for (const { outcome, backend } of [cached, session])
     assert.equal([outcome, backend.source], ["forwarded", "Service default/web"]);
@@ -317,7 +317,7 @@ test("explain traces routes with caching or session persistence to their Service
   assert.is(sourcesOf(session).session, "spec.rules[3].sessionPersistence of HTTPRoute default/guarded");
 });
 
-test("explain shows the final Service and endpoints of a route that passes through internal proxy hops", async () => {
+test("haptic explain shows the final Service of a route that HAProxy proxies through itself", async () => {
   for (const [path, name, reason] of [
     ["verified", "verified"],
     ["deadline", "web"],
@@ -334,7 +334,7 @@ test("explain shows the final Service and endpoints of a route that passes throu
   }
 });
 
-test("explain lists regex and header rules with their host and path, whether or not the request matches", async () => {
+test("haptic explain lists regex and header rules with host and path, whether or not they match", async () => {
   const { cause, lostRules } = await ask("http://picky.test:8000/none");
   assert.is(cause.reason, "no_path");
   assert.is(lostRules[0].match, "picky.test, path /b[0-9]");
@@ -346,14 +346,14 @@ test("explain lists regex and header rules with their host and path, whether or 
   assert.is(chosen.match, "picky.test, path prefix /a, header x-a");
 });
 
-test("explain reports 503 and notes the reason if the input files have no EndpointSlices", async () => {
+test("haptic explain reports 503 and notes the reason if the input files have no EndpointSlices", async () => {
   folder.write({ "bare.json": list(service("web"), ingress("web", { "web.test/": "web" })) });
   const { out, err } = await haptic("http://web.test/", "--library=default", "-f", "bare.json");
   assert.match(out, "HAProxy answers 503");
   assert.match(err, "only from the EndpointSlices in the files");
 });
 
-test("auth services and WAFs are noted as not evaluated, and no real address is contacted", async () => {
+test("`haptic explain` contacts no auth service, WAF or backend, and lists the checks it skipped", async () => {
   for (const [path, condition] of Object.entries({
     sso: /auth service was not asked/,
     auth: /auth service/,
@@ -369,7 +369,7 @@ test("auth services and WAFs are noted as not evaluated, and no real address is 
   assert.equal([outcome, backend.source, connections], ["passthrough", "Service default/web", 0]);
 });
 
-test("explain's sandbox configuration keeps no original outbound address, listener or external program", () => {
+test("`haptic explain` strips real addresses, listeners and programs from its local HAProxy config", () => {
   const { text } = isolateConfig(`global
   log 192.0.2.1:514 local0
   stats socket 192.0.2.1:1
@@ -390,7 +390,7 @@ listen web
   assert.not.match(text, "192.0.2.1");
 });
 
-test("explain treats a custom Lua file as safe only if it is plain data without function calls", () => {
+test("haptic explain treats a custom Lua file as safe only if it is plain data without function calls", () => {
   const scripts = { data: 'A = { b = "f(x)", c = [[ g() ]] } -- h()', call: "f(1)", sugar: 'f "x"', table: "f{}" };
   const files = new Map(Object.entries(scripts).map(([name, text]) => [name, Buffer.from(text)]));
   assert.equal(findForeignScripts([...files.keys(), "absent"], files), ["call", "sugar", "table", "absent"]);
@@ -452,7 +452,7 @@ test("without input files, explain reads the configuration and the objects from 
   }
 });
 
-test("explain rejects a URL with a bad scheme, unused port or credentials, and does not echo the password", async () => {
+test("haptic explain rejects a URL with a bad scheme, unused port or password, and hides the password", async () => {
   const options = { request: "GET", header: [], client: "192.0.2.1" };
   assert.throws(() => parseRequest("ftp://shop.test/", options), /URL is invalid/);
   assert.throws(() => parseRequest("http://ann:hunter2@shop.test/", options), /^(?!.*hunter2).*credentials/);

@@ -28,7 +28,7 @@ async function check(args, expectedCode, pattern, input = "") {
 }
 
 needing(test, missingPrograms("helm"))(
-  "the chart accepts migrate-check's suggested values, and without them routes are reported as exposed",
+  "`haptic migrate-check` suggests valid Helm values, and reports routes that lose access control without them",
   async () => {
     const values = await check(["-f", "-", "-o", "values"], 0, /nginxIngress/, manifest);
     const { libraryRefs } = (await renderChart(parse(values))).get("HAProxyTemplateConfig").spec;
@@ -38,7 +38,7 @@ needing(test, missingPrograms("helm"))(
   },
 );
 
-test("migrate-check -o values prints how many objects fail when --fail-on makes it exit with 1", async () => {
+test("haptic migrate-check -o values prints how many objects fail when --fail-on makes it exit with 1", async () => {
   await check(
     ["-f", "shop.json", "-o", "values", "--fail-on", "unverified"],
     1,
@@ -46,13 +46,13 @@ test("migrate-check -o values prints how many objects fail when --fail-on makes 
   );
 });
 
-test("migrate-check exits with 2 for invalid YAML or input without a matching Ingress", async () => {
+test("haptic migrate-check exits with 2 for invalid YAML or input without a matching Ingress", async () => {
   await check(["-f", "-"], 2, /:\d+: /, "a: [");
   await check(["-f", "shop.json", "--class", "other"], 2, /no Ingress found.*The input has \["nginx"\]/s);
 });
 
 needing(test, missingRealPlane())(
-  "migrate-check on a cluster reports a missing Secret as blocking, and an unreadable one as unverified",
+  "`haptic migrate-check` says that a missing Secret blocks migration, and that an unreadable one is unverified",
   async () => {
     const plane = await startRealPlane("127.41.9.2");
     const kubectl = (args, input = "") =>

@@ -103,7 +103,7 @@ spec:
 });
 base.after(() => folder.remove());
 
-test("render prints all files with libraries, selectors and post-processing applied, and notes omissions", async () => {
+test("`haptic render` prints haproxy.cfg and the maps, and lists the input objects that it ignored", async () => {
   const { code, out, err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "resources"]);
   assert.is(
     out,
@@ -138,7 +138,7 @@ odd two
   assert.is(code, 0);
 });
 
-test("--namespace applies to objects without one, and --snippet renders a single snippet", async () => {
+test("`haptic render` takes a default namespace from --namespace, and one snippet from --snippet", async () => {
   const args = ["render", "-f", "c.yaml", "--resources", "resources/apps.yaml", "--snippet", "apps"];
   const { code, out } = await folder.haptic([...args, "--namespace", "shop"]);
   assert.is(code, 0);
@@ -151,7 +151,7 @@ test("--namespace applies to objects without one, and --snippet renders a single
   assert.match(unknown.err, "snippets: apps");
 });
 
-test("with --schema-dir a misspelt field is an error at its line in the file, and objects have types", async () => {
+test("`haptic render --schema-dir` reports a template's misspelled field with its line and a hint", async () => {
   const args = ["--resources", "resources", "--schema-dir", "schemas"];
   const { code, err } = await folder.haptic(["render", "-f", "misspelt.yaml", ...args]);
   assert.is(code, 1);
@@ -163,7 +163,7 @@ test("with --schema-dir a misspelt field is an error at its line in the file, an
   assert.is((await folder.haptic(["render", "-f", "c.yaml", "--schema-dir", "nowhere"])).code, 1);
 });
 
-test("--output-dir writes every file at its path, with keys readable only by the owner", async () => {
+test("`haptic render --output-dir` writes every file, with private keys readable only by the owner", async () => {
   const example = join(root, "examples/ingress");
   const args = ["render", "-f", join(example, "config.yaml"), "--resources", join(example, "demo.yaml")];
   const { code, out } = await folder.haptic([...args, "--output-dir", "out"]);
@@ -178,7 +178,7 @@ test("--output-dir writes every file at its path, with keys readable only by the
   assert.ok(printed.out.includes(readFileSync(join(folder.path, "out/haproxy.cfg"), "utf8")));
 });
 
-test("JSON output has files, notes, events and a profile", async () => {
+test("the JSON output of `haptic render` has the rendered files, notes, Events and template timings", async () => {
   const { out } = await folder.haptic([
     "render",
     "-f",
@@ -215,14 +215,14 @@ test("JSON output has files, notes, events and a profile", async () => {
   ]);
 });
 
-test("--profile prints a table, --trace each template's begin and end", async () => {
+test("`haptic render` prints timings with --profile, and each template's start and end with --trace", async () => {
   const { err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "resources", "--profile", "--trace"]);
   assert.match(err, /count +total ms +self ms +max ms {2}template\n/);
   assert.match(err, / 2 +[\d.]+ +[\d.]+ +[\d.]+ {2}apps\n/);
   assert.match(err, /Rendering: apps\nCompleted: apps \([\d.]+ms\)\n/);
 });
 
-test("render names an object whose template fails, renders the others and exits with 1", async () => {
+test("haptic render names an object whose template fails, renders the others and exits with 1", async () => {
   const { code, out, err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "bad"]);
   assert.is(code, 1);
   assert.match(out, "backend edge_one from d");
@@ -232,7 +232,7 @@ test("render names an object whose template fails, renders the others and exits 
   assert.match(err, "HAProxyTemplateLibrary edge/lib spec.templateSnippets.apps.template (c.yaml:");
 });
 
-test("configuration errors are reported with file and line", async () => {
+test("`haptic render` reports configuration errors with file and line", async () => {
   for (const [file, message] of [
     ["revision.yaml", /^revision\.yaml:\d+: libraryRefs requires HAProxyTemplateLibrary lib at revision "2"/],
     ["wrong.yaml", /undefined: nothing[\s\S]*wrong\.yaml:22\)/],
@@ -254,7 +254,7 @@ test("configuration errors are reported with file and line", async () => {
   );
 });
 
-test("render exits with 2 for invalid command-line arguments", async () => {
+test("haptic render exits with 2 for invalid command-line arguments", async () => {
   assert.is((await folder.haptic(["render"])).code, 2);
   assert.is((await folder.haptic(["render", "-f", "c.yaml", "--chekc"])).code, 2);
   assert.is((await folder.haptic(["rendr"])).code, 2);
@@ -287,7 +287,7 @@ checked("--check validates the output with HAProxy", async () => {
   assert.ok(existsSync(join(folder.path, "refused/haproxy.cfg")), "what was refused can be looked at");
 });
 
-test("render --check without an HAProxy binary says that it skipped the check, and exits with 0", async () => {
+test("haptic render --check without an HAProxy binary says that it skipped the check, and exits with 0", async () => {
   const env = { PATH: "/nowhere", HAPTIC_HAPROXY: "", XDG_CACHE_HOME: folder.path };
   const { code, err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "resources", "--check"], "", env);
   assert.is(code, 0);

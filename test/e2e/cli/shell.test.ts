@@ -24,18 +24,18 @@ const bash = (script) =>
     env: { ...process.env, NODE: process.execPath, ROOT: root },
   });
 
-test("the merged configuration renders from a pipe, and a closed pipe ends the command quietly", () => {
+test("`haptic render` reads a configuration from stdin, and prints no error when piped into `head`", () => {
   const { status, stdout, stderr } = bash("haptic validate -f c.yaml --dump-merged | haptic render -f - | head -1");
   assert.equal([status, stdout, stderr], [0, "==> haproxy.cfg <==\n", ""]);
 });
 
-test("a write to a full disk exits with 1 and a one-line error", () => {
+test("the CLI exits with 1 and a one-line error if it writes its output to a full disk", () => {
   const { status, stderr } = bash("haptic render -f c.yaml > /dev/full");
   assert.is(status, 1);
   assert.match(stderr, /^haptic: cannot write to standard output: ENOSPC.*\n$/);
 });
 
-test("render -o json reports an unwritable output file or a missing HAProxy binary as JSON", () => {
+test("haptic render -o json reports an unwritable output file or a missing HAProxy binary as JSON", () => {
   for (const [flags, message] of [
     ["--output-dir blocked", "haproxy.cfg"],
     ["--check --haproxy ./absent", "absent"],
@@ -47,7 +47,7 @@ test("render -o json reports an unwritable output file or a missing HAProxy bina
   }
 });
 
-test("render --output-dir lists leftover files in the directory that it did not write", () => {
+test("haptic render --output-dir lists leftover files in the directory that it did not write", () => {
   assert.match(bash("haptic render -f c.yaml --output-dir out").stderr, "did not write: certs/old.pem\n");
 });
 

@@ -27,7 +27,7 @@ test("`haptic template -e` prints the expression's value followed by a newline",
   assert.is(out, "HELLO WORLD\n");
 });
 
-test("later values files win, and JavaScript's constructor is undefined in templates", async () => {
+test("`haptic template` prefers the last --values file, and treats `constructor` as an undefined name", async () => {
   const { out } = await folder.haptic(["template", "-e", "name", "--values", "values.yaml", "--values", "more.json"]);
   assert.is(out, "you\n");
   const hostile = await folder.haptic(["template", "-e", "constructor"]);
@@ -53,7 +53,7 @@ test("with --schema-dir, a misspelled field of a resource from --values is an er
   assert.is((await folder.haptic(["template", "-e", "route.spec.hots", "--values", "routes.yaml"])).out, "\n");
 });
 
-test("a template file can render and import the other files given", async () => {
+test("`haptic template` lets a template include and import the other files on the command line", async () => {
   const files = ["t/main.tmpl", "t/lib.tmpl", "t/part-a.tmpl"].flatMap((name) => ["-f", name]);
   const { code, out, err } = await folder.haptic(["template", ...files, "--values", "values.yaml"]);
   assert.is(err, "");
@@ -61,7 +61,7 @@ test("a template file can render and import the other files given", async () => 
   assert.is(code, 0);
 });
 
-test("a template can come from standard input", async () => {
+test("`haptic template` renders a template read from standard input", async () => {
   const { out } = await folder.haptic(["template", "-f", "-", "--values", "values.yaml"], "hi {{ name }}");
   assert.is(out, "hi world");
 });
@@ -74,7 +74,7 @@ test("every template error is reported with file, line, column and caret, and th
   assert.match(err, "^");
 });
 
-test("errors as JSON name file and line", async () => {
+test("`haptic template` includes the file and line in errors printed as JSON", async () => {
   const { code, out } = await folder.haptic(["template", "-f", "fails.tmpl", "--values", "values.yaml", "-o", "json"]);
   assert.is(code, 1);
   const { ok, problems } = JSON.parse(out) as { ok: boolean; problems: Record<string, unknown>[] };
@@ -87,7 +87,7 @@ test("errors as JSON name file and line", async () => {
   );
 });
 
-test("--check finds errors without running the template", async () => {
+test("`haptic template --check` reports compile errors without running the template", async () => {
   assert.equal(await folder.haptic(["template", "-f", "fails.tmpl", "--values", "values.yaml", "--check"]), {
     code: 0,
     out: "",
@@ -103,7 +103,7 @@ test("`haptic template --emit` prints the JavaScript that the template compiles 
   assert.match(out, "function*");
 });
 
-test("invalid values files are reported with file and line", async () => {
+test("`haptic template` reports an invalid --values file with file name and line", async () => {
   const broken = await folder.haptic(["template", "-e", "1", "--values", "broken.yaml"]);
   assert.is(broken.code, 1);
   assert.match(broken.err, /^broken\.yaml:1: YAML: /);
@@ -120,7 +120,7 @@ test("invalid values files are reported with file and line", async () => {
   assert.match(missing.err, /^none\.yaml: cannot be read: /);
 });
 
-test("a wrong command line has exit code 2 and names the flag", async () => {
+test("`haptic template` exits with 2 and names the flag if an argument is invalid", async () => {
   for (const [args, message] of [
     [[], "pass either -e EXPRESSION or -f FILE"],
     [["-e", "1", "-f", "bad.tmpl"], "pass either"],

@@ -17,13 +17,13 @@ const failing = passing.replace("}}:80", "}}:81");
 const folder = new Folder();
 test.after(() => folder.remove());
 
-test("validate exits with 1 and prints the documented output for the guide's failing example test", async () => {
+test("haptic validate exits with 1 and prints the documented output for the guide's failing example test", async () => {
   const { code, out } = await folder.write({ "config.yaml": failing }).haptic(["validate", "-f", "config.yaml"]);
   assert.is(code, 1);
   assert.is(withoutTimes(out), `${withoutTimes(block("text"))}\nTests: 0 passed, 1 failed, 1 total \n`);
 });
 
-test("--watch reruns after each save, survives invalid input and stops on SIGINT", async () => {
+test("`haptic validate --watch` reruns after each save, survives invalid input and stops on SIGINT", async () => {
   folder.write({ "config.yaml": passing });
   const child = spawn(
     process.execPath,
@@ -47,7 +47,7 @@ test("--watch reruns after each save, survives invalid input and stops on SIGINT
   assert.equal(await once(child, "exit"), [0, null]);
 });
 
-test("--test selects tests, and --coverage counts the snippets that they ran", async () => {
+test("`haptic validate --test` runs only matching tests, and --coverage counts the snippets they ran", async () => {
   const snippets = {
     plain: "# plain",
     inherited: "# inherited",

@@ -50,7 +50,7 @@ test("a new Ingress host is served by both HAProxy pods", async () => {
   await until("everything is settled", settled, 20_000);
 });
 
-test("relists, unchanged updates and drift checks cause no apply, check, reload or write", async () => {
+test("relists and no-op object updates cause no HAProxy update, validation, reload or API write", async () => {
   const config = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", name: "ingress" };
   stage.api.objects.patch(config, { spec: { dataplane: { driftPreventionInterval: "1s" } } });
   const isReported = (): boolean =>
@@ -77,7 +77,7 @@ test("relists, unchanged updates and drift checks cause no apply, check, reload 
   assert.equal(work(stage.counters()), work(before));
 });
 
-test("a stopped agent does not delay the other pod, and catches up after its restart", async () => {
+test("one HAProxy pod's stopped agent does not delay updates to the other, and catches up on restart", async () => {
   await one.agent().close();
   setEndpoints(stage.api, "web", upstreams.slice(1, 2), 9080);
   await until("the other pod has the change", serves(two, upstreams[1]));

@@ -36,7 +36,7 @@ const warns = (pattern) =>
   until(`an Event matches ${pattern}`, () => events().some((text) => pattern.test(text)), 30_000);
 const variable = (name) => stage.controller().variables[name]();
 
-test("a configuration whose critical HTTP source returns 503 is deployed once the source recovers", async () => {
+test("a configuration whose required HTTP download returns 503 is deployed once the download succeeds", async () => {
   objects.apply(config);
   await warns(/HTTPFetchFailed.*503/);
   await warns(/is critical/);
@@ -59,7 +59,7 @@ test("an invalid or oversized block list download is ignored, and a valid one ap
   assert.equal([stage.counters().reloads, variable("inputRejections")], [1, []]);
 });
 
-test("a hanging HTTP source does not block another, whose binary content reaches the pod unchanged", async () => {
+test("a template's hanging HTTP download does not keep another downloaded file from reaching HAProxy", async () => {
   let held;
   source.routes["/list"] = (response) => (held ??= response);
   await until("a refresh hangs", () => held !== undefined);
@@ -77,7 +77,7 @@ test("a hanging HTTP source does not block another, whose binary content reaches
   assert.equal([held.destroyed, variable("inputRejections")], [false, []]);
 });
 
-test("a fetched block list stays enforced across a controller restart, and its token is in no diagnostics", async () => {
+test("a downloaded block list survives a controller restart, and diagnostics omit its auth token", async () => {
   source.routes["/list"] = (response, { headers }) =>
     response.end(headers.authorization === "Bearer s3cret" ? "127.0.0.0/8" : "");
   objects.apply({

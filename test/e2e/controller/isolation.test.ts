@@ -135,7 +135,7 @@ test("a restarted controller serves the last good revision of each invalid objec
   assert.equal(rejected(), []);
 });
 
-test("a restarted controller that cannot render gives a new pod the published configuration", async () => {
+test("a controller restarted with a broken template sends a new pod the config saved in HAProxyCfg", async () => {
   await until(
     "the plan is published",
     () =>

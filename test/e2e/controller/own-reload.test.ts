@@ -17,7 +17,7 @@ interface Cfg {
   };
 }
 
-check("an agent-initiated reload is published with its cause, counted, and reported in an Event", async () => {
+check("an HAProxy reload that the agent starts by itself is reported with its cause in an Event", async () => {
   const upstream = `${PREFIX}.51`;
   const closeUpstreams = await startUpstreams([upstream], 9080);
   const stage = await startStage(PREFIX);

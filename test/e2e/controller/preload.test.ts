@@ -72,7 +72,7 @@ const untilReloadIsPending = (pod) =>
 const untilPreloaded = (pod) => until("the pod is preloaded", async () => (await stateOf(pod)).running_plan_id !== "");
 
 testStart(
-  "a pod configured ahead of validation turns ready only when validation passes, with no second reload",
+  "an HAProxy pod given a not yet validated configuration turns ready once validation passes, with no second reload",
   async (stage) => {
     const pod = await stage.startPod(0);
     assert.is(await isReady(pod), false);
@@ -87,7 +87,7 @@ testStart(
 );
 
 testStart(
-  "an agent restart leaves its pod unready before the first configuration is validated, and ready after",
+  "after an agent restart, an HAProxy pod is ready only if its first configuration has passed validation",
   async (stage) => {
     const pod = await stage.startPod(0);
     await stage.startController(answering("shop"));

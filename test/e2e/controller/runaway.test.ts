@@ -26,13 +26,13 @@ const LONG = '{% s := "aaaaaaaa" %}{% for i in seq(20) %}{% s = s + s %}{% end %
 const RUNAWAYS: readonly (readonly [what: string, line: string, message: RegExp])[] = [
   ["an endless loop", "{% @for %}{% end %}", /fuel limit reached/],
   [
-    "a recursion",
+    "exponential recursion",
     "{% macro M(n int) %}{% if n > 0 %}{{ M@(n-1) }}{{ M@(n-1) }}{% end %}{% end %}{{ M(100) }}",
     /fuel limit reached/,
   ],
   ["a huge sequence", "{{ len(seq@(1000000000)) }}", /1000000000 numbers are too many/],
-  ["a text that doubles", '{% s := "aaaaaaaa" %}{% for %}{% s = s @+ s %}{% end %}', /a string of more than 32 MiB/],
-  ["a catastrophic pattern", `${LONG}{{ regex_search@(s, "(a*)*(b|a*)*c$") }}`, /too much work without a pause/],
+  ["a huge string", '{% s := "aaaaaaaa" %}{% for %}{% s = s @+ s %}{% end %}', /a string of more than 32 MiB/],
+  ["a very slow regex", `${LONG}{{ regex_search@(s, "(a*)*(b|a*)*c$") }}`, /too much work without a pause/],
   [
     "a huge sort",
     "{{ len(sort_by@(seq(200000), func(a any, b any) int { return toint(b) - toint(a) })) }}",
@@ -137,7 +137,7 @@ async function whileProbed(what: string, during: () => Promise<void>): Promise<v
 }
 
 for (const [what, marked, message] of RUNAWAYS) {
-  test(`${what} in a configuration is rejected with its location, while probes and the last good configuration keep working`, async () => {
+  test(`a template with ${what} is rejected with its location, and HAProxy keeps serving`, async () => {
     const text = good.haproxyConfig.template.replace(/\n*$/, "\n");
     const line = text.split("\n").length;
     const parts = marked.split("@");
@@ -173,7 +173,7 @@ for (const [what, marked, message] of RUNAWAYS) {
 
 const WORK = 'toint(item | dig_string("0", "metadata", "annotations", "work"))';
 
-test("an Ingress whose snippet exceeds the template step limit is reported, and other changes still deploy", async () => {
+test("an Ingress that exceeds the template execution limit is reported, and other changes still deploy", async () => {
   const [name, snippet] = Object.entries(good.templateSnippets).find(
     ([, { incremental, template }]) => incremental !== undefined && template.includes("planRegistry.Backend("),
   )!;
@@ -203,7 +203,7 @@ test("an Ingress whose snippet exceeds the template step limit is reported, and 
   await served(cluster, HOST);
 });
 
-test("an Ingress that drives the main template over its step limit is quarantined, with the template line", async () => {
+test("an Ingress that makes the main template loop too long is rejected, with the template line", async () => {
   // Read the annotation once. Reading it in each of fifty million iterations takes a minute on a slow processor.
   const line = `{%- for _, item := range resources.ingresses.List() -%}{%- work := ${WORK} -%}{%- for i := 0; i < work; i++ -%}{%- end -%}{%- end -%}`;
   const text = good.haproxyConfig.template.replace(/\n*$/, "\n");

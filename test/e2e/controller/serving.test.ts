@@ -54,7 +54,7 @@ test("endpoint changes and new hosts are served without an HAProxy reload", asyn
   assert.is(stage.counters().reloads, before.reloads);
 });
 
-test("a controller restart applies and reloads nothing", async () => {
+test("a controller restart sends no update to the HAProxy pods and causes no reload", async () => {
   await until("the pod has all that it shall have", () => {
     const views = stage.controller().variables["pods"]?.() as {
       applied: string;
@@ -75,7 +75,7 @@ test("a controller restart applies and reloads nothing", async () => {
   assert.is(await workerPid(), worker);
 });
 
-test("a configuration that HAProxy rejects changes nothing, and is reported until it is fixed", async () => {
+test("a configuration that HAProxy rejects is not deployed, and is reported until it is fixed", async () => {
   const name = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", name: "ingress" };
   const config = stage.api.objects.get(name) as unknown as { spec: { haproxyConfig: { template: string } } };
   const good = config.spec.haproxyConfig.template;
@@ -106,7 +106,7 @@ test("a configuration that HAProxy rejects changes nothing, and is reported unti
   await until("the condition is well again", () => condition()?.status === "True");
 });
 
-test("an object with an unclosed quote reaches no pod, and is reported until it is fixed", async () => {
+test("an object that renders an unclosed quote into haproxy.cfg is reported and not deployed", async () => {
   const name = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", name: "ingress" };
   const config = stage.api.objects.get(name) as unknown as { spec: { haproxyConfig: { template: string } } };
   const good = config.spec.haproxyConfig.template;

@@ -73,7 +73,7 @@ function processesOf(folder: string): string[] {
     .filter((line) => line.includes(folder));
 }
 
-test("--once passes its smoke test and ends with one line of JSON", async () => {
+test("`haptic dev --once` serves test traffic without a failure and prints the result as JSON", async () => {
   const once = dev("--once");
   const code = await once.exit;
   const lastLine = once.output().trimEnd().split("\n").at(-1)!;
@@ -87,7 +87,7 @@ test("--once passes its smoke test and ends with one line of JSON", async () => 
   assert.ok(smokeResult.startMs > 0);
 });
 
-test("haptic dev serves and watches a manifests folder, reports changes, and leaves nothing behind after Ctrl-C", async () => {
+test("`haptic dev` serves a manifests folder, applies its edits, and cleans up after Ctrl-C", async () => {
   cpSync(join(root, "examples/ingress"), manifests, { recursive: true });
   const running = dev(`--manifests=${manifests}`, "--pods=1");
   await running.said(/live traffic: demo\.localhost is served by web-\d+/);
@@ -130,7 +130,7 @@ test("haptic dev serves and watches a manifests folder, reports changes, and lea
   assert.equal([existsSync(folder), processesOf(folder)], [false, []]);
 });
 
-test("haptic dev leaves nothing behind after SIGKILL", async () => {
+test("`haptic dev` leaves no child process or temporary directory behind after SIGKILL", async () => {
   const running = dev("--pods=1");
   const folder = await running.said(/files in (\S+)\/haproxy-1\/base/);
   assert.ok(processesOf(folder).length >= 4);
@@ -139,7 +139,7 @@ test("haptic dev leaves nothing behind after SIGKILL", async () => {
   await until("the folder's end", () => !existsSync(folder), 5_000);
 });
 
-test("manifests that cannot be served are an error that names them", async () => {
+test("`haptic dev` exits with 1 if the manifests lack the requested HAProxyTemplateConfig", async () => {
   const empty = mkdtempSync(join(manifests, "empty-"));
   const running = dev(`--manifests=${empty}`);
   assert.is(await running.exit, 1);
@@ -153,7 +153,7 @@ test("manifests that cannot be served are an error that names them", async () =>
   );
 });
 
-test("--startup-timeout limits the start, and the error names the flag", async () => {
+test("`haptic dev` fails and names --startup-timeout if its startup exceeds that timeout", async () => {
   const running = dev("--pods=1", "--startup-timeout=100ms");
   assert.is(await running.exit, 1);
   assert.match(running.errors(), /no live traffic after 0\.1 s: .*\n.*raise --startup-timeout/);

@@ -56,7 +56,7 @@ async function run(source: string, httpPort: number, scenario: (dev: Running) =>
 }
 
 needing(base, missingHaproxy("3.4"))(
-  "the minimal example serves its Service and follows edits of objects and templates",
+  "`haptic dev` serves the minimal example, and applies edits to its manifests and templates",
   () =>
     run("examples/minimal", 8080, async (dev) => {
       await dev.expect("shop.default.localhost", 200);
@@ -77,7 +77,7 @@ needing(base, missingHaproxy("3.4"))(
 );
 
 needing(base, missingHaproxy("3.4") ?? missingRoot())(
-  "the basic example, which binds port 80, deploys and follows edits",
+  "`haptic dev` serves the basic example although it binds port 80, and applies edits to its files",
   () =>
     run("test/unit/config/reference-examples/01-minimal-config.yaml", 80, async (dev) => {
       dev.edit("config.yaml", "bind *:80", "bind *:80\n          mode http\n          http-request return status 418");

@@ -44,7 +44,7 @@ spec:
         paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}}}}]
 `;
 
-test("a request to one pod counts against the rate limit on the other, and doctor links to the pods' metrics", async () => {
+test("two HAProxy pods share one rate limit counter, and `haptic doctor` links to their metrics", async () => {
   const manifests = mkdtempSync(join(tmpdir(), "haptic-shared-limits-"));
   cpSync(resolve(import.meta.dirname, "../../../examples/demo"), manifests, { recursive: true });
   writeFileSync(join(manifests, "limits.yaml"), MANIFESTS);

@@ -52,7 +52,7 @@ for (const page of globSync("docs/**/*.md", { cwd: root }).sort()) {
     const example = documents[0].toJS();
     const [firstKey] = Object.keys(example);
     if (firstKey in helmValues) {
-      test(`${page}: the chart accepts example ${index + 1}`, async () => {
+      test(`${page}: the chart accepts Helm values example ${index + 1}`, async () => {
         assert.ok((await renderChart(example)).get("HAProxyTemplateConfig"));
       });
     } else if (firstKey in schema.properties.spec.properties) {
@@ -61,7 +61,7 @@ for (const page of globSync("docs/**/*.md", { cwd: root }).sort()) {
   }
 }
 
-test("the README's template is part of the minimal example", () => {
+test("the template shown in the README matches the minimal example's source", () => {
   const [, excerpt] = /^```text\n(.*?)^```$/ms.exec(read("README.md"));
   assert.ok(minimal.spec.haproxyConfig.template.includes(excerpt));
 });

@@ -88,7 +88,7 @@ const index = pages.find(({ name }) => name === "README.md")!;
 let proxy: Proxy | undefined;
 let sidecar;
 
-test("HAProxy serves the manifests of all recipes, and none causes an Event", async () => {
+test("HAProxy serves the example manifests of all docs/recipes pages, and none causes an Event", async () => {
   const objects = [];
   for (const page of pages) objects.push(...(await collectObjects(page)));
   const ids = objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
@@ -120,7 +120,7 @@ test("HAProxy serves the manifests of all recipes, and none causes an Event", as
 });
 
 for (const { name, files, checks } of pages.filter((page) => page !== index)) {
-  test(`docs/recipes/${name} works as written`, async () => {
+  test(`the commands in docs/recipes/${name} give the documented output`, async () => {
     assert.ok(proxy, "HAProxy did not start");
     assert.ok(index.text.includes(`](${name})`), "README.md does not list it");
     assert.ok(files.size > 0, "it has no manifest");

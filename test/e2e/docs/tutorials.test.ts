@@ -80,7 +80,7 @@ for (const page of [
   "docs/guides/add-an-annotation.md",
   "docs/guides/route-a-custom-resource.md",
 ]) {
-  test(`${page} works as written`, async () => {
+  test(`the commands in ${page} give the documented output`, async () => {
     const text = readFileSync(join(root, page), "utf8");
     // The section "Try it" starts another `haptic dev`, so only the full test tier runs it.
     const tested = isFullTier ? text : text.split("\n## Try it\n")[0];

@@ -245,7 +245,7 @@ for (const [index, version] of haproxyVersions.entries()) {
     }
   });
 
-  test(`HAProxy ${version} serves each name its certificate, over HTTP/2, and other names the default one`, async () => {
+  test(`HAProxy ${version} selects certificates by SNI over HTTP/2, and the default for unknown names`, async () => {
     const stop = await serve(cluster(), version, address);
     try {
       assert.equal(await handshake(address, "demo.localhost"), { subject: "demo.localhost", protocol: "h2" });

@@ -137,7 +137,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     assert.equal(await cluster.workerPids(), pids, "no worker was replaced");
   });
 
-  part(false)(`${api.name}: an outage disturbs no traffic, and later changes are served`, async () => {
+  part(false)(`${api.name}: an API outage fails no request, and later changes reach HAProxy`, async () => {
     site.unharmed(
       await underLoad(cluster, { host: HOST }, async () => {
         const away = cluster.api.outage(OUTAGE_MS);
@@ -148,7 +148,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     );
   });
 
-  part(false)(`${api.name}: after a compaction the controller lists again and serves the missed changes`, async () => {
+  part(false)(`${api.name}: after an etcd compaction the controller relists and deploys missed changes`, async () => {
     const lists = async (): Promise<number> => {
       const { apiRequests = {} } = (await cluster.counters()) as unknown as { apiRequests?: Record<string, number> };
       return Object.entries(apiRequests).reduce((sum, [name, count]) => sum + (/list/.test(name) ? count : 0), 0);
@@ -166,7 +166,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     assert.ok((await lists()) > before, "the lists were read again");
   });
 
-  part(false)(`${api.name}: stalled watches only delay changes`, async () => {
+  part(false)(`${api.name}: changes made while watches stall reach HAProxy once they resume`, async () => {
     site.unharmed(
       await underLoad(cluster, { host: HOST }, async () => {
         relay.freeze();
@@ -178,7 +178,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     );
   });
 
-  part(false)(`${api.name}: silently dead connections are replaced, and the missed changes are served`, async () => {
+  part(false)(`${api.name}: the controller replaces half-open API connections and deploys missed changes`, async () => {
     site.unharmed(
       await underLoad(cluster, { host: HOST, pauseMs: 100 }, async () => {
         relay.forget();
@@ -190,7 +190,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
   });
 
   part(false)(
-    `${api.name}: a webhook that hangs on status and Event writes delays no change, and is reported until it recovers`,
+    `${api.name}: a webhook that blocks status and Event writes is reported and delays no HAProxy update`,
     async () => {
       site.unharmed(
         await underLoad(cluster, { host: HOST }, async () => {
@@ -220,7 +220,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
   );
 
   part(true)(
-    `${api.name}: losing read access to one type keeps its last objects and other changes, and is reported until restored`,
+    `${api.name}: losing RBAC access to EndpointSlices is reported, and HAProxy keeps the last known endpoints`,
     async () => {
       site.unharmed(
         await underLoad(cluster, { host: HOST }, async () => {

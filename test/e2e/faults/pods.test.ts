@@ -119,7 +119,7 @@ for (const victim of ["worker", "master"] as const) {
 }
 
 part(true)(
-  "on a full disk the pod keeps serving and reports the failure, the other pod is updated, and both converge afterwards",
+  "an HAProxy pod with a full disk keeps serving, reports the failed update, and catches up once space is free",
   async () => {
     const pids = await cluster.workerPids();
     const filler = join(tree(), "filler");
@@ -150,7 +150,7 @@ function fill(path: string): void {
 }
 
 part(false)(
-  "on a read-only directory the pod keeps serving across an agent restart, and catches up afterwards",
+  "an HAProxy pod with a read-only config directory serves across an agent restart, and catches up once writable",
   async () => {
     const pids = await cluster.workerPids();
     const from = cluster.lines.length;
@@ -221,7 +221,7 @@ async function stateOf(): Promise<{ applied_plan_id: string; invariant_violation
   });
 }
 
-part(false)("a restored old copy of the directory causes a full resend without disturbing traffic", async () => {
+part(false)("a pod whose config directory is reset to an old copy gets all files again and keeps serving", async () => {
   const copy = join(tree(), "old");
   cpSync(join(tree(), ".haptic"), copy, {
     recursive: true,
@@ -252,7 +252,7 @@ function controllerClock(): number {
 }
 
 for (const seconds of [HOUR, -HOUR]) {
-  clockPart(false)(`stepping one process's clock by ${seconds / HOUR} h changes nothing`, async () => {
+  clockPart(false)(`a clock jump of ${seconds / HOUR} h causes no failed request and no HAProxy reload`, async () => {
     const pids = await cluster.workerPids();
     const processes: readonly (readonly [string, number])[] = [
       ["controller", cluster.controllerPid],

@@ -11,7 +11,7 @@ import { GATEWAY_PORT, httpRoute, withExample } from "./example.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 
-test("the Gateway example serves its route, reports status, takes changes without a reload and denies invalid routes", () =>
+test("the Gateway API example serves its HTTPRoute, updates without a reload and denies invalid routes", () =>
   withExample(async ({ api, client }, address) => {
     const expectHeader = (path: string, headers: Record<string, string>, name: string, value: string) =>
       until(

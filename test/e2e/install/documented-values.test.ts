@@ -174,6 +174,7 @@ test("the guide to separate internal and external Helm releases gives the docume
   }
 });
 
-for (const { name, values } of switches) test(`an Ingress is served with these template libraries toggled: ${name}`, () => serve(values, "--no-hooks"));
+for (const { name, values } of switches)
+  test(`an Ingress is served with these template libraries toggled: ${name}`, () => serve(values, "--no-hooks"));
 
 test.run();

@@ -114,9 +114,9 @@ test.before(() => {
 });
 base.after(() => rmSync(scratch, { recursive: true, force: true }));
 
-if (isFullTier) test("a package installed from git serves traffic", () => installAndServe(`git+file://${clone}`));
+if (isFullTier) test("the npm package installed from git serves traffic", () => installAndServe(`git+file://${clone}`));
 
-test("a tarball packed in a fresh clone serves traffic and explains a URL", async () => {
+test("the npm tarball packed in a fresh clone serves traffic and runs `haptic explain`", async () => {
   const project = await installAndServe(join(clone, run(clone, "npm", "pack", "--silent")));
   checkExplain(project);
   await checkRoutesView(project);

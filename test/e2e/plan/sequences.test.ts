@@ -43,7 +43,7 @@ for (const [i, version] of VERSIONS.entries()) {
   if (ONLY !== undefined && ONLY !== version) continue;
   const check = needing(test, missingHaproxy(version));
 
-  check(`after ${CHANGES} random changes, HAProxy ${version} equals a fresh one started from the files`, async () => {
+  check(`after ${CHANGES} random updates, the running HAProxy ${version} matches its files on disk`, async () => {
     const rig = await Rig.start({
       binary: testHaproxy(version)!,
       identities,

@@ -85,7 +85,7 @@ for (const [i, version] of VERSIONS.entries()) {
     });
   }
 
-  check(`HAProxy ${version}: after all changes the worker equals a fresh one`, async () => {
+  check(`HAProxy ${version}: after many updates, the running process matches one started from its files`, async () => {
     const model = beginning();
     await rig!.apply(model);
     assert.equal(await rig!.differences([]), []);
@@ -111,7 +111,7 @@ for (const [i, version] of VERSIONS.entries()) {
     },
   );
 
-  check(`HAProxy ${version}: a reload inside the interval is scheduled; endpoints do not wait for it`, async () => {
+  check(`HAProxy ${version}: a reload waits for the minimum reload interval, but endpoint changes do not`, async () => {
     // The reload interval must cover the first reload and the second render, even on a busy machine.
     const on = await pod("paced", 7, 10_000);
     rigs.push(on);

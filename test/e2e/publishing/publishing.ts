@@ -76,7 +76,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
   const podEntry = async (pod = 0): Promise<DeployedToPod | undefined> =>
     (await cfg()).status?.deployedToPods?.find(({ podName }) => podName === cluster.pods[pod]!.pod.spec.name);
 
-  test(`${api.name}: the HAProxyCfg resource becomes Ready, and the published files match those on the pod`, async () => {
+  test(`${api.name}: HAProxyCfg becomes Ready, and it and its file resources match the pod's files`, async () => {
     await eventually("there is something to wait for", () => cfg());
     await cluster.kubectl(["wait", "--for=condition=Ready", `hpcfg/${CFG}`, "--timeout=40s"]);
     await cluster.kubectl(["wait", "--for=condition=Validated", "htplcfg/ingress", "--timeout=10s"]);
@@ -96,7 +96,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     }
   });
 
-  test(`${api.name}: kubectl get shows the main columns of every kind`, async () => {
+  test(`${api.name}: kubectl get shows the printer columns of each of the controller's CRDs`, async () => {
     await cluster.kubectl(["wait", "--for=condition=Ready", "hpmap,hpgf,hpcl", "--all", "--timeout=20s"]);
     const shown = await cluster.kubectl(["get", "htplcfg,hpcfg,hpmap"]);
     assert.match(shown, /NAME +STATUS +AGE/);
@@ -121,7 +121,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     }
   });
 
-  test(`${api.name}: private keys appear only in Secrets`, async () => {
+  test(`${api.name}: TLS private keys are stored only in Secrets, never in custom resources or Events`, async () => {
     const { items: held } = JSON.parse(await secrets()) as { items: { data: { certificate: string } }[] };
     const keys = held
       .map(({ data }) => Buffer.from(data.certificate, "base64").toString())
@@ -155,7 +155,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     );
   });
 
-  test(`${api.name}: a Service's timeout annotation is published as a map entry and reloads no pod`, async () => {
+  test(`${api.name}: a Service's timeout annotation appears in an HAProxyMapFile and reloads no pod`, async () => {
     const reloads = async (): Promise<readonly unknown[]> =>
       ((await inForce()).status?.deployedToPods ?? []).map(({ podName, lastReloadAt }) => [podName, lastReloadAt]);
     const before = await reloads();
@@ -205,7 +205,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     );
   });
 
-  test(`${api.name}: resources that publish unused files are deleted, and unchanged ones are not recreated`, async () => {
+  test(`${api.name}: deleting an Ingress deletes the copy of its certificate, and keeps other files`, async () => {
     const uids = async (): Promise<ReadonlyMap<string, string>> =>
       new Map(
         [
@@ -234,7 +234,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     for (const [name, uid] of stayed) assert.is(uid, before.get(name), `${name} was written anew`);
   });
 
-  test(`${api.name}: content above the threshold is compressed and reads back unchanged`, async () => {
+  test(`${api.name}: a haproxy.cfg over compressionThreshold is stored compressed in HAProxyCfg`, async () => {
     const patch = { spec: { controller: { configPublishing: { compressionThreshold: 1_000 } } } };
     await cluster.kubectl(["patch", "htplcfg", "ingress", "--type=merge", "-p", JSON.stringify(patch)]);
     await eventually(
@@ -250,7 +250,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     assert.is(found.spec.checksum, `sha256:${createHash("sha256").update(onPod("haproxy.cfg")).digest("hex")}`);
   });
 
-  test(`${api.name}: an idle or restarted controller writes only the Lease`, async () => {
+  test(`${api.name}: an idle or restarted controller writes no Kubernetes object except its Lease`, async () => {
     const writes = ({ apiWrites }: Counters): object =>
       Object.fromEntries(Object.entries(apiWrites).filter(([resource]) => !resource.startsWith("leases")));
     await inForce();
@@ -277,7 +277,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     assert.is((await cfg()).metadata.resourceVersion, version);
   });
 
-  test(`${api.name}: a deleted HAProxyMapFile CRD blocks no deployment, and maps are republished when it returns`, async () => {
+  test(`${api.name}: HAProxy is updated without the HAProxyMapFile CRD, whose objects return with it`, async () => {
     await cluster.kubectl(["delete", "crd", "haproxymapfiles.haproxy-haptic.org"]);
     await cluster.apply(...(await hostObjects(cluster, "blind", "blind.example")));
     await served(cluster, "blind.example");

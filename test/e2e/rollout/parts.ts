@@ -49,13 +49,13 @@ export const PARTS: readonly Part[] = [
   },
   {
     name: "slow",
-    title: "changes made during a slow reload are active after it",
+    title: "endpoint and host changes made during a slow HAProxy reload take effect once it finishes",
     stage: () => BUSY,
     prove: (stage, extent) => slowReload(stage, HOLD_MS[extent]),
   },
   {
     name: "baselines",
-    title: "two pods with different configurations each get the smallest update to the newest one",
+    title: "an HAProxy pod that missed several changes catches up in one update, and reloads only if needed",
     stage: () => BUSY,
     prove: (stage) => differentBaselines(stage),
   },

@@ -19,7 +19,7 @@ const figures: string[] = [];
 test.after(() => stages.close());
 
 for (const { title, stage, prove } of PARTS) {
-  test(`short run: ${title}`, async () => {
+  test(title, async () => {
     for (const line of await prove(await stages.of(stage("bounded")), "bounded")) {
       figures.push(line);
       process.stdout.write(`${line}\n`);
@@ -28,7 +28,7 @@ for (const { title, stage, prove } of PARTS) {
 }
 
 needing(base, missing ?? missingAioquic())(
-  "short run: at least 100 HTTP/3 requests are sent during forced reloads, and none fails",
+  "none of at least 100 HTTP/3 requests fails while HAProxy reloads repeatedly",
   () => {
     const line = figures.find((one) => one.includes("HTTP/3")) ?? "";
     assert.match(line, /HTTP\/3: [1-9]\d{2,} requests, 0 failed/);

@@ -133,7 +133,7 @@ function explanationOf({ namespace }) {
   return { ...explained[namespace], text: formatExplanation(explained[namespace]) };
 }
 
-test("the controller quarantines invalid Ingresses and reports Services whose pods are failing", async () => {
+test("the controller excludes invalid Ingresses and reports Services whose pods are failing", async () => {
   const existing = [HEALTHY, ...INCIDENTS].flatMap(existingFor);
   const [ingressClass] = await clusterObjects();
   await system.start([ingressClass, defaultSecret, haproxyService(POD_LABELS), ...existing], snippets);
@@ -151,7 +151,7 @@ test("the controller quarantines invalid Ingresses and reports Services whose po
 });
 
 for (const incident of INCIDENTS)
-  test(`explain predicts the client's result and gives cause and fix when ${incident.title}`, async () => {
+  test(`haptic explain predicts the response and gives cause and fix when ${incident.title}`, async () => {
     const explanation = explanationOf(incident);
     const { cause, findings, possibleFailures, text } = explanation;
     const result = await request(incident);
@@ -165,7 +165,7 @@ for (const incident of INCIDENTS)
     assert.match(text, fix);
   });
 
-test("explain uses the deployed configuration to name a healthy URL's pod, and reports no problem", () => {
+test("`haptic explain` names the pod behind a healthy URL in the cluster, and reports no problem", () => {
   const { basis, notChecked, events, findings, text } = explanationOf(HEALTHY);
   assert.equal([basis.source, notChecked, events, findings], ["deployed", [], [], []]);
   assert.match(text, `to 127.0.0.1:${backends.blue.port}; the pod was not contacted`);
@@ -184,7 +184,7 @@ const readView = async (view: string, query = {}) =>
   (await routes.read(parseViewQuery(view, new URLSearchParams(query)))).body;
 const askBox = async (url: string) => (await routes.explain({ url, method: "GET" }, new AbortController().signal)).body;
 
-test("the Routes view and its explain form both report failing servers", async () => {
+test("the dashboard reports failing backend servers in its routes table and when it traces a URL", async () => {
   const { rows } = await readView("routes");
   const rowOf = (name: string) => rows.find(({ host }) => host === `${name}.test`);
   assert.equal(
@@ -203,13 +203,13 @@ test("the Routes view and its explain form both report failing servers", async (
 const named = (...namespaces: string[]) => INCIDENTS.filter(({ namespace }) => namespaces.includes(namespace));
 
 for (const incident of named("misspelled", "uncovered"))
-  test(`the Routes view finds the object by its host and explains the cause: ${incident.title}`, async () => {
+  test(`the dashboard finds a failing route by host and shows the cause when ${incident.title}`, async () => {
     const { rows } = await readView("routes", { search: `${incident.namespace}.test`, health: "failing" });
     assert.match(JSON.stringify(rows), `${incident.namespace}/site`);
     assert.match((await askBox(urlOf(incident))).cause.message, incident.cause);
   });
 
-test("the command explains a healthy URL while other Ingresses are quarantined", async () => {
+test("`haptic explain` reports a healthy URL as forwarded although other Ingresses are invalid", async () => {
   folder.write({ kubeconfig: system.api.kubeconfig });
   const flags = ["--kubeconfig=kubeconfig", "-n", "default", "--haproxy", haproxy.path, "-o", "json"];
   const { code, out, err } = await folder.haptic(["explain", "http://healthy.test/", ...flags]);
@@ -217,7 +217,7 @@ test("the command explains a healthy URL while other Ingresses are quarantined",
   assert.equal([JSON.parse(out).outcome, JSON.parse(out).basis.source], ["forwarded", "deployed"]);
 });
 
-test("explain on manifest files quarantines invalid Ingresses and predicts the cluster's responses", async () => {
+test("`haptic explain` predicts the cluster's responses from manifests that include invalid Ingresses", async () => {
   const config = {
     apiVersion: "haproxy-haptic.org/v1alpha1",
     kind: "HAProxyTemplateConfig",
@@ -238,7 +238,7 @@ test("explain on manifest files quarantines invalid Ingresses and predicts the c
   assert.match(notChecked.join(), /accept connections.*Earlier revisions of .*typo\/site/);
 });
 
-test("applying explain's suggested fixes clears all failing backends and emits a Resolved Event", async () => {
+test("the fixes that `haptic explain` suggests restore all failing backends, with a Resolved Event", async () => {
   put(...INCIDENTS.flatMap(({ apply = [] }) => apply));
   for (const object of INCIDENTS.flatMap(({ remove = [] }) => remove)) system.remove(object);
   Object.assign(extraContext, ...INCIDENTS.map(({ settings }) => settings));
@@ -248,7 +248,7 @@ test("applying explain's suggested fixes clears all failing backends and emits a
 });
 
 for (const incident of INCIDENTS)
-  test(`after the fix, the request succeeds and explain reports nothing: ${incident.title}`, async () => {
+  test(`the fix that haptic explain suggests makes the request succeed when ${incident.title}`, async () => {
     const { pod = "blue" } = incident;
     const explanation = explanationOf(incident);
     const { cause, findings, text } = explanation;
@@ -256,7 +256,7 @@ for (const incident of INCIDENTS)
   });
 
 // This incident affects every Ingress, so it cannot happen together with the others.
-test("explain names an HAProxy Service that selects no pod, and its fix ends the outage", async () => {
+test("`haptic explain` names an HAProxy Service that selects no pod, and suggests a working fix", async () => {
   put(haproxyService({ ...POD_LABELS, tier: "typo" }));
   const { healthy } = await explainCluster([HEALTHY]);
   assert.equal([await request(HEALTHY), predict(healthy)], ["refused", "refused"]);

@@ -54,7 +54,7 @@ test("controllers and HAProxy pods start in a cluster with many TLS Ingresses", 
   );
 });
 
-test("endpoint, API key and allow list changes deploy while many invalid certificates are being identified", async () => {
+test("many invalid TLS Secrets do not block endpoint, API key and allow list changes on other routes", async () => {
   await whileAnswering(system, { "tls many-0.test": "first", "other.test/admin": 401 }, async () => {
     await system.withChecksHeld(async () => {
       system.put(...(await renewals(true)), endpoints("other", "green"));
@@ -96,7 +96,7 @@ async function awaitFastLane(): Promise<void> {
   }
 }
 
-test("a path moved between Ingresses always requires its API key, even while invalid objects are isolated", async () => {
+test("a path moved between Ingresses always needs its API key, even while other objects fail validation", async () => {
   const guarded = { "api-key-secret": "keys" };
   const from = (...paths) => ingress("other", "from", ["/from", ...paths], guarded);
   const to = (...paths) => ingress("other", "to", ["/to", ...paths], guarded, { service: paths[0] ? "next" : "web" });
@@ -115,7 +115,7 @@ test("a path moved between Ingresses always requires its API key, even while inv
   for (const object of [from(), to()]) system.remove(object);
 });
 
-test("an API key is revoked even while an Ingress in its namespace waits for invalid objects to be isolated", async () => {
+test("a revoked API key gets 401 even while a new Ingress in its namespace still awaits validation", async () => {
   system.put(keySecret("other", "key-1", "leaked"));
   await awaitAnswers(system, { "other.test/admin leaked": "blue" });
   await system.settle();
@@ -127,7 +127,7 @@ test("an API key is revoked even while an Ingress in its namespace waits for inv
   system.remove(waiting);
 });
 
-test("an IP allow list moved from a route to its Gateway stays enforced while invalid objects are isolated", async () => {
+test("an allow list moved from HTTPRoute to Gateway stays enforced while other objects fail validation", async () => {
   const app = (policy?: string) => httpRoute("other", "app", [{ type: "PathPrefix", value: "/" }], { policy });
   const closed = { sourceAddress: { allow: ["192.0.2.0/24"] } };
   const own = routePolicy("other", "own", closed);
@@ -146,7 +146,7 @@ test("an IP allow list moved from a route to its Gateway stays enforced while in
   for (const object of [app(), own, listenerPolicy("other", {}), gateway([])]) system.remove(object);
 });
 
-test("an Ingress that gains an IP allow list and then proves invalid answers 503 instead of reverting to open", async () => {
+test("an invalid Ingress edit that adds an IP allow list gives 503, not the old unrestricted route", async () => {
   const settings = { "allowlist-source-range": "192.0.2.0/24", "ssl-ciphers": "NOSUCH" };
   const late = (...more) => ingress("other", "late", ["/"], more[0], { host: "late.test", ...more[1] });
   system.put(late());
@@ -230,7 +230,7 @@ test("API key authentication that is deployed but not yet validated stays enforc
   system.remove(guarded());
 });
 
-test("controllers restart although most Ingresses fail to render, and admit fixes and other classes' Ingresses", async () => {
+test("controllers start, and their webhook admits valid Ingresses, even if most Ingresses fail to render", async () => {
   const guarded = { "api-key-secret": "keys" };
   const users = ["a", "b"].map((name) => ingress("other", name, ["/admin"], guarded, { host: `${name}.test` }));
   system.put(...users, ingress("many", "site", ["/"]));
@@ -258,7 +258,7 @@ test("controllers restart although most Ingresses fail to render, and admit fixe
   await awaitAnswers(system, { "b.test/admin key-3": "blue" });
 });
 
-test("a leader that restarts into a rejected configuration yields the Lease to the standby that still serves", async () => {
+test("a leader restarted with an invalid configuration hands its Lease to the working standby", async () => {
   system.configure({ "global-top-900-typo": { template: "{{ typo }}" } });
   const { name } = await system.leader();
   await system.stopReplica(name, "kill");

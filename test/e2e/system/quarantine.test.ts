@@ -67,7 +67,7 @@ test("controllers and HAProxy pods start with Ingresses in several namespaces an
   await system.start([...(await clusterObjects()), ...tenants.flat(), ...workloads, ...gateway], snippets);
 });
 
-test("the standby's webhook denies an Ingress with the same invalid backend settings as an existing one", async () => {
+test("the standby controller's webhook denies an invalid Ingress even if another has the same error", async () => {
   system.put(ingress("twin", "stored", ["/"], BAD_CIPHERS));
   await isQuarantined("Ingress twin/stored");
   await system.admitOnStandby();
@@ -84,20 +84,20 @@ test("an Ingress with a rejected edit still requires its API key and receives en
   });
 });
 
-test("a new Ingress that is rejected answers 503 instead of leaving its paths to a shorter route", async () => {
+test("a new invalid Ingress answers 503 instead of falling through to a shorter path prefix", async () => {
   system.put(ingress("added", "private", ["/private"], BAD_CIPHERS));
   await settleOn({ "added.test/private/x": 503, "added.test/": "blue" });
   system.put(ingress("added", "private", ["/moved"], BAD_CIPHERS));
   await settleOn({ "added.test/private/x": "blue", "added.test/moved": 503 });
 });
 
-test("a new HTTPRoute that is rejected answers 503 instead of leaving its paths to a shorter route", async () => {
+test("a new invalid HTTPRoute answers 503 instead of falling through to a shorter path prefix", async () => {
   const port = await system.gatewayPort();
   system.put(httpRoute("private", "/private", { broken: "yes" }));
   await settleOn({ [`any.test:${port}/private`]: 503, [`any.test:${port}/`]: "blue" });
 });
 
-test("a rejected renewal is blamed on its Secret, and the previous certificate keeps serving", async () => {
+test("an invalid renewed certificate is reported on its Secret, and the previous one keeps serving", async () => {
   system.put(await tlsSecret("renewed", "weak", { isWeak: true }));
   await isQuarantined("Secret renewed/tls");
   await settleOn({ "tls renewed.test": "first", "renewed.test/": "blue" });
@@ -164,7 +164,7 @@ test("invalid ciphers that fail only once an endpoint exists are blamed on the I
   await settleOn({ "latent.test/": "green", "latent.test/typo": 503 });
 });
 
-test("routes of quarantined objects respond the same after all controllers restart, also on a new pod", async () => {
+test("routes of invalid objects respond the same after all controllers restart, also on a new pod", async () => {
   const before = await system.quarantined();
   await whileAnswering(system, lasting, async () => {
     await system.restartAll();
@@ -175,7 +175,7 @@ test("routes of quarantined objects respond the same after all controllers resta
   assert.equal(await system.quarantined(), before);
 });
 
-test("a last good TLS key is stored only in Secrets, and is no longer served once its Secret is deleted", async () => {
+test("a TLS key kept after an invalid renewal is stored only in Secrets, and dropped with its Secret", async () => {
   const holders = Object.entries({
     v1: ["ConfigMap", "Event"],
     "haproxy-haptic.org/v1alpha1": ["HAProxyTemplateConfig", "HAProxyCfg"],
@@ -188,7 +188,7 @@ test("a last good TLS key is stored only in Secrets, and is no longer served onc
   await awaitAnswers(system, { "tls renewed.test": "default" });
 });
 
-test("quarantined Ingresses are served with their newest revision once they or their Secrets are fixed", async () => {
+test("rejected Ingresses are served with their newest spec once they or their Secrets are fixed", async () => {
   system.put(keySecret("poisoned", "key-2"), ingress("added", "private", ["/moved"]));
   system.put(adminIngress("edited", { "api-key-header": "x-other" }));
   await awaitAnswers(system, {

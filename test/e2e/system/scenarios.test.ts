@@ -16,11 +16,11 @@ const { HAPTIC_SCENARIOS = isFullTier ? "1-30" : "1-1", HAPTIC_STEPS, HAPTIC_SHR
 const [first, last = first] = HAPTIC_SCENARIOS.split("-").map(Number);
 
 if (HAPTIC_STEPS !== undefined) {
-  test("the scenario replayed from HAPTIC_STEPS keeps access rules enforced and healthy routes served", async () =>
+  test("cluster changes replayed from HAPTIC_STEPS bypass no access rule and break no valid route", async () =>
     assert.equal(await runScenario(HAPTIC_STEPS.split(" ")), undefined));
 } else {
   for (let seed = first; seed <= last; seed++) {
-    test(`random scenario ${seed} keeps access rules and revocations enforced, and healthy routes served and updated`, async () => {
+    test(`random cluster changes (seed ${seed}) bypass no access rule and break no valid route`, async () => {
       const violation = await runScenario(generate(seed));
       if (violation === undefined) return;
       const { steps, message } = HAPTIC_SHRINK === "0" ? violation : await shrink(violation, runScenario);
@@ -30,7 +30,7 @@ if (HAPTIC_STEPS !== undefined) {
   }
 }
 
-test("a failing random scenario is reduced to the steps that cause the failure, for at most five minutes", async () => {
+test("the fuzzer shrinks a failing sequence of cluster changes to the steps that cause the failure", async () => {
   const steps = [..."abcdefghijkl"];
   let replays = 0;
   const replay = async (some) => {

@@ -151,7 +151,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
   const CONFIG_OBJECT = `HAProxyTemplateConfig default/${CONFIG.name}`;
 
   for (const { what, edit, reason, text } of edits) {
-    test(`${api.name}: a configuration edit that ${what} delays no other change, and is reported until it is fixed`, async () => {
+    test(`${api.name}: a template edit that ${what} is reported, and other changes still deploy`, async () => {
       const pids = await cluster.workerPids();
       await cluster.setSnippet(SNIPPET, edit);
       try {

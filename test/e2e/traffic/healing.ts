@@ -40,7 +40,7 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
     await eventually("no fault is left", async () => (await cluster.faults()).length === 0, HEALED_MS);
   };
 
-  test(`${api.name}: an agent killed during applies disturbs no traffic, and its pod catches up`, async () => {
+  test(`${api.name}: killing the agent during HAProxy updates fails no request, and its pod catches up`, async () => {
     const [wounded] = cluster.pods;
     const before = wounded!.restarts("agent");
     const report = await underLoad(cluster, { host: HOST }, async () => {

@@ -87,7 +87,7 @@ async function touch(manager: string): Promise<void> {
   assert.is(touched.length, OBJECTS, "as many objects as wanted were touched");
 }
 
-test("an idle cluster causes no apply, no check and no reload, and writes nothing but its Lease", async () => {
+test("an idle controller does not update, validate or reload HAProxy, and writes only its Lease", async () => {
   const requests = (): Promise<Readonly<Record<string, number>>> => cluster.api.requests!();
   const before = await cluster.counters();
   const pids = await cluster.workerPids();
@@ -121,7 +121,7 @@ test("an idle cluster causes no apply, no check and no reload, and writes nothin
   await eventually("the watches that were ended go on", async () => (await cluster.faults()).length === 0, 5_000);
 });
 
-test("a controller restart applies nothing, reloads nothing and runs at most one check", async () => {
+test("a restarted controller neither updates nor reloads HAProxy, and runs `haproxy -c` at most once", async () => {
   const pids = await cluster.workerPids();
   await cluster.stopController();
   cluster.startController();

@@ -38,7 +38,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
   });
   test.after(() => cluster.close());
 
-  test(`${version}: under load each new host reloads each pod once, no HTTP/1.1 request is lost, and refused HTTP/2 streams succeed on retry`, async () => {
+  test(`HAProxy ${version} reloads once per new host and loses no request if HTTP/2 clients retry`, async () => {
     const { reloads } = await cluster.counters();
     const seen = (): Promise<number[]> => Promise.all(cluster.pods.map((_, pod) => cluster.reloadsOf(pod)));
     const first = await seen();
@@ -74,7 +74,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
     process.stdout.write(`${report.requests} requests, ${HOSTS} new hosts, ${report.repeated} h2 streams repeated\n`);
   });
 
-  test(`${version}: under load a backend scales from 1 to 5 to 2 and moves, in the same worker, and no request fails`, async () => {
+  test(`HAProxy ${version}: scaling and replacing backend pods causes no reload and no failed request`, async () => {
     const { reloads } = await cluster.counters();
     const pids = await cluster.workerPids();
     const report = await underLoad(cluster, { host: HOST, pauseMs: 8, giveWay: true }, async () => {
@@ -94,7 +94,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
     assert.is((await cluster.counters()).reloads, reloads);
   });
 
-  test(`${version}: while a reload waits for its interval, endpoints of running backends change at once`, async () => {
+  test(`HAProxy ${version}: endpoint changes apply at once while a rate-limited reload is pending`, async () => {
     const seen = (): Promise<number[]> => Promise.all(cluster.pods.map((_, pod) => cluster.reloadsOf(pod)));
     const scheduled = async (): Promise<number> => (await cluster.counters()).appliesByMode["scheduled"] ?? 0;
     const report = await underLoad(cluster, { host: HOST, pauseMs: 8, giveWay: true }, async () => {

@@ -81,7 +81,7 @@ test("a failing validationTests entry keeps a new controller unready until the c
   assert.is(await readiness(), 200);
 });
 
-test("the output of `config view --input` passes `validate` offline with the schemas from `schemas pull`", async () => {
+test("a configuration and schemas exported from a cluster pass `haptic validate` offline", async () => {
   assert.match(await cluster.kubectl(["get", "htplcfg,htpllib", "-A"]), /\/ingress\s+Valid[^]*\/tests/);
   assert.match(await cluster.kubectl(["get", "haproxytemplatelibrary"]), "tests");
   await cluster.kubectl(["wait", "--for=condition=Validated", `htplcfg/${CONFIG.name}`]);
@@ -93,7 +93,7 @@ test("the output of `config view --input` passes `validate` offline with the sch
   assert.match(await haptic("validate -f haptic-config.yaml --schema-dir ./schemas"), "1 passed, 0 failed");
 });
 
-test("an edit that fails validationTests is not deployed, and the last good configuration still gets endpoints", async () => {
+test("a configuration edit that fails its validationTests is not deployed, but endpoint changes are", async () => {
   const workers = await cluster.workerPids();
   await setMarker("forbidden");
   assert.match((await condition("ConfigInvalid")).message, "1 of 1 validation tests failed");

@@ -230,7 +230,7 @@ test("a Helm upgrade that re-enables Gateway API, cache, WAF and OIDC under load
   await features.assertWorking(Object.keys(features.checks));
 });
 
-test("helm uninstall leaves only CRDs, user objects, GatewayClass, Gateway Services and default TLS Secret", async () => {
+test("helm uninstall leaves only CRDs, user objects, GatewayClass, Gateway Services and a TLS Secret", async () => {
   await helm("uninstall");
   const documented = [
     /^default\/HAProxyRoutePolicy\/read-only$/,

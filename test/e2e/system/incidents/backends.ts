@@ -29,7 +29,7 @@ function siteOnPort(namespace: string, number: number) {
 /** The embedded API has no EndpointSlice controller, so each Service comes with the slice that Kubernetes would write. */
 export const BACKEND_INCIDENTS: Incident[] = [
   {
-    title: "the targetPort is that of an earlier image",
+    title: "no pod listens on the Service's targetPort",
     namespace: "port",
     before: [site("port")],
     broken: [withPort("port", { targetPort: closed.port }), podsOn("port", closed)],
@@ -91,7 +91,7 @@ export const BACKEND_INCIDENTS: Incident[] = [
     apply: [endpoints("refusing", "blue")],
   },
   {
-    title: "one of two pods is ejected",
+    title: "HAProxy marks one of two pods down after connection errors",
     namespace: "half",
     before: [site("half")],
     broken: [podsAt("half", "127.0.0.1", "127.0.0.2")],

@@ -82,7 +82,7 @@ export const ROUTE_INCIDENTS: Incident[] = [
     apply: [site("typo", { "config-backend": "http-request set-header A b" })],
   },
   {
-    title: "a template hook fails for a new Ingress whose host has another for /",
+    title: "a new Ingress fails to render, and another Ingress serves / on its host",
     namespace: "added",
     url: "http://added.test/admin",
     before: [site("added")],
@@ -93,7 +93,7 @@ export const ROUTE_INCIDENTS: Incident[] = [
     apply: [ingress("added", "admin", ["/admin"])],
   },
   {
-    title: "a template hook fails for an Ingress edit, and the old path is requested",
+    title: "an Ingress edit fails to render, and the old path is requested",
     namespace: "edited",
     before: [site("edited")],
     broken: [failing(ingress("edited", "site", ["/new"]))],
@@ -103,7 +103,7 @@ export const ROUTE_INCIDENTS: Incident[] = [
     apply: [site("edited")],
   },
   {
-    title: "a template hook fails for an Ingress edit, and the new host is requested",
+    title: "an Ingress edit fails to render, and the new host is requested",
     namespace: "moved",
     before: [site("moved", {}, { host: "unmoved.test" })],
     broken: [failing(site("moved"))],
