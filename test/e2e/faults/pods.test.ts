@@ -180,7 +180,7 @@ for (const [what, harm] of [
   ["lost", (path: string) => rmSync(path)],
   ["spoilt", (path: string) => writeFileSync(path, "spoilt\n")],
 ] as const) {
-  part(what === "lost")(`a deployed file that is ${what} is detected, reported and sent again`, async () => {
+  part(what === "lost")(`a file that is ${what} on an HAProxy pod is reported and sent again`, async () => {
     const from = cluster.lines.length;
     const reloads = await cluster.reloadsOf(0);
     site.unharmed(
