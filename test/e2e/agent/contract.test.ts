@@ -293,24 +293,21 @@ check34(
   },
 );
 
-check34(
-  "a runtime map entry that a later reload removed does not make the agent reload HAProxy again",
-  async () => {
-    const { pod, controller, hosts, files } = await start("3.4", "127.107.17.1");
-    hosts["two.example"] = "one";
-    assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
-    delete hosts["two.example"];
-    const { reload } = await controller.load(files());
-    hosts["three.example"] = "one";
-    const result = await controller.change(files(), [entry("three.example")]);
-    assert.is(result.mode, "runtime");
-    // Give the agent time to compare HAProxy's runtime state with the files.
-    await new Promise((resolve) => setTimeout(resolve, 1_500));
-    const { haproxy, worker_ops_plan_id: ops, applied_plan_id: applied } = await pod.client.state();
-    assert.is(haproxy?.worker_pid, reload?.worker_pid, "no further reload");
-    assert.is(ops, applied);
-  },
-);
+check34("a runtime map entry that a later reload removed does not make the agent reload HAProxy again", async () => {
+  const { pod, controller, hosts, files } = await start("3.4", "127.107.17.1");
+  hosts["two.example"] = "one";
+  assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
+  delete hosts["two.example"];
+  const { reload } = await controller.load(files());
+  hosts["three.example"] = "one";
+  const result = await controller.change(files(), [entry("three.example")]);
+  assert.is(result.mode, "runtime");
+  // Give the agent time to compare HAProxy's runtime state with the files.
+  await new Promise((resolve) => setTimeout(resolve, 1_500));
+  const { haproxy, worker_ops_plan_id: ops, applied_plan_id: applied } = await pod.client.state();
+  assert.is(haproxy?.worker_pid, reload?.worker_pid, "no further reload");
+  assert.is(ops, applied);
+});
 
 check34("the agent verifies an added backend by querying HAProxy for that backend only", async () => {
   const { pod } = await start("3.4", "127.107.19.1");

@@ -237,52 +237,49 @@ check("an uploaded file that does not match its digest gets 400, and the agent k
   assert.is((await pod.client.state()).applied_plan_id, controller.planId);
 });
 
-check(
-  "the agent ignores a duplicate update, and on request reverts to the last validated configuration",
-  async () => {
-    const { pod, controller } = await start();
-    const first = await controller.load(one);
-    const worker = first.haproxy!.worker_pid;
-    const ops = [{ kind: "server_set_addr" as const, backend: "one", server: "s1", address: upstream, port: 9002 }];
-    const second = await controller.change(two, ops);
-    assert.is(second.mode, "runtime");
-    assert.is(second.lkg_plan_id, first.plan_id);
-    const again = {
-      ...deltaShipment(setOf(one), setOf(two), {
-        planId: second.plan_id,
-        prev: first.plan_id,
-        token: controller.token,
-        ops,
-      }),
-    };
-    assert.is(resultOf(await pod.client.apply(again.manifest, again.parts)).mode, "noop");
-    const promote = deltaShipment(setOf(two), setOf(two), {
+check("the agent ignores a duplicate update, and on request reverts to the last validated configuration", async () => {
+  const { pod, controller } = await start();
+  const first = await controller.load(one);
+  const worker = first.haproxy!.worker_pid;
+  const ops = [{ kind: "server_set_addr" as const, backend: "one", server: "s1", address: upstream, port: 9002 }];
+  const second = await controller.change(two, ops);
+  assert.is(second.mode, "runtime");
+  assert.is(second.lkg_plan_id, first.plan_id);
+  const again = {
+    ...deltaShipment(setOf(one), setOf(two), {
       planId: second.plan_id,
-      prev: second.plan_id,
+      prev: first.plan_id,
       token: controller.token,
-      extra: { validated_plan_id: second.plan_id },
-    });
-    const promoted = resultOf(await pod.client.apply(promote.manifest, promote.parts));
-    assert.is(promoted.mode, "noop");
-    assert.is(promoted.lkg_plan_id, second.plan_id);
-    const third = await controller.change(one, [
-      { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9001 },
-    ]);
-    assert.is(third.haproxy!.worker_pid, worker);
-    const revert = deltaShipment(setOf(one), setOf(one), {
-      planId: "unused",
-      prev: third.plan_id,
-      token: controller.token,
-      mode: "revert_lkg",
-    });
-    const reverted = resultOf(await pod.client.apply(revert.manifest, revert.parts));
-    assert.ok(reverted.ok, JSON.stringify(reverted.error));
-    assert.is(reverted.mode, "reload");
-    assert.is(reverted.applied_plan_id, second.plan_id);
-    assert.is(current(pod), two["haproxy.cfg"]);
-    assert.equal(await get(pod.address, "one.example"), { status: 200, body: "9002" });
-  },
-);
+      ops,
+    }),
+  };
+  assert.is(resultOf(await pod.client.apply(again.manifest, again.parts)).mode, "noop");
+  const promote = deltaShipment(setOf(two), setOf(two), {
+    planId: second.plan_id,
+    prev: second.plan_id,
+    token: controller.token,
+    extra: { validated_plan_id: second.plan_id },
+  });
+  const promoted = resultOf(await pod.client.apply(promote.manifest, promote.parts));
+  assert.is(promoted.mode, "noop");
+  assert.is(promoted.lkg_plan_id, second.plan_id);
+  const third = await controller.change(one, [
+    { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9001 },
+  ]);
+  assert.is(third.haproxy!.worker_pid, worker);
+  const revert = deltaShipment(setOf(one), setOf(one), {
+    planId: "unused",
+    prev: third.plan_id,
+    token: controller.token,
+    mode: "revert_lkg",
+  });
+  const reverted = resultOf(await pod.client.apply(revert.manifest, revert.parts));
+  assert.ok(reverted.ok, JSON.stringify(reverted.error));
+  assert.is(reverted.mode, "reload");
+  assert.is(reverted.applied_plan_id, second.plan_id);
+  assert.is(current(pod), two["haproxy.cfg"]);
+  assert.equal(await get(pod.address, "one.example"), { status: 200, body: "9002" });
+});
 
 check(
   "updates within the minimum reload interval share a delayed reload, but server changes apply at once",

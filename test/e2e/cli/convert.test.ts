@@ -145,15 +145,12 @@ ofRelease.before(async (context) => {
   Object.assign(context, JSON.parse((await convert("-f", "release.json", ...flags, "-o", "json")).out));
 });
 
-ofRelease(
-  "`haptic convert` turns global Ingress defaults into one HAProxyRoutePolicy per namespace",
-  ({ objects }) => {
-    assert.deepEqual(
-      objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
-      ["Gateway haptic", "HAProxyRoutePolicy haptic-defaults", "HTTPRoute a", "HTTPRoute b"],
-    );
-  },
-);
+ofRelease("`haptic convert` turns global Ingress defaults into one HAProxyRoutePolicy per namespace", ({ objects }) => {
+  assert.deepEqual(
+    objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
+    ["Gateway haptic", "HAProxyRoutePolicy haptic-defaults", "HTTPRoute a", "HTTPRoute b"],
+  );
+});
 
 ofRelease(
   "convert copies an Ingress's labels, except those by which a deployment tool would prune the route",

@@ -229,7 +229,9 @@ trafficSuite(
       assert.is((await get("basic", { headers })).headers["access-control-allow-origin"], "*");
     });
 
-    test("password hashes and API keys appear only in generated HAProxy files that are flagged as secret", ({ rendered }) => {
+    test("password hashes and API keys appear only in generated HAProxy files that are flagged as secret", ({
+      rendered,
+    }) => {
       const holders = [...rendered.files].filter(([, text]) => /abcdefghijklmnopqrstuu|horse|billing/.test(text));
       assert.equal(Object.fromEntries(holders.map(([path]) => [path, rendered.result.plan.files.get(path).secret])), {
         "haproxy.cfg": true,

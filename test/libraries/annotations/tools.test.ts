@@ -112,7 +112,9 @@ trafficSuite(
       assert.equal([await outcome("127.0.1.1"), await outcome("127.0.1.2")], ["solver", 403]);
     });
 
-    test("an ACME challenge path skips authentication, unless a rewrite or regex lets it reach other paths", ({ proxy }) =>
+    test("an ACME challenge path skips authentication, unless a rewrite or regex lets it reach other paths", ({
+      proxy,
+    }) =>
       assertRoutes(proxy, {
         [`folder.test${TOKEN}`]: "solver",
         [`moved.test${TOKEN}`]: 503,
@@ -153,52 +155,49 @@ const admit = (libraries, object, alias) =>
       ({ message }) => /Rule \w+|is reserved/.exec(message)?.[0] ?? message,
     );
 
-plain("an ACME solver is admitted without the fields that admins require, but not with a forbidden host or value", async () => {
-  const ruleFor = (resource, fields) => ({ enabled: true, resource, ...fields });
-  const owner = { path: "metadata.annotations.owner", required: true, pattern: "^team-" };
-  const rules = {
-    host: ruleFor("ingresses", { path: "spec.rules[*].host", required: true, pattern: "^shop" }),
-    owner: ruleFor("ingresses", owner),
-    tls: ruleFor("ingresses", { satisfiedBy: "tls" }),
-    types: ruleFor("ingresses", { path: "spec.rules[*].http.paths[*].pathType", allowed: ["Prefix"] }),
-    filters: ruleFor("httpRoutes", { path: "spec.rules[*].filters[*].type", required: true }),
-    hostnames: ruleFor("httpRoutes", { path: "spec.hostnames", required: true, pattern: "^shop" }),
-    policies: ruleFor("routePolicies", owner),
-  };
-  const live = withGatewayClass({ libraries: ["governance"], extraContext: { governance: { rules } } }).put(edge);
-  const cases = [
-    [solverIngress("a", "shop"), "ingresses", "admitted"],
-    [solverIngress("a", "bank"), "ingresses", "Rule host"],
-    [ingress("a", { [TOKEN]: "solver" }), "ingresses", "Rule host"],
-    [solverIngress("a", "shop", { owner: "nobody" }), "ingresses", "Rule owner"],
-    [solverIngress("a", "shop", {}, { defaultBackend: serviceBackend("web") }), "ingresses", "Rule owner"],
-    [ingress("a", { [`shop.test${TOKEN}`]: "solver", "shop.test/": "web" }), "ingresses", "Rule owner"],
-    [ingress("a", { [`~shop.test${TOKEN}|/`]: "web" }), "ingresses", "Rule owner"],
-    [solverRoute("a", "shop"), "httpRoutes", "admitted"],
-    [solverRoute("a", "bank"), "httpRoutes", "Rule hostnames"],
-    [solverRoute("a", "shop", { matches: [exact(TOKEN), exact("/")] }), "httpRoutes", "Rule filters"],
-    [
-      annotate(policy("a", { sourceAddress: { allow: ["10.0.0.1"] } }), { owner: "team-a" }),
-      "routePolicies",
-      "admitted",
-    ],
-    [policy("a", { sourceAddress: { allow: ["10.0.0.1"] } }), "routePolicies", "Rule policies"],
-  ];
-  for (const [index, [object, alias, expected]] of cases.entries())
-    assert.is(await admit(live, object, alias), expected, `case ${index}`);
-});
-
 plain(
-  "an ACME solver HTTPRoute for another namespace's host is admitted only in the Gateway's namespace",
+  "an ACME solver is admitted without the fields that admins require, but not with a forbidden host or value",
   async () => {
-    const live = withGatewayClass({ extraContext: { reserveHosts: true } }).put(edge, solverRoute("first", "shop"));
-    assert.is(await admit(live, route("team/shop", [rule("/", "web")], on("edge", "shop")), "httpRoutes"), "admitted");
-    assert.is(
-      await admit(live.remove(solverRoute("first", "shop")), solverRoute("b", "shop"), "httpRoutes"),
-      "admitted",
-    );
-    assert.is(await admit(live, solverRoute("rival/solver", "shop"), "httpRoutes"), "is reserved");
+    const ruleFor = (resource, fields) => ({ enabled: true, resource, ...fields });
+    const owner = { path: "metadata.annotations.owner", required: true, pattern: "^team-" };
+    const rules = {
+      host: ruleFor("ingresses", { path: "spec.rules[*].host", required: true, pattern: "^shop" }),
+      owner: ruleFor("ingresses", owner),
+      tls: ruleFor("ingresses", { satisfiedBy: "tls" }),
+      types: ruleFor("ingresses", { path: "spec.rules[*].http.paths[*].pathType", allowed: ["Prefix"] }),
+      filters: ruleFor("httpRoutes", { path: "spec.rules[*].filters[*].type", required: true }),
+      hostnames: ruleFor("httpRoutes", { path: "spec.hostnames", required: true, pattern: "^shop" }),
+      policies: ruleFor("routePolicies", owner),
+    };
+    const live = withGatewayClass({ libraries: ["governance"], extraContext: { governance: { rules } } }).put(edge);
+    const cases = [
+      [solverIngress("a", "shop"), "ingresses", "admitted"],
+      [solverIngress("a", "bank"), "ingresses", "Rule host"],
+      [ingress("a", { [TOKEN]: "solver" }), "ingresses", "Rule host"],
+      [solverIngress("a", "shop", { owner: "nobody" }), "ingresses", "Rule owner"],
+      [solverIngress("a", "shop", {}, { defaultBackend: serviceBackend("web") }), "ingresses", "Rule owner"],
+      [ingress("a", { [`shop.test${TOKEN}`]: "solver", "shop.test/": "web" }), "ingresses", "Rule owner"],
+      [ingress("a", { [`~shop.test${TOKEN}|/`]: "web" }), "ingresses", "Rule owner"],
+      [solverRoute("a", "shop"), "httpRoutes", "admitted"],
+      [solverRoute("a", "bank"), "httpRoutes", "Rule hostnames"],
+      [solverRoute("a", "shop", { matches: [exact(TOKEN), exact("/")] }), "httpRoutes", "Rule filters"],
+      [
+        annotate(policy("a", { sourceAddress: { allow: ["10.0.0.1"] } }), { owner: "team-a" }),
+        "routePolicies",
+        "admitted",
+      ],
+      [policy("a", { sourceAddress: { allow: ["10.0.0.1"] } }), "routePolicies", "Rule policies"],
+    ];
+    for (const [index, [object, alias, expected]] of cases.entries())
+      assert.is(await admit(live, object, alias), expected, `case ${index}`);
   },
 );
+
+plain("an ACME solver HTTPRoute for another namespace's host is admitted only in the Gateway's namespace", async () => {
+  const live = withGatewayClass({ extraContext: { reserveHosts: true } }).put(edge, solverRoute("first", "shop"));
+  assert.is(await admit(live, route("team/shop", [rule("/", "web")], on("edge", "shop")), "httpRoutes"), "admitted");
+  assert.is(await admit(live.remove(solverRoute("first", "shop")), solverRoute("b", "shop"), "httpRoutes"), "admitted");
+  assert.is(await admit(live, solverRoute("rival/solver", "shop"), "httpRoutes"), "is reserved");
+});
 
 plain.run();

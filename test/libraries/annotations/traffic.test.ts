@@ -171,28 +171,31 @@ trafficSuite(
       assert.equal([echo.url, echo.headers.host], ["/a?b", "paths.test"]);
     });
 
-    both("redirect annotations set the status and Location, and the HSTS header is sent only over HTTPS", async (get, { scheme }) => {
-      const plain = (result) => (scheme === "http" ? result : "web /");
-      await assertResults(get, {
-        "permanent/a?b": "301 https://new.test/a?b",
-        "www.permanent/a": `308 ${scheme}://permanent.test/a`,
-        "temporal/a": "307 https://new.test/",
-        "to-host/a": `302 ${scheme}://new.test:8/a`,
-        app: "302 /app",
-        "app/x": "404",
-        "partial/x": "302 https://home.test",
-        "old/a": `302 ${scheme}://partial.test/a`,
-        forced: plain("308 https://forced.test/"),
-        port: plain("302 https://port.test:8443/"),
-        "not-forced": plain("308 https://not-forced.test/"),
-        "no-tls": "web /",
-        "opt-out": "web /",
-      });
-      assert.is(
-        (await get("forced")).headers["strict-transport-security"],
-        scheme === "https" ? "max-age=60; preload" : undefined,
-      );
-    });
+    both(
+      "redirect annotations set the status and Location, and the HSTS header is sent only over HTTPS",
+      async (get, { scheme }) => {
+        const plain = (result) => (scheme === "http" ? result : "web /");
+        await assertResults(get, {
+          "permanent/a?b": "301 https://new.test/a?b",
+          "www.permanent/a": `308 ${scheme}://permanent.test/a`,
+          "temporal/a": "307 https://new.test/",
+          "to-host/a": `302 ${scheme}://new.test:8/a`,
+          app: "302 /app",
+          "app/x": "404",
+          "partial/x": "302 https://home.test",
+          "old/a": `302 ${scheme}://partial.test/a`,
+          forced: plain("308 https://forced.test/"),
+          port: plain("302 https://port.test:8443/"),
+          "not-forced": plain("308 https://not-forced.test/"),
+          "no-tls": "web /",
+          "opt-out": "web /",
+        });
+        assert.is(
+          (await get("forced")).headers["strict-transport-security"],
+          scheme === "https" ? "max-age=60; preload" : undefined,
+        );
+      },
+    );
 
     both(
       "special characters in annotated header values and fixed response bodies are sent unchanged",
@@ -241,30 +244,36 @@ trafficSuite(
       for (const name of ["cors", "cors-regex"]) assert.equal(await grants(name, "https://a.ok.test.x.test"), []);
     });
 
-    both("a host alias enforces its Ingress's IP restriction, and an Ingress rule for that host takes precedence", async (get) => {
-      await assertResults(get, { second: "web /", "pr-7": "web /", "pr-x": "404", taken: "other /" });
-      for (const name of ["second", "pr-7"]) assert.is((await get(name, { from: "127.0.1.9" })).status, 403);
-    });
+    both(
+      "a host alias enforces its Ingress's IP restriction, and an Ingress rule for that host takes precedence",
+      async (get) => {
+        await assertResults(get, { second: "web /", "pr-7": "web /", "pr-x": "404", taken: "other /" });
+        for (const name of ["second", "pr-7"]) assert.is((await get(name, { from: "127.0.1.9" })).status, 403);
+      },
+    );
 
-    both("canary annotations route a request by header first, then by cookie, then by weight", async (get, { rendered }) => {
-      const seen = async (name, headers, count = 8) =>
-        [...new Set(await repeat(count, () => get(name, { headers })))].sort().join();
-      assert.is(await seen("split", { "x-canary": "never", cookie: "beta=always" }), "web");
-      assert.is(await seen("split", { "x-canary": "x", cookie: "beta=always" }), "other");
-      assert.is(await seen("split", {}, 30), "other,web");
-      assert.is(await seen("pattern", { "x-canary": "eu-1" }), "other");
-      assert.is(await seen("pattern", { "x-canary": "always" }), "web");
-      assert.is((await get("pattern", { from: "127.0.1.9", headers: { "x-canary": "eu-1" } })).status, 403);
-      const first = await get("sticky");
-      assert.is(
-        await seen("sticky", { cookie: first.headers["set-cookie"].map((each) => each.split(";")[0]).join("; ") }),
-        first.outcome,
-      );
-      await assertResults(get, { unready: "web /", orphan: "404", "no-canary": "web /" });
-      assert.equal(reasons(rendered, "Ingress default/orphan-canary"), ["CanaryUnused"]);
-      assert.ok(reasons(rendered, "Ingress tenant/canary").includes("CanaryUnused"));
-      assert.equal(reasons(rendered, "Ingress default/split-canary"), []);
-    });
+    both(
+      "canary annotations route a request by header first, then by cookie, then by weight",
+      async (get, { rendered }) => {
+        const seen = async (name, headers, count = 8) =>
+          [...new Set(await repeat(count, () => get(name, { headers })))].sort().join();
+        assert.is(await seen("split", { "x-canary": "never", cookie: "beta=always" }), "web");
+        assert.is(await seen("split", { "x-canary": "x", cookie: "beta=always" }), "other");
+        assert.is(await seen("split", {}, 30), "other,web");
+        assert.is(await seen("pattern", { "x-canary": "eu-1" }), "other");
+        assert.is(await seen("pattern", { "x-canary": "always" }), "web");
+        assert.is((await get("pattern", { from: "127.0.1.9", headers: { "x-canary": "eu-1" } })).status, 403);
+        const first = await get("sticky");
+        assert.is(
+          await seen("sticky", { cookie: first.headers["set-cookie"].map((each) => each.split(";")[0]).join("; ") }),
+          first.outcome,
+        );
+        await assertResults(get, { unready: "web /", orphan: "404", "no-canary": "web /" });
+        assert.equal(reasons(rendered, "Ingress default/orphan-canary"), ["CanaryUnused"]);
+        assert.ok(reasons(rendered, "Ingress tenant/canary").includes("CanaryUnused"));
+        assert.equal(reasons(rendered, "Ingress default/split-canary"), []);
+      },
+    );
 
     both("a mirror target receives a copy of the request while the main backend answers the client", async (get) => {
       const copied = once(shadow.server, "request", { signal: AbortSignal.timeout(20_000) });

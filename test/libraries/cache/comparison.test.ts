@@ -113,7 +113,10 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
     }
   });
 
-  test("a 12 kB chunked response is cached, but 40 kB and 400 kB ones only on HAProxy 3.4", async ({ results, version }) => {
+  test("a 12 kB chunked response is cached, but 40 kB and 400 kB ones only on HAProxy 3.4", async ({
+    results,
+    version,
+  }) => {
     const target = (size) => `cached${define({ size, isChunked: true, delay: 30 })}`;
     assert.is(await results(target(12_000)), "MISS HIT");
     for (const size of [40_000, 400_000])

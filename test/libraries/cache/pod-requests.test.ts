@@ -101,7 +101,9 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
     assert.is(web.requests.length, 2);
   });
 
-  test("the access log does not flag a cache outage when an uncacheable URL bypasses the cache", async ({ proxies: [proxy] }) => {
+  test("the access log does not flag a cache outage when an uncacheable URL bypasses the cache", async ({
+    proxies: [proxy],
+  }) => {
     const path = "/ordinary?cache-control=private";
     await proxy.request({ host: "shop.test", path });
     await proxy.request({ host: "shop.test", path, from: "127.0.0.77" });

@@ -79,7 +79,9 @@ trafficSuite(
       }
     });
 
-    test("one HTTPS port serves both a TLS passthrough host and a host whose TLS HAProxy terminates", async ({ proxy }) => {
+    test("one HTTPS port serves both a TLS passthrough host and a host whose TLS HAProxy terminates", async ({
+      proxy,
+    }) => {
       const passed = await proxy.request({ host: "pass.test", tls: true });
       const terminated = await proxy.request({ host: "site.test", tls: true });
       assert.equal([passed.certificate, passed.outcome, terminated.certificate], ["backend", "secure", "default"]);

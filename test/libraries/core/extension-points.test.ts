@@ -98,7 +98,10 @@ explainedSuite(
       }
     });
 
-    test("headers and maxconn set for one Ingress do not apply to another Ingress with the same Service", async ({ proxy, rendered }) => {
+    test("headers and maxconn set for one Ingress do not apply to another Ingress with the same Service", async ({
+      proxy,
+      rendered,
+    }) => {
       const observe = async (path) => {
         const { echo, headers } = await proxy.request({ host: "site.test", path, tls: true });
         return [echo.headers["x-tuned"], headers["strict-transport-security"]];

@@ -65,65 +65,77 @@ explainedSuite(
   },
 );
 
-plain("admission denies an object that breaks any kind of admin-defined field rule, and admits a compliant one", async () => {
-  const libraries = governed({
-    exemptNamespaces: ["platform"],
-    rules: {
-      retries: onIngresses({ path: annotation("retries"), min: 1, max: 3 }),
-      balance: onIngresses({ path: annotation("load-balance"), allowed: ["leastconn"], message: "Use leastconn." }),
-      hosts: onIngresses({ path: "$.spec.rules[*].host", required: true, pattern: String.raw`\.test$` }),
-      types: onIngresses({ path: "spec.rules[*].http.paths[*].pathType", allowed: ["Prefix"] }),
-      guard: onIngresses({ anyOf: [annotation("auth-url"), annotation("allowlist-source-range")], namespaces: ["hr"] }),
-      audit: onIngresses({ satisfiedBy: "tls", enforcement: "audit", namespaces: ["audited"] }),
-      off: { enabled: false },
-      services: { enabled: true, resource: "services", path: "metadata.labels.team", required: true },
-    },
-  });
-  const cases = [
-    [site("a", { retries: 4 }), /retries'\] must be at most 3/],
-    [site("a", { retries: 0 }), /must be at least 1/],
-    [site("a", { retries: "4x" }), /must be a number/],
-    [site("a", { "load-balance": "first" }), /^Rule balance: Use leastconn/],
-    [ingress("a", { "a.test/": "web", "b.example/": "web" }), /host must be a match of/],
-    [ingress("a", { "a.test/": "web", "/": "web" }), /host must be set/],
-    [ingress("a", { "a.test/": "web", "~a.test/b": "web" }), /pathType must be one of Prefix/],
-    [site("hr/a"), /One of .* must be set/],
-    [site("a", { retries: 3, "load-balance": "leastconn" }), []],
-    [site("hr/b", { "allowlist-source-range": "10.0.0.0/8" }), []],
-    [site("platform/c", { retries: 9 }), []],
-    [site("foreign", { retries: 9 }, { ingressClassName: "other" }), []],
-    [site("audited/d"), ["GovernanceViolation Ingress audited/d: Rule audit: spec.tls must be set."]],
-  ];
-  for (const [object, expected] of cases) {
-    const result = await admit(libraries, object);
-    if (expected instanceof RegExp) assert.match(result, expected);
-    else assert.deepEqual(result, expected);
-  }
-  assert.match(await admit(libraries, service("web"), "services"), /metadata.labels.team must be set/);
-});
+plain(
+  "admission denies an object that breaks any kind of admin-defined field rule, and admits a compliant one",
+  async () => {
+    const libraries = governed({
+      exemptNamespaces: ["platform"],
+      rules: {
+        retries: onIngresses({ path: annotation("retries"), min: 1, max: 3 }),
+        balance: onIngresses({ path: annotation("load-balance"), allowed: ["leastconn"], message: "Use leastconn." }),
+        hosts: onIngresses({ path: "$.spec.rules[*].host", required: true, pattern: String.raw`\.test$` }),
+        types: onIngresses({ path: "spec.rules[*].http.paths[*].pathType", allowed: ["Prefix"] }),
+        guard: onIngresses({
+          anyOf: [annotation("auth-url"), annotation("allowlist-source-range")],
+          namespaces: ["hr"],
+        }),
+        audit: onIngresses({ satisfiedBy: "tls", enforcement: "audit", namespaces: ["audited"] }),
+        off: { enabled: false },
+        services: { enabled: true, resource: "services", path: "metadata.labels.team", required: true },
+      },
+    });
+    const cases = [
+      [site("a", { retries: 4 }), /retries'\] must be at most 3/],
+      [site("a", { retries: 0 }), /must be at least 1/],
+      [site("a", { retries: "4x" }), /must be a number/],
+      [site("a", { "load-balance": "first" }), /^Rule balance: Use leastconn/],
+      [ingress("a", { "a.test/": "web", "b.example/": "web" }), /host must be a match of/],
+      [ingress("a", { "a.test/": "web", "/": "web" }), /host must be set/],
+      [ingress("a", { "a.test/": "web", "~a.test/b": "web" }), /pathType must be one of Prefix/],
+      [site("hr/a"), /One of .* must be set/],
+      [site("a", { retries: 3, "load-balance": "leastconn" }), []],
+      [site("hr/b", { "allowlist-source-range": "10.0.0.0/8" }), []],
+      [site("platform/c", { retries: 9 }), []],
+      [site("foreign", { retries: 9 }, { ingressClassName: "other" }), []],
+      [site("audited/d"), ["GovernanceViolation Ingress audited/d: Rule audit: spec.tls must be set."]],
+    ];
+    for (const [object, expected] of cases) {
+      const result = await admit(libraries, object);
+      if (expected instanceof RegExp) assert.match(result, expected);
+      else assert.deepEqual(result, expected);
+    }
+    assert.match(await admit(libraries, service("web"), "services"), /metadata.labels.team must be set/);
+  },
+);
 
-plain("the documented example rules make admission deny an Ingress without TLS, unless they are switched off", async () => {
-  const values = parse(/```yaml\n(.*?)```/s.exec(readFileSync("docs/guides/governance.md", "utf8"))[1]);
-  const { governance } = values.controller.config.templatingSettings.extraContext;
-  assert.match(await admit(governed(governance), site("a")), /^Rule tls: spec.tls must be set\./);
-  assert.deepEqual(await admit(governed({ ...governance, enabled: false }), site("a")), []);
-});
+plain(
+  "the documented example rules make admission deny an Ingress without TLS, unless they are switched off",
+  async () => {
+    const values = parse(/```yaml\n(.*?)```/s.exec(readFileSync("docs/guides/governance.md", "utf8"))[1]);
+    const { governance } = values.controller.config.templatingSettings.extraContext;
+    assert.match(await admit(governed(governance), site("a")), /^Rule tls: spec.tls must be set\./);
+    assert.deepEqual(await admit(governed({ ...governance, enabled: false }), site("a")), []);
+  },
+);
 
-plain("an invalid admin-defined admission rule fails config generation with an error that says how to fix it", async () => {
-  const cases = [
-    [{ resource: "ingresses", satisfiedBy: "tls" }, /rules.bad: set enabled/],
-    [onIngresses({ path: "spec.tls", selector: {} }), /selector is not supported\. Limit the rule/],
-    [onIngresses({ path: "spec.tls", defaultFrom: {} }), /defaultFrom is not supported\. Use default/],
-    [onIngresses({ path: "spec.tls", requird: true }), /requird is not a field/],
-    [onIngresses({ path: "spec.rules[*].host", default: "a" }), /need a path without/],
-    [onIngresses({ path: "spec.a", pattern: "(" }), /correct the pattern/],
-    [onIngresses({ path: "status.loadBalancer", required: true }), /Remove it from ignoreFields/],
-    [onIngresses({ resource: "tlsSecrets", anyOf: ["$.metadata.labels['a/b']"] }), /Remove it from ignoreFields/],
-    [onIngresses({ path: "spec.a", max: "3" }), /must be numbers/],
-    [onIngresses({ satisfiedBy: "tls", resource: "httproutes" }), /httproutes/],
-  ];
-  for (const [bad, expected] of cases)
-    await assert.rejects(async () => governed({ rules: { bad } }).render(), expected);
-});
+plain(
+  "an invalid admin-defined admission rule fails config generation with an error that says how to fix it",
+  async () => {
+    const cases = [
+      [{ resource: "ingresses", satisfiedBy: "tls" }, /rules.bad: set enabled/],
+      [onIngresses({ path: "spec.tls", selector: {} }), /selector is not supported\. Limit the rule/],
+      [onIngresses({ path: "spec.tls", defaultFrom: {} }), /defaultFrom is not supported\. Use default/],
+      [onIngresses({ path: "spec.tls", requird: true }), /requird is not a field/],
+      [onIngresses({ path: "spec.rules[*].host", default: "a" }), /need a path without/],
+      [onIngresses({ path: "spec.a", pattern: "(" }), /correct the pattern/],
+      [onIngresses({ path: "status.loadBalancer", required: true }), /Remove it from ignoreFields/],
+      [onIngresses({ resource: "tlsSecrets", anyOf: ["$.metadata.labels['a/b']"] }), /Remove it from ignoreFields/],
+      [onIngresses({ path: "spec.a", max: "3" }), /must be numbers/],
+      [onIngresses({ satisfiedBy: "tls", resource: "httproutes" }), /httproutes/],
+    ];
+    for (const [bad, expected] of cases)
+      await assert.rejects(async () => governed({ rules: { bad } }).render(), expected);
+  },
+);
 
 plain.run();

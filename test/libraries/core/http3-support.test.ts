@@ -15,10 +15,13 @@ test("enabling HTTP/3 for an HAProxy built without QUIC fails the render with an
   assert.is(await render(false, features), "rendered");
 });
 
-needing(test, missingHaproxy("3.4"))("config generation succeeds with HTTP/3 enabled if HAProxy is built with QUIC", async () => {
-  const { features } = await locateHaproxy({ wanted: testHaproxy("3.4"), environment: process.env, say() {} });
-  assert.ok(features?.includes("QUIC"));
-  assert.is(await render(true, features), "rendered");
-});
+needing(test, missingHaproxy("3.4"))(
+  "config generation succeeds with HTTP/3 enabled if HAProxy is built with QUIC",
+  async () => {
+    const { features } = await locateHaproxy({ wanted: testHaproxy("3.4"), environment: process.env, say() {} });
+    assert.ok(features?.includes("QUIC"));
+    assert.is(await render(true, features), "rendered");
+  },
+);
 
 test.run();

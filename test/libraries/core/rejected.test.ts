@@ -37,7 +37,10 @@ explainedSuite(
       assert.equal([status, certificate], [503, "vault.test"]);
     });
 
-    test("an HTTPRoute whose config HAProxy rejects returns 503 and reports Accepted=False", async ({ proxy, rendered }) => {
+    test("an HTTPRoute whose config HAProxy rejects returns 503 and reports Accepted=False", async ({
+      proxy,
+      rendered,
+    }) => {
       const outcome = async (path) => (await proxy.request({ port: podPort(rendered), path })).outcome;
       assert.equal([await outcome("/"), await outcome("/admin/users")], ["web", 503]);
       assert.is(routeProblems(rendered, "admin"), "Accepted=False/UnsupportedValue");

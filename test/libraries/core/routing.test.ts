@@ -120,7 +120,9 @@ explainedSuite(
       assert.is((await proxy.request({ host: "site.test/staff" })).echo, undefined);
     });
 
-    test("percent-encoded letters and double slashes match the plain path's route, and .. out of a route gets 400", ({ proxy }) =>
+    test("percent-encoded letters and double slashes match the plain path's route, and .. out of a route gets 400", ({
+      proxy,
+    }) =>
       assertRoutes(proxy, {
         "site.test/docs/../staff": 400,
         "site.test/docs/%2e%2E/staff": 400,
@@ -201,7 +203,9 @@ explainedSuite(
       }
     });
 
-    test("client-sent X-Forwarded-* and X-Real-IP headers are overwritten, and Forwarded is removed", async ({ proxy }) => {
+    test("client-sent X-Forwarded-* and X-Real-IP headers are overwritten, and Forwarded is removed", async ({
+      proxy,
+    }) => {
       const names = [
         "x-forwarded-for",
         "x-real-ip",

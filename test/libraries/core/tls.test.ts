@@ -99,7 +99,10 @@ explainedSuite(
       assert.equal(reasons(rendered, "Ingress default/missing"), ["CertificateNotFound"]);
     });
 
-    test("if Ingresses name different certificates for one host, the oldest Ingress's certificate is served", async ({ proxy, rendered }) => {
+    test("if Ingresses name different certificates for one host, the oldest Ingress's certificate is served", async ({
+      proxy,
+      rendered,
+    }) => {
       assert.equal(await served(proxy, "shared"), ["own"]);
       const mismatch = "CertificateHostMismatch";
       assert.equal(

@@ -28,14 +28,17 @@ trafficSuite(
     return withEdge({ version, snippets, extraContext: templatingSettings.extraContext }).put(...objects);
   },
   (suite) =>
-    onBothApis(suite)("a custom snippet's IP allow list and response header apply, even with a rewrite and CORS", async (get) => {
-      for (const name of ["alone", "rewritten"]) {
-        const { outcome, headers } = await get(name, { from: "127.0.1.1" });
-        assert.equal([outcome, headers["x-robots-tag"]], ["web", "none"]);
-        assert.is((await get(name, { from: "127.0.2.1" })).outcome, 403);
-      }
-      assert.is((await get("other", { from: "127.0.2.1" })).outcome, "web");
-    }),
+    onBothApis(suite)(
+      "a custom snippet's IP allow list and response header apply, even with a rewrite and CORS",
+      async (get) => {
+        for (const name of ["alone", "rewritten"]) {
+          const { outcome, headers } = await get(name, { from: "127.0.1.1" });
+          assert.equal([outcome, headers["x-robots-tag"]], ["web", "none"]);
+          assert.is((await get(name, { from: "127.0.2.1" })).outcome, 403);
+        }
+        assert.is((await get("other", { from: "127.0.2.1" })).outcome, "web");
+      },
+    ),
 );
 
 const failureOf = (libraries) => libraries.render().then(() => "", String);

@@ -28,7 +28,10 @@ explainedSuite(
   (version) => withGatewayClass({ version }).put(defaultCertificate, ...objects),
   (test) => {
     for (const name of ["younger", "older", "service", "method"])
-      test(`on a shared host, gRPC calls reach the GRPCRoute and other requests the HTTPRoute (${name})`, async ({ proxy, rendered }) => {
+      test(`on a shared host, gRPC calls reach the GRPCRoute and other requests the HTTPRoute (${name})`, async ({
+        proxy,
+        rendered,
+      }) => {
         const port = podPort(rendered);
         const session = connect(`http://${proxy.address}:${port}`);
         const post = async (type: string, path: string) => {

@@ -168,7 +168,9 @@ trafficSuite(
       assert.ok(renewed.headers["x-session"]);
     });
 
-    test("a session cookie issued by one HAProxy instance selects the same backend pod on another instance", async (get, { rendered }) => {
+    test("a session cookie issued by one HAProxy instance selects the same backend pod on another instance", async (get, {
+      rendered,
+    }) => {
       const other = await serve(rendered);
       try {
         for (let i = 0; i < 4; i++) {

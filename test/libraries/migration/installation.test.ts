@@ -168,15 +168,21 @@ trafficSuite(
   },
 );
 
-plainTest("annotations unknown to ingress-nginx neither fail migrate-check nor make it turn on support for them", () => {
-  for (const { name } of lacking.map(({ metadata }) => metadata)) {
-    const [finding, ...rest] = findingsOf(report, name);
-    assert.deepEqual([finding?.ignored, finding?.impact, rest], [true, undefined, []], name);
-    assert.match(`${finding.status} ${finding.message}`, /^(same|different) ingress-nginx ignores this too/);
-  }
-  assert.deepEqual([report.summary.lost, report.summary.blocked, report.summary.exposed], [0, 0, 0]);
-  assert.deepEqual(Object.keys(report.helmValues.controller.templateLibraries), ["hapticAnnotations", "nginxIngress"]);
-});
+plainTest(
+  "annotations unknown to ingress-nginx neither fail migrate-check nor make it turn on support for them",
+  () => {
+    for (const { name } of lacking.map(({ metadata }) => metadata)) {
+      const [finding, ...rest] = findingsOf(report, name);
+      assert.deepEqual([finding?.ignored, finding?.impact, rest], [true, undefined, []], name);
+      assert.match(`${finding.status} ${finding.message}`, /^(same|different) ingress-nginx ignores this too/);
+    }
+    assert.deepEqual([report.summary.lost, report.summary.blocked, report.summary.exposed], [0, 0, 0]);
+    assert.deepEqual(Object.keys(report.helmValues.controller.templateLibraries), [
+      "hapticAnnotations",
+      "nginxIngress",
+    ]);
+  },
+);
 
 plainTest("migrate-check suggests a fix for a security setting that ingress-nginx ignores", () => {
   const message = (key) =>

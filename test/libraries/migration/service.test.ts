@@ -44,20 +44,24 @@ const internal = [
   ),
 ];
 
-needing(test, missingPrograms("helm"))("migrate-check's Helm values keep an internal load balancer internal", async () => {
-  const report = await check(internal);
-  const release = await renderChart(report.helmValues);
-  const { metadata, spec } = release.all("Service").find(({ spec }) => spec.type === "LoadBalancer");
-  assert.deepEqual(metadata.annotations, INTERNAL);
-  assert.deepEqual(
-    [spec.loadBalancerSourceRanges, spec.externalTrafficPolicy, spec.loadBalancerIP],
-    [["10.0.0.0/8"], "Local", undefined],
-  );
-  const gateways = release.get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.gateway.service.inherited;
-  assert.deepEqual([gateways.annotations, gateways.spec.loadBalancerSourceRanges], [INTERNAL, ["10.0.0.0/8"]]);
-  assert.equal(verdicts(report, "edge")["spec.loadBalancerIP"], "unverified");
-  assert.equal(report.summary.exposed, 0);
-});
+needing(test, missingPrograms("helm"))(
+  "migrate-check's Helm values keep an internal load balancer internal",
+  async () => {
+    const report = await check(internal);
+    const release = await renderChart(report.helmValues);
+    const { metadata, spec } = release.all("Service").find(({ spec }) => spec.type === "LoadBalancer");
+    assert.deepEqual(metadata.annotations, INTERNAL);
+    assert.deepEqual(
+      [spec.loadBalancerSourceRanges, spec.externalTrafficPolicy, spec.loadBalancerIP],
+      [["10.0.0.0/8"], "Local", undefined],
+    );
+    const gateways =
+      release.get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.gateway.service.inherited;
+    assert.deepEqual([gateways.annotations, gateways.spec.loadBalancerSourceRanges], [INTERNAL, ["10.0.0.0/8"]]);
+    assert.equal(verdicts(report, "edge")["spec.loadBalancerIP"], "unverified");
+    assert.equal(report.summary.exposed, 0);
+  },
+);
 
 test("migrate-check warns of exposure if the Helm values omit the controller Service's access restrictions", async () => {
   const found = verdicts(

@@ -106,7 +106,9 @@ trafficSuite(
       assert.equal(await post("uploads", 9000), "web");
     });
 
-    test("the ingress-nginx ConfigMap's IP allow list checks the client IP that a trusted proxy forwards", async ({ proxy }) => {
+    test("the ingress-nginx ConfigMap's IP allow list checks the client IP that a trusted proxy forwards", async ({
+      proxy,
+    }) => {
       const from = (address, headers = {}, name = "plain") => outcome(proxy, name, { from: address, headers });
       assert.equal(await from("127.0.1.1"), 403);
       assert.equal(await from("127.0.1.1", {}, "public"), "web");
@@ -193,13 +195,10 @@ const verdicts = ({ objects }) =>
       .flatMap(({ findings }) => findings.map(({ key, impact, status }) => [key, impact ?? status])),
   );
 
-plainTest(
-  "migrate-check translates every setting of a sample ingress-nginx installation into Helm values",
-  () => {
-    assert.deepEqual(new Set(Object.values(verdicts(report))), new Set(["same", "different"]));
-    assert.equal(extraContext.timeouts.server, "120s");
-  },
-);
+plainTest("migrate-check translates every setting of a sample ingress-nginx installation into Helm values", () => {
+  assert.deepEqual(new Set(Object.values(verdicts(report))), new Set(["same", "different"]));
+  assert.equal(extraContext.timeouts.server, "120s");
+});
 
 plainTest(
   "migrate-check flags an allow list missing from Helm values as a security risk, but not a body size limit",

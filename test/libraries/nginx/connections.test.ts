@@ -141,19 +141,18 @@ oracleSuite("connections against NGINX", objects, (test) => {
       return statuses;
     });
 
-  both(
-    "a download with limit-rate is slower than twenty unthrottled downloads, as in NGINX",
-    "overtaken",
-    (server) => {
-      const others = async () => {
-        for (let i = 0; i < 20; i++) await server.request({ host: "mirrored.test", path: "/large" });
-        return "overtaken";
-      };
-      return Promise.race([server.request({ host: "throttled.test", path: "/large" }).catch(() => "failed"), others()]);
-    },
-  );
+  both("a download with limit-rate is slower than twenty unthrottled downloads, as in NGINX", "overtaken", (server) => {
+    const others = async () => {
+      for (let i = 0; i < 20; i++) await server.request({ host: "mirrored.test", path: "/large" });
+      return "overtaken";
+    };
+    return Promise.race([server.request({ host: "throttled.test", path: "/large" }).catch(() => "failed"), others()]);
+  });
 
-  test("a backend read timeout gives 504 as in NGINX, while a connect timeout gives 503 unlike NGINX", async ({ nginx: oracle, proxy }) => {
+  test("a backend read timeout gives 504 as in NGINX, while a connect timeout gives 503 unlike NGINX", async ({
+    nginx: oracle,
+    proxy,
+  }) => {
     const statuses = ["reading.test", "connecting.test"].flatMap((host) =>
       [oracle, proxy].map(async (server) => (await server.request({ host, path: "/held" })).status),
     );

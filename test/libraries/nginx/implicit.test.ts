@@ -181,13 +181,18 @@ oracleSuite(
       }
     });
 
-    test("a malformed cors-allow-origin allows every origin, unless it also lists a valid one", async ({ same, proxy }) => {
+    test("a malformed cors-allow-origin allows every origin, unless it also lists a valid one", async ({
+      same,
+      proxy,
+    }) => {
       const headers = { origin: "https://other.test" };
       assert.is((await same("variable.test/", { headers })).headers["access-control-allow-origin"], "*");
       assert.not((await proxy.request({ host: "mixed.test", headers })).headers["access-control-allow-origin"]);
     });
 
-    test("headers added by an NGINX snippet also appear on CORS preflight responses and HTTPS redirects", async ({ same }) => {
+    test("headers added by an NGINX snippet also appear on CORS preflight responses and HTTPS redirects", async ({
+      same,
+    }) => {
       const preflight = await same("network.test/", { method: "OPTIONS" });
       assert.equal([preflight.status, preflight.headers["access-control-allow-private-network"]], [204, "true"]);
       const { status, headers } = await same("sent.test/");
@@ -208,7 +213,10 @@ oracleSuite(
       for (const name of ["tuned", "hashed", "mesh"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
     });
 
-    test("X-Accel-* headers are hidden from clients, and NGINX's internal directive is reported as unsupported", async ({ same, rendered }) => {
+    test("X-Accel-* headers are hidden from clients, and NGINX's internal directive is reported as unsupported", async ({
+      same,
+      rendered,
+    }) => {
       assert.is((await same("mesh.test/")).headers["x-accel-buffering"], undefined);
       assert.is((await same("files.test/a")).status, 404);
       assert.equal(reasons(rendered, "Ingress default/files"), ["UnsupportedDirective"]);

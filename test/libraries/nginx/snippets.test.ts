@@ -166,7 +166,9 @@ const build = (version) =>
   );
 
 trafficSuite("unsupported snippets", build, (test) => {
-  test("an unsupported NGINX snippet directive gives 503 only for requests whose access it might restrict", async ({ proxy }) => {
+  test("an unsupported NGINX snippet directive gives 503 only for requests whose access it might restrict", async ({
+    proxy,
+  }) => {
     await assertRoutes(proxy, {
       "scoped.test/admin/users": 503,
       "scoped.test/": "web",

@@ -69,12 +69,15 @@ trafficSuite(
       assert.is(headers.location, "https://shop.test/next");
     });
 
-    both("a route policy appends the client IP to X-Forwarded-For, and adds a request ID header if it is missing", async ({ get }) => {
-      const headers = { "x-forwarded-for": "192.0.2.1", "x-trace": "mine" };
-      const { echo } = await get("legacy", { headers, from: "127.0.1.1" });
-      assert.equal([echo.headers["x-forwarded-for"], echo.headers["x-trace"]], ["192.0.2.1, 127.0.1.1", "mine"]);
-      assert.match((await get("legacy")).echo.headers["x-trace"], /^[\da-f]{32}$/);
-    });
+    both(
+      "a route policy appends the client IP to X-Forwarded-For, and adds a request ID header if it is missing",
+      async ({ get }) => {
+        const headers = { "x-forwarded-for": "192.0.2.1", "x-trace": "mine" };
+        const { echo } = await get("legacy", { headers, from: "127.0.1.1" });
+        assert.equal([echo.headers["x-forwarded-for"], echo.headers["x-trace"]], ["192.0.2.1, 127.0.1.1", "mine"]);
+        assert.match((await get("legacy")).echo.headers["x-trace"], /^[\da-f]{32}$/);
+      },
+    );
 
     both("a route policy with HSTS sets Strict-Transport-Security on HTTPS responses", async ({ get }) => {
       const { headers } = await get("secure", { via: "tls", listenerPort: 443, tls: true });
@@ -82,12 +85,15 @@ trafficSuite(
       assert.is((await get("legacy")).headers["strict-transport-security"], undefined);
     });
 
-    both("a route policy can turn off the access log, or log a request header cut to a maximum length", async ({ get, proxy, kind }) => {
-      await get(`quiet/unlogged-${kind}`);
-      await get(`legacy/logged-${kind}`, { headers: { "x-tenant": "0123456789" } });
-      const { path, capture } = JSON.parse(await proxy.logLine(`logged-${kind}`));
-      assert.equal([path, capture], [`/logged-${kind}`, "01234567"]);
-    });
+    both(
+      "a route policy can turn off the access log, or log a request header cut to a maximum length",
+      async ({ get, proxy, kind }) => {
+        await get(`quiet/unlogged-${kind}`);
+        await get(`legacy/logged-${kind}`, { headers: { "x-tenant": "0123456789" } });
+        const { path, capture } = JSON.parse(await proxy.logLine(`logged-${kind}`));
+        assert.equal([path, capture], [`/logged-${kind}`, "01234567"]);
+      },
+    );
 
     both(
       "a policy's fixed response has the configured status and body, and is sent only after authentication",

@@ -75,16 +75,13 @@ for (const version of haproxyVersions) {
     assert.not.match(context.proxy.stderr(), /(WARNING|ALERT).* config :/);
   });
 
-  both(
-    "the WAF blocks a request only by the rules that its own route's policy references",
-    async ({ get }) => {
-      const outcomes = (name) => repeat(3, (i) => get(`${name}/${["forbidden", "secret", "different"][i]}`));
-      assert.equal(await outcomes("default"), [403, "web", "web"]);
-      assert.equal(await outcomes("inspected"), ["web", 403, "web"]);
-      assert.equal(await outcomes("other"), ["web", "web", 403]);
-      assert.equal(await outcomes("lenient"), ["web", "web", "web"]);
-    },
-  );
+  both("the WAF blocks a request only by the rules that its own route's policy references", async ({ get }) => {
+    const outcomes = (name) => repeat(3, (i) => get(`${name}/${["forbidden", "secret", "different"][i]}`));
+    assert.equal(await outcomes("default"), [403, "web", "web"]);
+    assert.equal(await outcomes("inspected"), ["web", 403, "web"]);
+    assert.equal(await outcomes("other"), ["web", "web", 403]);
+    assert.equal(await outcomes("lenient"), ["web", "web", "web"]);
+  });
 
   both("the WAF inspects request bodies on an HTTPRoute, but not on a GRPCRoute", async ({ outcome, kind }) => {
     assert.is(await outcome("inspected", { method: "POST", body: "secret" }), kind === "HTTPRoute" ? 403 : "web");
@@ -98,12 +95,15 @@ for (const version of haproxyVersions) {
     },
   );
 
-  both("a route's own WAF settings cannot let through requests that the admin's or the Gateway's WAF blocks", async ({ outcome, rendered, kind }) => {
-    assert.is(await outcome("forced", { method: "POST", body: "forbidden" }), 403);
-    for (const name of ["weaker", "annotated"]) assert.is(await outcome(`${name}/forbidden`, { via: "strict" }), 403);
-    assert.equal(reasons(rendered, `${kind} default/weaker`), ["WAFPolicyOverridden"]);
-    assert.is(await outcome("stricter/forbidden", { via: "watched" }), 403);
-  });
+  both(
+    "a route's own WAF settings cannot let through requests that the admin's or the Gateway's WAF blocks",
+    async ({ outcome, rendered, kind }) => {
+      assert.is(await outcome("forced", { method: "POST", body: "forbidden" }), 403);
+      for (const name of ["weaker", "annotated"]) assert.is(await outcome(`${name}/forbidden`, { via: "strict" }), 403);
+      assert.equal(reasons(rendered, `${kind} default/weaker`), ["WAFPolicyOverridden"]);
+      assert.is(await outcome("stricter/forbidden", { via: "watched" }), 403);
+    },
+  );
 
   both("routes with a WAF policy answer 503 while the SPOE agent is down", async ({ outcome }) => {
     if (agent.kill()) await once(agent, "exit");

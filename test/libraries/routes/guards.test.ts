@@ -306,7 +306,9 @@ trafficSuite(
       },
     }).put(workload(web), ingress("all", { "/": "web" })),
   (test) => {
-    test("a request gets 500 and a logged reason if its route's map entry names an unknown filter", async ({ proxy }) => {
+    test("a request gets 500 and a logged reason if its route's map entry names an unknown filter", async ({
+      proxy,
+    }) => {
       assert.is((await proxy.request({ path: "/unknown" })).outcome, 500);
       assert.is(JSON.parse(await proxy.logLine("/unknown")).reason, "unknown_step");
     });

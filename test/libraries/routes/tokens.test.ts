@@ -138,14 +138,17 @@ trafficSuite(
       },
     );
 
-    both("a route whose JWT keys are unavailable returns 503, except to client IPs that need no token", async (get, { rendered, api }) => {
-      for (const name of ["down", "empty", "down-or-office"]) {
-        assert.equal(await statuses(get, name, [{}, bearer()]), [503, 503]);
-        assert.equal(reasons(rendered, `${api} default/${name}`), ["JWTKeysUnavailable"]);
-      }
-      assert.is((await get("down-or-office", { from: "127.0.1.1" })).status, 200);
-      assert.not.match([...rendered.events, ...rendered.files.values()].join("\n"), /down(\?|%3F)secret/);
-    });
+    both(
+      "a route whose JWT keys are unavailable returns 503, except to client IPs that need no token",
+      async (get, { rendered, api }) => {
+        for (const name of ["down", "empty", "down-or-office"]) {
+          assert.equal(await statuses(get, name, [{}, bearer()]), [503, 503]);
+          assert.equal(reasons(rendered, `${api} default/${name}`), ["JWTKeysUnavailable"]);
+        }
+        assert.is((await get("down-or-office", { from: "127.0.1.1" })).status, 200);
+        assert.not.match([...rendered.events, ...rendered.files.values()].join("\n"), /down(\?|%3F)secret/);
+      },
+    );
 
     both(
       "a JWT route answers 503 if its JWKS URL is not allowed, or if it has two key sources or none",

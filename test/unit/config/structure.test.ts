@@ -49,14 +49,26 @@ const WRONG: readonly [string, object, string][] = [
   ["no pod selector", { podSelector: undefined }, "spec.podSelector.matchLabels"],
   ["empty watchedResources", { watchedResources: {} }, "spec.watchedResources"],
   ["no haproxyConfig template", { haproxyConfig: undefined }, "spec.haproxyConfig"],
-  ["a watch with the reserved name haproxy-pods", { watchedResources: { "haproxy-pods": ROUTES } }, "spec.watchedResources.haproxy-pods"],
+  [
+    "a watch with the reserved name haproxy-pods",
+    { watchedResources: { "haproxy-pods": ROUTES } },
+    "spec.watchedResources.haproxy-pods",
+  ],
   ["a watch that lacks apiVersion", watch({ apiVersion: undefined }), "spec.watchedResources.routes.apiVersion"],
   ["an API version of three parts", watch({ apiVersion: "a/b/v1" }), "spec.watchedResources.routes.apiVersion"],
-  ["a kind in place of a plural resource name", watch({ resources: "Routes" }), "spec.watchedResources.routes.resources"],
+  [
+    "a kind in place of a plural resource name",
+    watch({ resources: "Routes" }),
+    "spec.watchedResources.routes.resources",
+  ],
   ["a watch that lacks indexBy", watch({ indexBy: undefined }), "spec.watchedResources.routes.indexBy"],
   ["an empty indexBy list", watch({ indexBy: [] }), "spec.watchedResources.routes.indexBy"],
   ["a bad JSONPath in indexBy", watch({ indexBy: ["metadata..name"] }), "spec.watchedResources.routes.indexBy[0]"],
-  ["an indexBy field in ignoreFields", watch({ ignoreFields: ["metadata"] }), "spec.watchedResources.routes.indexBy[0]"],
+  [
+    "an indexBy field in ignoreFields",
+    watch({ ignoreFields: ["metadata"] }),
+    "spec.watchedResources.routes.indexBy[0]",
+  ],
   [
     "a JSONPath filter in ignoreFields",
     watch({ ignoreFields: ["spec.rules[?(@.x)]"] }),
@@ -75,13 +87,21 @@ const WRONG: readonly [string, object, string][] = [
     { watchedResourcesIgnoreFields: ["metadata.name"] },
     "spec.watchedResources.routes.indexBy[1]",
   ],
-  ["a duplicate libraryRefs entry", { libraryRefs: [1, 2].map(() => ({ name: "l", revision: "1" })) }, "spec.libraryRefs[1].name"],
+  [
+    "a duplicate libraryRefs entry",
+    { libraryRefs: [1, 2].map(() => ({ name: "l", revision: "1" })) },
+    "spec.libraryRefs[1].name",
+  ],
   [
     "a snippet named haproxy.cfg",
     { templateSnippets: { "haproxy.cfg": { template: "x" } } },
     'spec.templateSnippets["haproxy.cfg"]',
   ],
-  ["a snippet name with the reserved prefix map:", { templateSnippets: { "map:x": { template: "x" } } }, 'spec.templateSnippets["map:x"]'],
+  [
+    "a snippet name with the reserved prefix map:",
+    { templateSnippets: { "map:x": { template: "x" } } },
+    'spec.templateSnippets["map:x"]',
+  ],
   [
     "a snippet that requires an unwatched resource",
     { templateSnippets: { s: { template: "x", requires: ["nope"] } } },
@@ -104,7 +124,11 @@ const WRONG: readonly [string, object, string][] = [
   ],
   ["a map outside its directory", { maps: { "../x": { template: "x" } } }, 'spec.maps["../x"]'],
   ["a file with a line break in its name", { files: { "a\nb": { template: "x" } } }, 'spec.files["a\\nb"]'],
-  ["a certificate name that starts with a dot", { sslCertificates: { ".pem": { template: "x" } } }, 'spec.sslCertificates[".pem"]'],
+  [
+    "a certificate name that starts with a dot",
+    { sslCertificates: { ".pem": { template: "x" } } },
+    'spec.sslCertificates[".pem"]',
+  ],
   ["a duration without a unit", { dataplane: { syncTimeout: "5" } }, "spec.dataplane.syncTimeout"],
   ["a timeout of zero", { dataplane: { deploymentTimeout: "0" } }, "spec.dataplane.deploymentTimeout"],
   [
