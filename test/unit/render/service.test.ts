@@ -89,7 +89,7 @@ test("a render without changes returns the previous result and runs no template"
   assert.is(second.result?.stats.executed, 0);
 });
 
-test("a changed object reruns only the templates that read it, and the diff holds only that change", async () => {
+test("changing one address in an EndpointSlice reruns one template and results in one server address update", async () => {
   const on = filled();
   const rendering = service();
   const before = await planOf(rendering, on);
@@ -169,7 +169,7 @@ test("adding or deleting an object that renders no text leaves haproxy.cfg uncha
   assert.not.match(text(await planOf(rendering, on), "haproxy.cfg") as string, "backend ns_web");
 });
 
-test("an object that fails to render keeps its last good output, is reported and affects no other", async () => {
+test("a route whose update fails to render keeps its previous backend servers, and does not block a new route", async () => {
   const on = filled();
   const rendering = service();
   await render(rendering, on);
@@ -291,7 +291,7 @@ test("a template that captures snippet output in a variable matches a fresh rend
   }
 });
 
-test("a template reruns when an earlier one starts to set the shared.ComputeIfAbsent key that it reads", async () => {
+test("a cached template reruns when a template rendered before it starts to set a shared.ComputeIfAbsent key that both use", async () => {
   const templates = {
     ...TEMPLATES,
     "file:a": `{% if len(resources.services.List()) > 1 %}{% var n, first = shared.ComputeIfAbsent("n", func() any { return "a" }) %}{{ n }} {{ first }}{% end %}`,
@@ -305,7 +305,7 @@ test("a template reruns when an earlier one starts to set the shared.ComputeIfAb
   assert.equal([text(plan, "general/a"), text(plan, "general/b")], ["a true\n", "a false\n"]);
 });
 
-test("the reported reason for a reload names the haproxy.cfg section that holds the changed snippet", async () => {
+test("when a new route changes the text of two frontends, the reported reasons for the reload name both frontends", async () => {
   const templates = (first: string, second: string): Record<string, string> => ({
     ...TEMPLATES,
     "haproxy.cfg": `frontend one\n    bind 127.0.0.1:1\n{{ render "${first}" }}\nfrontend two\n    bind 127.0.0.1:2\n{{ render "${second}" }}\n`,
@@ -357,7 +357,7 @@ test("adding, changing or removing a backend's timeout updates a single map entr
   assert.is((await planOf(service(SETTINGS), on)).id, none.id);
 });
 
-test("a backend's settings are added to their map before the backend is added, and removed after it is deleted", async () => {
+test("the map entry that holds a backend's timeout is added before the backend is created, and removed after the backend is deleted", async () => {
   const on = filled();
   on.put("services", timed("web", "5s"));
   const rendering = service(SETTINGS);
@@ -411,7 +411,7 @@ test("a defaults section that would crash HAProxy is rejected with its template 
   assert.equal([problems[0]!.template, problems[0]!.line, problems[0]!.column], ["haproxy.cfg", 2, 24]);
 });
 
-test("the reload reason for a backend names the object that it was rendered for", async () => {
+test("when a backend's new balance algorithm needs a reload, the reload reason names the route that uses the backend", async () => {
   const on = filled();
   const rendering = service();
   const before = await planOf(rendering, on);
@@ -435,7 +435,7 @@ test("planRegistry.CrtListMeta(path, false) marks the rendered crt-list as havin
   assert.is((await of("true"))?.defaultFirst, undefined);
 });
 
-test("templates that share a value by shared.ComputeIfAbsent rerun together, and other templates stay cached", async () => {
+test("when a value stored with shared.ComputeIfAbsent changes, only the templates that use the value rerun", async () => {
   const templates = {
     ...TEMPLATES,
     "file:one": `{% var n, first = shared.ComputeIfAbsent("n", func() any { return len(resources.services.List()) }) %}{{ n }} {{ first }}`,
@@ -458,7 +458,7 @@ test("templates that share a value by shared.ComputeIfAbsent rerun together, and
   );
 });
 
-test("templates are profiled from the first request for a profile until a minute after the last", async () => {
+test("template profiling starts when timings are first requested, and stops after a minute without such a request", async () => {
   let clock = 0;
   const on = world();
   on.put("routes", route("n", "r", "a.example", "s"));
@@ -513,7 +513,7 @@ test("a change to the list of HAProxy pods reruns only the templates that read t
   assert.is(second.result?.stats.executed, 1);
 });
 
-test("a resource lookup fails with no key, too many keys, or several matches where one is expected", async () => {
+test("a template fails if it calls Fetch() with no key or too many keys, or if GetSingle() matches two objects", async () => {
   const fails = async (expression: string): Promise<string> => {
     const { problems } = await render(service({ ...TEMPLATES, "file:x": `{{ toJSON(${expression}) }}` }), filled());
     return problems[0]?.message as string;

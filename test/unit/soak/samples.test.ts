@@ -12,7 +12,7 @@ test("the soak test computes memory growth from medians after the warm-up, so on
   assert.is(trend!.growth.toFixed(3), "0.100");
 });
 
-test("the soak test attributes a failed request to the test machine only during or just after a machine freeze", () => {
+test("the soak test blames HAPTIC for a failed request, unless the machine running the test froze at about that time", () => {
   const failures = ["a: +500 ms: status 502", "b: +2400 ms: status 502", "c: +5000 ms: status 502"];
   assert.equal(blame(failures, [{ at: 2_000, ms: 200 }]), {
     product: [failures[0], failures[2]],

@@ -74,7 +74,7 @@ test("an invalid JSONPath expression is rejected with the column of the error", 
   }
 });
 
-test("removing a field by JSONPath copies only its ancestors, and returns the same object if nothing matches", () => {
+test("removing a field by JSONPath returns a copy without the field, which shares its unchanged parts with the input", () => {
   const trimmed = withoutPath(object, parseJsonPath("metadata.labels"));
   assert.equal(trimmed, { metadata: { namespace: "n" }, spec: object.spec });
   assert.is(trimmed.spec, object.spec);

@@ -305,7 +305,7 @@ test("a very deeply nested object is stored, compared and trimmed without a stac
   assert.ok(store.upsert(deep(2)));
 });
 
-test("simulated creates, updates and deletes on a cache snapshot do not change the object cache itself", () => {
+test("changes simulated on a snapshot of the object cache appear in a diff against the original snapshot", () => {
   const store = new ObjectStore(OPTIONS, "demo.io/v1");
   const set = createStoreSet([["things", store]]);
   const empty = set.snapshot();
@@ -325,7 +325,7 @@ test("simulated creates, updates and deletes on a cache snapshot do not change t
   assert.is(overlay.alias("things")!.fetch(["n", "moved"])[0], overlay.alias("things")!.get("n/o1"));
 });
 
-test("a cache snapshot is reused while nothing changes, and adding or replacing an empty cache gives no diff", () => {
+test("two snapshots of an unchanged object cache are the same JavaScript object", () => {
   const options = { indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" };
   const store = new ObjectStore(options, "v1");
   const set = createStoreSet([["things", store]]);

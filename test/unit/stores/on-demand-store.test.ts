@@ -32,7 +32,7 @@ test("with 'store: on-demand', a Secret's data is loaded on first use and cached
   assert.is(loader.peek(object), object);
 });
 
-test("with 'store: on-demand', a Secret counts as changed only if its content differs; old data is kept", async () => {
+test("a Secret watched with 'store: on-demand' counts as changed when its data changes, but not for a new resourceVersion alone", async () => {
   const { store, loader, stubs } = setUp();
   await loader.load(stubs);
   assert.equal([store.upsert(secret("a", "hidden", "2")), store.upsert(secret("a", "new", "3"))], [false, true]);

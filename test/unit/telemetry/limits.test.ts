@@ -23,7 +23,7 @@ test("routes over the metrics cardinality limit are counted in one 'overflow' se
   assert.equal(counts(), ["overflow/ 2", "ingress/c 1"]);
 });
 
-test("route metrics cap rejection reasons at 32, count no redirect as rejected, and do not time WebSockets", () => {
+test("route metrics keep at most 32 values of the 'reason' label for rejected requests, and count the rest as reason 'other'", () => {
   const metrics = new RouteMetrics(2);
   metrics.observe(parseRecord(datagram("a", { reason: "redirect", status: 302 })));
   metrics.observe(parseRecord(datagram("a", { status: 101 })));
@@ -33,7 +33,7 @@ test("route metrics cap rejection reasons at 32, count no redirect as rejected, 
   assert.match(lines(metrics, /.*duration_seconds_count.*/g)[0], / 41$/);
 });
 
-test("each Prometheus server first scrapes a new counter as 0, and never sees it decrease afterwards", () => {
+test("a new route counter reads 0 in each Prometheus server's first scrape, and has its real value from the second scrape on", () => {
   const metrics = new RouteMetrics(2);
   const scrape = (id, isPrometheus = true) =>
     [...metrics.format({ id, isPrometheus })]
@@ -48,7 +48,7 @@ test("each Prometheus server first scrapes a new counter as 0, and never sees it
   assert.equal([scrape("a"), scrape("a"), scrape("b"), scrape("b")], ["2 0 2", "2 1 2", "2 0 2", "2 1 2"]);
 });
 
-test("a Prometheus that starts late does not see old counts as an increase", () => {
+test("a long-existing route counter shows its real value, not 0, in the first scrape by a new Prometheus server", () => {
   const metrics = new RouteMetrics(2);
   metrics.observe(parseRecord(datagram("a")));
   for (let sweep = 0; sweep < 2; sweep++) metrics.sweep(new Set(["ingress/ns/a"]));

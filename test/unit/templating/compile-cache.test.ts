@@ -110,7 +110,7 @@ function misses(texts) {
   return cache.misses;
 }
 
-test("a second process recompiles only the templates whose text, snippet names or used fields changed", () => {
+test("with a compile cache on disk, a new process recompiles only the templates affected by a template or schema change", () => {
   const texts = { ...first, "part-c": VERSIONS["part-c"][3] };
   assert.is(misses(texts), 6);
   assert.is(misses(texts), 0);

@@ -31,7 +31,7 @@ function output(set: ReturnType<typeof createEngine>, template: string, more: Pa
   return out;
 }
 
-test("using a snippet-only global in a top-level template, or the reverse, is a compile error with a hint", () => {
+test("using 'item', the variable of per-object snippets, in a top-level template is a compile error with a hint", () => {
   const set = engine({ main: "{{ item }}{{ files }}", "inc-a": "{{ item }}{{ files }}" });
   assert.equal(
     set.problems.map((problem) => `${problem.template}:${problem.column}: ${problem.message} (${problem.hint})`),
@@ -57,7 +57,7 @@ test("an ordinary snippet can be rendered from both a top-level template and a p
   assert.is(output(set, "inc-a", { globals: { item: "i" } }), "pi");
 });
 
-test("a per-object snippet's output keeps its place in the surrounding text, also in loops and branches", () => {
+test("the output of a per-object snippet appears at the position of its render tag, even inside a loop or an if block", () => {
   const set = engine({
     main: 'a{% for i in seq(2) %}{% if true %}[{{ render "inc-a" }}]{% end %}{% end %}b',
     "inc-a": "",
@@ -65,7 +65,7 @@ test("a per-object snippet's output keeps its place in the surrounding text, als
   assert.is(output(set, "main"), "a[<inc-a>][<inc-a>]b");
 });
 
-test("assigning a per-object snippet's output to a variable fails without a renderIncremental callback", () => {
+test("a template can store a per-object snippet's output in a variable only if the engine is given a renderIncremental callback", () => {
   const set = engine({ main: '{% s := render "inc-a" %}{{ s }}', "inc-a": "" });
   assert.throws(
     () => output(set, "main"),
@@ -84,7 +84,7 @@ test("imported variables and the keys that first_seen() remembers are reset betw
   assert.is(output(set, "main"), "12true");
 });
 
-test("a template can catch an error of sort_by, but fail() in its callback ends the render", () => {
+test("calling fail() in a sort_by comparison function ends the render, even if the template captures sort_by's error result", () => {
   const sort = "{% v, err := sort_by([]any{1, 2}, func(a any, b any) any { return F }) %}{{ err }}";
   assert.match(output(engine({ main: sort.replace("F", '"x"') }), "main"), /^sort_by: the function returned string/);
   assert.throws(() => output(engine({ main: sort.replace("F", 'fail("no")') }), "main"), /no$/);
@@ -107,7 +107,7 @@ test("discarding the result of a function without side effects is a compile erro
   );
 });
 
-test("running a template is rejected if it is not an entry point or if compilation had errors", () => {
+test("the engine refuses to start a template that failed to compile or was not declared as a top-level template", () => {
   assert.throws(() => engine({ main: "", other: "" }).start("other", {} as RunEnvironment), /not an entry point/);
   assert.throws(
     () => engine({ main: "{{ nope }}" }).start("main", {} as RunEnvironment),

@@ -43,7 +43,7 @@ cases([
   ],
 ]);
 
-test("extends is rejected if it is not first, its file is missing, or it forms a cycle", () => {
+test("an 'extends' tag is a compile error if it is not the template's first statement, names a missing file or forms a cycle", () => {
   const files = { a: '{% extends "b" %}', b: '{% extends "a" %}' };
   assert.equal(problems('x{% extends "a" %}', { files }), ["1:5: extends must be the first statement of a file"]);
   assert.equal(problems('{% extends "nope" %}'), ['1:12: extends path "nope" does not exist']);
@@ -400,7 +400,7 @@ cases([
   ["calling an undefined macro with a default clause gives the default value", "{{ Nope() default 3 }}", "3"],
 ]);
 
-test("a compile error in a snippet rendered only by a computed name is raised only when it is rendered", () => {
+test("a compile error in a snippet that is reachable only through render(variable) is deferred until that snippet is rendered", () => {
   const files = { good: "g", bad: "{{ nope }}" };
   assert.is(render('{% n := "good" %}{{ render(n) }}', { files }), "g");
   assert.throws(() => render('{% n := "bad" %}{{ render(n) }}', { files }), /bad:1:4: undefined: nope/);

@@ -52,7 +52,7 @@ function explained(files: Readonly<Record<string, string>>): { readonly lines: s
   };
 }
 
-test("each output line is traced to its template line and to the object of the enclosing loop", () => {
+test("a line rendered inside a loop over routes is traced back to its template line and to the route that produced it", () => {
   const { lines } = explained({
     main: [
       "global",
@@ -81,7 +81,7 @@ test("each output line is traced to its template line and to the object of the e
   );
 });
 
-test("lines of macros, imports, and rendered or inherited snippets are attributed to where they are written", () => {
+test("a line printed by a macro or snippet is traced back to that macro's or snippet's source, not to the calling template", () => {
   const { lines } = explained({
     main: '{% import "lib" for Server -%}\n{% for r in resources.routes.List() -%}\n{{ Server(r) }}\n{% end -%}\n{{ render "part" }}!\n{{ render "inner" inherit_context }}',
     lib: "{% macro Server(r any) string -%}\n{%- if true %}server {{ r.metadata.name }}\n  weight 1{% return %}{% end -%}\n{%- end %}",
@@ -101,7 +101,7 @@ test("lines of macros, imports, and rendered or inherited snippets are attribute
   );
 });
 
-test("source tracking does not alter text that a template transforms, and maps it to the tag that prints it", () => {
+test("tracing output lines back to their templates does not change the result of len() or toUpper() on a macro's output", () => {
   const { lines } = explained({
     main: '{% macro M %}abc{% end %}{{ len(M()) }}\n{{ M() | toUpper() }}\n{% show itea + "!"; using %}in\nner{% end %}\n{% var s = render "part" %}{{ len(s) }} {{ s }}',
     part: "x\ny",

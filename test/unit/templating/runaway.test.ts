@@ -81,7 +81,7 @@ test("repeated operations on a long string or a large map exceed the render's ex
   }
 });
 
-test("a map() callback with a short loop completes in a render that periodically yields", async () => {
+test("a template that runs a short loop in each of 2,000 map() callbacks finishes without hitting the execution limit", async () => {
   const set = compile("{{ len(map(seq(2000), func(x any) any { n := 0; for i in seq(50) { n += i }; return n })) }}");
   let out = "";
   const sink = { text: (chunk: string) => void (out += chunk), mount: () => undefined };

@@ -137,7 +137,7 @@ test("a template emits its output in order, in chunks of about 16 KiB", () => {
   assert.is(chunks.join(""), `a${"0123456789abcdef".repeat(3000)}Sb`);
 });
 
-test("a per-object snippet renders as a placeholder, but as its text in a macro, pipe or variable", () => {
+test("a per-object snippet is rendered at once when used in a macro, pipe or variable; elsewhere the engine emits a placeholder", () => {
   const files = { "inc-a": "A", "inc-b": "B", plain: '{{ render "inc-a" }}' };
   const text =
     '1{{ render "inc-a" }}2{{ render_glob "inc-*" }}3{{ render "plain" }}4{% macro M %}{{ render "inc-a" }}{% end %}{{ M() }}{{ render "inc-b" | toLower() }}{% s := render "plain" %}{{ s }}';

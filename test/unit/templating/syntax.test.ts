@@ -132,7 +132,7 @@ for (const [code, expected] of precedence) {
   });
 }
 
-test("a statement parses to the same syntax tree in tag syntax and in brace syntax", () => {
+test("a statement parses to the same syntax tree whether its block is closed by {% end %} or enclosed in Go-style braces", () => {
   const pairs = [
     [
       "{% if a; b %}{% x() %}{% else if c %}{% y() %}{% else %}{% z() %}{% end %}",

@@ -53,7 +53,7 @@ for (const [title, changed, expected] of [
   });
 }
 
-test("a change to a bundled library selects the traffic and CLI tests, and one to main.ts only the CLI tests", () => {
+test("the search for tests affected by a change selects the routing tests for an edited routing.yaml, but not for src/main.ts", () => {
   const path = (file: string) => resolve(import.meta.dirname, "../../..", file);
   const tests = ["libraries/core/routing", "e2e/cli/render", "model/watcher"].map((name) =>
     path(`test/${name}.test.ts`),
@@ -66,7 +66,7 @@ test("a change to a bundled library selects the traffic and CLI tests, and one t
   assert.deepEqual(affectedBy("src/main.ts"), [false, true, false]);
 });
 
-test("test selection counts untracked files as changed, and with a base revision also the branch's commits", () => {
+test("the search for affected tests counts files as changed if they are untracked or differ from the given Git revision", () => {
   git("checkout", "-qb", "branch");
   write({ "notes.md": "committed" });
   git("commit", "-qam", "second");
@@ -76,7 +76,7 @@ test("test selection counts untracked files as changed, and with a base revision
   assert.throws(() => listChanged(root, "nonesuch"), /valid revision/);
 });
 
-test("watch mode reports each replaced, new or deleted file once, and no ignored file", async () => {
+test("the test runner's watch mode reports each replaced, new or deleted file once, and skips files that Git ignores", async () => {
   const waitForSave = watchFiles(root);
   write({ swap: "replaced", ignored: "again" });
   renameSync(join(root, "swap"), join(root, "notes.md"));

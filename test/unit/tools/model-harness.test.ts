@@ -11,7 +11,7 @@ const machine = setup({ actions: { ring: () => {} } }).createMachine({
 });
 const model = { machine, events: [{ type: "OPEN" }, { type: "CLOSE" }], invariants: {} };
 
-test("the model checker reports an invariant violated on an unhandled event, with the events leading to it", () => {
+test("the model checker reports a violation if a state machine ignores an event for which an invariant requires an action", () => {
   const invariants = { rings: whenever("on OPEN", "does ring") };
   assert.throws(() => explore({ ...model, invariants }), /violated: rings.*on OPEN.*does ring.*on OPEN/s);
 });

@@ -37,7 +37,7 @@ test("the release tool rejects an invalid version number", () => {
     assert.throws(() => setVersion(copy, version), /is not a version/, version);
 });
 
-test("setting a release version fails with the name of a file that lacks one, and changes no file", () => {
+test("setting the release version fails and leaves package.json unchanged if the Dockerfile contains no version to replace", () => {
   writeFileSync(join(copy, "Dockerfile"), "FROM scratch\n");
   assert.throws(() => setVersion(copy, "98.7.6"), /Dockerfile states no version/);
   assert.equal(read("package.json"), read("package.json", root));

@@ -89,7 +89,7 @@ test("a failed validation test shows its name, assertion, line and nearby output
   assert.not.match(JSON.stringify(result), "PRIVATE-MATERIAL");
 });
 
-test("haproxy_valid assertions show the line that HAProxy rejects, and run it once for identical configs", async () => {
+test("a failed haproxy_valid assertion shows HAProxy's error and the rejected line of haproxy.cfg", async () => {
   const valid = { assertions: [{ type: "haproxy_valid" }] };
   const outcome = await run({
     haproxyConfig: { template: `${HEAD}  bogus <&>\n` },

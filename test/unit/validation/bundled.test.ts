@@ -23,7 +23,7 @@ const overriding = load({
   ),
 });
 
-test("a user's settings apply to the user's validation tests, but not to those of the bundled libraries", async () => {
+test("a user's overrides of template settings apply in the user's validation tests, but not in the bundled libraries' tests", async () => {
   const result = await runTests(overriding);
   assert.equal(Object.keys(failures(result)), ["own-tls"]);
   assert.ok(result.passedTests > 2);
@@ -89,7 +89,7 @@ test("a failed validation test shows the Kubernetes Events that its render recor
   assert.match(summary, /Event: Warning IngressClassNotFound .* default\/shop: IngressClass "hatpic" does not exist/);
 });
 
-test("validation tests route an Ingress of class haptic, and accept 'endpoints' for EndpointSlices", async () => {
+test("the bundled templates accept 'endpoints' as a name for EndpointSlices in a user's validation test fixtures and snippets", async () => {
   const endpoints = [
     {
       metadata: { name: "web-1", labels: { "kubernetes.io/service-name": "web" } },

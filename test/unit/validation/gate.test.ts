@@ -26,7 +26,7 @@ test("a configuration without validation tests starts no test process", async ()
   assert.is(children.length, 0);
 });
 
-test("a validation test failure names the assertion, omits rendered text, and is cached for equal input", async () => {
+test("validating an unchanged configuration again returns the cached test failure without starting a second test process", async () => {
   const gate = new TestGate(() => {});
   const failing = request({ a: { assertions: [{ type: "not_contains", pattern: "bind" }] } });
   const message = await gate.check(failing, signal);

@@ -34,7 +34,7 @@ test("validation tests share the _global fixtures, and a test that overrides one
   assert.equal([failures(result), result.totalTests], [{}, 2]);
 });
 
-test("validation test fixtures get their kind filled in, lose ignored fields and bypass watch selectors", async () => {
+test("templates see a validation test's fixture object even if it does not match the watchedResources label and field selectors", async () => {
   const result = await run({
     ...printing("{{ toJSON(resources.slices.List()) }} {{ len(controller.haproxy_pods.List()) }}"),
     watchedResources: {
@@ -59,7 +59,7 @@ test("validation test fixtures get their kind filled in, lose ignored fields and
   assert.equal(failures(result), {});
 });
 
-test("a test's extraContext overrides _global, which overrides testExtraContext and library defaults", async () => {
+test("a validation test's own extraContext values override those from validationTests._global and from testExtraContext", async () => {
   const result = await run(
     {
       ...printing('{{ toJSON(extraContext["v"]) }}'),
@@ -76,7 +76,7 @@ test("a test's extraContext overrides _global, which overrides testExtraContext 
   assert.equal(failures(result), {});
 });
 
-test("validation fails if HAProxy accepts the config with test settings but not with production settings", async () => {
+test("a validation test fails if haproxy.cfg is valid with testExtraContext but invalid with the deployed extraContext", async () => {
   const { tests } = await run({
     haproxyConfig: { template: `${HEAD}  mode {{ extraContext["mode"] }}\n` },
     templatingSettings: { extraContext: { mode: "bogus" }, testExtraContext: { mode: "http" } },
@@ -91,7 +91,7 @@ test("validation fails if HAProxy accepts the config with test settings but not 
   );
 });
 
-test("a validation test passes its currentServers, currentConfig or currentFiles to the templates", async () => {
+test("a validation test can mock what is already deployed to HAProxy with currentServers, currentConfig or currentFiles", async () => {
   const currentServers = { web: { s1: { address: "10.0.0.1", port: 80 } } };
   const currentConfig = "backend web\n  server s1 10.0.0.1:80 check\n";
   const expected = '{"ServerIndex":{"web":{"s1":{"Address":"10.0.0.1","Port":80}}}}';
@@ -218,7 +218,7 @@ test("a template post-processor with scope 'file' gets the whole output as its i
   assert.match(await run(processed({ scope: "all" })).catch(String), 'unknown scope "all"');
 });
 
-test("secret files render into secretsDir, and validation tests can assert on them and mock their old content", async () => {
+test("a validation test can check the content of a rendered secret file with the assertion target 'secret:NAME'", async () => {
   const template = `{% path := fileRegistry.Register("secret", "token", currentSensitiveFiles["token"] + "!") %}
 {% fileRegistry.Register("file", "token", "public") %}{% planRegistry.SensitiveMap("keys.map") %}
 # {{ path }} {{ len(currentFiles) }}

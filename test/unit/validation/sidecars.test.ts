@@ -64,7 +64,7 @@ for (const [maxConnections, expected] of [
   });
 }
 
-test("a lost connection to a validator sidecar is retried, and its response may arrive byte by byte", async () => {
+test("if a validator sidecar drops the connection, the controller retries and reports the errors that the sidecar returns", async () => {
   const errors = [{ path: "general/a.toml", line: 3, column: 2, message: "bad\nkey" }];
   await start(async (socket, count) => {
     if (count === 1) return socket.destroy();
@@ -108,7 +108,7 @@ test("an oversized file is not sent to a validator sidecar, and a stopped sideca
   assert.equal(await validators.probe(), [`validator waf: connect ${socketPath}: ENOENT`]);
 });
 
-test("a validator's file globs match as Go's filepath.Match does, and unusable ones are configuration errors", () => {
+test("the file globs in spec.validators follow the rules of Go's filepath.Match", () => {
   for (const [pattern, match, other] of [
     ["*.c", ".c", "a/b.c"],
     ["a?b", "a😀b", "a/b"],

@@ -64,7 +64,7 @@ for (const size of [10, 300]) {
   });
 }
 
-test("renderMode is 'admission' only in top-level templates and in snippets for the object under review", async () => {
+test("during an admission review, a per-object snippet sees renderMode 'admission' only for the object being admitted", async () => {
   const { propose } = await warm(2, {
     "haproxy.cfg": '{{ render "modes" }}',
     "file:subject": "{{ renderMode }} {{ toJSON(admissionSubject) }}",
@@ -79,7 +79,7 @@ test("renderMode is 'admission' only in top-level templates and in snippets for 
   assert.is(stats.executed, 2);
 });
 
-test("a template reruns only if a deployed file that it reads changes, and gets a fresh extraContext", async () => {
+test("a template that reads one deployed file from currentFiles reruns when that file changes, but not when a file is added", async () => {
   const { next } = await warm(0, {
     "haproxy.cfg":
       '{% extraContext["greeting"] = tostring(extraContext.greeting) + currentFiles["a"] %}{{ extraContext.greeting }}',
@@ -99,7 +99,7 @@ test("a template that calls cycleTimeBucket stays cached until the interval ends
   assert.is(text((await next()).plan, "haproxy.cfg"), "00:01\n");
 });
 
-test("a dry run reports whether rendering or HAProxy validation failed, and leaves the cache unchanged", async () => {
+test("a failed dry run of a route change reports whether template rendering or HAProxy validation failed", async () => {
   const { on, service, next } = await warm(1, { "haproxy.cfg": "{{ routes[0].spec.host }}" });
   const check = async (plan) => ({ passed: text(plan, "haproxy.cfg") === "good\n", message: "rejected" });
   const failure = async (object) => {
@@ -161,7 +161,7 @@ test("every line of a large rendered file is traced to its source object", async
   }
 });
 
-test("a template failure names the object being rendered, or the resource types that the template listed", async () => {
+test("an error in a per-route snippet names the route, while an error in a template that loops over routes names the resource type", async () => {
   const { propose } = await warm(2, {
     ...LIBRARY,
     "file:loop": '{% for r in routes %}{% if r.spec.broken == true %}{% fail("no") %}{% end %}{% end %}',
@@ -222,7 +222,7 @@ for (const [reader, templates, rounds] of [
   });
 }
 
-test("a dry run stuck fetching an object blocks no reconcile, and its failure leaves the cache intact", async () => {
+test("while a dry-run render waits for an object to load, the live configuration can be rendered with a new route", async () => {
   const { on, next, propose } = await warm(3);
   const waiting = Promise.withResolvers();
   const response = Promise.withResolvers();

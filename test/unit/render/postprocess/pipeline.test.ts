@@ -69,7 +69,7 @@ test("a regex post-processor expands $1, $name and $$ in its replacement as Go's
   assert.is(one("a", "$0$0", "a"), "aa");
 });
 
-test("a regex post-processor replaces all matches in a line, except an empty one directly after another", () => {
+test("a regex post-processor replaces empty matches too, so replacing a* with '-' turns 'baac' into '-b-c-'", () => {
   assert.is(one("a*", "-", "baac"), "-b-c-");
   assert.is(one("a|b", "x", "abc"), "xxc");
   assert.is(one("", "-", "ab"), "-a-b-");
@@ -121,7 +121,7 @@ test("post-processing splits haproxy.cfg only at unindented section keywords", (
   assert.equal(cutSections("").head, "");
 });
 
-test("post-processors run in order; a templated one gets haproxy.cfg by section and other files whole", async () => {
+test("a post-processor of type 'template' receives haproxy.cfg one section at a time", async () => {
   const on = world();
   on.put("services", target("n", "s"));
   on.put("endpoints", slice("n", "e", "s", ["10.0.0.1"]));
@@ -180,7 +180,7 @@ test("changing post-processors causes a reload, unless they alter only whitespac
   assert.match(reasons.join(), "postProcessing of haproxy.cfg");
 });
 
-test("a post-processor that does not compile is reported with object, field, index and location", () => {
+test("an invalid postProcessing entry in an HAProxyTemplateConfig is reported with its field path, YAML file and line", () => {
   const more = processed({
     "haproxy.cfg": [
       regex("a(?=b)", ""),
@@ -222,7 +222,7 @@ test("a post-processor that does not compile is reported with object, field, ind
     assert.ok(found.includes(part), `${part}\n${found}`);
 });
 
-test("a post-processor error is reported with its location, and clears once the offending route is gone", async () => {
+test("a post-processor that calls fail() on one route's map entry fails every render until that route is deleted", async () => {
   const on = world();
   on.put("routes", route("n", "bad", "a.example", "s"));
   const rendering = service(
@@ -242,7 +242,7 @@ test("a post-processor error is reported with its location, and clears once the 
   assert.is(text(await planOf(rendering, on), "maps/names.map"), "other s\n");
 });
 
-test("changing one of 600 Services reuses all but at most four post-processed blocks of haproxy.cfg", async () => {
+test("when one of 600 Services changes, at most four cached chunks of the post-processed haproxy.cfg are rebuilt", async () => {
   const on = world();
   for (let i = 0; i < 600; i++) {
     on.put("services", target("n", `s${i}`));

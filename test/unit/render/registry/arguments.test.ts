@@ -14,7 +14,7 @@ const FOLDERS = {
 const recorder = (tokens = new Tokens("n"), latest = true): PlanRecorder =>
   new PlanRecorder(tokens, { profiles: new ProfileCache(), mapPath: (setting) => `maps/${setting}.map`, latest });
 
-test("file names resolve into the configured folders, and certificate and crt-list names are sanitized", () => {
+test("the name of a rendered map, certificate or error page resolves to a path in the folder configured for that file type", () => {
   const paths = new PathResolver(FOLDERS);
   assert.is(paths.resolve("host.map", "map"), "maps/host.map");
   assert.is(paths.resolve("503.http", "file"), "general/503.http");
@@ -29,7 +29,7 @@ test("file names resolve into the configured folders, and certificate and crt-li
   assert.is(sanitizeName("a..b  c.pem"), "a_b_c.pem");
 });
 
-test("a file path is rejected if it leaves its folder, names a hidden file or has an unknown file type", () => {
+test("a map file name is rejected if it contains '../' or whitespace, or starts with a dot", () => {
   const paths = new PathResolver(FOLDERS);
   for (const name of ["../x", "a/../b", ".hidden", "a b", "x\n"])
     assert.throws(() => paths.resolve(name, "map"), /is not a valid file name/);
@@ -53,7 +53,7 @@ test("a template may register the same output file twice only with the same cont
   );
 });
 
-test("a generated defaults section is named by its content, and directives that crash HAProxy are rejected", () => {
+test("a template cannot declare a defaults section with errorfiles or cache-use, which crash HAProxy in that section", () => {
   const plan = recorder();
   const name = plan.profile({ mode: "http", balance: "roundrobin", body: "timeout server 5s\n  retries 3\n" });
   assert.match(name, /^haptic-be-[0-9a-f]{16}$/);
@@ -103,7 +103,7 @@ test("backends with different server timeouts share one defaults section that re
   assert.equal([...plan.declared().settings], ["timeout-server"]);
 });
 
-test("in HAProxy rules for a per-backend setting, $value becomes a txn variable and conditions are kept", () => {
+test("in the HAProxy rules that a template gives for a custom backend setting, $value expands to that setting's txn variable", () => {
   const plan = recorder();
   const rules = "http-response set-header X-Frame-Options %[$value]\nhttp-request deny if { $value -m str NO }";
   const name = plan.profile({ backend: "a", settings: { "frame-options": { value: "DENY all", rules } } });
@@ -117,7 +117,7 @@ test("in HAProxy rules for a per-backend setting, $value becomes a txn variable 
   assert.throws(() => plan.profile({ backend: "a", settings: { x: { value: "1", rule: "$value" } } }), /key "rule"/);
 });
 
-test("a backend setting is a static directive, not a map lookup, for retries, TCP mode or an older HAProxy", () => {
+test("a backend timeout that HAProxy cannot read from a map, as in TCP mode, is rendered as a plain timeout directive", () => {
   const text = (record: object, latest = true): string => {
     const plan = recorder(new Tokens("n"), latest);
     return plan.declared().profiles.get(plan.profile(record))?.text ?? [...plan.declared().profiles.values()][0]!.text;
@@ -143,7 +143,7 @@ test("a backend setting whose value could inject a directive is rejected", () =>
   assert.throws(of([]), /must be a map/);
 });
 
-test("a backend cannot be added without a reload if it has directives other than server and guid", () => {
+test("a backend whose section has a directive such as 'option httpchk' is marked as needing a reload to be added", () => {
   const shape = (record: object, text: string): string | undefined => {
     const plan = recorder();
     plan.backend(
@@ -180,7 +180,7 @@ test("a backend declaration is rejected for an unknown key, a bad name, port or 
   assert.throws(() => recorder().backend({ name: "b" }, "backend other\n"), /no section header/);
 });
 
-test("a backend's text replaces its placeholder in the output, and an omitted backend leaves no empty line", () => {
+test("a backend that a template declares but the renderer omits leaves no empty line in haproxy.cfg", () => {
   const tokens = new Tokens("secret");
   const plan = recorder(tokens);
   const one = plan.backend({ name: "one" }, "backend one\n    server s 10.0.0.1:80\n");
@@ -217,7 +217,7 @@ test("declaring a crt-list both with and without a default certificate is an err
   assert.equal([...plan.declared().crtLists], [["general/l", false]]);
 });
 
-test("declaring a map file's fields fails on a conflict, an unknown key or a regex without exactly one group", () => {
+test("a regex that a template declares for extracting a field from map entries must have exactly one capture group", () => {
   const plans = recorder();
   plans.mapFields("maps/a.map", { backends: ["^(\\w+)", ["=(.*)", "(\\w+)"]] });
   assert.equal(plans.declared().mapFields.get("maps/a.map"), {

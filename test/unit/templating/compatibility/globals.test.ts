@@ -64,7 +64,7 @@ test("a misspelled field in a lambda is a compile error", async () => {
   assert.match(await renderText('{{ apps | map(o => o.Spec.Hots) | join("") }}').catch(String), "has no field Hots");
 });
 
-test("generated defaults sections inherit from haptic-base only when that section is rendered", async () => {
+test("a generated defaults section has 'from haptic-base' only if haproxy.cfg contains 'defaults haptic-base'", async () => {
   const config = (base) =>
     renderText(
       `{% if ${base} %}defaults haptic-base\n  default-server check\n{% end %}{{ planRegistry.ProfileGroup() }}{% planRegistry.Profile(map[string]any{}) %}`,
@@ -103,7 +103,7 @@ test("a rendered file is marked secret if it is declared sensitive or contains a
   );
 });
 
-test("templates can read the deployed servers and files, but not the files that hold secrets", async () => {
+test("the template variable currentFiles holds the files deployed to HAProxy, except those that contain secrets", async () => {
   const deployed = deployedStateFromPlan(await renderPlan(FILES));
   const template =
     '{% s := currentConfig.ServerIndex["web"] %}{{ s.a.Address }} {{ *s.a.Port }} {{ s.b.Port == nil }} {{ toJSON(currentFiles) }}';

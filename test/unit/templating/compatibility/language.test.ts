@@ -32,7 +32,7 @@ test("lax constructs that Go's Scriggo engine rejects, such as an empty tag, ren
   assert.equal(compile("{{ []int{7} contains 7 }}").warnings, []);
 });
 
-test("join_tokens drops whitespace between tokens, and rejects other text with its snippet and line", () => {
+test("join_tokens() fails with the snippet name and line if a snippet prints text that does not match the given pattern", () => {
   for (const context of ["", " inherit_context"]) {
     const join = (last) =>
       render(`{{ join_tokens(render_glob "s-*"${context}, "^a;$", "Print a.") }}`, {
@@ -45,7 +45,7 @@ test("join_tokens drops whitespace between tokens, and rejects other text with i
   assert.is(render('{{ join_tokens(render_glob "none-*", "a", "") }}'), "");
 });
 
-test("the compiler warns when {%- trims a snippet's leading newline, but only if its output can join the previous line", () => {
+test("the compiler warns if a {%- tag's whitespace trimming can join a snippet's first line to the preceding output line", () => {
   const trimmed = "{%- if true %}\n  retries 1\n{%- end %}";
   for (const [template, snippet, expected] of [
     ['backend a\n{{- render "s-a" }}', trimmed, ["s-a"]],
@@ -150,11 +150,11 @@ test("the contains operator finds an anonymous struct literal in a list or map o
   assert.is(render(types + tests.map((x) => `{{ ${x} }}`).join(" ")), "true false true");
 });
 
-test("the default operator treats iota as defined only inside a const declaration", () => {
+test("the template expression 'iota default 9' gives Go's iota counter inside a const declaration, and 9 outside", () => {
   assert.is(render("{%% const (a = iota; b = iota default 9) %%}{{ b }} {{ iota default 9 }}"), "1 9");
 });
 
-test("text in a snippet whose output is discarded gets a warning at its line", () => {
+test("the compiler warns about literal text in a snippet if the calling template discards the snippet's output", () => {
   const warnings = (snippet) =>
     compile('{% _ = render_glob "s-*" %}', { files: { "s-a": snippet } }).warnings.map(
       ({ template, line, message }) => `${template}:${line}: ${message}`,

@@ -84,7 +84,7 @@ test("certificate_info accepts a certificate chain and parses a key in SEC1 form
   );
 });
 
-test("certificate expiry is computed from the given time, and an expired key pair still counts as valid", () => {
+test("certificate_info sets both 'expired' and 'valid' for an expired certificate with a matching key", () => {
   const late = certificateInfo(good.crt, good.key, Date.parse("2027-01-02T00:00:00Z"));
   assert.ok(late.expired && late.valid);
   assert.ok(certificateInfo(good.crt, good.key, Date.parse("2025-01-01T00:00:00Z")).expired);

@@ -32,7 +32,7 @@ test("every template builtin listed in reference.json is defined", () => {
     assert.not.match(problems(`{% var s = []any{} %}{{ ${name}(s) }}`).join("\n"), `undefined: ${name}`);
 });
 
-test("every global listed in reference.json is defined for the kinds of template that it is listed under", () => {
+test("top-level templates and per-object snippets each have every global variable that reference.json lists for them", () => {
   const { both, root, component } = reference.globals;
   assert.equal(missing([...both, ...root], Object.keys(GLOBALS.root)), []);
   assert.equal(missing([...both, ...component], Object.keys(GLOBALS.component)), []);
