@@ -189,7 +189,7 @@ test("the agent rejects a configuration update at once if it is busy or HAProxy 
   assert.equal(afterBeginning(apply, lost), ['rejectAsUnavailable {"ids":[1]}']);
 });
 
-test("the agent returns an error if it cannot prepare HAProxy's start, apply an update or schedule a reload", () => {
+test("the agent responds with an error when it fails to carry out a request, such as a configuration update", () => {
   const told = (id: number): string[] => [`respondWithError {"id":${id},"error":"defect"}`];
   assert.equal(heard(done("recover"), start, failed("prepareStart")).slice(1), told(2));
   assert.equal(afterBeginning(start, failed("prepareStart")), told(2));
@@ -201,7 +201,7 @@ test("the agent returns an error if it cannot prepare HAProxy's start, apply an 
   );
 });
 
-test("a pending HAProxy reload that the agent finds while saving files is scheduled, unless one is running", () => {
+test("after saving configuration files that need an HAProxy reload, the agent schedules one unless a reload is running", () => {
   const pacing = (...events: { readonly type: string }[]): unknown =>
     (stateAfter(agentMachine, input, [...begun, ...events]) as { ready: { pacing: unknown } }).ready.pacing;
   const folding = [

@@ -51,7 +51,7 @@ modelTests({
   },
 });
 
-test("the agent returns an error if it cannot stage or write an update's files, or fall back to a reload", () => {
+test("the agent answers a configuration update with an error if it cannot write the update's files", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
     recordedActions(agentApplyMachine, { id: 7 }, ["respondWithError"], events);
   const answered = ['respondWithError {"id":7,"error":"ENOSPC"}'];
@@ -61,7 +61,7 @@ test("the agent returns an error if it cannot stage or write an update's files, 
   assert.equal(heard(done("stage", "operate"), done("write"), failed("operate"), done("requireReload")), []);
 });
 
-test("if a Runtime API update or its commit throws, the agent reports that error as its reason to reload", () => {
+test("if an update through the Runtime API fails, the agent reports the error as its reason for reloading HAProxy", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
     recordedActions(agentApplyMachine, { id: 7 }, ["reportReloadCause"], events);
   const told = ['reportReloadCause {"id":7,"error":"ENOSPC"}'];

@@ -105,7 +105,7 @@ test("a failed pod status write is retried after one second, or at the next chan
   assert.is(one.writes.length, before + 2);
 });
 
-test("stopping a pod stops both containers, and is reported once when both have stopped", async () => {
+test("a dev cluster pod is reported as stopped exactly once, after its HAProxy and agent containers have stopped", async () => {
   const one = pod();
   one.ready("agent");
   one.ready("haproxy");

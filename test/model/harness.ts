@@ -12,7 +12,7 @@ export function modelTests(model: Model): void {
   declaredModels.push(model);
   if (process.env["CHART_MUTATION"] === "1") return;
   const test = suite(model.machine.id);
-  test("the state machine keeps its invariants in every reachable state, and uses every transition and guard", () => {
+  test("each state machine under test satisfies its declared invariants in every reachable state", () => {
     assert.ok(Object.keys(model.invariants ?? {}).length > 0, "a model needs at least one invariant");
     assert.equal(explore(model), []);
   });

@@ -228,7 +228,7 @@ modelTests({
 });
 
 const test = suite("podApply with real actors");
-test("a hanging request to mark a pod's configuration as last known good does not block a newer one", async () => {
+test("an HAProxy pod is told to mark its new configuration as known good, even if that request hangs for the old configuration", async () => {
   const clock = new SimulatedClock();
   const asked: string[] = [];
   const machine = podApplyMachine.provide({
@@ -267,7 +267,7 @@ test("a hanging request to mark a pod's configuration as last known good does no
   assert.equal(asked, ["p2", "p3"], "and not again");
   root.stop();
 });
-test("a hanging request to a pod is reported once within 10 s, and its late response is still used", async () => {
+test("an HAProxy pod that does not answer the controller is reported as failed within 10 s, once per hanging request", async () => {
   const clock = new SimulatedClock();
   const reports: string[] = [];
   const state = Promise.withResolvers<KnownState>();

@@ -108,7 +108,7 @@ test("the HAProxyCfg resource is written once for a burst of changes, after 1 s 
   assert.is(published.length, 1);
 });
 
-test("under constant changes the HAProxyCfg resource is still written, at most once per interval", async () => {
+test("while the rendered configuration changes constantly, the HAProxyCfg resource is updated regularly, at least 10 s apart", async () => {
   const { actor, advance, published } = scene(() => true);
   for (let change = 0; change < 600; change += 1) {
     actor.send({ type: "PLAN.PASSED", planId: `p${change}` });
@@ -129,7 +129,7 @@ test("without changes, the HAProxyCfg resource is reread every five minutes and 
   assert.equal(published, []);
 });
 
-test("a running write of the HAProxyCfg resource is aborted when its writer is stopped", async () => {
+test("stopping the component that publishes the HAProxyCfg resource aborts its unfinished write to the API server", async () => {
   let aborted = false;
   const machine = publisherMachine.provide({
     actors: {

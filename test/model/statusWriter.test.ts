@@ -39,7 +39,7 @@ modelTests({
 });
 
 const test = suite("statusWriter with real actors");
-test("a failed status write is not retried if the status is up to date after the backoff", async () => {
+test("a failed write of a Kubernetes resource's status is not retried if the status has become correct in the meantime", async () => {
   let differs = true;
   let attempts = 0;
   const clock = new SimulatedClock();
@@ -59,7 +59,7 @@ test("a failed status write is not retried if the status is up to date after the
   assert.is(actor.getSnapshot().value, "idle");
   assert.is(attempts, 1);
 });
-test("an outdated resource status is rewritten on every event that the status writer subscribes to", () => {
+test("each controller event that the status writer subscribes to makes it update an outdated Kubernetes resource status", () => {
   for (const event of statusWriterReads.map((type) => ({ type }))) {
     let differs = false;
     const actor = createActor(statusWriterMachine, { input: { differs: () => differs, backoffMs: () => 100 } }).start();

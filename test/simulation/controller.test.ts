@@ -69,7 +69,7 @@ test("50 rapid changes are coalesced into at most five pod updates, and the newe
   await world.close();
 });
 
-test("relists, managedFields updates and drift checks cause no pod update, validation, reload or write", async () => {
+test("the controller sends no update to HAProxy pods when only the managedFields of a watched object change", async () => {
   const world = await startWorld(4);
   const agent = world.addPod("one");
   world.setConfig("one", "5s");
@@ -209,7 +209,7 @@ for (const [status, what] of [
   });
 }
 
-test("if a pod rejects the leader's fencing token as stale, the leader gets a higher one and deploys", async () => {
+test("if an HAProxy pod rejects the leader's fencing token as stale, the leader raises the token and updates the pod", async () => {
   const world = await startWorld(9);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -224,7 +224,7 @@ test("if a pod rejects the leader's fencing token as stale, the leader gets a hi
   await world.close();
 });
 
-test("a watch that gets 403 keeps its cached objects, and Events report the failure and the recovery", async () => {
+test("if a Kubernetes watch gets 403, the controller emits a WatchFailed Event and keeps the deployed configuration", async () => {
   const world = await startWorld(15);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -266,7 +266,7 @@ test("a missing HAProxyTemplateConfig CRD is reported as WatchFailed until it is
   await world.close();
 });
 
-test("if a restored Lease repeats a used fencing token, the leader gets a higher one and deploys", async () => {
+test("if an HAProxy pod has seen later updates with the leader's fencing token, the leader raises the token and updates the pod", async () => {
   const world = await startWorld(13);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -311,7 +311,7 @@ test("the drift check restores files that were modified on a pod", async () => {
   await world.close();
 });
 
-test("an API server outage causes no reload, and the controller leads again afterwards", async () => {
+test("after an API server outage, the controller regains leadership without reloading HAProxy", async () => {
   const world = await startWorld(12);
   const agent = world.addPod("one");
   world.setObject("a", 1);

@@ -50,7 +50,7 @@ function isFenced(accepted: readonly Accepted[]): void {
   }
 }
 
-test("of three controllers one leads, all are ready, and only the leader writes", async () => {
+test("of three controller replicas, exactly one becomes the leader, and only the leader writes to the API server", async () => {
   const replicas = await begin(1, 3);
   const leader = theLeader(replicas);
   assert.is(lease(replicas.world).holder, leader.name);
@@ -108,7 +108,7 @@ test("a standby replaces a killed leader only after the Lease expires, and deplo
   await replicas.close();
 });
 
-test("a failover causes no reload even if the leader dies right after it has updated a pod", async () => {
+test("a controller failover causes no HAProxy reload, even if the old leader dies right after updating an HAProxy pod", async () => {
   const replicas = await begin(14);
   const leader = theLeader(replicas);
   const { reloads } = replicas.agent();
@@ -160,7 +160,7 @@ test("the Lease does not flap between two processes with the same identity", asy
   await replicas.close();
 });
 
-test("a leader that loses the API server steps down before another leads; pods keep their configuration", async () => {
+test("a leader that cannot reach the API server steps down before the standby controller takes over", async () => {
   const replicas = await begin(7);
   const leader = theLeader(replicas);
   const { applied } = replicas.agent();

@@ -19,7 +19,7 @@ const release = fc.record({
   gapMs: fc.constantFrom(0, 20, 300),
 });
 
-test("pods never get templates of mixed revisions, in whatever order libraries and config are updated", async () => {
+test("while HAProxyTemplateLibraries are upgraded one by one, HAProxy never gets a mix of old and new templates", async () => {
   const property = fc.asyncProperty(fc.array(release, { minLength: 2, maxLength: 6 }), async (releases) => {
     const world = makeWorld(1);
     const agent = world.addPod("one");

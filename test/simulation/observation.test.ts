@@ -44,7 +44,7 @@ const begun = async (seed: number): Promise<World> => {
   return world;
 };
 
-test("a change keeps one correlation id from watch event to pods, and its trace has each pod's result", async () => {
+test("a change to a watched object can be traced by one correlation ID from the watch event to its deployment on HAProxy pods", async () => {
   const world = await begun(1);
   world.setObject("a", 2);
   await world.advance(300);
@@ -78,7 +78,7 @@ test("a change keeps one correlation id from watch event to pods, and its trace 
   await world.close();
 });
 
-test("when render requests are merged, a merged request's correlation id still leads to the render", async () => {
+test("when several triggers are merged into one render, a merged trigger's correlation ID finds that render in the event log", async () => {
   const world = await begun(2);
   const { observation } = world.controller;
   for (let value = 1; value <= 6; value += 1) {
@@ -156,7 +156,7 @@ test("the live debug page's feed contains neither object content nor HAProxy's a
   await world.close();
 });
 
-test("the controller's state machines are inspected only while a live debug page is connected", async () => {
+test("the controller collects state machine data for the live debug page only while a browser has the page open", async () => {
   const world = await begun(5);
   const { feed } = world.controller.observation;
   assert.is(feed.pages, 0);
@@ -266,7 +266,7 @@ test("a render's trace is logged as one line with its correlation id", async () 
   await world.close();
 });
 
-test("metrics count renders, pods, applies and validation errors", async () => {
+test("the controller's Prometheus metrics count reconciliations, HAProxy pods, configuration updates and validation errors", async () => {
   const world = await begun(10);
   world.setObject("b", "poison");
   await world.advance(2_000);

@@ -141,7 +141,7 @@ const events = (world: World): string[] =>
   (world.api.all("events") as unknown as { type: string; reason: string; message: string }[])
     .filter(({ reason }) => reason.startsWith("Publish") || reason === "Unpublishable")
     .map(({ type, reason, message }) => `${type} ${reason} ${message}`);
-test("a failing HAProxyGeneralFile write is reported until it succeeds; 403 emits an Event, 503 does not", async () => {
+test("failing to create an HAProxyGeneralFile resource emits a Warning Event if the API server answers 403, but not for 503", async () => {
   const world = await startWorld(7);
   world.addPod("one");
   world.setObject("a", 1);

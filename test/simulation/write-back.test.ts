@@ -30,7 +30,7 @@ async function setUp() {
   return { world, status: (name: string) => world.api.at("things", name).status };
 }
 
-test("an object's status goes from rendered to deployed, and keeps its address when a deployment fails", async () => {
+test("a watched object's status shows whether the HAProxy configuration was rendered, was deployed or failed to deploy", async () => {
   const { world, status } = await setUp();
   assert.equal(status("a"), { phase: "rendered", value: "1" });
   const agent = world.addPod("one");
@@ -68,7 +68,7 @@ test("an object's status goes from rendered to deployed, and keeps its address w
   await world.close();
 });
 
-test("an object's status says 'deployed' once one pod has its change, and 'enforced' once all pods do", async () => {
+test("a watched object gets the status 'deployed' once one HAProxy pod has its change, and 'enforced' once all HAProxy pods do", async () => {
   const { world, status } = await setUp();
   world.setConfig(`global
 {% for _, thing := range resources.things.List() %}
@@ -131,7 +131,7 @@ for (const [how, move] of [
   });
 }
 
-test("status writes back off when another writer keeps overwriting them", async () => {
+test("the controller backs off from writing an object's status when a second API client keeps overwriting that status", async () => {
   const { world } = await setUp();
   for (let round = 0; round < 100; round++) {
     world.setObject("a", 1);

@@ -104,7 +104,7 @@ for (const api of ["Ingress", "HTTPRoute"])
     assert.equal(suffixes(visitor), ["", "-i", "-r"]);
   });
 
-test("an HAProxyRoutePolicy signs a user in, refreshes the session, checks the groups and signs out", async () => {
+test("a route protected by an HAProxyRoutePolicy with OIDC serves only signed-in users of an allowed group", async () => {
   const [url, options] = ["http://policy.test/reports?year=2026", { port: podPort(rendered) }];
   assert.is((await newVisitor(options).script(url)).status, 401);
   assert.is((await newVisitor(options).visit(url, "bob")).status, 403);
@@ -128,13 +128,13 @@ test("OIDC claim values cannot inject a header or a group, and an unverified ema
   assert.is((await visitor.request(`${APP}admin`)).status, 403);
 });
 
-test("UserInfo supplies the claims that the ID token lacks", async () => {
+test("claims that are missing from the OIDC ID token are fetched from the provider's UserInfo endpoint", async () => {
   const { headers } = (await newVisitor().visit("http://thin.test/", "alice")).echo;
   assert.is(headers["x-auth-request-groups"], "staff,admins");
   assert.ok(thin.secrets.includes(headers["x-auth-request-access-token"]));
 });
 
-test("an OIDC session with 200 groups fits one cookie, with 700 is split, and with 2000 gets an explanatory 403", async () => {
+test("the OIDC session of a user with many groups is split across cookies, and sign-in gets 403 if it is too large for that", async () => {
   for (const [user, expected] of Object.entries({ many: ["", "-r"], more: ["", "-1", "-2", "-r"] })) {
     const visitor = await signedIn(user, {}, `${APP}admin`);
     assert.equal(suffixes(visitor), expected);
@@ -165,7 +165,7 @@ test("unfinished OIDC sign-ins leave at most ten cookies and 5 kB in the browser
   assert.is((await visitor.visit(APP, "alice")).outcome, "web");
 });
 
-test("an OIDC callback gets 400 unless the same browser recently started that sign-in on the same host", async () => {
+test("an OIDC callback gets 400 if it comes too late, or from a browser or hostname that did not start the sign-in", async () => {
   const visitor = newVisitor();
   const callback = await toCallback(visitor);
   const calls = provider.count("/token");
@@ -220,7 +220,7 @@ test("refreshing an OIDC session on two HAProxy pods at once causes no error, re
   assert.is(provider.logins, logins);
 });
 
-test("a refresh cookie works neither on another host nor after the session's lifetime", async () => {
+test("an OIDC refresh cookie gets 401 on a hostname that it was not issued for, and after the session's lifetime", async () => {
   const visitor = await signedIn("alice");
   visitor.dropSession("app.test");
   for (const pair of visitor.jar("app.test")) visitor.jar("other.test").set(...pair);
@@ -233,7 +233,7 @@ test("a refresh cookie works neither on another host nor after the session's lif
   assert.is((await visitor.script(APP)).status, 401);
 });
 
-test("sign-out deletes the cookies, revokes the refresh token and names the return URL to the provider", async () => {
+test("OIDC sign-out deletes the session cookies, and a saved copy of the refresh cookie then gets 401", async () => {
   const visitor = await signedIn("alice");
   const copy = new Map(visitor.jar("app.test"));
   const next = new URL((await visitor.request(`${APP}.haptic/sign-out?rd=/bye`)).next);
@@ -253,7 +253,7 @@ test("sign-out redirects to its rd parameter only if that is a path on the same 
     assert.is((await signOut(rd)).status, 200, rd);
 });
 
-test("with 64 calls pending at a hanging OIDC provider, further callbacks get 503 and other providers still work", async () => {
+test("while 64 requests to an OIDC provider hang, further sign-in callbacks for that provider get 503", async () => {
   const visitors = [];
   for (let i = 0; i < 66; i++) {
     const visitor = newVisitor({ pod: 1 });
@@ -306,7 +306,7 @@ test("while the OIDC provider is down, sessions and sign-out work, but sign-in a
   assert.match(await metrics(), /^haptic_sign_in_requests_total{step="refresh",result="refreshed"} \d+$/m);
 });
 
-test("sign-in and refresh get 503 if the OIDC discovery document names another issuer", async () => {
+test("sign-in gets 503 if the issuer in the OIDC discovery document differs from the configured issuer", async () => {
   const visitor = await signedIn("alice", { pod: 1 });
   visitor.dropSession("app.test");
   const endpoints = { authorization_endpoint: `${thin.issuer}auth`, token_endpoint: `${thin.issuer}token` };

@@ -151,7 +151,7 @@ for (const version of haproxyVersions) {
     await assertPasses("strict", { PUT: SMALL.PUT, DELETE: SMALL.DELETE, upload: SMALL["upload of 10 kB"] }, "");
   });
 
-  test("harmless large bodies pass the default Coraza policy, and their inspection is logged as truncated", () =>
+  test("a harmless body above Coraza's inspection size limit passes the default WAF policy and is logged as truncated", () =>
     assertPasses("default", LARGE, "truncated"));
 
   test("a harmless multipart upload passes Coraza wherever the inspection size limit cuts its body", async () => {
@@ -180,7 +180,7 @@ for (const version of haproxyVersions) {
     }
   });
 
-  test("attacks beyond Coraza's body size or argument limit pass the default policy, but not the strict one", async () => {
+  test("an attack in a body too large for Coraza to inspect passes the default WAF policy, but the strict policy rejects it", async () => {
     const hidden = [{ text: prose(30_000), id: SQL }, { text: SCRIPT + prose(30_000) }, [...Array(1_100).fill(1), SQL]];
     const statuses = (policy) => Promise.all(hidden.map(async (value) => (await send(policy, json(value))).status));
     assert.equal(await statuses("default"), [200, 200, 200]);
@@ -215,7 +215,7 @@ for (const version of haproxyVersions) {
     assert.is(denied["grpc-status"], "7");
   });
 
-  test("the documented rule removal, field exemption and paranoia level change which Coraza rules match", async () => {
+  test("the documented Coraza tuning examples, such as removing a rule, change which WAF rules match a request", async () => {
     const rules = async (policy, fields) => (await (await send(policy, form(fields))).log()).waf_rule_ids;
     assert.not.match(await rules("removed", { comment: SCRIPT }), "941100");
     assert.is(await rules("exempt", { comment: "<b onclick=go>" }), "");

@@ -104,7 +104,7 @@ for (const version of haproxyVersions) {
     for (const tls of [false, true]) await assertRoutes(proxy, expected, tls);
   });
 
-  test("if the admin assigns WAF policies by route, a path with .. or one that decodes to another route gets 400", () =>
+  test("a path that could bypass a route's WAF policy, such as /a/../b, gets 400", () =>
     assertRoutes(proxy, { "closed.test/public%2Fa": 400, "plain.test/a/../b": 400, "plain.test/a%2Fb": "web" }));
 
   test("a WAF exemption for one HTTPRoute overrides the WAF policy assigned to all HTTPRoutes", async () => {
@@ -173,7 +173,7 @@ for (const version of haproxyVersions) {
     assert.is(JSON.parse(await proxy.logLine("detect.test")).waf, "deny");
   });
 
-  test("if the SPOE agent hangs or stops, fail-closed routes answer 503 and all other routes are served", async () => {
+  test("if the WAF's SPOE agent hangs or stops, only routes with a fail-closed WAF policy answer 503", async () => {
     const names = ["closed", "forced", "open", "detect", "plain"];
     const outcomes = (path) => Promise.all(names.map((name) => outcome({ host: `${name}.test`, path })));
     assert.equal(await outcomes("/hang"), [503, 503, "web", "web", "web"]);

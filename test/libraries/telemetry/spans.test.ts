@@ -68,7 +68,7 @@ trafficSuite(
   (version) => withEdge({ version, extraContext }).put(...objects),
   (base) => {
     const test = needing(base, python ? undefined : "needs opentelemetry-proto from PyPI");
-    test("OpenTelemetry spans continue the client's trace to the pod, and are flushed when the sidecar exits", async ({
+    test("the OpenTelemetry spans exported for a request belong to the trace in the client's traceparent header", async ({
       proxy,
     }) => {
       const child = spawnSidecar(PORT, `--otlp-endpoint=${collector.endpoint}`, "--cluster-name=eu");
@@ -136,7 +136,7 @@ hooks.set("/hang", () => new Promise(() => {}));
 
 cacheSuite("span outcomes", hops, { shards: 1, extraContext }, (base) => {
   const test = needing(base, python ? undefined : "needs opentelemetry-proto from PyPI");
-  test("an OpenTelemetry client span has the pod's address and status, even with caching, retries or error pages", async ({
+  test("the OpenTelemetry span for HAProxy's request to a backend pod records that pod's address and HTTP status code", async ({
     get,
     proxies,
   }) => {

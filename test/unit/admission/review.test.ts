@@ -161,7 +161,7 @@ test("batched admission requests are each allowed or denied as they would be alo
   await fc.assert(property, { numRuns: 10 });
 });
 
-test("the webhook denies the second of two conflicting writes, but ignores conflicts with dry runs", async () => {
+test("the webhook denies the second of two conflicting routes, unless the first was submitted as a dry run", async () => {
   const [a, b, c] = ["a", "b", "c"].map((name) => route(name, { backend: "same" }));
   assert.equal(results(await setUp().review(a, b)), ["allowed", "denied"]);
   assert.equal(
@@ -170,7 +170,7 @@ test("the webhook denies the second of two conflicting writes, but ignores confl
   );
 });
 
-test("admission skips haproxy -c for unchanged output, finalizer edits, terminating or unwatched objects", async () => {
+test("the webhook does not run haproxy -c for an edit that cannot change haproxy.cfg, such as removing a finalizer", async () => {
   const world = setUp([route("a")]);
   const bad = (metadata) => route("bad", { line: "nonsense" }, metadata);
   const decisions = await world.review(
@@ -199,19 +199,19 @@ test("while the current haproxy.cfg is invalid, the webhook denies only requests
   assert.equal(await world.review(route("broken")), [{ result: "allowed", warnings: [] }]);
 });
 
-test("while templates already fail to render, the webhook denies only objects with their own error", async () => {
+test("while an object in the cluster makes rendering fail, the webhook allows valid new objects and denies invalid ones", async () => {
   const world = setUp([rule("broken", "fail")], { isolate: async () => {} });
   const decisions = await world.review(route("a"), route("b", { class: "theirs" }), route("c", { strict: "1" }));
   assert.equal(results(decisions), ["allowed", "allowed", "denied"]);
   assert.equal(await world.review(rule("broken", "")), [{ result: "allowed", warnings: [] }]);
 });
 
-test("a template that checks admissionSubject denies only the offending one of two concurrent requests", async () => {
+test("if a template rejects one of two concurrently submitted objects by name, the webhook denies only that object", async () => {
   const [a, reserved] = await setUp([], { needsSingleSubject: true }).review(route("a"), route("reserved"));
   assert.equal([a.result, reserved.message], ["allowed", "the name is reserved"]);
 });
 
-test("only the admission request that breaks another namespace's route is told so, with names masked", async () => {
+test("the webhook denies an object that would break a route in a different namespace, without revealing that route's name", async () => {
   const victim = route("private", { breaksOn: "a", warnsOn: "b" }, { namespace: "private" });
   const world = setUp([
     victim,
@@ -236,7 +236,7 @@ test("a webhook denial message masks names and addresses that are not in the sub
   );
 });
 
-test("the webhook relays external validators' warnings; their outage blocks only configuration changes", async () => {
+test("while an external configuration validator is down, the webhook allows only objects that leave the rendered files unchanged", async () => {
   const warnings = ["validator waf: the mode is deprecated"];
   assert.equal(await setUp([], { check: async () => ({ passed: true, warnings }) }).review(route("a")), [
     { result: "allowed", warnings },

@@ -79,7 +79,7 @@ test("the webhook answers 429 while pending request bodies fill its memory limit
   assert.is((await call(large)).allowed, true);
 });
 
-test("the webhook fills in a missing name and namespace, and returns at most ten truncated warnings", async () => {
+test("a webhook response shows the first ten warnings, shortened, and says how many more were left out", async () => {
   await start();
   let metadata;
   server.handler = (pending) => {
@@ -124,7 +124,7 @@ test("with failurePolicy Ignore, the webhook allows objects it cannot validate, 
   assert.match((await call()).warnings[0], "not ready");
 });
 
-test("the webhook serves a rotated certificate at once, and keeps it if the next key pair is broken", async () => {
+test("the webhook serves a rotated TLS certificate at once, but ignores a new key that does not match the certificate", async () => {
   await start();
   await install(second);
   assert.is((await call(review(), { ca: second.certificate })).allowed, true);

@@ -44,7 +44,7 @@ function backend() {
   return { a, b, health, round, secondsUntilTrial };
 }
 
-test("a failing server's ejection time doubles per failed retry, up to 60 s, and ends once it responds", () => {
+test("the time for which a failing backend server is taken out of rotation doubles after each failed retry, up to 60 s", () => {
   const { a, round, secondsUntilTrial } = backend();
   for (const seconds of [10, 20, 40, 60, 60]) {
     assert.is(secondsUntilTrial(), seconds);
@@ -56,14 +56,14 @@ test("a failing server's ejection time doubles per failed retry, up to 60 s, and
   assert.equal(round(), ["restore 50"]);
 });
 
-test("a server on probation after an outlier ejection is ejected again as soon as requests queue for it", () => {
+test("a failed backend server that is back in rotation on trial is taken out again as soon as requests queue for it", () => {
   const { a, round, secondsUntilTrial } = backend();
   secondsUntilTrial();
   a.queued = 1;
   assert.equal(round(), ["eject 50"]);
 });
 
-test("a server on probation after an outlier ejection is ejected again when HAProxy reloads", () => {
+test("a failed backend server that is back in rotation on trial is taken out again when HAProxy reloads", () => {
   const { round, secondsUntilTrial } = backend();
   secondsUntilTrial();
   assert.equal(round(true), ["eject"]);

@@ -7,7 +7,7 @@ import { testSeed } from "../../support/tier.ts";
 
 const SEED = testSeed(20_261_130);
 
-test("after an agent crash at any write, files are all old or all new, and a new agent reports which", async () => {
+test("if the agent crashes at any point of an update, HAProxy's configuration files are either all old or all new", async () => {
   const report = await cuts(200, SEED);
   assert.equal(report.violations, []);
   assert.ok(report.claimed.old > 20 && report.claimed.new > 20, JSON.stringify(report));

@@ -21,7 +21,7 @@ function begin(): { memory: Memory; asked: string[]; world: { resident: number; 
   return { memory, asked, world };
 }
 
-test("the agent always runs a minor garbage collection, and a full one only if its memory has grown", () => {
+test("the agent's memory check forces a full garbage collection only if resident memory has grown past a threshold", () => {
   const { memory, asked, world } = begin();
   world.now = 60_000;
   world.resident = 75 * MIB;

@@ -13,7 +13,7 @@ function attempts(graceMs: number | undefined, untilMs: number) {
   return made;
 }
 
-test("without a grace period, deleting a busy server is retried about twice a minute and closes no stream", () => {
+test("if no grace period is set, the agent keeps retrying to delete a busy backend server and never closes its connections", () => {
   const made = attempts(undefined, 86_400_000);
   assert.is(made[0].at, 100);
   assert.not.ok(made.some(({ cut }) => cut));

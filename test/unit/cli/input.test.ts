@@ -39,7 +39,7 @@ for (const [object, marker, expected] of [
   });
 }
 
-test("a configuration with an extra spec key for YAML anchors loads, with a warning about kubectl apply", () => {
+test("the CLI loads an HAProxyTemplateConfig with an extra spec key for YAML anchors, but warns about using kubectl apply", () => {
   const { warnings, spec } = loadText(`${toYaml(config())}  _t: &t {template: x}\n  files: {a.txt: *t}\n`);
   assert.is(spec.files["a.txt"].template, "x");
   assert.match(warnings[0].text, /spec\._t: .*kubectl apply/);
@@ -111,7 +111,7 @@ test("an input object with a missing, null or empty namespace is put in the defa
   );
 });
 
-test("input objects that match no selector are reported in one note, with their count and an example", () => {
+test("the CLI reports in one note how many objects in its input files match no selector of the HAProxyTemplateConfig", () => {
   const pods = [core("Pod", "a"), core("Pod", "b"), core("Pod", "held", {}, { labels: { app: "haproxy" } })];
   assert.equal(stored(watch("v1", "pods", { fieldSelector: "metadata.name=x" }), ...pods).notes, [
     "Pod of v1: does not match spec.watchedResources.all.fieldSelector; does not match spec.podSelector (2 objects, such as default/a)",

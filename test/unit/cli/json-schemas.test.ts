@@ -10,7 +10,7 @@ const ajv = new Ajv({ strict: false, allErrors: true });
 const errors = (name, value) =>
   ajv.validate(schemas[name], value) ? [] : ajv.errors.map(({ instancePath, keyword }) => `${instancePath} ${keyword}`);
 
-test("the examples and the bundled libraries validate against the JSON Schemas", () => {
+test("the example configurations and bundled template libraries are valid against the JSON Schemas of their resource kinds", () => {
   const { objects } = loadFiles(["examples"], { recursive: true });
   const members = [...objects, ...withBundledLibraries(["default"]).libraries]
     .map(({ object }) => object)

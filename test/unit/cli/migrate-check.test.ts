@@ -98,7 +98,7 @@ for (const [verdict, objects] of Object.entries(cases))
     test(`migrate-check rates the migration of the ingress-nginx sample "${name}" as "${verdict}"`, () =>
       assert.equal(find(report, name).verdict, verdict, JSON.stringify(find(report, name))));
 
-test("migrate-check suggests Helm values for the annotations in use, and lists opt-in permissions separately", () => {
+test("migrate-check suggests Helm values that enable the template libraries for the Ingress annotations in use", () => {
   const { templateLibraries, config } = report.helmValues.controller;
   assert.deepEqual(Object.keys(templateLibraries), ["haproxytech", "nginxIngress"]);
   assert.deepEqual(config.templatingSettings.extraContext.sslRedirect, { enabled: true, code: 308 });
@@ -107,14 +107,14 @@ test("migrate-check suggests Helm values for the annotations in use, and lists o
   });
 });
 
-test("migrate-check's report names the offending annotation and mixed Ingress classes, but no secret value", () => {
+test("migrate-check's report names the Ingress and the annotation whose protection would be lost by migrating", () => {
   const text = formatReport(report);
   assert.match(text, /EXPOSED +\S+auth-tls-secret\n +Ingress default\/mtls sets this/);
   assert.match(text, /\["internal","nginx"\] were checked as one release/);
   assert.doesNotMatch(text, /s3cret|migrate-check\.yaml/);
 });
 
-test("migrate-check applies the user's settings, IngressClass filter and waived findings to its report", async () => {
+test("migrate-check's verdict on each Ingress respects the user's options, such as the list of annotations to ignore", async () => {
   const annotations = { allowCrossNamespaceSecrets: true, ignore: [`${NGINX}server-snippet`] };
   const settings = { libraries: ["nginx-ingress", "spoa-hub"], extraContext: { annotations } };
   const checked = await checkMigration(input, rules, { settings, classes: ["nginx"], accept: ["global-auth-url"] });

@@ -41,7 +41,7 @@ test("a CLI flag overrides its environment variable, which overrides the default
   });
 });
 
-test("usage errors name the flag, variable or command", async () => {
+test("a CLI usage error names the flag, environment variable or command that is wrong", async () => {
   assert.match(await parse("serve --prot 1"), /^HAPTIC_E_USAGE .*Did you mean --port/);
   assert.match(await parse("serve", { TEST_PORT: "x" }), 'HAPTIC_E_USAGE TEST_PORT: "x"');
   assert.match(await parse("serve -f --no-tls"), "--file requires a value");

@@ -28,7 +28,7 @@ test("a JSONPath in a template may be empty or have braces and spaces, but no ne
     );
 });
 
-test("a printer column's JSONPath may have filters, and an unsupported path matches nothing", () => {
+test("a JSONPath in a CRD's additionalPrinterColumns can select list items with a filter expression", () => {
   for (const [path, values] of [
     ['.list[?(@.type=="B")].n', [2]],
     [".list[?(@.n != 2)].type", ["A"]],

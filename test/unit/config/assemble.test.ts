@@ -160,7 +160,7 @@ test("a snippet named __proto__ is merged like any other, without prototype poll
   assert.is(({} as Record<string, unknown>)["template"], undefined);
 });
 
-test("after merging libraries, each template records which resource defined it and which one it overrode", () => {
+test("a snippet in an HAProxyTemplateConfig that overrides a library's snippet records the names of both resources", () => {
   const base = library("base", {
     templateSnippets: { s: { template: "base" } },
     files: { "503.http": { template: "f" } },

@@ -50,7 +50,7 @@ test("the YAML loader finds the line where a template starts, in literal, quoted
   ]);
 });
 
-test("a template is attributed to a file and line only if its text still matches that file", () => {
+test("a template's source location names a YAML file only if the template's text matches the text in that file", () => {
   const files = parseObjects(YAML, "edge.yaml").objects;
   const config = files[0]!.object as HAProxyTemplateConfig;
   const assembled = assemble(config);

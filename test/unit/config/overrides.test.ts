@@ -51,7 +51,7 @@ test("user-defined settings, helper snippets and snippets with a documented name
   assert.equal(warnings({ region: "eu", port: 1, timeouts: { clientFin: "1s" } }, snippets), []);
 });
 
-test("an unsupported legacy setting gets a warning with an alternative, or an error if it restricts access", () => {
+test("an unsupported setting from Go HAPTIC, such as customResponses, is reported with a suggested alternative", () => {
   const found = warnings({ customResponses: { a: {} }, tls: { additionalCertificates: ["a"] }, ipBlocklists: {} });
   assert.is(found.length, 2);
   assert.match(found[0], /^customResponses: .*fixed-response/);
@@ -66,7 +66,7 @@ test("an unsupported legacy setting gets a warning with an alternative, or an er
   assert.equal(problems({ "frontend-filters-300-a": { template: "# {{ len(extraContext.ipBlocklists) }}" } }), []);
 });
 
-test("a template that reads the value of an undeclared annotation gets a warning with the closest name", () => {
+test("a template that reads an annotation by a misspelled name gets a warning that suggests the correct name", () => {
   const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations: { team: { type: "token" } } };
   const read = (code) =>
     warnings({ migrationCoverage: { company } }, { "annotation-backend-700-a": { template: `{%% ${code} %%}` } }).map(
@@ -85,7 +85,7 @@ test("a template that reads the value of an undeclared annotation gets a warning
     assert.equal(read(code), [], code);
 });
 
-test("the bundled template libraries read the values of declared annotations only", () => {
+test("every annotation that the bundled templates read is declared in a template library", () => {
   const all = withBundledLibraries(
     ["default", "nginx-ingress", "haproxytech", "haproxy-ingress", "spoa-hub"],
     EMPTY_CONFIG,
@@ -157,7 +157,7 @@ test("a template that loops over Ingresses without checking their class gets a w
   assert.equal(loop("{{ IsOurs(i) }}"), []);
 });
 
-test("legacy settings in a user's template library are converted, or get a warning that names the library", () => {
+test("a Go HAPTIC setting in a user's HAProxyTemplateLibrary, such as tls.minVersion, is converted to its current name", () => {
   const extraContext = { tls: { minVersion: "TLSv1.3" }, retryOn: "all" };
   const own = {
     ...libraries[0],
@@ -239,7 +239,7 @@ test("a misspelled field or value in a custom annotation's definition gets a war
   assert.equal(warnings({ annotationTypes, migrationCoverage: { acme: { annotations } } }), []);
 });
 
-test("a misspelled backend option, map name or group in a snippet gets a warning with a suggestion", () => {
+test("a template snippet that misspells a backend option or an HAProxy map name gets a warning with the correct spelling", () => {
   const check = (name, code, incremental) =>
     suggestions(warnings({}, { [name]: { template: `{%%\n${code}\n%%}`, incremental } })).map((text) =>
       text.slice(name.length + 1),
@@ -299,7 +299,7 @@ test("a deny or reject rule gets a warning if a '# haptic:no-guard' comment clai
   );
 });
 
-test("declaring the fields of an HAProxy map that no template produces gets a warning with the closest name", () => {
+test("a template that passes a misspelled HAProxy map name to planRegistry.MapFields gets a warning with the correct name", () => {
   const declare = (name) => `{% planRegistry.MapFields("${name}", map[string]any{}) %}`;
   const names = ["rotues.map", "routes.map", "maps/routes.map", "own.map", "path-exact.map"];
   assert.equal(lineWarnings(...names.map(declare), '{{ fileRegistry.Register("map", "own.map", "") }}'), [

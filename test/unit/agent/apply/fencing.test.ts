@@ -39,7 +39,7 @@ const ask = (model: Model, asked: Manifest, lkgPlanId = "p1", lkgChecksum = ""):
   return verdict.ok ? verdict.way : verdict.conflict.reason;
 };
 
-test("the agent only writes files, uses the Runtime API, or reloads now or later, as an update requires", () => {
+test("the agent chooses how to apply each configuration update: by file writes alone, by the Runtime API or by a reload", () => {
   assert.is(ask(holding(), manifest()), "file_only");
   assert.is(ask(holding(), manifest({ ops: [op] })), "runtime");
   assert.is(ask(holding(), manifest({ mode: "reload" })), "reload");
@@ -86,7 +86,7 @@ test("the agent refuses Runtime API commands computed for a configuration that H
   assert.is(ask(behind, manifest()), "file_only");
 });
 
-test("a reload request for an outdated HAProxy worker is refused if the worker has since been updated", () => {
+test("the agent refuses an incremental update with a reload if HAProxy is not running the configuration that the update expects", () => {
   const difference = manifest({ mode: "reload", expected_worker_ops_plan_id: "p0" });
   assert.is(
     ask(holding({ pendingReload: "scheduled", runningPlanId: "p0", workerOpsPlanId: "p0" }), difference),
@@ -133,12 +133,12 @@ test("the agent refuses an update with a wrong configuration checksum, but accep
   assert.is(ask(model, { ...revert, plan_proof: right }, "p0", other), "prev_mismatch");
 });
 
-test("the agent accepts batches of Runtime API commands only if HAProxy runs the expected configuration", () => {
+test("the agent accepts batches of Runtime API commands only if HAProxy runs the configuration they were computed for", () => {
   assert.is(ask(holding(), manifest({ op_batches: [[op]] })), "runtime");
   assert.is(ask(holding({ workerOpsPlanId: "p0" }), manifest({ op_batches: [[op]] })), "worker_ops_mismatch");
 });
 
-test("the agent refuses a rollback if it has no last good configuration, or not the one to be undone", () => {
+test("the agent refuses a rollback if it has no known good configuration to return to", () => {
   const revert = manifest({ mode: "revert_lkg" });
   assert.is(ask(holding(), revert, ""), "unknown_baseline");
   assert.is(ask(holding(), revert, "p0"), "revert");

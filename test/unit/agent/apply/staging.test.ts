@@ -53,7 +53,7 @@ const textOf = (file: StoredFile | null | undefined): string =>
 
 const lines = fc.array(fc.constantFrom("a", "b", "c", "d", "e"), { maxLength: 12 });
 
-test("a file patch yields the target content, also when it is replayed from the journal after a restart", async () => {
+test("a patch to haproxy.cfg yields the intended file, both when the agent receives it and when it is replayed after a restart", async () => {
   await fc.assert(
     fc.asyncProperty(lines, lines, async (from, to) => {
       const before = held(from);
@@ -103,7 +103,7 @@ test("the agent asks for the whole file if a patch was made against a version th
   assert.equal(outcome, { ok: false, missing: ["haproxy.cfg"] });
 });
 
-test("a patch with wrong content, length, digest or file size is rejected", async () => {
+test("the agent rejects a patch to haproxy.cfg whose content does not match the declared digest or size", async () => {
   const files = new Map([["haproxy.cfg", held(["a", "b"])]]);
   const { file, part } = patchTo(["a", "b"], ["a", "c"]);
   assert.ok("bytes" in part);
@@ -137,7 +137,7 @@ test("a full update removes the files that it omits, while a delta update keeps 
   assert.equal(delta.ok && [...delta.set.changes.keys()], []);
 });
 
-test("journal replay fails if an entry expects another version of a file than the stored one", () => {
+test("replaying the agent's journal fails if a recorded patch was made for a version of haproxy.cfg that the agent lacks", () => {
   const entry = {
     type: "entry",
     seq: 1,

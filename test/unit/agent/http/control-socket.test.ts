@@ -9,7 +9,7 @@ import { requestAgent, LocalLock } from "../../../../src/agent/http/control-sock
 const dir = mkdtempSync(join(tmpdir(), "haptic-local-"));
 test.after(() => rmSync(dir, { recursive: true, force: true }));
 
-test("a starting agent waits until HAProxy's startup wrapper releases their shared lock", async () => {
+test("a starting agent waits for its single-instance lock while the process that launches HAProxy holds the lock", async () => {
   const path = join(dir, "wrapper.sock");
   const wrapper = (await LocalLock.tryTake(path))!;
   let taken = false;
@@ -34,7 +34,7 @@ test("a second agent fails to start while another agent holds the single-instanc
   await living.release();
 });
 
-test("of ten agents that start at once, one gets the lock and answers on the socket", async () => {
+test("of ten agents that start at once, exactly one gets the single-instance lock and serves the control socket", async () => {
   const path = join(dir, "race.sock");
   for (let round = 0; round < 20; round++) {
     const locks = await Promise.all(Array.from({ length: 10 }, () => LocalLock.tryTake(path)));

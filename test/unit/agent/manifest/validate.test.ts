@@ -24,7 +24,7 @@ const splice = { index: 0, remove: 1, insert: [block] };
 
 const check = (more: object): void => checkManifest({ ...manifest, ...more } as unknown as Manifest, new Set());
 
-test("the agent accepts an update manifest with whole files, patches or optional fields", () => {
+test("the agent accepts a well-formed configuration update, whether it lists whole files or patches", () => {
   check({ changed: [{ ...file, blocks: [block] }] });
   check(patch([splice]));
   check({

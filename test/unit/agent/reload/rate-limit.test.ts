@@ -10,7 +10,7 @@ test("each old HAProxy worker that is still running doubles the wait between rel
   assert.equal(seconds, [5, 10, 20, 40, 80, 600, 600]);
 });
 
-test("the wait between reloads grows with old workers' memory use, to its maximum near their memory limit", () => {
+test("the more memory old HAProxy workers use, the longer the agent waits between reloads", () => {
   assert.is(reloadInterval(rules, { count: 8, bytes: 0 }), 5_000);
   assert.is(reloadInterval(rules, { count: 8, bytes: 128 * MIB }), 10_000);
   assert.is(reloadInterval(rules, { count: 8, bytes: 256 * MIB }), 20_000);
@@ -21,12 +21,12 @@ test("the wait between reloads grows with old workers' memory use, to its maximu
   assert.is(reloadInterval(rules, { count: 0, bytes: 0 }), 5_000, "the first one is always left behind");
 });
 
-test("a reload interval of zero never grows, and a maximum below the minimum is raised to the minimum", () => {
+test("old HAProxy workers add no wait between reloads if the minimum reload interval is zero or exceeds the maximum", () => {
   assert.is(reloadInterval({ ...rules, leastMs: 0 }, { count: 9, bytes: 900 * MIB }), 0);
   assert.is(reloadInterval({ ...rules, mostMs: 1_000 }, { count: 9, bytes: 900 * MIB }), 5_000);
 });
 
-test("the wait between reloads counts from the last reload's start, and each reload resets it to the minimum", () => {
+test("the wait before the next HAProxy reload is counted from the start of the previous reload", () => {
   let now = 1_000_000;
   const pacer = new ReloadLimiter(rules, () => now);
   assert.is(pacer.restMs, 0, "the first one is immediate");

@@ -87,7 +87,7 @@ test("reading the journal stops before a record with a flipped bit", () => {
   }
 });
 
-test("opening a journal drops a half-written last record, and compacting it drops checkpointed records", () => {
+test("opening the agent's journal file drops a half-written last record and keeps the complete records", () => {
   const path = join(dir, "journal");
   const { journal } = Journal.open(path);
   const done: JournalRecord = { type: "done", seq: 3, entry: 2, worker: { pid: 7, startMicros: 8 } };

@@ -66,7 +66,7 @@ async function twoSets(): Promise<string> {
 /** Corrupts a file in place, keeping its inode, as a disk fault or a manual edit would. */
 const spoil = (base: string): void => writeFileSync(join(base, "current", "maps", "b.map"), "spoilt\n");
 
-test("a file changed or deleted externally is detected at agent start, and replaced when sent again", async () => {
+test("a starting agent detects a map file that was corrupted or deleted on disk, and restores it when the controller resends it", async () => {
   for (const harm of [spoil, (base: string) => rmSync(join(base, "current", "maps", "b.map"))]) {
     const base = await twoSets();
     harm(base);
@@ -121,7 +121,7 @@ test("the agent does not delete an old configuration directory while HAProxy is 
   store.close();
 });
 
-test("an agent that finds one of its files deleted stops listing it and marks its configuration unknown", async () => {
+test("an agent that finds a map file deleted from disk marks its configuration version as unknown", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();
@@ -152,7 +152,7 @@ test("if the current configuration directory is gone, the agent falls back to th
   store.close();
 });
 
-test("an agent whose directory was restored from a copy keeps the files but marks their version unknown", async () => {
+test("an agent whose configuration directory was restored from a backup keeps the files but marks their version as unknown", async () => {
   const base = await twoSets();
   const copy = `${base}-copy`;
   cpSync(base, copy, { recursive: true, verbatimSymlinks: true });
@@ -165,7 +165,7 @@ test("an agent whose directory was restored from a copy keeps the files but mark
   store.close();
 });
 
-test("journal entries already saved in a checkpoint are not pending again after an agent crash", async () => {
+test("after a crash, the agent does not replay journal entries whose changes it had already saved to disk", async () => {
   const store = holdingAt(dir);
   await store.recover();
   const worker = { pid: 1, startMicros: 1 };
@@ -243,7 +243,7 @@ test("the agent reads a map's newest content correctly while it writes the previ
   }
 });
 
-test("writing a patched file copies unchanged bytes from the old file, and fails if that was truncated", async () => {
+test("patching a map file on disk preserves its unchanged parts, and fails if the file was truncated in the meantime", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();
@@ -263,7 +263,7 @@ test("writing a patched file copies unchanged bytes from the old file, and fails
   store.close();
 });
 
-test("the files for a reload are written even while the agent saves its state and deletes a server", async () => {
+test("the agent writes the new configuration files for an HAProxy reload even while it is busy saving its state to disk", async () => {
   const base = await twoSets();
   const store = holdingAt(base);
   await store.recover();

@@ -27,7 +27,7 @@ function result(mode: ApplyResult["mode"], more: Partial<ApplyResult> = {}): App
 
 const op = { kind: "server_add" as const, ok: true, output: "" };
 
-test("the agent's self-check passes if an update's reported result matches the reloads that happened", () => {
+test("the agent's consistency check accepts a truthful update result, such as 'reload' when HAProxy did reload", () => {
   const same: ObservedState = { ...before, generation: 5 };
   assert.equal(findViolations(result("runtime", { op_results: [op] }), before, same), []);
   assert.equal(findViolations(result("file_only"), before, same), []);
