@@ -18,7 +18,7 @@ const VARIANTS = {
   "token-bucket": { ...limit, "rate-limit-algorithm": "token-bucket" },
 };
 
-test("the latency that each rate limit algorithm adds is measured", async () => {
+test("the benchmark reports how much request latency each rate limit algorithm adds", async () => {
   const objects = Object.entries(VARIANTS).map(([name, annotations]) => site(name, annotations));
   // With failClosed, a request that skipped the store fails the benchmark.
   const fleet = await startFleet({ version: "3.4", failClosed: true, objects });

@@ -175,7 +175,7 @@ test("the dashboard shows the leader, HAProxy pods, watched resources and contro
   assert.equal(complaints, []);
 });
 
-test("selecting a component in the dashboard's diagram shows its hidden connections until Escape", async () => {
+test("clicking a controller component in the dashboard's diagram reveals its links to other components, and Escape hides them", async () => {
   const sideEdges = page.locator(".flow:not(.main):visible");
   assert.is(await sideEdges.count(), 0);
   await page.locator('[data-component="isolator"]').click();
@@ -344,7 +344,7 @@ test("the dashboard names an Ingress with a missing Service, and shows the raw e
   assert.equal(complaints, []);
 });
 
-test("the leader's and the standby's dashboards both list the routes rendered by custom templates", async () => {
+test("the dashboards of the leader and the standby controller both list the routes that custom templates render", async () => {
   for (const [controller, state] of [
     [follower, "as rendered here"],
     [leader, "deployed"],
@@ -406,7 +406,7 @@ test("after the leader is killed, the standby's dashboard shows it leading and d
   await other.close();
 });
 
-test("a killed controller's dashboard reconnects after the restart and shows it as a standby", async () => {
+test("an open dashboard page reconnects when its killed controller restarts, and shows that controller as a standby", async () => {
   await page.waitForSelector('body[data-connection="live"]', { timeout: 60_000 });
   await page.locator("#chips", { hasText: `following ${follower.podName}` }).waitFor({ timeout: 20_000 });
   [leader, follower] = [follower, leader];

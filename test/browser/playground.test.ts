@@ -43,7 +43,7 @@ async function replaceLine(old, text) {
   await page.keyboard.insertText(text);
 }
 
-test("the playground scrolls to the first output line of the user's template, and a button to the next", async () => {
+test("the template playground opens with its output scrolled to a line that the user's own template produced", async () => {
   const own = page.locator("#viewer .cm-activeLine.own-line", { hasText: "X-Region eu-west" });
   await own.waitFor();
   const [line, viewer] = [await own.boundingBox(), await page.locator("#viewer").boundingBox()];
@@ -63,7 +63,7 @@ test("the playground scrolls to the first output line of the user's template, an
   await page.click("#theme");
 });
 
-test("a playground edit updates the output, shows if HAProxy would reload, and marks errors", async () => {
+test("the template playground marks a misspelled function name, and updates the rendered output once the name is corrected", async () => {
   await badge("tests", "1 test passed");
   await badge("reload", "No change");
   await replaceLine("{{ extraContext.region }}", "http-response set-header X-Region {{ toUper(extraContext.region) }}");
@@ -84,7 +84,7 @@ test("a playground edit updates the output, shows if HAProxy would reload, and m
   assert.is(await page.locator("#editor .cm-lintRange-error").count(), 0);
 });
 
-test("clicking a playground output line opens the template line that wrote it, also in a library", async () => {
+test("clicking a line of rendered output in the playground opens the template line that produced it", async () => {
   await page.locator("#viewer .cm-line", { hasText: "X-Region EU-WEST" }).first().click();
   await shows("#editor .cm-activeLine", "toUpper(extraContext.region)");
   await shows("#origin", "frontend-filters-300-region (config.yaml:13)");
@@ -122,7 +122,7 @@ test("the playground autocompletes resource fields, and keeps edits across a pag
   await shows("#editor .cm-line", "spec.rules) }} rule");
 });
 
-test("the playground shows a new host in its custom resource example as a map change with no reload", async () => {
+test("the playground shows 'No reload' after the user changes a hostname in the custom resource example", async () => {
   await page.selectOption("#workspace", "Custom resource");
   await badge("haproxy", "accepts");
   await page.getByRole("tab", { name: "demo.yaml" }).click();

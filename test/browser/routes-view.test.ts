@@ -93,7 +93,7 @@ async function explain(url: string) {
   return answer();
 }
 
-test("the dashboard opens with health counts and problems, errors first, each with object, cause and fix", async () => {
+test("the dashboard's start page lists errors before warnings, each with the affected Kubernetes object and a fix", async () => {
   await open("", site);
   assert.is(await text("#verdict"), "4 of 12 routes are failing");
   assert.is(await text("#routesCard"), "Routes 12 4 Failing 3 Warning 5 Healthy");
@@ -115,7 +115,7 @@ test("the dashboard opens with health counts and problems, errors first, each wi
   assert.not.match(findings.join(), /ServiceNotFound|default_/);
 });
 
-test("clicking a health count on the dashboard lists exactly those routes, certificates or pods", async () => {
+test("clicking a count on the dashboard, such as the number of failing routes, lists exactly the items counted", async () => {
   for (const [view, health, expected] of [
     ["routes", "failing", ["reports", "blog", "cart", "wiki"]],
     ["routes", "warning", ["admin", "api", "api-v2"]],
@@ -262,7 +262,7 @@ test("the dashboard lists a broken Gateway or HTTPRoute once, not once per liste
   }
 });
 
-test("the dashboard lists a render failure first and counts failing pods, without raw error messages", async () => {
+test("the dashboard lists a template rendering failure above the problems of individual HAProxy pods", async () => {
   const faults = [
     { object: "HAProxyTemplateConfig haptic/main", reason: "RenderFailed", message: SECRET },
     { object: "Pod haptic/haproxy-2", reason: "ApplyFailed", message: SECRET },

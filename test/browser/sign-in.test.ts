@@ -124,7 +124,7 @@ async function logIn(page, user) {
   return page;
 }
 
-test("an OIDC sign-in can span two pods, and sign-out ends the session at the site and the provider", async () => {
+test("an OIDC sign-in that starts on one HAProxy pod and finishes on a second gives a session that is valid until sign-out", async () => {
   balancer.switchTo(0);
   const page = await openTab("/reports?year=2026");
   balancer.switchTo(1);
@@ -170,7 +170,7 @@ test("a fetch() request refreshes an expired OIDC session without a redirect to 
   assert.is(provider.count("/auth"), redirects);
 });
 
-test("a token refresh on two pods at once keeps the user signed in, with at most one provider redirect", async () => {
+test("a user stays signed in when two HAProxy pods refresh the user's OIDC token at the same time", async () => {
   balancer.switchTo(0);
   const page = await logIn(await openTab("/"), "alice");
   await dropSession(page);

@@ -64,7 +64,7 @@ test.after(async () => {
   await cluster?.close();
 });
 
-test("the webhook admits a create, update or apply of a valid Ingress, the create without warnings", async () => {
+test("the webhook admits a valid Ingress on create, update and server-side apply", async () => {
   assert.is((await expectCode(201, "create", ingress("shop"))).warnings, "");
   await expectCode(200, "update", ingress("shop", { annotations: { raw: "retries 2" } }));
   await expectCode(200, "apply", ingress("shop", { annotations: { raw: "retries 3" } }));
@@ -113,7 +113,7 @@ test("an Ingress whose Service is missing is admitted with a ServiceNotFound war
   );
 });
 
-test("a host conflict in any Ingress rule gets a warning that does not name the other namespace's Ingress", async () => {
+test("the webhook warns a new Ingress that its host is taken, without naming the Ingress in another namespace that has the host", async () => {
   await expectCode(201, "create", ingress("confidential", { namespace: "a", hosts: ["taken.test"] }));
   for (const hosts of [
     ["taken.test", "free.test"],
@@ -145,7 +145,7 @@ test("of 150 Ingresses created in parallel, the webhook denies only the invalid 
   );
 });
 
-test("an invalid Ingress that bypassed the webhook blocks neither other Ingresses nor its own fix", async () => {
+test("while an invalid Ingress is already stored in the cluster, the webhook admits valid new Ingresses", async () => {
   await expectCode(201, "create", ingress("stored", { ...BAD, ...UNCHECKED }));
   await expectCode(201, "create", ingress("before-quarantine"));
   await until("it is quarantined", () => quarantined(a).length === 1);
@@ -154,7 +154,7 @@ test("an invalid Ingress that bypassed the webhook blocks neither other Ingresse
   await expectCode(200, "update", ingress("stored"));
 });
 
-test("a certificate that HAProxy cannot load blocks admission only for a new Ingress that uses it", async () => {
+test("the webhook denies a new Ingress whose certificate HAProxy cannot load, but admits an Ingress with a valid certificate", async () => {
   const identity = await issue(["renewed.test", "healthy.test"]);
   const badChain = `${identity.certificate}\n${weakAuthority}`;
   const withTls = (name) => {
@@ -186,7 +186,7 @@ test("a Secret with 60 bcrypt users of cost 12 does not block admission of anoth
   await expectCode(200, "delete", guarded);
 });
 
-test("an Ingress that an external validator rejects is denied, or not deployed if already stored", async () => {
+test("the webhook denies an Ingress that an external validator rejects, and returns the validator's message", async () => {
   const foreign = { className: "b", hosts: ["shop.example"] };
   const { message } = await expectCode(403, "create", ingress("foreign", foreign));
   assert.match(message, /validator domains: maps\/host.map:\d+:1: host "shop.example" is outside/);

@@ -17,7 +17,7 @@ test("by default the chart renders no Service, token or settings for the Varnish
   assert.equal(release.get("Service", "haptic-cache"), undefined);
 });
 
-test("Varnish's existingSecret, loopbackPort and workload apply to the pods, Service and NetworkPolicy", async () => {
+test("a custom cache.varnish.loopbackPort is opened to the Varnish pods in HAProxy's NetworkPolicy", async () => {
   const varnish = { existingSecret: "own", loopbackPort: 8099, workload: "deployment" };
   const release = await render(varnish, { networkPolicy: { enabled: true } });
   assert.deepEqual([release.pod("haproxy"), release.pod("cache")].map(tokenOf), ["own", "own"]);

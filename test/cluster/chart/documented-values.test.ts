@@ -33,7 +33,7 @@ async function preflight(values) {
   passed.add(JSON.stringify(config));
 }
 
-test("the Helm values extracted from the guides include the cert-manager and no-Gateway examples", () => {
+test("the guides contain example Helm values for using cert-manager and for disabling Gateway API", () => {
   assert.ok(examples.some(({ values }) => values.controller?.templateLibraries?.gateway?.enabled === false));
   assert.ok(examples.some(({ values }) => values.tls?.source === "certManager"));
 });

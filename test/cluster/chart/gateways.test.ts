@@ -67,7 +67,7 @@ test("Gateway Services inherit the access restrictions of haproxy.service, but n
   assert.deepEqual(inherited, { spec, annotations: annotate(RESTRICTIONS), labels: { pool: "office" } });
 });
 
-test("Gateway Services inherit load balancer restrictions from commonAnnotations and commonLabels", async () => {
+test("the Service created for a Gateway inherits the AWS load balancer scheme from the commonAnnotations Helm value", async () => {
   const commonAnnotations = { [`${AWS}scheme`]: "internal", [`${AWS}subnets`]: "all", [`${AWS}name`]: "edge" };
   const service = { annotations: { [`${AWS}subnets`]: "own" } };
   const inherited = await inheritedFrom(service, {}, { commonAnnotations, commonLabels: { pool: "office" } });
@@ -75,7 +75,7 @@ test("Gateway Services inherit load balancer restrictions from commonAnnotations
   assert.deepEqual(inherited.labels, { pool: "office" });
 });
 
-test("Gateway Services inherit haproxy.service.spec overrides, and the PROXY protocol annotation if enabled", async () => {
+test("the Service created for a Gateway inherits loadBalancerSourceRanges, but not clusterIP, from haproxy.service.spec", async () => {
   const annotations = annotate([`${AWS}proxy-protocol`]);
   const spec = { loadBalancerSourceRanges: ["10.1.0.0/16"], allocateLoadBalancerNodePorts: false };
   const service = { annotations, loadBalancerSourceRanges: ["10.0.0.0/8"], spec: { ...spec, clusterIP: "10.96.0.9" } };
@@ -85,13 +85,13 @@ test("Gateway Services inherit haproxy.service.spec overrides, and the PROXY pro
   });
 });
 
-test("Gateway Services inherit the internal Service's annotations only if the main Service is disabled", async () => {
+test("a Gateway's Service inherits the annotations of haproxy.service.internal only if haproxy.service.enabled is false", async () => {
   const internal = { enabled: true, annotations: annotate([`${AWS}scheme`]) };
   assert.equal((await inheritedFrom({ internal })).annotations, undefined);
   assert.deepEqual((await inheritedFrom({ enabled: false, internal })).annotations, internal.annotations);
 });
 
-test("with Gateway API disabled, RBAC lets the controller delete leftover objects but not create any", async () => {
+test("with Gateway API disabled, RBAC lets the controller delete leftover Services and EndpointSlices but not create them", async () => {
   const templateLibraries = { gateway: { enabled: false } };
   const { all, get } = await renderChart({ controller: { templateLibraries, watchNamespaces: ["shop"] } });
   const [cluster, shop] = [get("ClusterRole", "edge-haptic"), all("Role").find((r) => r.metadata.namespace === "shop")];

@@ -35,7 +35,7 @@ test("every replacement Helm value named in the migration guide exists in values
     );
 });
 
-test("the Service exposes the PROXY protocol ports, and validation test fixtures use ingressClass.name", async () => {
+test("enabling extraContext.proxyProtocol adds the PROXY protocol ports to HAProxy's Service and NetworkPolicy", async () => {
   const config = { templatingSettings: { extraContext: { proxyProtocol: { enabled: true, httpPort: 9081 } } } };
   const { all, get } = await renderChart({
     controller: { config },

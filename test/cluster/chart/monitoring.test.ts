@@ -113,7 +113,7 @@ test("a brief failover of the rate limit store fires no Prometheus alert", () =>
   );
 });
 
-test("dashboard queries are valid PromQL, and they and the alerts use documented metrics", () => {
+test("every HAPTIC metric that the Grafana dashboard or a Prometheus alert queries is listed in the metrics reference", () => {
   const { panels } = JSON.parse(get("ConfigMap", "haptic-dashboard").data["edge-haptic.json"]);
   const rules = panels
     .flatMap(({ targets }) => targets)

@@ -32,7 +32,7 @@ function expectPreflight(values, code, pattern, ...args) {
 
 const contains = (pattern, target = "haproxy.cfg") => ({ type: "contains", target, pattern });
 
-test("preflight validation passes with a custom HTTP port, controller name and SSL redirect", () => {
+test("`haptic preflight` accepts Helm values that set a custom HTTP port, controller name and SSL redirect", () => {
   const config = { templatingSettings: { extraContext: { sslRedirect: { enabled: true } } } };
   expectPreflight(
     { haproxy: { ports: { http: 8000 } }, ingressClass: { controller: "example.com/b" }, controller: { config } },
@@ -53,7 +53,7 @@ test("preflight exits 1 on a failing validation test, template error, unknown va
   expectPreflight({}, 1, /not version 99\.0\.0/, "--expect-chart-version=99.0.0");
 });
 
-test("legacy config.spec values use the chart's port, and skip classless Ingresses if another class is default", () => {
+test("with the legacy config.spec Helm value, an Ingress without a class is routed unless another controller has the default class", () => {
   const backend = { service: { name: "web", port: { number: 80 } } };
   const rules = [{ host: "classless.example", http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }];
   const ingresses = [{ metadata: { name: "web", namespace: "default" }, spec: { rules } }];

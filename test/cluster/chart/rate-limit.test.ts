@@ -33,7 +33,7 @@ test("with externalStore, the rate limit sidecar uses that URL and no Valkey sto
   assert.equal(storeOf(release.get("HAProxyTemplateConfig")), undefined);
 });
 
-test("the controller creates the Valkey StatefulSet, but Helm does if config.create is false", async () => {
+test("the chart leaves creating the Valkey StatefulSet to the controller, unless the config.create Helm value is false", async () => {
   const release = await render({});
   const { k8sResources } = release.get("HAProxyTemplateConfig").spec;
   assert.deepEqual(k8sResources["rate-limit-store"].createOnlyFields, ["spec.replicas"]);

@@ -86,7 +86,7 @@ for (const { sets, says } of cases) {
   });
 }
 
-test("the chart accepts a reloadInterval and a drain.maxWait exactly at their limits", async () => {
+test("the chart accepts the maximum values of haproxy.agent.reloadInterval (60 s) and haproxy.drain.maxWait (120 s)", async () => {
   assert.is(await refusal(["haproxy.agent.reloadInterval=0.5m30s", "haproxy.drain.maxWait=1m60000ms"]), "");
 });
 

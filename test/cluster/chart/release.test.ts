@@ -119,7 +119,7 @@ test("after kubectl changes a field that Helm owns, an upgrade needs --force-con
   assert.equal(kubectl("get htplcfg haptic -o jsonpath={.spec.dataplane.port}"), "5555");
 });
 
-test("a webhook outage blocks new Ingresses of its class, but not deletes, helm rollback or uninstall", async () => {
+test("while the admission webhook is down, creating a HAPTIC Ingress fails, but helm rollback and helm uninstall succeed", async () => {
   const controller = {
     config: {
       watchedResources: {

@@ -108,7 +108,7 @@ for (const each of CASES)
     assert.ok(lines.length === 0, `Unlisted differences:\n${lines.map((line) => line.slice(0, 240)).join("\n")}`);
   });
 
-test("every listed change since the previous chart version appears in at least one rendered manifest", () =>
+test("this file's list of expected manifest differences between the released and the current chart has no unused entry", () =>
   assert.deepEqual(
     [...ADDITIONS, ...changed].filter((pattern) => !usedEntries.has(pattern)),
     [],

@@ -58,7 +58,7 @@ for (const [title, program] of HELMS) {
       }
     });
 
-  scenario("a default certificate from a CA survives upgrade, rollback, uninstall and reinstall", (release) => {
+  scenario("a CA-issued certificate in the default TLS Secret survives helm upgrade, rollback, uninstall and reinstall", (release) => {
     const { upgrade, helm, certificate, putCertificate } = release;
     upgrade();
     const generated = certificate();
@@ -93,7 +93,7 @@ for (const [title, program] of HELMS) {
   });
 
   scenario(
-    "a user's certificate in the old chart's default Secret survives upgrades, rollback and uninstall",
+    "a default TLS certificate that the user supplied under the previous chart version survives upgrade, rollback and uninstall",
     (release) => {
       const { upgrade, helm, kubectl, certificate } = release;
       upgrade({}, [], released);

@@ -13,7 +13,7 @@ const withContext = (extraContext) => ({ config: { templatingSettings: { extraCo
 const contextOf = ({ get }) => get("HAProxyTemplateConfig").spec.templatingSettings.extraContext;
 const targets = ({ spec }) => spec.ports.map(({ port, targetPort }) => `${port}:${targetPort}`);
 
-test("the main and internal Services get separate settings, and the NetworkPolicy allows their target ports", async () => {
+test("haproxy.service.internal adds a second Service for the HAProxy pods, with its own type, ports and annotations", async () => {
   const service = {
     annotations: { first: "a" },
     spec: { type: "NodePort", sessionAffinity: "ClientIP", allocateLoadBalancerNodePorts: false },
@@ -40,7 +40,7 @@ test("the main and internal Services get separate settings, and the NetworkPolic
   assert.partialDeepStrictEqual(ingress[2].ports, [{ port: 8480 }, { port: 9000 }]);
 });
 
-test("with the main Service disabled, the internal Service becomes the publishService for Ingress status", async () => {
+test("with only haproxy.service.internal enabled, the chart selects that Service as the source of Ingress status addresses", async () => {
   const internal = { enabled: true, type: "ClusterIP", https: { port: 4443 } };
   const chart = await render({ haproxy: { service: { enabled: false, internal } } });
   assert.equal(chart.get("Service", "haptic"), undefined);
@@ -68,7 +68,7 @@ test("a Service targetPort can name HAProxy's TLS offload port or a sidecar's po
   assert.equal(contextOf(chart).ports.offload, 8480);
 });
 
-test("the chart accepts an internal Service whose only annotation is a fixed MetalLB address", async () => {
+test("the chart accepts a fixed MetalLB address as the only annotation in haproxy.service.internal", async () => {
   const internal = { enabled: true, annotations: { "metallb.io/loadBalancerIPs": "10.0.0.9" } };
   assert.ok((await render({ haproxy: { service: { internal } } })).get("Service", "haptic-internal"));
 });
@@ -98,7 +98,7 @@ test("with nodeAddresses enabled, the controller's ClusterRole grants access to 
   assert.deepEqual([watched.has("nodes"), watched.has("pods")], [true, false]);
 });
 
-test("probe, annotation and lifecycle values apply only to the workload that they are set for", async () => {
+test("Helm values for probes and annotations apply separately to the controller Deployment and the HAProxy Deployment", async () => {
   const postStart = { exec: { command: ["true"] } };
   const preStop = { exec: { command: ["sh", "-c", 'echo "$0"; exit 1', "a b; $HOME"] } };
   const { get, pod } = await render({

@@ -27,7 +27,7 @@ test("signIn.enabled adds the OIDC sidecar with its CA mounted, and lets Prometh
   assert.ok(podMetricsEndpoints.some(({ port }) => port === ports[0].name));
 });
 
-test("the chart accepts legacy allowedIssuers values, but adds no OIDC sidecar without signIn.enabled", async () => {
+test("setting allowedIssuers without signIn.enabled, as Go HAPTIC's Helm values do, adds no OIDC sidecar", async () => {
   const go = withSettings({ allowedIssuers: signIn.allowedIssuers });
   assert.equal(sidecar(await renderChart(go)), undefined);
   assert.deepEqual(settings(await renderChart({ ...go, signIn: { enabled: true } })), signIn);

@@ -96,7 +96,7 @@ test("a Helm release with every feature and four extra template libraries still 
   measure("helm", { ...all, extraObjects }, 0.15);
 });
 
-test("the Helm release size is not underestimated for poorly compressible keys and address lists", () => {
+test("the chart does not underestimate the size of Helm's release Secret when the values contain data that compresses poorly", () => {
   const keys = digests(1_500).map((bytes) => bytes.toString("base64"));
   const addresses = digests(8_000).map((bytes) => `${bytes.subarray(0, 4).join(".")}/32`);
   for (const mine of [keys, addresses])
@@ -125,7 +125,7 @@ for (const [title, program] of HELMS)
     release.uninstall();
   });
 
-test("with HELM_DRIVER=configmap, the validation hook skips an install, but gets an upgrade's manifests", () => {
+test("with HELM_DRIVER=configmap, the chart's preflight Job skips validating the configuration on the first install", () => {
   const release = cluster.release("helm", "elsewhere");
   const values = { ...withPreflight, config: { spec: { dataplane: { port: 5555 } } } };
   process.env.HELM_DRIVER = "configmap";

@@ -28,7 +28,7 @@ test("an SPOE agent without configuration files is rendered as a native sidecar"
   assert.equal(containers.length, 1);
 });
 
-test("an SPOE agent with configuration files gets a read-only mount, a preStop sleep and a validator", async () => {
+test("an SPOE agent sidecar that has configuration files mounts /etc/haproxy read-only", async () => {
   const { pod, get } = await renderChart(
     values({ agent: container, validator: container }, { "config.yaml": "a", "rules.conf": "b" }),
   );
@@ -48,7 +48,7 @@ test("an SPOE agent with configuration files gets a read-only mount, a preStop s
   ]);
 });
 
-test("the chart mounts the Coraza WAF's config and a writable /tmp, and rejects its allowCatalogs value", async () => {
+test("the Coraza WAF sidecar gets its configuration file from a ConfigMap and has a writable /tmp", async () => {
   const { pod, get } = await renderChart(recipeValues);
   const { initContainers, volumes } = pod("haproxy");
   const { volumeMounts, command } = initContainers.find(({ name }) => name === "spoa-hub");
@@ -62,7 +62,7 @@ test("the chart mounts the Coraza WAF's config and a writable /tmp, and rejects 
   await assert.rejects(renderChart(withCatalogs), /loads no catalogs/);
 });
 
-test("the chart rejects an SPOE agent without its library or image, and a validator without files", async () => {
+test("the chart rejects incomplete spoaHub values, such as an SPOE agent container without an image", async () => {
   await assert.rejects(renderChart({ spoaHub: { agent: container } }), /needs its library/);
   await assert.rejects(renderChart(values({ validator: container })), /nothing to check/);
   await assert.rejects(renderChart(values({ agent: { args: [] } })), /image/);

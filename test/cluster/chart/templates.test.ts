@@ -26,7 +26,7 @@ test("the chart renders the same template libraries and watchedResources as the 
   assert.deepEqual(grants(get("ClusterRole", "edge-haptic"), "ingresses/status"), ["patch"]);
 });
 
-test("controller.config is merged over the defaults, and RBAC, ports and webhook rules match the result", async () => {
+test("a custom resource added to controller.config.watchedResources gets matching RBAC and admission webhook rules", async () => {
   const routes = { apiVersions: ["example.com/v1"], resources: "routes", enableValidationWebhook: true };
   const config = {
     libraryRefs: [{ name: "mine", revision: "1" }],
@@ -78,7 +78,7 @@ test("controller.config is merged over the defaults, and RBAC, ports and webhook
   assert.partialDeepStrictEqual(traffic.ports, [{ port: 8000 }, { port: 8443, protocol: "UDP" }]);
 });
 
-test("the legacy config.spec Helm value is merged over the default templates, and null removes a key", async () => {
+test("the legacy config.spec Helm value is merged into the chart's default HAProxyTemplateConfig", async () => {
   const overlay = { files: { "404.http": { template: "mine" } }, watchedResources: { secrets: null } };
   const { all, get } = await renderChart({ config: { spec: overlay } });
   const { spec } = get("HAProxyTemplateConfig", "haptic");
@@ -95,7 +95,7 @@ test("controller.httpFetch.allow is passed to the controller as HTTP_FETCH_ALLOW
   assert.equal(variable.value, "*.a.example,10.0.0.0/8");
 });
 
-test("pods set no user IDs on OpenShift, and haproxy.extraEnv also reaches the controller and the preflight Job", async () => {
+test("on OpenShift, the chart sets no user or group ID in the securityContext of the controller, HAProxy and Job pods", async () => {
   const extraEnv = [
     { name: "A", value: "1" },
     { name: "B", value: "$(A)0" },
@@ -115,7 +115,7 @@ test("pods set no user IDs on OpenShift, and haproxy.extraEnv also reaches the c
   );
 });
 
-test("GitOps values render no Secret or Lease, and cut the cert-manager CA's commonName to 64 characters", async () => {
+test("with tls.source=certManager and defaultCertificate.create=false, the chart renders cert-manager Certificates and no Secret", async () => {
   const namespace = "n".repeat(63);
   const { all, get } = await renderChart(
     {

@@ -221,7 +221,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     }
   });
 
-  test("the HAProxyTemplateConfig CRD sets defaults in spec.dataplane, but none in maps or files", async () => {
+  test("the HAProxyTemplateConfig CRD fills in default values under spec.dataplane, but none under spec.maps or spec.files", async () => {
     const answer = await create(
       api,
       object({ ...BASE, dataplane: { port: 5556 }, maps: { m: { template: "x" } }, files: { f: { template: "x" } } }),
@@ -233,7 +233,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.equal(spec.files, { f: { template: "x" } });
   });
 
-  test("a status update cannot change the spec, and duplicate condition types are rejected", async () => {
+  test("a write to an HAProxyTemplateConfig's status subresource cannot change its spec", async () => {
     const made = await call(api, "POST", pathOf(object(BASE)), object(BASE));
     assert.is(made.status, 201, made.body.message);
     const condition = {
@@ -262,7 +262,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is(unknown.status, 422);
   });
 
-  test("the CRDs make the content of map, crt-list and other files immutable, but not HAProxyCfg's", async () => {
+  test("the API server rejects a content change to a rendered file's custom resource, such as HAProxyMapFile, except for HAProxyCfg", async () => {
     for (const [kind, spec] of Object.entries(PUBLISHED)) {
       const made = await call(api, "POST", pathOf({ kind }), object(spec, kind));
       assert.is(made.status, 201, made.body.message);
@@ -273,7 +273,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     }
   });
 
-  test("HAProxyCfg's status.deployedToPods rejects duplicate pods, unknown modes and over 8 reasons", async () => {
+  test("the API server rejects an invalid status.deployedToPods on an HAProxyCfg resource, such as a pod listed twice", async () => {
     const path = `${pathOf({ kind: "HAProxyCfg" })}/t`;
     const put = async (entries: readonly object[]): Promise<Answer> => {
       const { body } = await call(api, "GET", path);

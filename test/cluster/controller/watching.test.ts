@@ -55,7 +55,7 @@ test("the controller picks up the install, upgrade and removal of an optional CR
   await cluster.until("no fault remains", () => replica.faults().length === 0);
 });
 
-test("a configuration that watches a missing CRD reports it, and is deployed once the CRD is installed", async () => {
+test("an HAProxyTemplateConfig that watches a kind whose CRD is missing is deployed only after the CRD is installed", async () => {
   await configure("required", { watchedResources: { gadgets } });
   await cluster.until("it is reported", async () =>
     (await validation()).includes("does not serve gadgets in example.com/v1 or example.com/v1beta1"),
@@ -65,7 +65,7 @@ test("a configuration that watches a missing CRD reports it, and is deployed onc
   await cluster.serves("required");
 });
 
-test("templates see updates to objects that match a fieldSelector, also with store: on-demand", async () => {
+test("when a watchedResources entry has a fieldSelector, templates see only the matching objects and their updates", async () => {
   const put = (value: string) => cluster.put("Secret", "word", { type: "example.com/word", stringData: { value } });
   await put("first");
   await cluster.put("Secret", "other");

@@ -149,7 +149,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await cluster.until("the fault is cleared", () => replica.faults().length === 0);
   });
 
-  test("a template can write to someone else's ConfigMap only with the annotation ownership: partial", async () => {
+  test("the controller writes to a ConfigMap that it did not create only if the template sets the annotation ownership: partial", async () => {
     await cluster.put("ConfigMap", "shared", { data: { theirs: "1" } });
     await configure({ shared: shared() });
     await cluster.until("it is reported", () =>
@@ -258,7 +258,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasAddress("web-0", undefined);
   });
 
-  test("an Ingress moved to another class loses its status address, unless another release also set it", async () => {
+  test("an Ingress moved to another class loses its status address, unless a second HAPTIC installation also wrote that address", async () => {
     await cluster.put("HAProxyTemplateConfig", "other", {
       spec: { ...SPEC, podSelector: { matchLabels: { a: "b" } } },
     });
@@ -350,7 +350,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasAddress("web-2", "192.0.2.1");
   });
 
-  test("a new leader prunes a deleted route's Service, but keeps that of a route with an invalid edit", async () => {
+  test("after a leader change, the Service generated for a deleted route is removed, but a quarantined route keeps its Service", async () => {
     const failing =
       '{% for _, route := range resources.routes.List() %}{% if dig(route, "spec", "port") == 13 %}{{ fail("bad port") }}{% end %}{% end %}';
     await configure({ services: { template: failing + services.template }, cache: cache("cache:1") });

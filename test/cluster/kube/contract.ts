@@ -280,7 +280,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     );
   });
 
-  test("a paged list arrives complete, and the watch after it misses nothing", async () => {
+  test("the Kubernetes client lists 25 ConfigMaps in pages of 10, and then receives every later change through a watch", async () => {
     for (let i = 0; i < 25; i++)
       await client.create(CONFIGMAPS, configMap(`page-${String(i).padStart(2, "0")}`, { v: "1" }, { set: "page" }));
     const { items } = await client.list(CONFIGMAPS, { labelSelector: "set=page", pageSize: 10 });
@@ -344,7 +344,7 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     await client.delete(CONFIGMAPS, "frozen");
   });
 
-  test("an expired resourceVersion causes a new list, which reports no unchanged object as changed", async () => {
+  test("when a watch's resourceVersion expires, the client lists the objects again and reports only those that changed", async () => {
     await client.create(CONFIGMAPS, configMap("kept", { v: "1" }));
     await client.create(CONFIGMAPS, configMap("goes", { v: "1" }));
     const through = await relayed();

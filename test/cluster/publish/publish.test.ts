@@ -136,7 +136,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
   });
   test.after(() => api.close());
 
-  test("rendered HAProxy files are stored as custom resources, and a new leader rewrites only changes", async () => {
+  test("a new leader updates the custom resources that store the rendered HAProxy files, without rewriting the unchanged ones", async () => {
     const first = whole("global\n", "a b\n");
     await publish(await open(), first);
     assert.is((await published()).length, 5);
@@ -182,7 +182,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is((await cfg()).spec.content, "leader\n");
   });
 
-  test("an HAProxyCfg near the size limit is stored with 150 pod statuses; a larger one gets TooLarge", async () => {
+  test("the HAProxyCfg resource reports TooLarge only if the rendered haproxy.cfg exceeds the size that the resource can store", async () => {
     pods = 150;
     const desk = await open();
     for (let index = 0; index < pods; index += 1) {
@@ -205,7 +205,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     assert.is((await cfg()).status?.conditions?.find(({ type }) => type === "Synced")?.reason, "TooLarge");
   });
 
-  test("ownerReferences link file resources to their HAProxyCfg, and that to its HAProxyTemplateConfig", async () => {
+  test("each resource that stores a rendered map or other auxiliary file has an ownerReference to the HAProxyCfg resource", async () => {
     for (const { kind, metadata } of await published()) {
       const owners = metadata["ownerReferences"] as { kind: string; uid: string }[];
       assert.equal(

@@ -46,7 +46,7 @@ test("an Ingress and a Gateway report the addresses of their Services", async ()
   assert.is(programmed().status, "True");
 });
 
-test("a route's status waits until every ready pod has loaded the change, and names a pod that lags", async () => {
+test("a changed HTTPRoute reports Programmed=False with the name of the ready HAProxy pod that has not loaded the change", async () => {
   const { a, b } = stage.pods;
   const before = (b.heldAt = b.applied);
   stage.put(route("new", [rule("/new", "web")]), route("old", [rule("/edited", "web")]));
@@ -88,7 +88,7 @@ test("a route's status waits until every ready pod has loaded the change, and na
   assert.not(stage.controller.faults().some(({ reason }) => reason === "PodLagging"));
 });
 
-test("an unready pod does not delay a route's status, nor reset it by becoming ready with an old config", async () => {
+test("a new HTTPRoute gets its status without waiting for an unready HAProxy pod to load the route", async () => {
   const { b } = stage.pods;
   b.heldAt = b.applied;
   stage.setReady("b", false);
@@ -104,7 +104,7 @@ test("an unready pod does not delay a route's status, nor reset it by becoming r
   b.heldAt = undefined;
 });
 
-test("Ingress and Gateway status keep a lost Service address for five minutes, unless a new one appears", async () => {
+test("when a load balancer Service loses its address, Ingress and Gateway status keep the old address for five minutes", async () => {
   const services = ["haproxy", serviceOf("edge").metadata.name];
   for (const name of services) setAddress(name, undefined);
   await stage.until("the Gateway reports the loss", () => programmed().reason === "AddressNotAssigned");
@@ -121,7 +121,7 @@ test("Ingress and Gateway status keep a lost Service address for five minutes, u
   await stage.until("the Ingress's period ends", () => addresses()[0] === undefined, { stepMs: 5_000 });
 });
 
-test("a Gateway that loses its class or listeners keeps its Service, until another controller takes the class", async () => {
+test("a Gateway keeps its Service and address when its GatewayClass is deleted or its only listener becomes invalid", async () => {
   const gatewayClass = (controllerName) => ({
     apiVersion: "gateway.networking.k8s.io/v1",
     kind: "GatewayClass",
@@ -159,7 +159,7 @@ test("a Gateway that loses its class or listeners keeps its Service, until anoth
   await stage.until("the Service is released", () => !serviceOf("custom"));
 });
 
-test("a Gateway whose Service exceeds a quota gets an Event, which is recreated if it is deleted", async () => {
+test("a Gateway gets a ResourceApplyFailed Event when a quota prevents the creation of its Service", async () => {
   const fault = { type: "status", code: 403, reason: "Forbidden", message: "exceeded quota: balancers" };
   const quota = stage.api.faults.add({ fault, verbs: ["patch", "create"], resources: ["services"] });
   stage.put(gateway("denied", [http]));
@@ -198,7 +198,7 @@ test("a Gateway is not programmed while its EndpointSlice or its Service cannot 
   await stage.until("it is programmed again", () => programmed().status === "True", { stepMs: 500 });
 });
 
-test("a Service managed by another HAProxyTemplateConfig is adopted only after that one is deleted", async () => {
+test("the controller adopts a Service from a second HAPTIC installation only after that installation's HAProxyTemplateConfig is gone", async () => {
   const MANAGED_BY = "haproxy-haptic.org/managed-by";
   const { name, uid, labels } = serviceOf("edge").metadata;
   const ours = labels[MANAGED_BY];
@@ -218,7 +218,7 @@ test("a Service managed by another HAProxyTemplateConfig is adopted only after t
   }
 });
 
-test("a new loadBalancerClass reports RecreationRequired, and applies once the Gateway's Service is deleted", async () => {
+test("after loadBalancerClass changes, a Gateway reports RecreationRequired until the user deletes the Gateway's old Service", async () => {
   const service = { inherited: { spec: { loadBalancerClass: "example.com/internal" } } };
   const spec = { templatingSettings: { extraContext: { gateway: { service } } } };
   stage.patch("HAProxyTemplateConfig", CONFIG.name, { spec });

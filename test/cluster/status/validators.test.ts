@@ -53,7 +53,7 @@ test.after(async () => {
 const validated = () => stage.get("HAProxyTemplateConfig", CONFIG.name).status?.conditions?.[0];
 const site = (name) => ingress(name, { [`${name}.test/`]: "web" }, { ingressClassName: "haptic" });
 
-test("when an external validator rejects an Ingress, the Ingress gets the Event, not the configuration", async () => {
+test("when an external validator rejects an Ingress, the failure Event goes to the Ingress, not to the HAProxyTemplateConfig", async () => {
   await startValidator();
   stage = await startStage("127.41.7.2", { validators: [{ name: "policy", socketPath, files: ["maps/*"] }] });
   const before = await stage.until("the configuration is valid", validated);
@@ -65,7 +65,7 @@ test("when an external validator rejects an Ingress, the Ingress gets the Event,
   stage.remove("Ingress", "forbidden");
 });
 
-test("while an external validator is down, the Validated condition stays True and names the validator", async () => {
+test("while an external validator is down, the HAProxyTemplateConfig stays Validated=True, with a message that names the validator", async () => {
   stopValidator();
   stage.put(site("waiting"));
   await stage.until("the outage is named", () => /wait for a validator.*policy/.test(validated().message));
@@ -76,7 +76,7 @@ test("while an external validator is down, the Validated condition stays True an
   await stage.until("it has recovered", () => validated().message === "The configuration is valid", { stepMs: 200 });
 });
 
-test("if an external validator rejects every render, the configuration gets RenderFailed and ConfigInvalid", async () => {
+test("if an external validator rejects all rendered output, the HAProxyTemplateConfig gets a RenderFailed Event", async () => {
   rejects = /^/;
   stage.put(site("innocent"));
   await stage.until("the configuration is blamed", () => stage.events(CONFIG.name, "RenderFailed")[0], { stepMs: 100 });

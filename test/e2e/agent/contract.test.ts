@@ -114,7 +114,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
 
 const check34 = needing(test, missingHaproxy("3.4"));
 
-check34("after a runtime operation fails, the agent skips later batches and reloads HAProxy instead", async () => {
+check34("after a Runtime API command fails, the agent skips the remaining batches of commands and reloads HAProxy instead", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.13.1");
   hosts["two.example"] = "one";
   const refused: Op = { kind: "server_enable", backend: "one", server: "nobody" };
@@ -130,7 +130,7 @@ check34("after a runtime operation fails, the agent skips later batches and relo
 });
 
 check34(
-  "the agent rejects an update with an empty batch, over 1,000 operations per batch or over 40 batches",
+  "the agent rejects an update whose batches of Runtime API commands are empty, too large or too many",
   async () => {
     const { controller, files } = await start("3.4", "127.107.13.2");
     const many = Array.from({ length: 1_001 }, (_, n) => entry(`h${n}.example`));
@@ -149,7 +149,7 @@ check34(
 );
 
 check34(
-  "the agent reports a checksum of its configuration files, and rejects an update that expects another",
+  "the agent rejects a configuration update whose expected checksum does not match the files that the agent currently has",
   async () => {
     const { pod, controller, hosts, files } = await start("3.4", "127.107.14.1");
     const before = await pod.client.state();
@@ -209,7 +209,7 @@ check34(
 );
 
 check34(
-  "while a reload is pending, the agent runs only Runtime API changes computed for the running configuration",
+  "while a reload is pending, the agent skips a server weight change that was computed from an outdated HAProxy state",
   async () => {
     const { pod, controller, files } = await start("3.4", "127.107.15.1", 60_000);
     const running = (await pod.client.state()).running_plan_proof!;
@@ -293,7 +293,7 @@ check34(
   },
 );
 
-check34("a runtime map entry that a later reload removed does not make the agent reload HAProxy again", async () => {
+check34("adding a map entry through the Runtime API and then removing the entry with a reload causes no second reload", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.17.1");
   hosts["two.example"] = "one";
   assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");

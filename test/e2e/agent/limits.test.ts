@@ -308,7 +308,7 @@ check34("the agent rejects a request whose body arrives too slowly, and still an
 });
 
 check34(
-  "a truncated, oversized or outdated upload does not replace the agent's stored configuration metadata",
+  "a truncated, oversized or outdated upload to the agent's /v1/plan endpoint does not overwrite the last valid upload",
   async () => {
     const { pod, controller } = await start();
     await controller.load(one);

@@ -93,7 +93,7 @@ test("a configuration with many certificates passes `haproxy -c`, loads and sele
   assert.ok(verdict.accepted, verdict.message);
 });
 
-test("adding one certificate to many takes two runtime operations, and the agent's response stays under 2 kB", async () => {
+test("with many certificates loaded in HAProxy, adding one more takes only two Runtime API operations", async () => {
   put("ssl/2000a.pem", "cert", pems.fresh);
   lines.add("ssl/2000a.pem a.example");
   const { result, loaded, ops } = await deploy();

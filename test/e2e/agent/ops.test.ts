@@ -392,7 +392,7 @@ check34("the agent acknowledges a server's removal at once, and lets its in-flig
 });
 
 check34(
-  "a request to a removed server is cut after the grace period, even while more servers are removed",
+  "an in-flight request to a removed backend server is aborted after the grace period, even if further removals keep arriving",
   async () => {
     const slow = await startServers("127.93.0.3", [9009], 60_000);
     const { pod, controller, world } = await start("3.4", "127.93.8.1", { removalGraceMs: 1_000 });

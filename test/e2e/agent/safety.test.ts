@@ -237,7 +237,7 @@ check("an uploaded file that does not match its digest gets 400, and the agent k
   assert.is((await pod.client.state()).applied_plan_id, controller.planId);
 });
 
-check("the agent ignores a duplicate update, and on request reverts to the last validated configuration", async () => {
+check("on the controller's request, the agent reverts HAProxy to the last configuration that passed validation", async () => {
   const { pod, controller } = await start();
   const first = await controller.load(one);
   const worker = first.haproxy!.worker_pid;
@@ -282,7 +282,7 @@ check("the agent ignores a duplicate update, and on request reverts to the last 
 });
 
 check(
-  "updates within the minimum reload interval share a delayed reload, but server changes apply at once",
+  "while the minimum reload interval delays a reload, the agent applies a server address change immediately",
   async () => {
     const { pod, controller } = await start({ reloadIntervalMs: 1500 });
     const first = await controller.load(one);
@@ -532,7 +532,7 @@ check("the agent rejects a file path outside its directory, or one that names it
   assert.is(current(pod, "escape/owned"), "x");
 });
 
-check("the agent stores uploaded configuration metadata only for the configuration it has applied", async () => {
+check("the agent accepts an upload to /v1/plan only if the upload carries the ID of the currently applied configuration", async () => {
   const { pod, controller } = await start();
   await controller.load(one);
   assert.is((await pod.client.state()).applied_plan_stored, false);
@@ -548,7 +548,7 @@ check("the agent stores uploaded configuration metadata only for the configurati
   assert.is((await pod.client.state({ plan: false })).applied_plan, undefined);
 });
 
-check("the agent stores 3 MiB of configuration metadata from an update, and leaves no temporary file", async () => {
+check("the agent stores a 3 MiB attachment to a configuration update in full, and leaves no temporary file", async () => {
   const { pod, controller } = await start();
   const plan = Buffer.alloc(3 * 1024 * 1024, 0x70);
   assert.ok((await controller.load(one, {}, plan)).ok);

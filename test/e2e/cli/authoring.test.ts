@@ -80,7 +80,7 @@ test("`haptic validate` fails on warnings only with --strict", async () => {
   );
 });
 
-test("an invalid setting is reported at its line in the user's file, also when it is set by an alias", async () => {
+test("`haptic render` reports an invalid timeoutClient value at its line in the user's file, not in a bundled template", async () => {
   folder.write({ "value.yaml": overrides(FILTER, "# a", "{timeoutClient: soon}") });
   const render = await haptic("render -f value.yaml --library default");
   assert.match(
@@ -132,7 +132,7 @@ test("haptic render prints generated objects without Secret data, and --only sel
   assert.match(readFileSync(join(folder.path, "out/k8s/key.yaml"), "utf8"), "hunter2");
 });
 
-test("without schemas, `haptic render` uses the first watched apiVersion found in the manifests", async () => {
+test("if a watched resource lists two apiVersions, `haptic render` without schemas uses the version that the input manifests have", async () => {
   const { apiVersion: _, ...routes } = watch("", "routes", { apiVersions: ["g.test/v1", "g.test/v1alpha2"] });
   const template = "{{ resources.routes.APIVersion() }} {{ len(resources.routes.List()) }}\n";
   const route = { apiVersion: "g.test/v1alpha2", kind: "Route", metadata: { name: "a" } };

@@ -90,11 +90,11 @@ test("haptic convert turns Ingress annotations into policy fields and HTTPRoute 
   );
 });
 
-test("`haptic convert` converts an Ingress although another path of its host has a weighted canary", () => {
+test("`haptic convert` converts an Ingress's IP allow list even if a canary Ingress serves a different path of the same host", () => {
   assert.deepEqual(find("HAProxyRoutePolicy", "beside-canary").spec.sourceAddress, { allow: ["10.0.0.0/8"] });
 });
 
-test("haptic convert does not attach a wildcard host's HTTPRoute to the listener of a host with its own / rule", () => {
+test("`haptic convert` does not attach a wildcard host's HTTPRoute to the listener of an exact host that routes all its own paths", () => {
   assert.deepEqual(
     find("HTTPRoute", "wild").spec.parentRefs.map(({ sectionName }) => sectionName),
     ["http"],
@@ -121,7 +121,7 @@ test("`haptic convert` refuses an Ingress that would lose access control, even w
   }
 });
 
-test("`haptic convert --allow-differences` emits an HTTPRoute that changes a header, and reports it", () => {
+test("`haptic convert --allow-differences` converts an Ingress whose response header would differ, and names the header", () => {
   const { converted, differences } = reportOn("different");
   assert.deepEqual([converted, differences.map(({ field }) => field)], [true, ["response header x-only-on-success"]]);
 });
@@ -145,7 +145,7 @@ ofRelease.before(async (context) => {
   Object.assign(context, JSON.parse((await convert("-f", "release.json", ...flags, "-o", "json")).out));
 });
 
-ofRelease("`haptic convert` turns global Ingress defaults into one HAProxyRoutePolicy per namespace", ({ objects }) => {
+ofRelease("`haptic convert` turns settings that apply to all Ingresses into one shared HAProxyRoutePolicy, not one per HTTPRoute", ({ objects }) => {
   assert.deepEqual(
     objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
     ["Gateway haptic", "HAProxyRoutePolicy haptic-defaults", "HTTPRoute a", "HTTPRoute b"],

@@ -114,7 +114,7 @@ test("haptic diff shows a new server timeout as one map operation on every HAPro
     ]);
 });
 
-test("haptic diff of two configurations prints the reason for the reload with its field and a hint", async () => {
+test("`haptic diff` reports that changing `timeout client` in the defaults section needs a reload, and names the template line", async () => {
   const args = ["diff", "-f", "old", "config.yaml", "other.yaml", "--haproxy-version", "3.2", "-o", "json"];
   const ran = await folder.haptic(args);
   const answer = told(ran);
@@ -244,7 +244,7 @@ test("`haptic diff` compares an edited configuration with the cluster's, using t
 });
 
 const withPod = needing(test, testHaproxy("3.4") === undefined ? "HAProxy 3.4 is not installed" : undefined);
-withPod("diff reads a running pod through its agent's URL or the output of `haptic agent state --plan`", async () => {
+withPod("`haptic diff` against a running HAProxy pod gives the same result with --agent (live query) and --state (saved state)", async () => {
   const dir = scratch("diff");
   const identities = await makeIdentities(dir);
   mkdirSync(join(dir, "pod"), { recursive: true });

@@ -217,7 +217,7 @@ test("haptic explain names both Ingress annotations that cause a redirect loop b
   });
 });
 
-test("`haptic explain` follows a redirect and reports its target's failure, unless it is external", async () => {
+test("`haptic explain` follows a redirect to HTTPS and reports that the redirect target's certificate has expired", async () => {
   const { destination, text } = await broken("http://expired.test/");
   assert.equal([destination.url, destination.findings[0].code], ["https://expired.test/", "CertificateExpired"]);
   assert.match(text, /Fix: +The redirected request fails. Renew[^]*Redirects: +308 to https:\/\/expired.test\//);
@@ -225,7 +225,7 @@ test("`haptic explain` follows a redirect and reports its target's failure, unle
   assert.equal([away.redirects.length, away.destination, away.findings], [1, undefined, []]);
 });
 
-test("with a catch-all host, `haptic explain` finds a misspelled class and no false redirect loop", async () => {
+test("`haptic explain` reports an Ingress's misspelled IngressClass even if a catch-all route serves the request", async () => {
   const { cause, redirects } = await broken("http://unknown.test/moved");
   assert.equal([cause.reason === "redirect_loop", redirects.length], [false, 1]);
   const { outcome, findings } = await broken("http://misspelled.test/all");
@@ -242,7 +242,7 @@ for (const url of ["http://office.test/", "http://legacy.test/", "http://policy.
     await assertFixed(url, FORWARDED);
   });
 
-test("haptic explain picks its fix for an IP allow list denial by the request's forwarding headers", async () => {
+test("when an IP allow list denies a request, `haptic explain` suggests a fix based on the X-Forwarded-For or X-Real-IP header", async () => {
   const url = "http://office.test/";
   const twoProxies = { "x-forwarded-for": "203.0.113.7, 10.0.0.9" };
   for (const [ask, headers, expected] of [
@@ -261,7 +261,7 @@ test("haptic explain picks its fix for an IP allow list denial by the request's 
   await assertFixed(url, twoProxies);
 });
 
-test("haptic explain reports an ignored forwarding header and a required PROXY protocol header", async () => {
+test("`haptic explain` warns if HAProxy ignores a request's X-Forwarded-For header", async () => {
   const { outcome, findings, conditions } = await broken("http://plain.test/", FORWARDED);
   assert.equal(
     [outcome, findings[0].code, findings[0].severity, conditions],
