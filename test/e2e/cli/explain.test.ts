@@ -210,7 +210,7 @@ test("`haptic explain` shows the certificate, routing rule, backend and endpoint
     assert.match(text, line);
 });
 
-test("haptic explain gives status and cause for an unknown URL, a dead backend and a denied request", async () => {
+test("`haptic explain` reports why a request fails, such as an unknown host or a Service without endpoints", async () => {
   for (const [url, status, reason, mentions] of [
     ["http://none.test/", 404, "no_host", "Add a rule for the host"],
     ["http://foreign.test/", 404, "no_host", "IngressClassNotFound Ingress default/foreign"],
@@ -228,7 +228,7 @@ test("haptic explain gives status and cause for an unknown URL, a dead backend a
   }
 });
 
-test("haptic explain shows that a path with an encoded slash is denied by the decoded path's allow list", async () => {
+test("`haptic explain` reports 403 for a URL containing %2f if an IP allow list protects the decoded path", async () => {
   const { status, rule: chosen, steps } = await ask("http://npm.test/@acme%2flib");
   const answering = steps.find(({ answered }) => answered === 403);
   assert.equal([status, chosen.object, answering.name], [403, "Ingress default/registry", "allow"]);
@@ -266,7 +266,7 @@ test("`haptic explain` has a description for every request-processing step, such
   );
 });
 
-test("`haptic explain` names the policy or filter behind each action, and an invalid policy's Event", async () => {
+test("`haptic explain` names the HAProxyRoutePolicy field or HTTPRoute filter that denies or modifies a request", async () => {
   const { cause, steps } = await ask("https://shop.test/limited", { client: "10.9.9.9" });
   assert.is(cause.reason, "address_denied");
   assert.equal(sourcesOf({ steps }), {
@@ -296,7 +296,7 @@ test("`haptic explain` skips a rate limit that needs the shared Valkey store, an
   }
 });
 
-test("haptic explain evaluates NGINX snippets, and shows the real status behind a custom error page", async () => {
+test("`haptic explain` reports the HTTP status that an ingress-nginx configuration-snippet annotation returns", async () => {
   const gone = await ask("https://shop.test/snippet?old=1");
   assert.equal([gone.status, gone.cause.reason], [410, "nginx_return"]);
   assert.match(sourcesOf(gone).nginx_location, "configuration-snippet of Ingress default/snippet");
@@ -317,7 +317,7 @@ test("haptic explain traces routes with caching or session persistence to their 
   assert.is(sourcesOf(session).session, "spec.rules[3].sessionPersistence of HTTPRoute default/guarded");
 });
 
-test("haptic explain shows the final Service of a route that HAProxy proxies through itself", async () => {
+test("`haptic explain` names the backend Service of an HTTPRoute rule that uses a timeout or a BackendTLSPolicy", async () => {
   for (const [path, name, reason] of [
     ["verified", "verified"],
     ["deadline", "web"],
@@ -334,7 +334,7 @@ test("haptic explain shows the final Service of a route that HAProxy proxies thr
   }
 });
 
-test("haptic explain lists regex and header rules with host and path, whether or not they match", async () => {
+test("`haptic explain` describes a routing rule by its host, its path prefix or regex, and its header match", async () => {
   const { cause, lostRules } = await ask("http://picky.test:8000/none");
   assert.is(cause.reason, "no_path");
   assert.is(lostRules[0].match, "picky.test, path /b[0-9]");
@@ -369,7 +369,7 @@ test("`haptic explain` contacts no auth service, WAF or backend, and lists the c
   assert.equal([outcome, backend.source, connections], ["passthrough", "Service default/web", 0]);
 });
 
-test("`haptic explain` strips real addresses, listeners and programs from its local HAProxy config", () => {
+test("`haptic explain` removes real network addresses from haproxy.cfg before running it in a local HAProxy", () => {
   const { text } = isolateConfig(`global
   log 192.0.2.1:514 local0
   stats socket 192.0.2.1:1
@@ -396,7 +396,7 @@ test("haptic explain treats a custom Lua file as safe only if it is plain data w
   assert.equal(findForeignScripts([...files.keys(), "absent"], files), ["call", "sugar", "table", "absent"]);
 });
 
-test("with custom templates, explain names the backend and its source, and runs Lua only with --run-lua", async () => {
+test("`haptic explain` refuses a configuration that loads a custom Lua script unless --run-lua is given", async () => {
   folder.write({
     "config.yaml": `apiVersion: haproxy-haptic.org/v1alpha1
 kind: HAProxyTemplateConfig
@@ -452,7 +452,7 @@ test("without input files, explain reads the configuration and the objects from 
   }
 });
 
-test("haptic explain rejects a URL with a bad scheme, unused port or password, and hides the password", async () => {
+test("`haptic explain` rejects a URL that contains a password, without printing the password", async () => {
   const options = { request: "GET", header: [], client: "192.0.2.1" };
   assert.throws(() => parseRequest("ftp://shop.test/", options), /URL is invalid/);
   assert.throws(() => parseRequest("http://ann:hunter2@shop.test/", options), /^(?!.*hunter2).*credentials/);

@@ -38,7 +38,7 @@ needing(test, missingPrograms("helm"))(
   },
 );
 
-test("haptic migrate-check -o values prints how many objects fail when --fail-on makes it exit with 1", async () => {
+test("`haptic migrate-check -o values` exits with 1 and prints a failure count if an Ingress meets the --fail-on condition", async () => {
   await check(
     ["-f", "shop.json", "-o", "values", "--fail-on", "unverified"],
     1,

@@ -29,7 +29,7 @@ async function statusOf(path, { body, ...options } = {}) {
   return response.statusCode;
 }
 
-test("the playground server rejects a wrong URL token, Host or Origin, bad bodies and non-library files", async () => {
+test("the template playground's web server answers 4xx to invalid requests, such as one from a foreign Origin", async () => {
   const post = (headers, body = "{}") => ({
     method: "POST",
     body,
@@ -54,7 +54,7 @@ test("the playground server rejects a wrong URL token, Host or Origin, bad bodie
     assert.is(await statusOf(path, options), status, `${path} ${JSON.stringify(options?.headers)}`);
 });
 
-test("the playground renders the user's folder and every example, and HAProxy accepts the output", async () => {
+test("the template playground renders a valid HAProxy configuration from the user's files and from each bundled example", async () => {
   assert.equal(
     workspaces[0].files.map(({ name }) => name),
     ["config.yaml", "service.yaml"],
@@ -66,7 +66,7 @@ test("the playground renders the user's folder and every example, and HAProxy ac
   }
 });
 
-test("the playground returns Events and rendered objects, and reports invalid YAML with file and line", async () => {
+test("the template playground shows the Kubernetes Events and manifests that a template generates", async () => {
   const template = `{% recordEvent(resources.services.List()[0], "Odd", "look") %}apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n`;
   const files = [
     { name: "c.yaml", text: toYaml(config({ k8sResources: { extra: { template } } })) },
@@ -82,7 +82,7 @@ test("the playground returns Events and rendered objects, and reports invalid YA
   assert.equal(broken.rendered.problems[0].position, { file: "c.yaml", line: 2 });
 });
 
-test("the playground reports an error raised inside a library at the user's line that caused it", async () => {
+test("the template playground points to the line in the user's file when a bundled template rejects a value set there", async () => {
   const firstProblem = async (spec) => {
     const text = `apiVersion: haproxy-haptic.org/v1alpha1\nkind: HAProxyTemplateConfig\nmetadata: {name: a}\nspec:\n${spec}`;
     return (await evaluateFiles(playground.url, [{ name: "c.yaml", text }])).rendered.problems[0];

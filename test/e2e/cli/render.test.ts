@@ -138,7 +138,7 @@ odd two
   assert.is(code, 0);
 });
 
-test("`haptic render` takes a default namespace from --namespace, and one snippet from --snippet", async () => {
+test("`haptic render --snippet` prints only the output of the named template snippet", async () => {
   const args = ["render", "-f", "c.yaml", "--resources", "resources/apps.yaml", "--snippet", "apps"];
   const { code, out } = await folder.haptic([...args, "--namespace", "shop"]);
   assert.is(code, 0);
@@ -222,7 +222,7 @@ test("`haptic render` prints timings with --profile, and each template's start a
   assert.match(err, /Rendering: apps\nCompleted: apps \([\d.]+ms\)\n/);
 });
 
-test("haptic render names an object whose template fails, renders the others and exits with 1", async () => {
+test("if one Kubernetes object causes a template error, `haptic render` names it and renders the remaining objects", async () => {
   const { code, out, err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "bad"]);
   assert.is(code, 1);
   assert.match(out, "backend edge_one from d");
@@ -294,7 +294,7 @@ test("haptic render --check without an HAProxy binary says that it skipped the c
   assert.match(err, "not checked: HAProxy was not found");
 });
 
-test("each output line is attributed to its template and object, also after post-processing", async () => {
+test("`haptic render --explain-lines` labels output lines with the template and Kubernetes object that produced them", async () => {
   const run = (more: readonly string[]): ReturnType<Folder["haptic"]> =>
     folder.haptic(["render", "-f", "c.yaml", "--resources", "resources", ...more]);
   const { code, out, err } = await run(["--explain-lines"]);

@@ -27,7 +27,7 @@ test("`haptic template -e` prints the expression's value followed by a newline",
   assert.is(out, "HELLO WORLD\n");
 });
 
-test("`haptic template` prefers the last --values file, and treats `constructor` as an undefined name", async () => {
+test("if two --values files set the same variable, `haptic template` uses the value from the last file", async () => {
   const { out } = await folder.haptic(["template", "-e", "name", "--values", "values.yaml", "--values", "more.json"]);
   assert.is(out, "you\n");
   const hostile = await folder.haptic(["template", "-e", "constructor"]);
@@ -35,7 +35,7 @@ test("`haptic template` prefers the last --values file, and treats `constructor`
   assert.match(hostile.err, "undefined: constructor");
 });
 
-test("with --schema-dir, a misspelled field of a resource from --values is an error with a suggestion", async () => {
+test("`haptic template --schema-dir` rejects a template that misspells a custom resource's field, and suggests the right name", async () => {
   const crd = join(import.meta.dirname, "../../../examples/custom-resource/crd.yaml");
   const flags = ["--values", "routes.yaml", "--schema-dir", crd];
   const well = await folder.haptic([

@@ -17,7 +17,7 @@ const failing = passing.replace("}}:80", "}}:81");
 const folder = new Folder();
 test.after(() => folder.remove());
 
-test("haptic validate exits with 1 and prints the documented output for the guide's failing example test", async () => {
+test("`haptic validate` reports a failing template test with the output shown in the documentation", async () => {
   const { code, out } = await folder.write({ "config.yaml": failing }).haptic(["validate", "-f", "config.yaml"]);
   assert.is(code, 1);
   assert.is(withoutTimes(out), `${withoutTimes(block("text"))}\nTests: 0 passed, 1 failed, 1 total \n`);

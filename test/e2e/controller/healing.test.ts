@@ -77,7 +77,7 @@ test("relists and no-op object updates cause no HAProxy update, validation, relo
   assert.equal(work(stage.counters()), work(before));
 });
 
-test("one HAProxy pod's stopped agent does not delay updates to the other, and catches up on restart", async () => {
+test("while the agent sidecar of one of two HAProxy pods is down, endpoint changes reach the second pod", async () => {
   await one.agent().close();
   setEndpoints(stage.api, "web", upstreams.slice(1, 2), 9080);
   await until("the other pod has the change", serves(two, upstreams[1]));

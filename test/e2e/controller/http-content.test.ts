@@ -36,7 +36,7 @@ const warns = (pattern) =>
   until(`an Event matches ${pattern}`, () => events().some((text) => pattern.test(text)), 30_000);
 const variable = (name) => stage.controller().variables[name]();
 
-test("a configuration whose required HTTP download returns 503 is deployed once the download succeeds", async () => {
+test("if a URL that a template must download returns 503, the configuration is deployed once that URL recovers", async () => {
   objects.apply(config);
   await warns(/HTTPFetchFailed.*503/);
   await warns(/is critical/);
@@ -44,7 +44,7 @@ test("a configuration whose required HTTP download returns 503 is deployed once 
   await responds(403);
 });
 
-test("an invalid or oversized block list download is ignored, and a valid one applies without a reload", async () => {
+test("HAProxy keeps enforcing the previous IP block list if a newly downloaded list is invalid or too large", async () => {
   for (const [body, warning] of [
     ["<html>", /HTTPContentRejected.*line 1 of the block list/s],
     ["192.0.2.0/99", /HTTPContentRejected.*ALERT/s],
@@ -77,7 +77,7 @@ test("a template's hanging HTTP download does not keep another downloaded file f
   assert.equal([held.destroyed, variable("inputRejections")], [false, []]);
 });
 
-test("a downloaded block list survives a controller restart, and diagnostics omit its auth token", async () => {
+test("an IP block list that a template downloads stays enforced after a controller restart", async () => {
   source.routes["/list"] = (response, { headers }) =>
     response.end(headers.authorization === "Bearer s3cret" ? "127.0.0.0/8" : "");
   objects.apply({

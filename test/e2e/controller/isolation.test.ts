@@ -135,7 +135,7 @@ test("a restarted controller serves the last good revision of each invalid objec
   assert.equal(rejected(), []);
 });
 
-test("a controller restarted with a broken template sends a new pod the config saved in HAProxyCfg", async () => {
+test("a controller restarted with a broken template gives a new HAProxy pod the last working configuration", async () => {
   await until(
     "the plan is published",
     () =>

@@ -11,7 +11,7 @@ import { addHost, startStage, startUpstreams } from "./harness.ts";
 const PREFIX = "127.92.11";
 const check = needing(test, missingHaproxy("3.4"));
 
-check("with HTTP Basic, the controller can update pods only while its Secret has their credentials", async () => {
+check("the controller can configure an HAProxy pod that requires basic auth only once the credentials Secret has the right password", async () => {
   const credentials = { username: "admin", password: "right: one" };
   const closeUpstreams = await startUpstreams([`${PREFIX}.51`], 9080);
   const stage = await startStage(PREFIX, { legacy: { secret: "credentials", credentials } });

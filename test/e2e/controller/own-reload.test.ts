@@ -17,7 +17,7 @@ interface Cfg {
   };
 }
 
-check("an HAProxy reload that the agent starts by itself is reported with its cause in an Event", async () => {
+check("when the agent sidecar reloads HAProxy to repair a wrong map entry, an HAProxyReloaded Event gives the cause", async () => {
   const upstream = `${PREFIX}.51`;
   const closeUpstreams = await startUpstreams([upstream], 9080);
   const stage = await startStage(PREFIX);

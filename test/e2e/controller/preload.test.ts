@@ -72,7 +72,7 @@ const untilReloadIsPending = (pod) =>
 const untilPreloaded = (pod) => until("the pod is preloaded", async () => (await stateOf(pod)).running_plan_id !== "");
 
 testStart(
-  "an HAProxy pod given a not yet validated configuration turns ready once validation passes, with no second reload",
+  "a new HAProxy pod loads its first configuration during validation, but becomes ready only after validation passes",
   async (stage) => {
     const pod = await stage.startPod(0);
     assert.is(await isReady(pod), false);
@@ -119,7 +119,7 @@ testStart(
 );
 
 testStart(
-  "an agent restart during a pending reload does not make a pod with an invalid configuration ready",
+  "an HAProxy pod running an invalid configuration is unready until it loads a new one, even if its agent sidecar restarts",
   async (stage) => {
     const pod = await stage.startPod(0, { reloadIntervalMs: 60_000 });
     await stage.startController(answering("shop"), answering("bad", "unwanted"));
@@ -134,7 +134,7 @@ testStart(
 );
 
 testStart(
-  "an agent restart during a pending reload keeps a pod with a validated configuration ready",
+  "an HAProxy pod with a valid configuration stays ready if its agent sidecar restarts while a reload is pending",
   async (stage) => {
     const pod = await stage.startPod(0, { reloadIntervalMs: 60_000 });
     await stage.startController(answering("shop"));
@@ -149,7 +149,7 @@ testStart(
 );
 
 testStart(
-  "a pod that rejects its unvalidated first configuration becomes ready with the validated one",
+  "an HAProxy pod that cannot load its first configuration becomes ready once the controller sends a valid one",
   async (stage) => {
     const pod = await stage.startPod(0);
     await stage.startController(answering("shop"), route("bad", { line: "no-such-keyword" }));
@@ -162,7 +162,7 @@ testStart(
 );
 
 testStart(
-  "an agent without --allow-preload gets no configuration until the controller has validated it",
+  "an HAProxy pod whose agent sidecar runs without --allow-preload gets its first configuration only after validation",
   async (stage) => {
     const [other, pod] = [await stage.startPod(0, { allowsPreload: false }), await stage.startPod(1)];
     await stage.startController(answering("shop"));

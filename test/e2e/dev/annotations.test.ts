@@ -84,7 +84,7 @@ async function changeAnnotations({
   assert.is(await worker(), second);
 }
 
-test("Ingress annotations and their Secrets take effect, and the HAProxyCfg resource has no password hash", async () => {
+test("changes to an Ingress's basic auth Secret and IP allow list annotation take effect without an HAProxy reload", async () => {
   const log = [];
   const cluster = startDevCluster(
     {

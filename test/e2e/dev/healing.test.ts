@@ -124,7 +124,7 @@ for (const container of ["agent", "haproxy"] as const satisfies readonly Contain
   });
 }
 
-test("when the controller is killed, both pods keep serving and a new controller takes over", async () => {
+test("when the controller is killed, the HAProxy pods fail no request and a new controller takes over", async () => {
   const traffic = [lane(0, "demo.localhost"), lane(1, "demo.localhost")];
   process.kill(cluster.session.controllers[0]!.pid!, "SIGKILL");
   const host = createHost();

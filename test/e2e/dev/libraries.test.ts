@@ -31,7 +31,7 @@ async function openTunnel(address, { name, server }) {
   return echo;
 }
 
-test("host, certificate and endpoint changes take effect without a reload or closing open tunnels", async () => {
+test("changes to Ingress hosts, TLS certificates and endpoints take effect without an HAProxy reload", async () => {
   const lines = [];
   const manifests = resolve(import.meta.dirname, "../../../examples/demo");
   const options = { manifests, pods: 1, controllers: 1, apiPort: 6443, httpPort: 8080, keep: false };

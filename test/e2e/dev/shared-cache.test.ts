@@ -56,7 +56,7 @@ test("a response fetched through one HAProxy pod is a cache hit on the other, al
   }
 });
 
-test("a varnishd that cannot start is reported with its output, and requests bypass it", async () => {
+test("if varnishd fails to start, `haptic dev` prints Varnish's error output and serves requests without the cache", async () => {
   const manifests = mkdtempSync(join(tmpdir(), "haptic-shared-cache-"));
   cpSync(join(root, "examples/demo"), manifests, { recursive: true });
   writeFileSync(join(manifests, "cache.yaml"), documents.join("---\n"));

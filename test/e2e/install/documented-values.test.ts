@@ -147,7 +147,7 @@ for (const [index, { name, values }] of complete.entries()) {
     test(`with the Helm values in ${name}, ${title}`, () => settled(check));
 }
 
-test("the guides have example Helm values for TLS offload, an internal Service and node addresses", () => {
+test("the docs have example Helm values for common setups, such as TLS termination at an external load balancer", () => {
   for (const [title, applies] of promises)
     assert.ok(
       complete.some(({ values }) => applies(values)),
@@ -166,7 +166,7 @@ test("a deleted HAProxy pod still drains connections when the user's preStop hoo
   await release.kubectl("exec", pod, "-c", "haproxy", "--", "test", "-e", "/tmp/hook-ran");
 });
 
-test("the guide to separate internal and external Helm releases gives the documented command output", async () => {
+test("the documented commands for running an internal and an external HAPTIC installation print the output that the guide shows", async () => {
   try {
     await follow("internal-and-external.md");
   } finally {

@@ -99,7 +99,7 @@ test("a Gateway's Service inherits the load balancer annotations and source rang
   }
 });
 
-test("a Gateway in HAProxy's namespace keeps serving after a pod is deleted while no controller runs", async () => {
+test("a Gateway in HAProxy's namespace keeps serving if one HAProxy pod is deleted while the controller is scaled to zero", async () => {
   await untilSelected();
   const service = await serviceOf("near");
   await scaleControllers(0);
@@ -121,7 +121,7 @@ test("a Gateway in HAProxy's namespace keeps serving after a pod is deleted whil
   await release.kubectl("wait", "--for=condition=Available", "deployment", "--all", "--timeout=240s");
 });
 
-test("removing the first of a Gateway's two addresses does not recreate the second one's Service", async () => {
+test("removing one of a Gateway's two spec.addresses keeps the existing Service of the remaining address", async () => {
   const [first, second] = ["10.251.0.201", "10.251.0.202"].map((value) => ({ value }));
   const identities = async () =>
     (await ownedBy("services", "far")).map(({ metadata, spec }) => `${spec.loadBalancerIP} ${metadata.uid}`).sort();

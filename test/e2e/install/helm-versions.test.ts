@@ -56,7 +56,7 @@ test("after a Helm 4 install, a Gateway is Programmed and HTTPS serves the defau
   assert.match(await release.node.exec(["curl", "-sk", "-m10", "-w", "%{certs}", url]), /default\.invalid/);
 });
 
-test("Helm upgrades that enable autoscaling and keep it enabled replace no HAProxy pod", async () => {
+test("a Helm upgrade with autoscaling enabled keeps the existing HAProxy pods", async () => {
   const pods = await release.podsOf("loadbalancer");
   for (const revision of [2, 3]) {
     await upgrade(autoscaled, chart, "--no-hooks");

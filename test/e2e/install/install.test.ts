@@ -145,7 +145,7 @@ for (const { name, sets } of variants) {
   });
 }
 
-test("helm upgrade changes a template under load and updates an outdated CRD; helm rollback undoes the change", async () => {
+test("no request fails while helm upgrade adds a template snippet and helm rollback removes it", async () => {
   const crd = "crd/haproxymapfiles.haproxy-haptic.org";
   await kubectl(
     "patch",
@@ -172,7 +172,7 @@ test("an HAProxy pod deleted under load fails no request and terminates before i
   });
 });
 
-later("The leader's pod is killed under load: no request fails, and another one leads", async () => {
+later("when the leading controller pod is killed under load, a new leader takes over and no request fails", async () => {
   const holder = async (): Promise<string> =>
     (await kubectl("get", "lease", "haptic", "--output=jsonpath={.spec.holderIdentity}")).trim();
   await withoutLoss(async () => {
@@ -220,7 +220,7 @@ test("an HAProxy or controller pod that is deleted during its startup terminates
   await kubectl("rollout", "status", "deployment/haptic-controller", "--timeout=120s");
 });
 
-test("with no controller running, HAProxy serves, helm rollback works and uninstall leaves only CRDs", async () => {
+test("helm upgrade, rollback and uninstall succeed while the controller and its admission webhook are down", async () => {
   const settings = ["--reuse-values", "--no-hooks", "--set=controller.replicas=0"];
   // With --wait, Helm 4 would wait for a controller to report on the configuration.
   const helmNoWait = (verb, ...args) => node.helm(verb, "haptic", ...args, `--namespace=${NAMESPACE}`);

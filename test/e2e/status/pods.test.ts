@@ -50,7 +50,7 @@ test("a Gateway's status reports a new listener only after both HAProxy pods ser
   assert.ok((await cluster.counters()).appliesByMode["scheduled"] > 0, "a reload had to wait");
 });
 
-test("a Gateway's Programmed condition names a ready pod whose agent does not respond", async () => {
+test("a new Gateway's Programmed condition names the HAProxy pod that cannot be updated because its agent sidecar hangs", async () => {
   const pid = cluster.pods[1].pod.pid("agent");
   process.kill(pid, "SIGSTOP");
   // Keep the pod ready, as a real kubelet would until several probes have failed.

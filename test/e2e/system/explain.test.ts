@@ -133,7 +133,7 @@ function explanationOf({ namespace }) {
   return { ...explained[namespace], text: formatExplanation(explained[namespace]) };
 }
 
-test("the controller excludes invalid Ingresses and reports Services whose pods are failing", async () => {
+test("the controller quarantines invalid Ingresses and reports Services whose pods are failing", async () => {
   const existing = [HEALTHY, ...INCIDENTS].flatMap(existingFor);
   const [ingressClass] = await clusterObjects();
   await system.start([ingressClass, defaultSecret, haproxyService(POD_LABELS), ...existing], snippets);
@@ -184,7 +184,7 @@ const readView = async (view: string, query = {}) =>
   (await routes.read(parseViewQuery(view, new URLSearchParams(query)))).body;
 const askBox = async (url: string) => (await routes.explain({ url, method: "GET" }, new AbortController().signal)).body;
 
-test("the dashboard reports failing backend servers in its routes table and when it traces a URL", async () => {
+test("the live page's routes table shows how many of each route's backend pods are up", async () => {
   const { rows } = await readView("routes");
   const rowOf = (name: string) => rows.find(({ host }) => host === `${name}.test`);
   assert.equal(
@@ -217,7 +217,7 @@ test("`haptic explain` reports a healthy URL as forwarded although other Ingress
   assert.equal([JSON.parse(out).outcome, JSON.parse(out).basis.source], ["forwarded", "deployed"]);
 });
 
-test("`haptic explain` predicts the cluster's responses from manifests that include invalid Ingresses", async () => {
+test("`haptic explain` on manifest files predicts HAProxy's real responses, even if some Ingresses are invalid", async () => {
   const config = {
     apiVersion: "haproxy-haptic.org/v1alpha1",
     kind: "HAProxyTemplateConfig",
@@ -238,7 +238,7 @@ test("`haptic explain` predicts the cluster's responses from manifests that incl
   assert.match(notChecked.join(), /accept connections.*Earlier revisions of .*typo\/site/);
 });
 
-test("the fixes that `haptic explain` suggests restore all failing backends, with a Resolved Event", async () => {
+test("failing URLs are served again after the fixes that `haptic explain` suggests are applied", async () => {
   put(...INCIDENTS.flatMap(({ apply = [] }) => apply));
   for (const object of INCIDENTS.flatMap(({ remove = [] }) => remove)) system.remove(object);
   Object.assign(extraContext, ...INCIDENTS.map(({ settings }) => settings));

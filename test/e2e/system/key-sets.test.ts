@@ -57,7 +57,7 @@ const awaitProblem = (path, pattern) =>
 
 const workerPids = () => Promise.all(system.pods.map(async ({ client }) => (await client.state()).haproxy.worker_pid));
 
-test("an Ingress and a policy with the same JWKS URL accept only tokens signed with its keys", async () => {
+test("an Ingress and an HTTPRoute that share a JWKS URL accept only JWTs signed with a key published at that URL", async () => {
   await system.start([
     ...(await clusterObjects()),
     ...["ann", "bob", "cat"].flatMap(workload),
@@ -88,7 +88,7 @@ test("a JWKS rotation with overlapping keys refuses no valid token, revokes the 
   assert.equal(await workerPids(), before);
 });
 
-test("a JWKS URL that hangs causes 503 only on its own route, and delays no admission or other change", async () => {
+test("an Ingress whose JWKS URL hangs answers 503, while unrelated routes keep serving and receiving updates", async () => {
   responses["/faulty"] = (response) => once(response, "close");
   await whileKeysGet({ 1: 200 }, async () => {
     assert.is(await system.submit(guarded("bob", "/faulty")), "admitted");

@@ -96,7 +96,7 @@ async function awaitFastLane(): Promise<void> {
   }
 }
 
-test("a path moved between Ingresses always needs its API key, even while other objects fail validation", async () => {
+test("a path never accepts requests without an API key while it moves between two Ingresses that both require a key", async () => {
   const guarded = { "api-key-secret": "keys" };
   const from = (...paths) => ingress("other", "from", ["/from", ...paths], guarded);
   const to = (...paths) => ingress("other", "to", ["/to", ...paths], guarded, { service: paths[0] ? "next" : "web" });
@@ -127,7 +127,7 @@ test("a revoked API key gets 401 even while a new Ingress in its namespace still
   system.remove(waiting);
 });
 
-test("an allow list moved from HTTPRoute to Gateway stays enforced while other objects fail validation", async () => {
+test("an IP allow list is enforced without a gap while it moves from an HTTPRoute to the route's Gateway", async () => {
   const app = (policy?: string) => httpRoute("other", "app", [{ type: "PathPrefix", value: "/" }], { policy });
   const closed = { sourceAddress: { allow: ["192.0.2.0/24"] } };
   const own = routePolicy("other", "own", closed);
@@ -168,7 +168,7 @@ test("an invalid Ingress edit that adds an IP allow list gives 503, not the old 
   await eventually("it is released", async () => (await system.quarantined()).length === 0);
 });
 
-test("endpoint changes are deployed while another object makes the main template fail", async () => {
+test("endpoint changes reach HAProxy while an unrelated Service causes an error in the haproxy.cfg template", async () => {
   await system.withChecksHeld(async () => {
     // The search would need no HAProxy for a plain route, and could not be held.
     const sticky = ingress("other", "new", ["/new"], { affinity: "cookie" });
@@ -195,7 +195,7 @@ test("endpoint changes are deployed while a new leader's first HAProxy validatio
   await system.startReplica(name);
 });
 
-test("a new leader updates a recently added backend's endpoints without waiting for a full validation", async () => {
+test("after a controller failover, endpoint changes reach HAProxy even for an Ingress whose validation has not finished", async () => {
   await system.settle();
   const { name } = await system.leader();
   const added = ingress("other", "added", ["/"], { "load-balance": "leastconn" }, { host: "added.test" });
@@ -212,7 +212,7 @@ test("a new leader updates a recently added backend's endpoints without waiting 
   await awaitAnswers(system, { "added.test/": 404, "other.test/": "blue" });
 });
 
-test("API key authentication that is deployed but not yet validated stays enforced after an invalid edit", async () => {
+test("an API key requirement just added to an Ingress stays enforced if the next edit of that Ingress is invalid", async () => {
   const guarded = (settings = {}) => ingress("other", "office", ["/office"], { "api-key-secret": "keys", ...settings });
   system.put(office("127.0.0.0/8"));
   await awaitAnswers(system, { "other.test/office": "blue" });

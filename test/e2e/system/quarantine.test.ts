@@ -67,7 +67,7 @@ test("controllers and HAProxy pods start with Ingresses in several namespaces an
   await system.start([...(await clusterObjects()), ...tenants.flat(), ...workloads, ...gateway], snippets);
 });
 
-test("the standby controller's webhook denies an invalid Ingress even if another has the same error", async () => {
+test("a standby controller's webhook denies a new invalid Ingress even if an existing Ingress has an identical error", async () => {
   system.put(ingress("twin", "stored", ["/"], BAD_CIPHERS));
   await isQuarantined("Ingress twin/stored");
   await system.admitOnStandby();
@@ -104,7 +104,7 @@ test("an invalid renewed certificate is reported on its Secret, and the previous
   assert.equal(await quarantinedIn("renewed"), ["Secret renewed/tls"]);
 });
 
-test("a revoked API key and a deleted certificate stop working although their Ingress fails to render", async () => {
+test("an API key removed from its Secret is refused even if the Ingress that uses the Secret fails to render", async () => {
   const admin = adminIngress("poisoned");
   system.put({ ...admin, spec: { ...admin.spec, ...WITH_TLS } }, ingress("poisoned", "site", ["/"]));
   await system.settle();
@@ -124,7 +124,7 @@ test("a removed API key stops working even if the same edit grows its Secret to 
   await awaitAnswers(system, { "grown.test/admin-9 key-1": "blue" });
 });
 
-test("clients of a replaced CA are refused although the new revocation list is malformed", async () => {
+test("after a client CA is replaced, certificates from the old CA are refused even if the new revocation list is malformed", async () => {
   const [old, next] = await Promise.all(["old", "next"].map((name) => createAuthority(name, new Date())));
   const { certificate: cert, key } = await old.issue(["client"], "client");
   const outcomes = async () => {
@@ -144,7 +144,7 @@ test("clients of a replaced CA are refused although the new revocation list is m
   assert.not.ok((await quarantinedIn("mutual")).includes("Ingress mutual/site"));
 });
 
-test("invalid ciphers that fail only once the TLS Secret exists are blamed on the Ingress, not the Secret", async () => {
+test("if creating a TLS Secret reveals an Ingress's invalid ssl-ciphers annotation, that Ingress answers 503 but the Secret is used", async () => {
   const typo = ingress("typo", "typo", ["/"], { "ssl-ciphers": "NOSUCH" }, { ...WITH_TLS, host: "other.test" });
   system.put(ingress("typo", "site", ["/"], {}, WITH_TLS), typo);
   await awaitAnswers(system, { "typo.test/": "blue" });
@@ -154,7 +154,7 @@ test("invalid ciphers that fail only once the TLS Secret exists are blamed on th
   assert.not.ok((await quarantinedIn("typo")).includes("Secret typo/tls"));
 });
 
-test("invalid ciphers that fail only once an endpoint exists are blamed on the Ingress, not the EndpointSlice", async () => {
+test("when a Service shared by two Ingresses gets its first endpoint, only the Ingress with invalid backend ciphers answers 503", async () => {
   const late = (name, path, settings) => ingress("latent", name, [path], settings, { service: "late" });
   system.put(service("latent", "late"), endpoints("latent", undefined, "late"));
   system.put(late("site", "/", {}), late("typo", "/typo", BAD_CIPHERS));
@@ -164,7 +164,7 @@ test("invalid ciphers that fail only once an endpoint exists are blamed on the I
   await settleOn({ "latent.test/": "green", "latent.test/typo": 503 });
 });
 
-test("routes of invalid objects respond the same after all controllers restart, also on a new pod", async () => {
+test("restarting all controllers does not change HAProxy's responses on the routes of quarantined objects", async () => {
   const before = await system.quarantined();
   await whileAnswering(system, lasting, async () => {
     await system.restartAll();
@@ -175,7 +175,7 @@ test("routes of invalid objects respond the same after all controllers restart, 
   assert.equal(await system.quarantined(), before);
 });
 
-test("a TLS key kept after an invalid renewal is stored only in Secrets, and dropped with its Secret", async () => {
+test("deleting a TLS Secret that has become invalid stops HAProxy from serving the Secret's last valid certificate", async () => {
   const holders = Object.entries({
     v1: ["ConfigMap", "Event"],
     "haproxy-haptic.org/v1alpha1": ["HAProxyTemplateConfig", "HAProxyCfg"],
@@ -188,7 +188,7 @@ test("a TLS key kept after an invalid renewal is stored only in Secrets, and dro
   await awaitAnswers(system, { "tls renewed.test": "default" });
 });
 
-test("rejected Ingresses are served with their newest spec once they or their Secrets are fixed", async () => {
+test("a quarantined Ingress is served with its newest spec once the cause of the quarantine is fixed", async () => {
   system.put(keySecret("poisoned", "key-2"), ingress("added", "private", ["/moved"]));
   system.put(adminIngress("edited", { "api-key-header": "x-other" }));
   await awaitAnswers(system, {

@@ -16,7 +16,7 @@ const { HAPTIC_SCENARIOS = isFullTier ? "1-30" : "1-1", HAPTIC_STEPS, HAPTIC_SHR
 const [first, last = first] = HAPTIC_SCENARIOS.split("-").map(Number);
 
 if (HAPTIC_STEPS !== undefined) {
-  test("cluster changes replayed from HAPTIC_STEPS bypass no access rule and break no valid route", async () =>
+  test("replaying the cluster changes in the HAPTIC_STEPS environment variable exposes no protected route and breaks no valid one", async () =>
     assert.equal(await runScenario(HAPTIC_STEPS.split(" ")), undefined));
 } else {
   for (let seed = first; seed <= last; seed++) {

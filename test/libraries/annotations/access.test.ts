@@ -181,7 +181,7 @@ trafficSuite(
     );
 
     both(
-      "a request that breaks a body size, method, header or content type rule gets 413, 405, 400 or 415",
+      "a request gets a 4xx status if it violates an Ingress's restriction on body size, method, headers or content type",
       async (get) => {
         const valid = {
           method: "POST",
@@ -276,7 +276,7 @@ trafficSuite(
     );
 
     both(
-      "the external auth service allows or denies a request, and its identity headers replace the client's",
+      "with external auth, the backend gets identity headers from the auth service, never those forged by the client",
       async (get, { scheme }) => {
         const forged = {
           "x-user": "x",

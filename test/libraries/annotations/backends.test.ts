@@ -165,7 +165,7 @@ trafficSuite(
     const both = onBothSchemes(test);
     const distinct = async (count, send) => [...new Set(await repeat(count, send))].sort();
 
-    both("a backend timeout gives 504, and a failed GET is retried on another pod but a POST is not", async (get) => {
+    both("with retries enabled on an Ingress, a GET that fails on one backend pod is retried on a second, but a POST is not", async (get) => {
       assert.is((await get("timeout/hang")).status, 504);
       assert.equal(await distinct(4, () => get("retry")), ["web"]);
       assert.equal(await distinct(4, () => get("retry", { method: "POST" })), ["sick", "web"]);
@@ -190,7 +190,7 @@ trafficSuite(
       assert.equal(await distinct(4, () => get("by-name", { headers: { cookie: "pod=sick" } })), ["sick"]);
     });
 
-    both("compression and config snippet annotations do not affect other Ingresses", async (get) => {
+    both("a compression annotation enables gzip only for the Ingress that has the annotation", async (get) => {
       const request = { method: "POST", body: "x".repeat(2000), headers: { "accept-encoding": "gzip" } };
       assert.is((await get("gzip/a", request)).headers["content-encoding"], "gzip");
       assert.is((await get("snippet", request)).echo.body, request.body);
@@ -198,7 +198,7 @@ trafficSuite(
     });
 
     both(
-      "backends are reached over gRPC, the PROXY protocol and TLS, and a wrong certificate gives 503",
+      "Ingress annotations make HAProxy connect to backend pods with gRPC, the PROXY protocol or verified TLS",
       async (get) => {
         assert.is((await get("grpc")).echo.httpVersion, "2.0");
         assert.match((await get("proxy-protocol", { from: "127.0.1.1" })).body, /^PROXY TCP4 127\.0\.1\.1 /);
@@ -259,7 +259,7 @@ trafficSuite(
       }
     });
 
-    test("a www redirect host serves its Ingress's certificate, and a cipher list applies only to its own host", async ({
+    test("a TLS cipher list annotation restricts clients only on the annotated Ingress's host", async ({
       proxy,
     }) => {
       assert.is((await client(proxy, true)("www.named")).certificate, "named.test");

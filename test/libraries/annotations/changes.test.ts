@@ -8,7 +8,7 @@ import { allDialects, native, nginx, opaque, site } from "./fixtures.ts";
 
 const pods = (...numbers) => endpointSlice("web", { endpoints: numbers.map((n) => ({ addresses: [`192.0.2.${n}`] })) });
 
-test("admission denies an Ingress for its invalid annotations, not for a missing Secret or another Ingress", async () => {
+test("the admission webhook denies an Ingress with an invalid annotation value, and says what is wrong", async () => {
   const live = allDialects().put(service("web"), site("stored", nginx({ "limit-rps": "many" })));
   const denial = (annotations) =>
     live
@@ -30,7 +30,7 @@ test("admission denies an Ingress for its invalid annotations, not for a missing
   assert.match(await denial({ "permanent-redirect": "/$unknown" }), "supported variables");
 });
 
-test("admission denies a misspelled security annotation, and ignores other products' annotations", async () => {
+test("the admission webhook denies an Ingress with a misspelled security annotation, and suggests the right spelling", async () => {
   const live = allDialects().put(service("web"));
   const admit = (key) => live.put(site("new", { [key]: "x" })).render({ alias: "ingresses", id: "default/new" });
   for (const [key, meant] of [
@@ -47,7 +47,7 @@ test("admission denies a misspelled security annotation, and ignores other produ
   ]);
 });
 
-test("cluster-wide settings can allow cross-namespace Secrets, ignore an annotation and add custom annotations", async () => {
+test("with allowCrossNamespaceSecrets, an Ingress can read its API keys from a Secret in a different namespace", async () => {
   const company = {
     detect: { annotationPrefixes: ["example.com/"] },
     annotations: { "office-only": { setting: "allowlist-source-range", values: { true: ["10.0.0.0/8"] } } },

@@ -90,7 +90,7 @@ trafficSuite(
       objects,
     ),
   (test) => {
-    test("an ACME solver Ingress is exempt from default access rules, but only on its challenge path", ({ proxy }) =>
+    test("an ACME solver Ingress is exempt from the cluster-wide default IP allow list, but only on its challenge path", ({ proxy }) =>
       assertRoutes(proxy, {
         [`shop.test${TOKEN}`]: "solver",
         [`shop.test${TOKEN}/admin`]: 403,
@@ -112,7 +112,7 @@ trafficSuite(
       assert.equal([await outcome("127.0.1.1"), await outcome("127.0.1.2")], ["solver", 403]);
     });
 
-    test("an ACME challenge path skips authentication, unless a rewrite or regex lets it reach other paths", ({
+    test("an Ingress path for ACME challenges skips authentication, unless the path is rewritten or is a regex that also matches /admin", ({
       proxy,
     }) =>
       assertRoutes(proxy, {
@@ -133,7 +133,7 @@ trafficSuite(
       assert.is(await get("wider", "/admin"), 403);
     });
 
-    test("a canary Ingress applies only to paths where its Service differs from the main Ingress's", async ({
+    test("two canary Ingresses for one main Ingress both take effect if each changes the Service of a different path", async ({
       proxy,
       rendered,
     }) => {
@@ -156,7 +156,7 @@ const admit = (libraries, object, alias) =>
     );
 
 plain(
-  "an ACME solver is admitted without the fields that admins require, but not with a forbidden host or value",
+  "the admission webhook exempts an ACME solver Ingress from admin-defined required fields, such as an owner annotation",
   async () => {
     const ruleFor = (resource, fields) => ({ enabled: true, resource, ...fields });
     const owner = { path: "metadata.annotations.owner", required: true, pattern: "^team-" };
@@ -193,7 +193,7 @@ plain(
   },
 );
 
-plain("an ACME solver HTTPRoute for another namespace's host is admitted only in the Gateway's namespace", async () => {
+plain("with reserveHosts, an ACME solver HTTPRoute for a tenant's host is admitted in the Gateway's namespace, not a second tenant's", async () => {
   const live = withGatewayClass({ extraContext: { reserveHosts: true } }).put(edge, solverRoute("first", "shop"));
   assert.is(await admit(live, route("team/shop", [rule("/", "web")], on("edge", "shop")), "httpRoutes"), "admitted");
   assert.is(await admit(live.remove(solverRoute("first", "shop")), solverRoute("b", "shop"), "httpRoutes"), "admitted");

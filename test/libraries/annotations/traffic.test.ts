@@ -245,7 +245,7 @@ trafficSuite(
     });
 
     both(
-      "a host alias enforces its Ingress's IP restriction, and an Ingress rule for that host takes precedence",
+      "an Ingress's client IP restriction also applies to the extra hostnames in its host alias annotation",
       async (get) => {
         await assertResults(get, { second: "web /", "pr-7": "web /", "pr-x": "404", taken: "other /" });
         for (const name of ["second", "pr-7"]) assert.is((await get(name, { from: "127.0.1.9" })).status, 403);
@@ -283,7 +283,7 @@ trafficSuite(
     });
 
     both(
-      "an Ingress's default backend serves custom error pages, and answers when the Service is unavailable",
+      "an Ingress's default backend serves the error page for the HTTP statuses that are configured as custom errors",
       async (get) => {
         const page = async (...request) => {
           const { status, outcome, echo, headers } = await get(...request);

@@ -90,7 +90,7 @@ trafficSuite(
   "certificate selection",
   (version) => withGatewayClass({ version }).put(...objects),
   (test) => {
-    test("a rule's host that spec.tls omits is served with the Ingress's certificate if that covers the host", async ({
+    test("an Ingress host missing from spec.tls is served with the Ingress's certificate if the certificate is valid for that host", async ({
       proxy,
       rendered,
     }) => {
@@ -119,7 +119,7 @@ trafficSuite(
       assert.equal(reasons(rendered, "Ingress default/dual"), []);
     });
 
-    test("an Ingress gets a CertificateConflict Event for a host's second certificate that is not served", async ({
+    test("an Ingress gets a CertificateConflict Event if its host is already served with a different certificate", async ({
       proxy,
       rendered,
     }) => {
@@ -128,12 +128,12 @@ trafficSuite(
         assert.equal(reasons(rendered, `Ingress ${id}`), ["CertificateConflict"]);
     });
 
-    test("a listener offers the certificate that matches the SNI name", async ({ proxy, rendered }) => {
+    test("a Gateway listener serves the certificate that matches the client's SNI name", async ({ proxy, rendered }) => {
       await assertServed(proxy, { "blog.a.test": "wild-a", "shop.a.test": "shop-a" }, { port: podPort(rendered, 443) });
       await assertServed(proxy, { "blog.a.test": "wild-a" }, { port: podPort(rendered, 444) });
     });
 
-    test("a listener serves the certificate matching the SNI name, even if its first one has another key type", async ({
+    test("a Gateway listener whose certificates have different key types serves the one that matches the client's SNI name", async ({
       proxy,
       rendered,
     }) => {

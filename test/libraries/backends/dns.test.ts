@@ -112,7 +112,7 @@ for (const version of haproxyVersions) {
     }
   });
 
-  test("an ExternalName keeps its IP through DNS timeouts and reloads, but loses it on a negative answer", async () => {
+  test("an ExternalName Service stays reachable at its last resolved IP while DNS times out, even across HAProxy reloads", async () => {
     await start(true);
     await until("the address is saved", () => saved().includes("app.example.test 127.0.0.1"));
     assert.equal(await outcomes(), REACHED);
@@ -136,7 +136,7 @@ for (const version of haproxyVersions) {
     await until("the name is back", async () => JSON.stringify(await outcomes()) === JSON.stringify(REACHED));
   });
 
-  test("a loopback address restored from saved DNS results gets no traffic once loopback is disallowed", async () => {
+  test("once loopback targets are disallowed, an ExternalName Service whose cached DNS answer is 127.0.0.1 gets no traffic", async () => {
     await start(true);
     await until("the address is saved", () => saved() !== "");
     dns.silent = true;

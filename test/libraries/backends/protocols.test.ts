@@ -194,7 +194,7 @@ trafficSuite(
     };
     test("a WebSocket reaches an HTTP/2 backend", assertWebSockets);
 
-    test("an HTTP/2 pod gets the backend connection's scheme in :scheme, and the client's in X-Forwarded-Proto", async ({
+    test("the :scheme header sent to an HTTP/2 backend is https only if HAProxy connects to that backend over TLS", async ({
       proxy,
       rendered,
     }) => {
@@ -221,7 +221,7 @@ trafficSuite(
       }
     });
 
-    test("a WebSocket still works after HTTP/2 requests to the backend", assertWebSockets);
+    test("a WebSocket reaches a backend that has already served ordinary HTTP/2 requests", assertWebSockets);
 
     test("a malformed Host cannot change the path that an HTTP/2 pod gets", async ({ proxy }) => {
       for (const host of ["x/admin?", "x?", "x#", "[::1]:8080"]) {

@@ -82,7 +82,7 @@ for (const version of haproxyVersions) {
     }
   });
 
-  test("an ExternalName is served after a reload during a DNS outage, and returns 503 if it resolves to loopback", async () => {
+  test("an ExternalName Service stays reachable when HAProxy reloads during a DNS outage", async () => {
     const [outside] = await cluster.newEndpoints("outside", 1);
     dns.records["outside.example.test"] = outside.address;
     const ports = [{ port: 80, targetPort: BACKEND_PORT }];

@@ -113,7 +113,7 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
     }
   });
 
-  test("a 12 kB chunked response is cached, but 40 kB and 400 kB ones only on HAProxy 3.4", async ({
+  test("large chunked responses (40 kB and 400 kB) are cached with HAProxy 3.4, but bypass the cache with older versions", async ({
     results,
     version,
   }) => {

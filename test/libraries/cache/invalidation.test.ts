@@ -31,7 +31,7 @@ cacheSuite("cache invalidation", objects, {}, (test) => {
     });
   }
 
-  test("a PUT invalidates its cached URL even if the pod closes the connection or the route has error pages", async ({
+  test("a PUT invalidates the cached response for its URL even if the backend answers with Connection: close", async ({
     results,
   }) => {
     for (const target of ["shop/closing?connection=close", "paged/item"])

@@ -150,7 +150,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     assert.is(await results("open/personal", requests), "BYPASS MISS BYPASS BYPASS HIT");
   });
 
-  test("requests that differ in an IP, header, cookie or query listed in cache-key are cached separately", async ({
+  test("requests are cached separately if they differ in a value that the cache-key annotation lists, such as a header", async ({
     results,
   }) => {
     const requests = [
@@ -196,7 +196,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("direct requests to Varnish or to HAProxy's cache-miss port get 403 without their shared secret", async ({
+  test("Varnish, and the HAProxy port from which Varnish fetches responses, answer 403 to requests without the shared token", async ({
     proxies,
     shards,
   }) => {
@@ -219,7 +219,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("if the secret shared with Varnish is empty, HAProxy's cache-miss port returns 403 but routes work", async ({
+  test("the HAProxy port reserved for Varnish rejects an empty auth token, even if HAPTIC_CACHE_TOKEN is also empty", async ({
     rendered,
   }) => {
     const proxy = await serve(rendered, { HAPTIC_CACHE_TOKEN: "" });
@@ -231,7 +231,7 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
     }
   });
 
-  test("the secret shared with Varnish reaches no backend, client, file or log, and internal headers are removed", async (fleet) => {
+  test("the auth token that HAProxy and Varnish share does not leak to backends, clients, rendered files or logs", async (fleet) => {
     const response = await fleet.get("open/last");
     const internal = /x-haptic|varnish|c4che/i;
     assert.not.match(JSON.stringify([web.requests, other.requests, auth.requests, response.headers]), internal);

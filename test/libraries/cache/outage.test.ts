@@ -63,7 +63,7 @@ cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
     }
   });
 
-  test("a Varnish instance with the wrong shared secret stays marked down, and the other one serves requests", async (fleet) => {
+  test("if one of two Varnish instances has the wrong auth token, HAProxy sends requests to the correctly configured instance", async (fleet) => {
     fleet.shards[0].start("another");
     fleet.shards[1].start();
     await fleet.untilUp(1);

@@ -31,7 +31,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
     assert.equal([requestsFor("/private").length, requestsFor("/public").length], [20, 1]);
   });
 
-  test("on a cached route with timeouts.request, concurrent requests are not coalesced and time out with 504", async ({
+  test("on an HTTPRoute with caching and timeouts.request, concurrent requests for one slow URL each reach the backend", async ({
     get,
   }) => {
     hooks.set("/hanging", () => new Promise(() => {}));
@@ -76,7 +76,7 @@ cacheSuite("requests to the pods of a cached route", objects, { shards: 1, respo
       assert.is((await get("shop/guarded", { headers })).status, 412);
   });
 
-  test("a cached route delivers a backend's trailers and 103 Early Hints when the URL is requested again", async (fleet) => {
+  test("with caching enabled, the second request for a URL receives the backend's HTTP trailers and 103 Early Hints", async (fleet) => {
     hooks.set("/trailed", (_, response) => {
       response.writeEarlyHints({ link: "</a.css>; rel=preload" });
       response.setHeader("trailer", "x-sum").write("body");

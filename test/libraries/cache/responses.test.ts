@@ -57,7 +57,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.equal(actual, expected);
   }
 
-  test("responses with Set-Cookie, private, no-store, no-cache or Vary: * are not cached despite a fixed TTL", (fleet) =>
+  test("a response with a header such as Set-Cookie or Cache-Control: no-store is not cached, even if the route sets a fixed TTL", (fleet) =>
     assertStored(fleet, {
       "fixed/?cache-control=public": true,
       "fixed/?set-cookie=a": false,
@@ -108,7 +108,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     });
   });
 
-  test("with cookie stripping on, Set-Cookie is removed from cached responses but kept on private ones", async ({
+  test("a cache configured to strip cookies removes Set-Cookie, except from responses with Cache-Control: private", async ({
     get,
   }) => {
     for (const expected of ["MISS", "HIT"]) {
@@ -133,7 +133,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.equal(encodings, ["MISS gzip", "MISS undefined", "HIT gzip", "HIT undefined"]);
   });
 
-  test("HEAD and conditional requests use the cache, while POST, a GET with a body and Range bypass it", async (fleet) => {
+  test("POST requests, Range requests and GET requests with a body bypass the cache", async (fleet) => {
     const target = "fixed/methods?etag=%22a%22";
     const requests = [
       { method: "HEAD" },
@@ -178,7 +178,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     }
   });
 
-  test("an expired cache entry is refetched, served stale or revalidated, as the route's settings specify", async ({
+  test("when the backend returns 500, an expired cached response is served only on a route that allows stale responses", async ({
     get,
   }) => {
     const before = {};

@@ -189,7 +189,7 @@ const componentIsGone = (name) =>
 // The upgrades above have run the preflight Job.
 const values = { ...NEW_FEATURES, "preRolloutValidation.enabled": false };
 
-test("disabling Varnish, shared rate limits and telemetry loses no request, and deletes their pods", async () => {
+test("a Helm upgrade that disables Varnish, shared rate limits and telemetry loses no request", async () => {
   Object.assign(values, {
     "cache.varnish.enabled": false,
     "rateLimit.shared.enabled": false,
