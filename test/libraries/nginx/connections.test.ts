@@ -141,7 +141,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
       return statuses;
     });
 
-  both("a download with limit-rate is slower than twenty unthrottled downloads, as in NGINX", "overtaken", (server) => {
+  both("the limit-rate annotation makes one download take longer than twenty unthrottled downloads in a row, as in NGINX", "overtaken", (server) => {
     const others = async () => {
       for (let i = 0; i < 20; i++) await server.request({ host: "mirrored.test", path: "/large" });
       return "overtaken";

@@ -73,7 +73,7 @@ trafficSuite(
     const open = (proxy, path, headers) =>
       request({ host: proxy.address, port: 8080, path, agent: false, headers: { host: "web.test", ...headers } }).end();
 
-    test("a custom error page of up to 3 MB, chunked or not, replaces a pod's 500 or an IP restriction's 403", async (get) => {
+    test("a custom error page of up to 3 MB reaches the client in full as the body of a 500 or 403 response", async (get) => {
       for (const size of [0, 1, 40_000, 65_537, 3_000_000])
         for (const target of [`web/${size}`, `web/${size}/chunked`]) {
           assertPage(await get(target, failing(500)), 500, size);
@@ -81,7 +81,7 @@ trafficSuite(
         }
     });
 
-    test("a custom error page replaces a pod's empty, large or endless error body, even after a 900 kB upload", async (get) => {
+    test("a custom error page replaces the body of a backend's 500 response, whether that body is empty, large or never ends", async (get) => {
       for (const mode of ["empty", "large", "stream"])
         assertPage(await get("web/90000", failing(500, mode)), 500, 90_000);
       release();
@@ -143,7 +143,7 @@ trafficSuite(
       assertPage(await get("web/9", failing(500)), 500, 9);
     });
 
-    test("custom error pages leave unlisted status codes, streamed responses and upgrades unchanged", async (get, proxy) => {
+    test("a response whose status code is not listed in custom-http-errors reaches the client unchanged", async (get, proxy) => {
       const view = ({ status, headers, echo }) => [status, Object.keys(headers), Object.keys(echo.headers).sort()];
       for (const status of [200, 404])
         assert.equal(view(await get("web", failing(status))), view(await get("plain", failing(status))));
@@ -159,7 +159,7 @@ trafficSuite(
       socket.destroy();
     });
 
-    test("with custom error pages, the access log still has the pod and status, and other routes log their backend", async (get, proxy) => {
+    test("the access log records the original error status of a request that is answered with a custom error page", async (get, proxy) => {
       const logged = async (name) => {
         await get(`${name}/logged-${name}`);
         return JSON.parse(await proxy.logLine(`/logged-${name}`));

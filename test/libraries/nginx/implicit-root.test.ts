@@ -40,7 +40,7 @@ trafficSuite(
     const test = (name, expected) =>
       suite(name, async ({ proxy }) => assert.equal(await outcomes(client(proxy), expected), expected));
 
-    test("an unmatched path gets the default backend if its host has NGINX annotations, else the rule without a host", {
+    test("on a host with ingress-nginx annotations, an unmatched path goes to the default backend, not to a hostless Ingress rule", {
       plain: "system/missing",
       native: "web",
     });
@@ -48,22 +48,22 @@ trafficSuite(
       aliased: 403,
       alias: 403,
     });
-    test("a newer Ingress that serves a whole host gets its unmatched paths, without the older one's IP restriction", {
+    test("the IP allow list of an Ingress for /a does not block requests to a newer Ingress for / on the same host", {
       rule: "tenant/web",
       default: "tenant/web",
       redirect: 302,
       start: 302,
       "snippet/c": 410,
     });
-    test("a path with %2F reaches its regex route although the decoded path matches no rule of the host", {
+    test("a request for /projects/a%2Fb matches the Ingress path regex /projects/[^/]+$, although %2F decodes to a slash", {
       "anchored/projects/a%2Fb": "web",
     });
-    test("a percent-encoded path is not routed to another namespace's Ingress that matches it only when decoded", {
+    test("a request for /%40open gets 403 from an IP-restricted Ingress for /, even if a second namespace serves /@open", {
       "shared/%40open": 403,
     });
 
     suite(
-      "an Ingress gets no conflict Event when a newer one takes over its host's unmatched paths",
+      "an Ingress for /a gets no conflict Event when a newer Ingress serves / on the same host",
       ({ rendered }) => {
         for (const name of ["rule", "default", "start"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
       },

@@ -116,7 +116,7 @@ oracleSuite(
       for (const name of ["first", "second", "guarded"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
     });
 
-    test("a host with its own rules does not fall back to a wildcard host, unless it has only ACME challenge paths", async ({
+    test("a request that matches no path of its exact Ingress host gets 404 instead of going to a wildcard host, as in NGINX", async ({
       same,
       proxy,
     }) => {
@@ -124,13 +124,13 @@ oracleSuite(
       assert.is((await proxy.request({ host: "solved.wild.test" })).outcome, "other");
     });
 
-    test("on a use-regex host, a snippet's prefix location gets 404 but its exact location matches, as in NGINX", async ({
+    test("on a host with use-regex, an NGINX snippet's exact location block matches but its prefix location block does not", async ({
       same,
     }) => {
       assert.equal([(await same("regex.test/prefix")).status, (await same("regex.test/exact")).status], [404, 200]);
     });
 
-    test("the route listing has a catch-all entry for a host only if its unmatched paths are redirected", async ({
+    test("HAPTIC's table of routes shows a catch-all row only for a host that redirects requests matching no Ingress path", async ({
       rendered,
     }) => {
       const { rows } = await buildTable(
@@ -146,7 +146,7 @@ oracleSuite(
       assert.is((await proxy.request({ host: "start.test" })).headers.location, "/app");
     });
 
-    test("rewrite-target sends the decoded path with merged slashes", async ({ same }) => {
+    test("with rewrite-target, the backend receives the path with %2F decoded and double slashes merged, as in NGINX", async ({ same }) => {
       const urls = { "//users": "/users", "/a%2Fb": "/a/b", "/a%20b%3F%25?c=%2F": "/a%20b%3F%25?c=%2F" };
       for (const [path, url] of Object.entries(urls)) assert.is((await same(`api.test/api${path}`)).echo.url, url);
       for (const path of ["/api/%40a+b", "/api/%C3%A4", "/api/a%252Fb", "/search/a+b", "/search/a%26b?c"])
@@ -164,7 +164,7 @@ oracleSuite(
       }
     });
 
-    test("a path with %2F needs the basic auth of the route it matches as sent, even if it decodes to a public path", async ({
+    test("on a host with basic auth, a request for /open%2Fa needs a password although /open/a is public", async ({
       proxy,
     }) => {
       const get = (options) => proxy.request({ host: "closed.test", path: "/open%2Fa", ...options });
@@ -181,7 +181,7 @@ oracleSuite(
       }
     });
 
-    test("a malformed cors-allow-origin allows every origin, unless it also lists a valid one", async ({
+    test("a cors-allow-origin annotation that contains no valid origin allows every origin, as in NGINX", async ({
       same,
       proxy,
     }) => {
@@ -204,7 +204,7 @@ oracleSuite(
       assert.is((await proxy.request({ host: "grpc.test" })).echo.headers["l5d-dst-override"], "grpc.default:grpc");
     });
 
-    test("resolver and underscores_in_headers directives and a hash key with $$ are accepted without an Event", async ({
+    test("underscores_in_headers in an NGINX snippet lets request headers with an underscore in their name reach the backend", async ({
       same,
       rendered,
     }) => {
@@ -213,7 +213,7 @@ oracleSuite(
       for (const name of ["tuned", "hashed", "mesh"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
     });
 
-    test("X-Accel-* headers are hidden from clients, and NGINX's internal directive is reported as unsupported", async ({
+    test("a backend's X-Accel-Buffering response header does not reach the client, as in NGINX", async ({
       same,
       rendered,
     }) => {
@@ -222,7 +222,7 @@ oracleSuite(
       assert.equal(reasons(rendered, "Ingress default/files"), ["UnsupportedDirective"]);
     });
 
-    test("the default backend gets X-Code and X-Service-Name for a Service without endpoints", async ({ same }) => {
+    test("a request for a Service without endpoints goes to the default backend with X-Code and X-Service-Name headers", async ({ same }) => {
       const { headers } = (await same("down.test/app?a", { headers: { accept: "text/html", "x-code": "200" } })).echo;
       assert.equal([headers["x-code"], headers["x-service-name"]], ["503", "empty"]);
     });
@@ -258,7 +258,7 @@ oracleSuite(
     });
 
     // ingress-nginx does this in Lua, which the oracle lacks.
-    test("only a trusted proxy's X-Forwarded-Host becomes the Host", async ({ proxy }) => {
+    test("X-Forwarded-Host replaces the Host header sent to the backend only if the request comes from a trusted proxy", async ({ proxy }) => {
       const received = async (from, headers) => {
         const { echo } = await proxy.request({ host: "hashed.test", from, headers });
         return ["host", "x-forwarded-host", "x-forwarded-port"].map((name) => echo.headers[name]);
@@ -270,7 +270,7 @@ oracleSuite(
       assert.is((await received(PROXY, { "x-forwarded-host": "a/b" }))[0], "hashed.test");
     });
 
-    test("HAProxy logs no Lua error while it serves Ingresses that rely on ingress-nginx's implicit behaviour", ({
+    test("HAProxy logs no Lua error while it serves Ingresses with ingress-nginx annotations and snippets", ({
       proxy,
     }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },

@@ -9,7 +9,7 @@ const followed = read("controller-code.test.ts");
 /** The comparisons with NGINX use only this annotation's default, so oracle-config.ts need not translate it. */
 const NEEDS_NO_DIRECTIVE = new Set(["auth-secret-type"]);
 
-test("every annotation listed as fully supported appears in a test against NGINX or ingress-nginx's logic", () => {
+test("every ingress-nginx annotation that HAPTIC lists as supported is used in an NGINX compatibility test", () => {
   const { annotations } = loadCoverage().find(({ library }) => library === "nginx-ingress");
   const names = annotations.filter(({ status }) => status === "supported").map(({ name }) => name);
   const isTranslated = (name) => translation.includes(`"${name}"`) || NEEDS_NO_DIRECTIVE.has(name);

@@ -109,7 +109,7 @@ trafficSuite(
     const expect = async (get, expected, options, read) =>
       assert.equal(await outcomes(get, expected, options, read), expected);
 
-    test("an auth-url on the Ingress's own host goes through the rewrite and deny list of the auth path's route", async (get) => {
+    test("if auth-url points to a path on the Ingress's own host, the auth request passes through that path's rewrite rule", async (get) => {
       const headers = { cookie: "session=1" };
       assert.is((await get("app")).status, 401);
       assert.is((await get("app", { headers })).outcome, "web");
@@ -117,7 +117,7 @@ trafficSuite(
       assert.is((await get("app", { headers, from: "127.0.1.9" })).status, 403);
     });
 
-    test("an Ingress's IP restriction gives 403 on every path that its NGINX location would match", (get) =>
+    test("an IP restriction on the Ingress path /admin also gives 403 for variants such as /./admin and /admin%2Fusers", (get) =>
       expect(get, {
         "prefix/admin%2Fusers": 403,
         "prefix/%2Fadmin/users": 403,
@@ -132,7 +132,7 @@ trafficSuite(
         "rewrite/other": "web",
       }));
 
-    test("rewrite-target on one Ingress makes the host's other paths in that namespace regular expressions", (get) =>
+    test("rewrite-target on one Ingress turns on regex path matching for all Ingresses that share its host and namespace", (get) =>
       expect(get, {
         "regex/home": "other",
         "regex/exact": "web",
@@ -142,7 +142,7 @@ trafficSuite(
         "regex/tenant/a": "other",
       }));
 
-    test("rewrite-target supports named groups and drops /./ segments, which reach the pod on other routes", (get) =>
+    test("/./ segments are removed from a request path only if the Ingress has a rewrite-target annotation", (get) =>
       expect(
         get,
         { "regex/api/a": "/a", "regex/./api/./a/.": "/a/", "plain/debian/./InRelease": "/debian/./InRelease" },
@@ -150,7 +150,7 @@ trafficSuite(
         ({ echo }) => echo?.url,
       ));
 
-    test("TLS, aliases, app-root and ciphers apply to all ingress-nginx Ingresses of the same host and namespace", async (get, {
+    test("TLS settings on one Ingress apply to all Ingresses with ingress-nginx annotations that share its host and namespace", async (get, {
       secure,
     }) => {
       await expect(get, { "tls/b": 308, "tls/plain": "web", "tls/tenant": "tenant/web", "tls/native": "web" });
@@ -160,7 +160,7 @@ trafficSuite(
       assert.is(await offering("ECDHE+CHACHA20").catch(() => "refused"), "refused");
     });
 
-    test("auth-tls-secret on one Ingress requires a client certificate on all the host's paths in that namespace", async (get, {
+    test("auth-tls-secret on one Ingress makes all Ingresses that share its host and namespace require a client certificate", async (get, {
       secure,
     }) => {
       await expect(secure, { "mtls/a": 403, "mtls/b": 403, "mtls/weaker": 403, "mtls/tenant": "tenant/web" });
@@ -176,7 +176,7 @@ trafficSuite(
       assert.is(await secure("mtls/tenant", untrusted).catch(() => "refused"), "refused");
     });
 
-    test("the proxy sets and removes the request headers that ingress-nginx does", async (get) => {
+    test("for an Ingress with ingress-nginx annotations, HAProxy overwrites or removes forged headers such as X-Scheme and Proxy", async (get) => {
       const forged = { "x-scheme": "https", "x-forwarded-scheme": "https", proxy: "p", x_user: "u" };
       const received = async (name, headers) => (await get(name, { headers })).echo.headers;
       const headers = await received("plain", { ...forged, "x-forwarded-for": "192.0.2.1" });
@@ -190,7 +190,7 @@ trafficSuite(
       assert.is((await received("basic", basic("ann").headers)).authorization, undefined);
     });
 
-    test("large headers pass, and a proxy-buffer-size beyond HAProxy's buffer gets an Event", async (get, {
+    test("an Ingress gets an UnsupportedAnnotation Event if its proxy-buffer-size exceeds HAProxy's buffer size", async (get, {
       rendered,
     }) => {
       const large = "h".repeat(7000);
@@ -213,7 +213,7 @@ trafficSuite(
       assert.equal(reasons(rendered, "Ingress default/listed"), ["AnnotationValueSkipped"]);
     });
 
-    test("custom-http-errors replaces an error body with the default backend's page, or else a built-in page", async (get) => {
+    test("with custom-http-errors, the body of an error response is replaced by a page from the default backend", async (get) => {
       const failing = { headers: { "x-status": 500 } };
       assert.is((await get("pages/40000", failing)).body, pageOf(40_000));
       assert.is((await get("pages/300000", { from: "127.0.1.9" })).body, pageOf(300_000));
@@ -255,7 +255,7 @@ trafficSuite(
       }
     });
 
-    test("an Ingress rule with a host but no paths applies its redirect annotation, or else answers 404", (get) =>
+    test("an Ingress rule with a host but no paths answers 301 with a redirect annotation and 404 without one", (get) =>
       expect(get, { "moved/a": 301, empty: 404 }));
 
     test("service-upstream sends requests to the Service's cluster IP, or to the pods if it is headless", (get) =>

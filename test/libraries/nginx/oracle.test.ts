@@ -20,7 +20,7 @@ oracleSuite("the NGINX oracle", objects, (test) => {
     assert.is((await same("rewritten.test/api/a?b")).echo.url, "/a?b");
   });
 
-  test("the comparison with NGINX detects a request header that reaches the pod through only one proxy", async ({
+  test("the test helper that compares HAProxy with NGINX fails if only one of the two forwards a request header", async ({
     proxy,
     nginx: oracle,
   }) => {

@@ -72,7 +72,7 @@ oracleSuite(
     });
 
     // Before 1.23, NGINX reads only the first.
-    test("a snippet's condition on a repeated request header matches whichever line has the value", async ({
+    test("an NGINX snippet's `if` on a request header matches either value when the client sends that header twice", async ({
       proxy,
       same,
     }) => {
@@ -87,7 +87,7 @@ oracleSuite(
       assert.is((await same("windows.test/")).headers["x-b"], "b");
     });
 
-    test("a redirecting rewrite gives the same location as NGINX", async ({ same }) => {
+    test("a snippet's rewrite directive that redirects gives the same Location header in HAProxy and NGINX", async ({ same }) => {
       assert.is((await same("moved.test/old/a%20b?c")).headers.location, "http://moved.test/new/a%20b?c");
     });
 
@@ -104,7 +104,7 @@ oracleSuite(
       assert.is((await same("rerouted.test/go/admin/users", { from: "127.0.0.9" })).echo.url, "/admin/users");
     });
 
-    test("encoded slashes and semicolons bypass neither a snippet's deny rule nor a rewrite target's allow list", ({
+    test("a client cannot reach a denied path by adding encoded slashes or semicolons on an Ingress with an NGINX snippet", ({
       proxy,
     }) =>
       assertRoutes(proxy, {
@@ -166,7 +166,7 @@ const build = (version) =>
   );
 
 trafficSuite("unsupported snippets", build, (test) => {
-  test("an unsupported NGINX snippet directive gives 503 only for requests whose access it might restrict", async ({
+  test("an unsupported access control directive in an NGINX snippet gives 503 only for the requests that it would apply to", async ({
     proxy,
   }) => {
     await assertRoutes(proxy, {

@@ -143,7 +143,7 @@ trafficSuite(
     };
 
     both(
-      "a hashKey sends the same key to the same pod, and a pod with initialWeight 0 gets no requests",
+      "with hashKey in a route policy, requests with the same header or cookie value go to the same pod",
       async ({ get, outcome }) => {
         for (const [name, header, prefix] of [
           ["tuned", "x-user", ""],
@@ -158,7 +158,7 @@ trafficSuite(
     );
 
     both(
-      "routes with the same policy share one backend connection limit, but get one each with standalone: true",
+      "two routes that use one route policy share its backend connection limit, unless the policy sets standalone: true",
       async ({ outcome }) => {
         for (const [name, other, expected] of [
           ["single", "single-too", 503],
@@ -217,7 +217,7 @@ trafficSuite(
     });
 
     http(
-      "websocketProtocol lets a WebSocket through, and connectionHeader sets the Connection header",
+      "with websocketProtocol: h2 in a route policy, a WebSocket upgrade to an HTTP/2 backend succeeds",
       async (context) => {
         const headers = "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
         const socket = open(context, "websocket", "GET /", headers);

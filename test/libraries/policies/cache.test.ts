@@ -56,7 +56,7 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
       return run({ get, isShared, rendered: fleet.rendered });
     });
 
-  test("a cache policy applies its lifetimes, size limit and varyHeaders", async ({ isShared }) => {
+  test("a route policy with caching serves a repeated request from the cache, unless the response exceeds the size limit", async ({ isShared }) => {
     hooks.set("/large", (_, response) => response.end("x".repeat(100_001)));
     const language = (name) => ({ headers: { "accept-language": name } });
     assert.ok(await isShared("cached"));
@@ -76,7 +76,7 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     assert.is((await get("private")).outcome, 401);
   });
 
-  test("a cache policy can store 404s and responses with cookies, and exclude paths and media types", async ({
+  test("a 404 response is cached only if the route policy sets cache.negativeTTLSeconds", async ({
     isShared,
   }) => {
     hooks.set("/html", (_, response) => response.setHeader("content-type", "text/html"));
@@ -87,7 +87,7 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     for (const path of ["live", "html"]) assert.not.ok(await isShared(`options/${path}`), path);
   });
 
-  test("a cache policy serves expired entries while refreshing or on errors, or revalidates them", async ({ get }) => {
+  test("with cache.staleIfErrorSeconds in a route policy, an expired response is served when the backend answers 500", async ({ get }) => {
     const addresses = ["stale", "errors/failing", "conditional/tagged?etag=%22a%22"];
     const serials = [];
     for (const address of addresses) serials.push((await get(address)).serial);
@@ -101,7 +101,7 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     for (const path of ["/failing", "/tagged"]) hooks.delete(path);
   });
 
-  test("a Gateway's cache policy applies to its routes, unless a route sets its own cache key or opts out", async ({
+  test("an HTTPRoute inherits caching from its Gateway's policy, unless the HTTPRoute disables caching", async ({
     isShared,
     rendered,
   }) => {
@@ -112,7 +112,7 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     for (const name of ["annotated", "disabled"]) assert.not.ok(await isShared(name, as("a")), name);
   });
 
-  test("a cache policy gives 503 if it names a reserved header or if a GRPCRoute references it", async ({
+  test("a GRPCRoute answers 503 and reports Accepted=False if it references a route policy that enables caching", async ({
     get,
     rendered,
   }) => {

@@ -61,7 +61,7 @@ if (address === undefined) {
         },
       );
 
-      both("an agent check on another address marks the pod down", async ({ outcome }) => {
+      both("a route answers 503 once the HAProxy agent check sent to agentCheck.address reports the backend as down", async ({ outcome }) => {
         await untilEqual(() => outcome("agent"), 503);
         assert.ok(agentChecks > 0);
       });

@@ -73,7 +73,7 @@ trafficSuite(
     );
 
     suite(
-      "a namespace's largest maxClients sizes its rate limit stick tables, and no other namespace's",
+      "a rate limit's maxClients setting enlarges the stick tables only for the namespace of its route policy",
       async ({ rendered }) => {
         const folder = mkdtempSync(join(tmpdir(), "haptic-tables-"));
         const socket = join(folder, "worker.sock");

@@ -139,7 +139,7 @@ trafficSuite("broken route policies", build, (suite) => {
   );
 
   both(
-    "a route with more than four concurrency limits, counting its Gateway's, answers 503 and is not Accepted",
+    "a route answers 503 if the route and its Gateway together set more than four limits on concurrent requests",
     async ({ outcome, rendered, kind }) => {
       for (const name of ["twice", "annotated"]) {
         assert.is(await outcome(name, { via: "limited" }), 503);
@@ -155,7 +155,7 @@ const denial = (live, alias, name) =>
     ({ message }) => message,
   );
 
-test("admission denies an invalid policy, routes that reference it, and a route's fifth concurrency limit", async () => {
+test("the admission webhook denies both an invalid HAProxyRoutePolicy and a GRPCRoute that references that policy", async () => {
   const live = build();
   assert.is(await denial(live, "routePolicies", "valid"), "admitted");
   for (const { name, message } of cases.filter((each) => /-(mutable|0)$/.test(each.name)))
@@ -176,7 +176,7 @@ test("a WAF policy with custom rules is rejected unless SPOE support and spoaHub
   }
 });
 
-test("a mistyped policy target gets a TargetNotFound Event, and a wrong ExtensionRef kind an admission error", async () => {
+test("an HAProxyRoutePolicy that targets a nonexistent Gateway or listener gets a TargetNotFound Event", async () => {
   const extensionRef = { group: "haproxy-haptic.org", kind: "RoutePolicy", name: "edge" };
   const targets = { edge: target("edge"), gateway: target("egde"), listener: target("edge", "htp") };
   const live = withEdge().put(

@@ -131,7 +131,7 @@ trafficSuite(
     });
 
     both(
-      "a policy rejects a missing header or a wrong method, media type or size, and rewrites a valid request",
+      "a request gets a 4xx status if it breaks a route policy's rules on headers, method, Content-Type or body size",
       async ({ get, outcome }) => {
         const post = (type, body, more = { "x-tenant": "a" }) => ({
           method: "POST",
@@ -167,7 +167,7 @@ trafficSuite(
       },
     );
 
-    both("an API key is read from a query parameter", async ({ outcome }) => {
+    both("a route policy that reads the API key from a query parameter admits a valid key and answers 401 to a wrong key", async ({ outcome }) => {
       assert.equal([await outcome("query/?key=key"), await outcome("query/?key=wrong")], ["web", 401]);
     });
 
@@ -193,7 +193,7 @@ trafficSuite(
       },
     );
 
-    both("WWW-Authenticate links to the OAuth protected resource metadata", async ({ get, kind }) => {
+    both("a request without a valid JWT gets a WWW-Authenticate header with the URL of the route's OAuth resource metadata", async ({ get, kind }) => {
       const host = kind === "HTTPRoute" ? "tools.test" : "tools.rpc.test";
       const link = `resource_metadata="http://${host}/.well-known/oauth-protected-resource/mcp"`;
       const challenge = async (options) => (await get("tools/mcp", options)).headers["www-authenticate"];
@@ -230,7 +230,7 @@ trafficSuite(
     );
 
     both(
-      "a per-consumer rate limit counts by JWT subject, or else by the owner of the API key",
+      "a per-consumer rate limit keeps one counter for each JWT subject or API key owner",
       async ({ get, kind }) => {
         const [first, second] = kind === "HTTPRoute" ? ["key", "second"] : ["bare", "bare"];
         const keys = ["wrong", "wrong", first, second];
@@ -258,7 +258,7 @@ trafficSuite(
       assert.equal(await repeat(4, (i) => get("annotated", token(claims[i]))), [403, "web", 429, "web"]);
     });
 
-    both("a client over its limit of concurrent requests gets 429, and others pass", async ({ outcome, kind }) => {
+    both("a route policy's limit on concurrent requests gives 429 only to the client IP that exceeds the limit", async ({ outcome, kind }) => {
       const from = kind === "HTTPRoute" ? "127.0.1.1" : "127.0.1.2";
       const arrived = once(held, "arrived");
       const first = outcome("concurrent/hold", { from });

@@ -176,7 +176,7 @@ trafficSuite(
     );
 
     both(
-      "a pod whose certificate has the wrong name gets no requests, even with a policy's backend settings",
+      "on a route with a route policy, a backend pod gets no requests if its certificate does not match the BackendTLSPolicy",
       async ({ outcome }) => {
         for (const name of ["name", "san", "both"]) assert.ok((await outcome(`wrong-${name}/private`)) >= 500, name);
         assert.not.ok(seen.includes("/private"));

@@ -124,7 +124,7 @@ trafficSuite(
       },
     );
 
-    http("the error page Service serves requests for a backend without pods", async ({ outcome }) => {
+    http("requests for a Service without endpoints go to the Service named in the route policy's errorPages.service", async ({ outcome }) => {
       assert.is(await outcome("down"), "errors");
       const seen = new Set();
       for (let i = 0; i < 40; i++) seen.add(await outcome("split"));
@@ -132,7 +132,7 @@ trafficSuite(
     });
 
     both(
-      "a route policy overrides the annotation for the same setting, while other annotations still apply",
+      "if a route policy and a route annotation both configure the request ID header, the policy wins",
       async ({ get }) => {
         const { headers } = (await get("replaces")).echo;
         assert.equal([headers["x-request-id"].length, headers["x-old"], headers["x-kept"]], [32, undefined, "1"]);

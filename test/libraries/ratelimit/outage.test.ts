@@ -96,7 +96,7 @@ test("a Valkey primary that restarts after a failover rejoins as a replica", asy
   await fleet.untilShared();
 });
 
-test("rate limit sidecars switch to the new Valkey primary, and stay connected when a lagging Sentinel catches up", async () => {
+test("after a Valkey failover, rate limit sidecars connect to the new primary even while one Sentinel is unresponsive", async () => {
   const [late, ...others] = fleet.hosts;
   const former = await primaryOf(others[0]);
   await untilSentinelsAgree(fleet.hosts);

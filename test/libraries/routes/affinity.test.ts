@@ -91,7 +91,7 @@ podSuite("cookie affinity", {}, (test) => {
     }
   });
 
-  test("cookie affinity and sessionPersistence with the same cookie name each keep the client on its pod", async (pod) => {
+  test("a client stays on one pod per path if one path uses cookie affinity and a second uses sessionPersistence", async (pod) => {
     for (const paths of [
       ["/", "/b"],
       ["/b", "/"],
@@ -111,7 +111,7 @@ podSuite("cookie affinity", {}, (test) => {
   });
 
   both(
-    "moving a session to another pod neither grows the affinity cookie nor moves another Service's session",
+    "when a client with cookie affinity to two Services loses its pod in the first, it keeps its pod in the second",
     async (pod, hostOf) => {
       const visit = browser(pod, hostOf("two"));
       const green = await visit("/b");
@@ -167,7 +167,7 @@ podSuite("cookie affinity", {}, (test) => {
   );
 
   both(
-    "of several affinity cookies in a request, the first that names a pod of the Service selects the pod",
+    "a request with several affinity cookies goes to the first named pod that belongs to the route's Service",
     async (pod, hostOf) => {
       const cookie = "pod=green-1; pod=blue-3; pod=blue-1";
       assert.equal(await distinct(() => pod.outcome(hostOf("named"), { headers: { cookie } })), ["blue-3"]);
@@ -188,7 +188,7 @@ podSuite("cookie affinity", {}, (test) => {
   );
 
   both(
-    "custom HAProxy cookie keywords replace the defaults, so an affinity cookie can be set only on POST",
+    "with HAProxy's postonly cookie keyword, the affinity cookie is set in response to a POST but not to a GET",
     async (pod, hostOf) => {
       assert.is((await pod.get(hostOf("post"))).headers["set-cookie"], undefined);
       const { headers } = await pod.get(hostOf("post"), { method: "POST" });

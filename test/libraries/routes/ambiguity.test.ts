@@ -134,12 +134,12 @@ trafficSuite(
     });
 
     both(
-      "an encoded path goes through the decoded path's WAF, or gets 400 if the two routes' WAF settings differ",
+      "a request gets 400 if the encoded and decoded forms of its path match two routes with different WAF settings",
       (get) => expect(get, { "waf/a%2fb": "/a%2fb", "waf/@acme%2flib": 503, "detect/@acme%2flib": 400 }),
     );
 
     both(
-      "an encoded path gets 400 if it matches only when decoded, or decodes to an invalid or other-namespace route",
+      "a request gets 400 if its percent-encoded path matches an IP-restricted route only after decoding",
       async (get, { proxy }) => {
         await expect(get, { "lonely/@acme%2flib": 400, "closed/@acme%2flib": 400, "foreign/@acme%2fx": 400 }, office);
         assert.is(JSON.parse(await proxy.logLine("/@acme%2fx")).reason, "ambiguous_path");
@@ -150,11 +150,11 @@ trafficSuite(
       expect(get, { "s3/a;b\\c%3Bd%5Ce%253Bf%255Cg/h;i%3Fj/k%253Fl": 400 }),
     );
 
-    both("an encoded path cannot use one route's src-ip-header to pass another route's IP allow list", (get) =>
+    both("a client cannot bypass an IP allow list by combining a percent-encoded path with a forged client IP header", (get) =>
       expect(get, { "header/@acme%2flib": 400 }, { headers: { "x-client": "127.0.0.9" } }),
     );
 
-    test("an encoded path bypasses neither the required header nor the HTTPS redirect of the route it decodes to", (context) =>
+    test("a request with a percent-encoded path is redirected to HTTPS if the Ingress for the decoded path requires HTTPS", (context) =>
       expect(clientOf(context, "Ingress"), { "injects/@acme%2flib": 400, "insecure/@acme%2flib": 308 }));
 
     both(
@@ -185,7 +185,7 @@ trafficSuite(
       expect(get, { "rewritten/a/b": "/static/a/b", "rewritten/a/../b": 400, "rewritten/a/%2e/b": 400 }),
     );
 
-    test("dot segments bypass neither a snippet's rule nor the redirect to HTTPS", (context) =>
+    test("a request for /a/../admin gets 400 if a snippet annotation on the Ingress denies /admin", (context) =>
       expect(clientOf(context, "Ingress"), {
         "location/admin": 403,
         "location/a/../admin": 400,

@@ -31,7 +31,7 @@ async function outcomesDuring(send, work) {
 }
 
 podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } }, (test) => {
-  test("adding and removing an HTTPRoute's rules needs no reload and disturbs no other route on the same path", async (pod) => {
+  test("while one HTTPRoute's rules change without a reload, HTTPRoutes that share its host and path serve every request", async (pod) => {
     const oldest = onGateway("oldest", byHeader([1000], "other"));
     const others = range(0, 8).map((i) => onGateway(`route${i}`, byHeader(range(16 * i, 16), "web")));
     await pod.deploy(...backends.map((each) => workload(each)), oldest, others, site("plain", {}));
@@ -69,7 +69,7 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
     assert.equal([served, seen.includes("127.0.2.1 403")], [["127.0.1.1 web"], true]);
   });
 
-  test("a rate-limited client still gets 429 after another namespace floods its own stick table, and after a reload", async (pod) => {
+  test("a client that has exceeded a rate limit keeps getting 429 after HAProxy reloads", async (pod) => {
     const limited = annotated(
       route("limited", [rule("/", "web")], { hostnames: ["limited.gateway.test"] }),
       native(HOURLY),
@@ -106,7 +106,7 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
 });
 
 plain(
-  "a runtime update adds a route's IP list before the route, and deletes the old list after the old route",
+  "when an Ingress changes without a reload, its new IP allow list is added to HAProxy's maps before its new path",
   async () => {
     const object = ingress("a", { "~a.test/a": "web" });
     const live = new Libraries().put(service("web"));

@@ -170,7 +170,7 @@ trafficSuite(
       assert.equal(request.http.headers, { "x-tenant": "a" });
     });
 
-    test("a gRPC auth service that allows a request can edit its headers, its query and the response headers", async (get) => {
+    test("header and query changes in a gRPC auth service's OK response are applied to the request sent to the backend", async (get) => {
       const okResponse = {
         headers: [
           option("X-User", "ann"),
@@ -274,7 +274,7 @@ trafficSuite(
     );
 
     suite(
-      "an Ingress answers 503 if its gRPC auth URL has a path, or it sends bodies to auth without a size limit",
+      "an Ingress answers 503 and gets an InvalidAnnotationValue Event if the URL of its gRPC auth service has a path",
       async ({ proxy, rendered }) => {
         for (const name of ["path", "unlimited"]) {
           assert.is((await proxy.request({ host: `${name}.test`, ...ALLOW })).status, 503);
@@ -335,7 +335,7 @@ trafficSuite(
     );
 
     suite(
-      "an external auth body limit larger than HAProxy's buffer gets an Event, and bodies that fit still pass",
+      "a route gets an UnsupportedField Event if its size limit for bodies sent to external auth exceeds HAProxy's buffer",
       async (context) => {
         const { rendered } = context;
         for (const api of APIS) {

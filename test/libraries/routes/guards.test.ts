@@ -107,7 +107,7 @@ trafficSuite(
   (test) => {
     const both = onBothApis(test);
 
-    both("IP lists and header changes give the same results whether HAProxy rules or Lua apply them", async (get) => {
+    both("a route's IP allow and deny lists admit the same clients whether haproxy.cfg rules or Lua code enforce the lists", async (get) => {
       const clients = {
         "127.0.1.1": "web",
         "127.0.1.9": 403,
@@ -145,7 +145,7 @@ trafficSuite(
       assert.equal(await outcomes(get, expected), expected);
     });
 
-    test("an unsupported annotation on an HTTPRoute gets an Event, and also 503 if it is security-relevant", async (context) => {
+    test("an HTTPRoute with an unsupported annotation answers 503 only if that annotation affects security", async (context) => {
       const expected = { unsupported: 503, harmless: "web" };
       assert.equal(await outcomes(clientOf(context, "HTTPRoute"), expected), expected);
       for (const name of Object.keys(expected))
@@ -270,7 +270,7 @@ trafficSuite(
       assert.is(await admitted((from) => get("shop/own", from)), "127.0.3.1");
     });
 
-    test("an Ingress marked host-defaults passes its annotations only to Ingresses of the same host and namespace", async (context) => {
+    test("an Ingress with host-defaults: true passes its annotations on only to Ingresses that share its host and namespace", async (context) => {
       const get = clientOf(context, "Ingress");
       assert.is(await admitted((from) => get("shop/sibling", from)), "127.0.2.1");
       assert.is((await get("shop/own")).headers["x-layer"], "host");
@@ -278,7 +278,7 @@ trafficSuite(
         assert.is(await admitted((from) => get(target, from)), "127.0.1.1");
     });
 
-    test("a host returns 503 if the Ingress with its default annotations is invalid, and a duplicate gets an Event", async (context) => {
+    test("an Ingress answers 503 if it inherits annotations from an invalid Ingress marked host-defaults", async (context) => {
       const expected = { rejected: 503, "rejected/admin": 503, unreadable: 503 };
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected, { from: CLIENTS[0] }), expected);
       assert.equal(reasons(context.rendered, "Ingress default/second"), ["HostDefaultsConflict"]);
@@ -306,14 +306,14 @@ trafficSuite(
       },
     }).put(workload(web), ingress("all", { "/": "web" })),
   (test) => {
-    test("a request gets 500 and a logged reason if its route's map entry names an unknown filter", async ({
+    test("a request gets 500 if a custom template wrote a misspelled filter name into the HAProxy map entry for its path", async ({
       proxy,
     }) => {
       assert.is((await proxy.request({ path: "/unknown" })).outcome, 500);
       assert.is(JSON.parse(await proxy.logLine("/unknown")).reason, "unknown_step");
     });
 
-    test("filters that a custom snippet puts in txn.filters rewrite the path and set a response header", async ({
+    test("a custom template can rewrite a request's path and add a response header by setting the HAProxy variable txn.filters", async ({
       proxy,
     }) => {
       const { echo, headers } = await proxy.request({ path: "/own" });
@@ -344,7 +344,7 @@ plain("an ingress.kubernetes.io auth annotation gets an Event if support for tha
 });
 
 plain(
-  "admission denies an annotation with a misspelled prefix, or a custom one mapped to a misspelled setting",
+  "the admission webhook denies an Ingress with a misspelled IP allow list annotation and says to check the spelling",
   async () => {
     const annotations = { office: { setting: "allowlist-source-rnage", values: { true: ["10.0.0.0/8"] } } };
     const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations };

@@ -182,7 +182,7 @@ trafficSuite(
     });
 
     both(
-      "with a larger buffers.reserve, three large cookies from an auth service are added to a large response",
+      "raising the buffers.reserve setting lets HAProxy add three large cookies from an auth service to a large response",
       async (get) => {
         for (let i = 0; i < 5; i++) {
           const { headers, body } = await get("refresh");

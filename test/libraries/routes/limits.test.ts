@@ -121,7 +121,7 @@ trafficSuite(
     );
 
     both(
-      "an auth service's oversized cookies reach the client whole, or the request gets 500 with a logged reason",
+      "large cookies from an auth service are never truncated: the client gets either the complete cookies or a 500",
       async (get, context) => {
         assert.equal((await get("refresh-web")).headers["set-cookie"], SESSION);
         const { status, headers } = await get(`refresh-large/${context.api}-refresh`);
@@ -202,7 +202,7 @@ trafficSuite(
   (test) => {
     const isReady = async (proxy) => (await proxy.request({ port: 8404, path: "/ready" })).status === 200;
 
-    test("with ssl-passthrough in use, TLS clients at 90% of maxconn block neither readiness probes nor other hosts", async ({
+    test("HAProxy passes its readiness probe while TLS requests to a hanging backend use 90% of maxconn", async ({
       proxy,
     }) => {
       const clients = Array.from({ length: 180 }, () => proxy.request({ host: "hanging.test", tls: true }));
@@ -228,7 +228,7 @@ trafficSuite(
       },
     );
 
-    test("Ingress and Gateway connections count against one maxconn, and the readiness probe passes at the limit", async (context) => {
+    test("HAProxy passes its readiness probe even when Ingress and Gateway connections together have reached maxconn", async (context) => {
       const { proxy, rendered } = context;
       const idle = await Promise.all(
         Array.from({ length: 200 }, async (_, i) => {
@@ -244,7 +244,7 @@ trafficSuite(
       for (const socket of idle) socket.destroy();
     });
 
-    test("a second installation on the same IP address with other ports starts and serves a route with external auth", async ({
+    test("when two HAPTIC installations share an IP address on different ports, the second serves an Ingress with external auth", async ({
       proxy,
       rendered,
     }) => {
@@ -261,7 +261,7 @@ trafficSuite(
 );
 
 plain(
-  "basic auth users over a namespace's limit on password hashing cost are dropped with an Event, newest first",
+  "if a namespace's basic auth password hashes are too costly to verify, the excess users are dropped with an Event",
   async () => {
     const live = new Libraries().put(
       service("web"),

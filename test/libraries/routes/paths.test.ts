@@ -135,7 +135,7 @@ explainedSuite(
         );
     });
 
-    test("paths of an access-controlled Ingress whose regex is rejected or invalid get 503 instead of another route", (context) =>
+    test("requests for an access-controlled Ingress with an invalid path regex get 503 and do not fall through to a broader route", (context) =>
       assertIngress(context, {
         "shop/rejected/7": 503,
         "rejected/rejected/7": 503,
@@ -145,7 +145,7 @@ explainedSuite(
         "shop/literal/x": 503,
       }));
 
-    test("an HTTPRoute's filters replace the path, redirect to HTTPS, add CORS headers and mirror a percentage", async (context) => {
+    test("an HTTPRoute's URLRewrite, RequestRedirect, CORS and RequestMirror filters each take effect on requests", async (context) => {
       const get = clientOf(context, "HTTPRoute");
       assert.is((await get("fields/full/a?b")).echo.url, "/x?b");
       assert.is((await get("fields/secure/a?b")).headers.location, "https://fields.test/secure/a?b");
@@ -160,7 +160,7 @@ explainedSuite(
       assert.equal([[...new Set(copies)], copies.length < 40], [["/half"], true]);
     });
 
-    test("path matches and rewrites follow the semantics of the controller whose annotations an Ingress uses", (context) =>
+    test("rewrite-target expands regex capture groups in both the ingress-nginx and the haproxy-ingress annotation syntax", (context) =>
       assertIngress(
         context,
         {
@@ -191,7 +191,7 @@ explainedSuite(
     test("an HTTPRoute gets Accepted=False if its regex means something else in PCRE than in RE2", ({ rendered }) =>
       assert.is(routeProblems(rendered, "pcre"), "Accepted=False/UnsupportedValue"));
 
-    test("an HTTPRoute and a GRPCRoute can share a host, and a gRPC content type bypasses no access control", async (context) => {
+    test("on a host shared with a GRPCRoute, a request with a gRPC Content-Type cannot bypass an HTTPRoute's access control", async (context) => {
       const session = connect(`http://${context.proxy.address}:${podPort(context.rendered)}`);
       const call = (path) =>
         session.request({ ":authority": "mixed.test", ":path": path, "content-type": "application/grpc" });

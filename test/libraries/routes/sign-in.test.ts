@@ -108,7 +108,7 @@ function define(test) {
   const both = onBothApis(test);
 
   both(
-    "a valid OIDC session cookie passes without a sidecar call, and its identity replaces forged headers",
+    "the user identity in a valid OIDC session cookie replaces X-Auth-Request-* headers that the client forged",
     async (get) => {
       asked.length = 0;
       const forged = {
@@ -152,7 +152,7 @@ function define(test) {
     },
   );
 
-  test("over HTTPS, only the __Host- session cookie is accepted", async ({ proxy }) => {
+  test("over HTTPS, an OIDC session cookie is accepted only if its name has the __Host- prefix", async ({ proxy }) => {
     const send = (tls) => proxy.request({ host: "twin.test", tls: true, ...signedIn("twin", { tls }) });
     assert.equal([(await send(true)).outcome, (await send(false)).outcome], ["web", 401]);
   });
@@ -206,7 +206,7 @@ function define(test) {
   );
 
   both(
-    "a signed-in user with 200 groups passes if one is allowed, and a user with no allowed group gets 403",
+    "on a route limited to certain OIDC groups, a signed-in user gets 403 unless the user belongs to one of those groups",
     async (get) => {
       const { echo } = await get("staff", signedIn("staff", { groups: MANY_GROUPS }));
       assert.is(echo.headers["x-auth-request-groups"], MANY_GROUPS[150]);
@@ -256,7 +256,7 @@ function define(test) {
   });
 
   both(
-    "OIDC callback and sign-out URLs work without a route, while an application's own callbacks reach its pod",
+    "OIDC callback and sign-out URLs are served even if no route rule matches their paths",
     async (get) => {
       const state = `state=haptic-sso.${clientId(CLIENT)}.abc`;
       assert.is((await get(`app/oauth2/callback?code=1&${state}`)).headers.location, "/callback");
@@ -281,7 +281,7 @@ function define(test) {
   });
 
   both(
-    "on a route with both JWT auth and OIDC, a bearer token alone decides access, even beside a valid session",
+    "a route with both JWT auth and OIDC accepts either a valid bearer token or a valid session cookie",
     async (get) => {
       const forged = { "x-user": "root", "x-auth-request-user": "root" };
       const identity = ({ echo }) => [echo.headers["x-user"], echo.headers["x-auth-request-user"]];
@@ -317,7 +317,7 @@ function define(test) {
       assert.is((await get("limited", signedIn("limited", { user: user + api }))).outcome, outcome);
   });
 
-  test("an OIDC policy accepts only its own sessions, and a route's JWT auth does not bypass its Gateway's OIDC", async (context) => {
+  test("a request with a valid JWT for its route gets 401 if it lacks the OIDC session that the Gateway's policy requires", async (context) => {
     const get = policies.clientOf(context);
     const of = (policy, name) => sessionCookie(`HAProxyRoutePolicy default/${policy}`, `${name}.test`);
     assert.is((await get("policy", withCookie(of("policy", "policy")))).outcome, "web");
@@ -343,7 +343,7 @@ function define(test) {
     },
   );
 
-  test("the explain command reports 401 or 302 on an OIDC route without a session cookie, and forwarding with one", async ({
+  test("`haptic explain` reports that an OIDC-protected route forwards a request only if the request has a session cookie", async ({
     rendered: { result, version },
   }) => {
     const sandbox = await startSandbox(result.plan, testHaproxy(version), false);
@@ -379,7 +379,7 @@ trafficSuite("sign-in", build, define, { HAPTIC_WORKER_SOCKET: join(folder, "wor
 const app = (annotations) => ingress("app", { "app.test/": "web" }, {}, native(annotations));
 
 podSuite("sign-in in a running worker", { extraContext: signInContext }, (test) => {
-  test("enabling OIDC and rotating its cookie secret need no reload, and sessions work while the sidecar is down", async (pod) => {
+  test("enabling OIDC on a route and rotating the OIDC cookie secret both take effect without an HAProxy reload", async (pod) => {
     await pod.deploy(workload(web), app({}));
     const outcomes = () =>
       Promise.all(

@@ -122,7 +122,7 @@ explainedSuite(
     ),
   (test) => {
     onBothApis(test)(
-      "no randomly encoded path that reaches a pod can be decoded to an access-controlled path",
+      "no randomly generated encoding of an access-controlled path lets an unauthorized request reach a backend pod",
       async (get) => {
         const counts = { served: 0, guarded: 0, ambiguous: 0 };
         const property = fc.asyncProperty(requests, async ({ name, path, host, isAbsolute }) => {

@@ -129,7 +129,7 @@ trafficSuite(
     );
 
     both(
-      "JWT keys beyond the maximum count are ignored with a TooManyJWTKeys Event, and the others still work",
+      "a route with too many JWT verification keys ignores the excess keys and gets a TooManyJWTKeys Event",
       async (get, { rendered, api }) => {
         assert.equal(await statuses(get, "nine", [ofKey(7), ofKey(8)]), [200, 401]);
         assert.equal(await statuses(get, "many", [ofKey(31), ofKey(32)]), [200, 401]);
@@ -151,7 +151,7 @@ trafficSuite(
     );
 
     both(
-      "a JWT route answers 503 if its JWKS URL is not allowed, or if it has two key sources or none",
+      "a route with JWT auth answers 503 unless its keys come from exactly one source, a Secret or an allowed JWKS URL",
       async (get, { rendered, api }) => {
         const expected = {
           unlisted: "AnnotationNotAllowed",
@@ -222,14 +222,14 @@ trafficSuite(
       assert.equal(await statuses(clientOf(context, "HTTPRoute"), "required", tokens), [200, 401, 401, 401]);
     });
 
-    test("a JWT gets 401 if it lacks any of several required claims that a policy lists in a single string", async (context) => {
+    test("if one requiredClaims entry of a route policy names several claims, a JWT that lacks any of them gets 401", async (context) => {
       const all = { sub: "ann", org: { unit: "ops" }, exp: inSeconds(600) };
       const lacking = Object.keys(all).map((name) => ({ ...all, [name]: undefined }));
       const tokens = [all, ...lacking].map((claims) => bearer(claims));
       assert.equal(await statuses(clientOf(context, "HTTPRoute"), "listed", tokens), [200, 401, 401, 401]);
     });
 
-    test("several JWT claims that a policy lists in a single string are each forwarded to the pod as a header", async (context) => {
+    test("if a route policy lists several claim-to-header mappings in one string, the backend gets a header for each JWT claim", async (context) => {
       const token = bearer({ sub: "ann", role: "ops", "custom:cost center": "7" });
       const { headers } = (await clientOf(context, "HTTPRoute")("pairs", token)).echo;
       assert.equal([headers["x-user"], headers["x-role"], headers["x-cost"]], ["ann", "ops", "7"]);
@@ -267,7 +267,7 @@ trafficSuite(
       }
     });
 
-    test("an Ingress with its own JWT keys accepts only those, not the default keys it would inherit", async (context) => {
+    test("an Ingress with its own jwt-secret rejects tokens signed with the default JWT keys configured for its host", async (context) => {
       const get = clientOf(context, "Ingress");
       assert.equal(await statuses(get, "layers/", [bearer(), ofCertificate]), [200, 401]);
       assert.equal(await statuses(get, "layers/own", [bearer(), ofCertificate]), [401, 200]);
@@ -296,7 +296,7 @@ plain(
 );
 
 plain(
-  "admission errors for a JWT policy name the algorithm that has no key, or the valid range of leeway",
+  "the admission webhook denies a route policy whose Secret has no key for its JWT algorithm, and names the algorithm",
   async () => {
     const problem = (fields) =>
       withEdge({})
