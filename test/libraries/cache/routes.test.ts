@@ -61,7 +61,7 @@ const objects = [
 ];
 
 cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
-  test("a cache policy keeps separate entries per user, HTTPRoute rule and listed header, and still enforces auth", async ({
+  test("the response cache keeps separate entries for each authenticated user and for each HTTPRoute rule", async ({
     results,
     get,
   }) => {
@@ -113,11 +113,11 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
     assert.equal([...entries].map((entry) => entry[0]).sort(), ["a", "b"]);
   });
 
-  test("the Date header of an auth response is not part of the cache key", async ({ results }) => {
+  test("a repeated request to an HTTPRoute with external auth is a cache hit despite the auth service's Date header", async ({ results }) => {
     assert.is(await results("checked", [{ api: "HTTPRoute" }, { api: "HTTPRoute" }]), "MISS HIT");
   });
 
-  test("on a cached route, the backend gets the client's SNI name, and each name is cached separately", async ({
+  test("requests that differ only in their SNI name get separate cache entries", async ({
     get,
   }) => {
     const seen = [];

@@ -8,7 +8,7 @@ const DAY_MS = 86_400_000;
 const start = Date.now();
 
 // The certificates are valid for 30 days.
-test("a TLS Secret gets CertificateExpiring, then CertificateExpired as time passes, each from one template run", async () => {
+test("as time passes, an unchanged TLS Secret gets a CertificateExpiring Event and then a CertificateExpired Event", async () => {
   let days = 0;
   const live = new Libraries({ wallClock: () => start + days * DAY_MS }).put(initialObjects(["tls", "plain"]));
   await live.render();
@@ -26,7 +26,7 @@ test("a TLS Secret gets CertificateExpiring, then CertificateExpired as time pas
   ]);
 });
 
-test("adding a TLS Ingress re-renders the same number of templates whether or not other certificates are expiring", async () => {
+test("expiry warnings on existing certificates do not increase the number of templates re-rendered for a new TLS Ingress", async () => {
   const costs = [];
   for (const days of [0, 20]) {
     const names = Array.from({ length: 40 }, (_, index) => `app${index}`);

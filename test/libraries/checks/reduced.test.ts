@@ -123,7 +123,7 @@ test("the config that haproxy -c checks for a new TLS Ingress is the same size w
   assert.is(sizes[1], sizes[0]);
 });
 
-test("haproxy -c is skipped for a new Ingress or HTTPRoute with default settings once one like it has passed", async () => {
+test("haproxy -c is skipped for a new route with default settings once an earlier route with default settings has passed", async () => {
   const world = await setUp([
     ...apps(4),
     gateway("edge", [listener("http", "HTTP", 80)]),
@@ -151,7 +151,7 @@ test("incremental validation agrees with a full haproxy -c on valid and invalid 
   assert.equal(verdicts.filter(Boolean).length, VALID_SERVERS.length);
 });
 
-test("validating the first use of mTLS, passthrough or auth-url omits unrelated backends and certificates", async () => {
+test("when an Ingress enables mTLS, passthrough or auth-url, the config given to haproxy -c omits unrelated Ingresses", async () => {
   const world = await setUp(apps(12));
   for (const settings of [
     { "auth-tls-secret": "ca" },
@@ -175,7 +175,7 @@ test("incremental validation does not load a certificate again that it has alrea
   assert.not.match(certificatesIn(world.runs[0]).join(), "app4");
 });
 
-test("incremental validation rejects an unloadable certificate like a full check, but accepts unrelated changes", async () => {
+test("validating only the changed config gives the same error for an unloadable certificate as validating the whole config", async () => {
   const world = await setUp(apps(60));
   const { message } = await world.check(tlsSecret("app50", 0, weakAuthority));
   assert.match(message, "app50");

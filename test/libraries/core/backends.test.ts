@@ -130,7 +130,7 @@ trafficSuite(
       assert.not.match(rendered.cfg, "localhost");
     });
 
-    test("appProtocol https uses TLS, and the Service's timeout annotation applies", ({ proxy }) =>
+    test("HAProxy connects with TLS to the pods of a Service whose port has appProtocol https", ({ proxy }) =>
       assertRoutes(proxy, { "secure.test/": "secure", "slow.test/": 504 }));
 
     test("gRPC trailers arrive over TLS and cleartext HTTP/2", async ({ proxy }) => {

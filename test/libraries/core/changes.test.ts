@@ -79,7 +79,7 @@ test("when the oldest of several Ingresses with the same path is deleted, the ne
   assert.equal(after.files, (await new Libraries().put(rest, service("web")).render()).files);
 });
 
-test("an Ingress without a class is served unless only another IngressClass is the default, or as configured", async () => {
+test("the classlessIngresses setting (auto, serve or ignore) decides whether an Ingress without a class is served", async () => {
   const ours = (isDefault) => ingressClass("haptic", "haproxy-haptic.org/ingress", isDefault);
   const expected = { auto: [true, false, true], serve: [true, true, true], ignore: [false, false, false] };
   for (const [classlessIngresses, served] of Object.entries(expected)) {
@@ -121,7 +121,7 @@ test("an Ingress's status has the addresses of the publishService in the control
   assert.equal(await addresses("NodePort"), [{ ip: "10.0.0.1" }]);
 });
 
-test("an invalid trustedProxies value or an unknown library name fails with an error that names it", async () => {
+test("an invalid CIDR in the trustedProxies setting fails the render with an error that names the setting", async () => {
   const error = await new Libraries({ extraContext: { trustedProxies: ["10.0.0.0/33"] } }).render().catch(String);
   assert.match(error, /extraContext.trustedProxies .* Use a list of IP addresses/);
   assert.throws(() => new Libraries({ libraries: ["ingres"] }), /no bundled library "ingres"/);

@@ -123,7 +123,7 @@ explainedSuite(
       }
     });
 
-    test("an Ingress without rules serves its TLS host, and other handshakes fail without a default certificate", async ({
+    test("an Ingress with spec.tls and a default backend but no rules serves HTTPS requests for its TLS host", async ({
       proxy,
     }) => {
       await assertRoutes(proxy, { "foo.bar.test/": "fallback" }, true);

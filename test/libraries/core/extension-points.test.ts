@@ -61,7 +61,7 @@ explainedSuite(
         "custom.test/x": 410,
       }));
 
-    test("custom map entries for a backend rewrite its path and host, limit the body size and set log fields", async ({
+    test("HAProxy map entries added by a custom template snippet can rewrite a request's path and Host header", async ({
       proxy,
     }) => {
       const post = (body) => proxy.request({ host: "site.test", path: "/api?q", method: "POST", body });

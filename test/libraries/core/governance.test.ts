@@ -52,7 +52,7 @@ explainedSuite(
   "governance",
   (version) => governed({ rules }, version).put(defaultCertificate, workload(web), sites),
   (test) => {
-    test("admin-defined rules default or clamp an Ingress's rate limit, and an Event reports the clamping", async ({
+    test("an Ingress's rate limit outside the range that the admin allows is clamped to that range, with an Event", async ({
       proxy,
       rendered,
     }) => {
@@ -109,7 +109,7 @@ plain(
 );
 
 plain(
-  "the documented example rules make admission deny an Ingress without TLS, unless they are switched off",
+  "with the example rules from docs/guides/governance.md, the admission webhook denies an Ingress without TLS",
   async () => {
     const values = parse(/```yaml\n(.*?)```/s.exec(readFileSync("docs/guides/governance.md", "utf8"))[1]);
     const { governance } = values.controller.config.templatingSettings.extraContext;

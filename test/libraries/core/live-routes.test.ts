@@ -43,7 +43,7 @@ const summarize = ({ host, path, match, conditions, port, object, policies, back
     .filter(Boolean)
     .join(", ");
 
-test("the routes API lists each route's object, policies, endpoints and certificate, but no secret values", () =>
+test("the live page's route list shows each route's Ingress or HTTPRoute, endpoint count and certificate expiry", () =>
   serving(site, async ({ list }) => {
     const page = await list();
     assert.equal(page.rows.filter(({ match }) => match !== "none").map(summarize), [
@@ -68,7 +68,7 @@ test("the routes API lists each route's object, policies, endpoints and certific
     assert.is(problems[2].warnings[0].reason, "ServiceNotFound");
   }));
 
-test("the routes API lists regex, TCP, default and misconfigured routes, and objects that produce no route", () =>
+test("the live page's route list includes regex paths, TCPRoutes, default backends and unattached HTTPRoutes", () =>
   serving(
     withGatewayClass().put(
       pods("web", 1),
@@ -122,7 +122,7 @@ test("the routes API flags expired, not yet valid and wrong-host certificates, a
   });
 });
 
-test("the routes API marks a host as failing only if its own TLS or auth Secret is missing", async () => {
+test("if an Ingress's TLS Secrets are missing, the live page marks its TLS hosts as failing, but not its plain HTTP host", async () => {
   const tls = ["a", "b"].map((name) => ({ hosts: [`${name}.test`], secretName: name }));
   const libraries = new Libraries().put(
     pods("web", 1),
@@ -186,7 +186,7 @@ test("the routes API lists the Service's endpoints for a rule with both retries 
     async ({ list }) => assert.is(summarize((await list()).rows[0]), ":80/ prefix, HTTPRoute default/slow, 2/2"),
   ));
 
-test("the routes API builds its table on the first request, and again only after the configuration changes", () =>
+test("the live page's route list is built on the first request, and rebuilt only after the configuration changes", () =>
   serving(new Libraries().put(pods("web", 1)), async ({ list, show, counts }) => {
     assert.is(counts.builds, 0);
     await Promise.all([list(), list("search=a")]);
@@ -197,7 +197,7 @@ test("the routes API builds its table on the first request, and again only after
     assert.is((await list()).code, 503);
   }));
 
-test("the temporary HAProxy that simulates requests for debugging gets no password hashes, API or private keys", () =>
+test("the temporary HAProxy that simulates requests for debugging is given no password hashes, API keys or private keys", () =>
   serving(site, async (_, { plan }) => {
     const files = await listPublicFiles(plan, "shop.example.com");
     const given = new Map(files.map(({ path, chunks }) => [path, Buffer.concat(chunks).toString()]));

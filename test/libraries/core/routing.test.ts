@@ -120,7 +120,7 @@ explainedSuite(
       assert.is((await proxy.request({ host: "site.test/staff" })).echo, undefined);
     });
 
-    test("percent-encoded letters and double slashes match the plain path's route, and .. out of a route gets 400", ({
+    test("path tricks cannot bypass routing: /st%61ff and //staff match the /staff route, and /docs/../staff gets 400", ({
       proxy,
     }) =>
       assertRoutes(proxy, {
@@ -191,7 +191,7 @@ explainedSuite(
       assert.equal(reasons(rendered, "Ingress default/bucket"), ["InvalidBackend"]);
     });
 
-    test("special characters in Ingress fields reach the generated files only as literal paths in a map", async ({
+    test("special characters in an Ingress's fields cannot inject HAProxy configuration", async ({
       proxy,
       rendered,
     }) => {
@@ -232,7 +232,7 @@ explainedSuite(
       assert.match(entry.route, /^ingress\/default\/site\/\w{8}$/);
     });
 
-    test("the rendered files and Events are the same with and without Kubernetes resource schemas", async ({
+    test("templates render identical files and Events whether or not the schemas of the watched resources are available", async ({
       rendered,
     }) => {
       const untyped = await new Libraries({ version: rendered.version, typed: false }).put(...objects).render();

@@ -162,7 +162,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
   });
 
   suite(
-    "a per-consumer rate limit counts by the JWT subject that another policy or annotation authenticated",
+    "a per-consumer rate limit counts each JWT subject separately, even if JWT auth is set outside the rate limit's policy",
     async (context) => {
       const get = clientOf(context);
       for (const [name, via] of [["team", "platform"], ["annotated-team", "platform"], ["own-token"]]) {
@@ -174,7 +174,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
     },
   );
 
-  suite("a route policy's status names the routes that it causes to reject all requests", ({ rendered }) => {
+  suite("when a route policy makes an HTTPRoute reject all requests, the policy's status names that HTTPRoute", ({ rendered }) => {
     assert.match(statusOf(rendered, KIND, "platform").ancestors[0].conditions[0].message, "HTTPRoute default/forged");
     assert.equal(reasons(rendered, `${KIND} default/platform`), ["RoutesClosed"]);
   });
@@ -202,7 +202,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
     },
   );
 
-  suite("a route that sets only auth-realm is served if it inherits an authentication method", async (context) => {
+  suite("an auth-realm annotation needs no auth method on its own route if, for example, the Gateway's policy sets one", async (context) => {
     assert.match((await client(context.proxy)("shared/heir")).headers["www-authenticate"], "Heir");
     assert.is((await clientOf(context)("realm-below-policy", token({}, "platform"))).outcome, "web");
   });
@@ -217,7 +217,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
   });
 
   both(
-    "a misspelled annotation prefix gets an Event, and gives 503 only for a security annotation",
+    "a route returns 503 and gets an Event if a security annotation has a misspelled prefix, such as haproxy-haptik.org",
     async (get, context) => {
       for (const [name, outcome, expected] of [
         ["prefix", 503, ["UnknownAnnotation"]],
@@ -232,7 +232,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
   );
 
   both(
-    "an annotation that has no effect without another one gets an Event, and its route is still served",
+    "an annotation that lacks its prerequisite, such as rate-limit-algorithm without a rate limit, gets an Event",
     async (get, { rendered, api }) => {
       assert.is((await get("options")).outcome, "web");
       for (const name of Object.keys(OPTIONS))
@@ -281,7 +281,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
   );
 
   suite(
-    "a user-defined annotation that is unsupported on HTTPRoutes is reported in the status or an Event",
+    "an HTTPRoute with a user-defined annotation that is meant only for Ingresses gets an UnsupportedAnnotation Event",
     async (context) => {
       const { rendered } = context;
       assert.is(routeProblems(rendered, "mutual"), "Accepted=False/UnsupportedValue");
@@ -292,7 +292,7 @@ trafficSuite("the catalog of route features", build, (suite) => {
   );
 });
 
-test("admission denies a route with auth options but no auth method, and admits a policy that no route uses", async () => {
+test("the admission webhook denies an Ingress that has an auth-realm annotation but no authentication method", async () => {
   const live = build().put(policy("unused", byConsumer));
   const verdict = (alias, name) => live.render({ alias, id: `default/${name}` }).then(() => "admitted", String);
   assert.match(await verdict("ingresses", "realm"), "auth-realm: it needs a valid annotation for auth-secret");
@@ -311,7 +311,7 @@ test("admission denies a route with auth options but no auth method, and admits 
     assert.is(await verdict(alias, name), "admitted");
 });
 
-test("the built-in annotation templates still pass their self-tests after a user adds a custom request check", async () => {
+test("the bundled annotation templates pass their embedded tests after a user adds a snippet that requires a header", async () => {
   const template = `{%- import "util-route-filters" for Filter -%}
     {%- if s["require-content-type"] %}{{ Filter("require_headers", "x-new") }}{% end -%}`;
   const spec = { templateSnippets: { "route-guard-request-499-new": { template } } };
@@ -320,7 +320,7 @@ test("the built-in annotation templates still pass their self-tests after a user
   assert.equal([failures(result), result.passedTests], [{}, 4]);
 });
 
-test("migrate-check does not report a security annotation that has no effect as lost protection", () => {
+test("migrate-check reports no security risk for a satisfy annotation that has no effect on its Ingress", () => {
   const rules = parse(
     readFileSync(new URL("../../../charts/haptic/files/migrate-check.yaml", import.meta.url), "utf8"),
   );
@@ -329,7 +329,7 @@ test("migrate-check does not report a security annotation that has no effect as 
   assert.equal(applyEvents({ kind: "Ingress", namespace: "a", name: "b", findings }, notices, rules, {}), findings);
 });
 
-test("the annotation reference lists every implemented annotation under a feature and as valid on Ingresses", () => {
+test("in the annotation catalog, every supported annotation belongs to a known feature and is allowed on Ingresses", () => {
   const { features, dialects } = loadCatalog();
   const names = new Set(features.map(({ name }) => name));
   const implemented = dialects

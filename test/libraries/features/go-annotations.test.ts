@@ -138,7 +138,7 @@ trafficSuite(
     );
 
     both(
-      "an unsupported annotation gets an Event naming its alternative, and gives 503 if it is for security",
+      "a route with an unsupported annotation of HAPTIC's Go version gets an Event that says what to use instead",
       async (get, context) => {
         for (const [name, outcome, alternative] of UNSUPPORTED) {
           assert.is((await get(name)).outcome, outcome, name);

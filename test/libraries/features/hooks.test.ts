@@ -43,7 +43,7 @@ trafficSuite(
 
 const failureOf = (libraries) => libraries.render().then(() => "", String);
 
-test("an invalid Filter() call or stray text in a custom snippet fails the render with the snippet's line", async () => {
+test("a custom snippet that passes invalid arguments to the template function Filter fails the render with its line number", async () => {
   const mistakes = [
     ['{{ Filter("allow", "10.0.0.0/8") }}', "route step allow, list, must be an id from AddressList"],
     ['{{ Filter("basic_auth", "users", "Staff") }}', "must be an id from PasswordList"],

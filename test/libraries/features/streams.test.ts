@@ -77,7 +77,7 @@ const build = (version) =>
   }).put(...objects, site("native", through(own("native")), "secure"));
 
 trafficSuite("guards on streams", build, (test) => {
-  test("a TLS passthrough host with an HTTP-level access rule returns 503 and gets an Event", async ({
+  test("an Ingress that combines TLS passthrough with an HTTP check, such as a required header, returns 503 and gets an Event", async ({
     proxy,
     rendered,
   }) => {
@@ -87,7 +87,7 @@ trafficSuite("guards on streams", build, (test) => {
     }
   });
 
-  test("TLS passthrough on one path of a host does not bypass the access rule of another path", async ({ proxy }) => {
+  test("enabling TLS passthrough on an Ingress does not let requests bypass the header check on its /admin path", async ({ proxy }) => {
     assert.is((await client(proxy, true)("admin/admin")).outcome, 503);
   });
 
@@ -98,7 +98,7 @@ trafficSuite("guards on streams", build, (test) => {
       assert.equal([name, (await client(proxy, true)(name)).certificate], [name, "pod.internal"]);
   });
 
-  test("a TCPRoute with an HTTP-level access rule drops connections, is not accepted and gets an Event", async ({
+  test("a TCPRoute whose annotation requires an HTTP header drops connections and reports Accepted=False", async ({
     proxy,
     rendered,
   }) => {

@@ -169,7 +169,7 @@ explainedSuite(
       await assertOutcomes(site, { "shop.test/": "c" }, { port: 8080 });
     });
 
-    test("an unmatched request falls back to routes with a wider wildcard hostname, but not to another listener", (site) =>
+    test("a request that matches no path of the most specific wildcard hostname falls back to an HTTPRoute with a wider wildcard", (site) =>
       assertOutcomes(site, {
         "x.y.deep.wild.test/deep": "b",
         "x.deep.wild.test/": "a",
@@ -228,7 +228,7 @@ explainedSuite(
       assert.is((await get(site, "filter.test/host")).echo.headers.host, "inner.test");
     });
 
-    test("RequestMirror skips a request with an oversized body, and a mirror without endpoints fails no request", async (site) => {
+    test("with a RequestMirror filter, a request with a 100 kB body reaches its backend but is not mirrored", async (site) => {
       const before = shadow.requests.length;
       for (const body of ["x".repeat(100_000), "small"])
         assert.is((await get(site, "filter.test/mirror", { method: "PATCH", body })).echo.body, body);
@@ -280,7 +280,7 @@ explainedSuite(
       assert.is(await location("127.0.0.8", "https"), "http://new.test:8080/elsewhere");
     });
 
-    test("each weighted backendRef applies its own filters, and an invalid one returns 500 for its share", async (site) => {
+    test("in a weighted traffic split, a backendRef's header filter applies only to the requests sent to that backendRef", async (site) => {
       const responses = await Promise.all(Array.from({ length: 60 }, () => get(site, "filter.test/split")));
       const seen = new Set(responses.map(({ outcome, echo }) => `${outcome} ${echo?.headers["x-set"] ?? "-"}`));
       assert.equal(seen, new Set([`a ${LITERAL}`, "b -", "500 -"]));
@@ -297,7 +297,7 @@ explainedSuite(
       assert.is(routeProblems(site.rendered, "invalid.test"), "PartiallyInvalid=True/UnsupportedValue");
     });
 
-    test("an HTTPRoute retries on its listed status codes, resets and backend timeouts until the request timeout", async (site) => {
+    test("an HTTPRoute with retries resends a request after a status in retry.codes, a connection reset or a backend timeout", async (site) => {
       const status = async (path: string, ...steps: typeof script) => {
         script.splice(0, Infinity, ...steps);
         return (await get(site, `retry.test${path}`)).status;

@@ -108,7 +108,7 @@ trafficSuite(
         return run({ get, rendered, outcome: async (address, options) => (await get(address, options)).outcome });
       });
 
-    test("ExternalAuth keeps special characters in its path, and copies Content-* headers only if they are listed", async ({
+    test("an ExternalAuth filter passes the auth response's Content-Language header to the backend only if configured to", async ({
       get,
     }) => {
       const headers = { authorization: "200", "content-language": "en" };
@@ -154,7 +154,7 @@ trafficSuite(
         assert.is(await outcome("any", { via: "lists", from }), expected);
     });
 
-    test("for path rewrites, a rule's policy overrides the listener's, which overrides the Gateway's", async ({
+    test("if policies on a Gateway, its listener and an HTTPRoute rule each rewrite the path, the most specific policy wins", async ({
       get,
     }) => {
       const options = { via: "internal", from: "127.0.1.1", headers: { "x-api-key": "key" } };
@@ -175,7 +175,7 @@ trafficSuite(
       assert.is(await connect(9001, "127.0.1.1"), "closed");
     });
 
-    test("a rule whose policy or Secret is missing or invalid returns 503, and the status gives the reason", async ({
+    test("an HTTPRoute rule returns 503 if its route policy, or that policy's Secret, is missing or invalid", async ({
       outcome,
       rendered,
     }) => {

@@ -36,7 +36,7 @@ async function render(libraries, ...objects) {
 }
 const created = async (libraries, object = edge) => assigned(serviceOf(await render(libraries, object), "edge"));
 
-test("a Gateway's new Service gets the default load balancer settings, and reconciling again changes nothing", async () => {
+test("the Service created for a Gateway gets the labels, annotations and spec from the gateway.service.inherited setting", async () => {
   const service = await created(internal);
   const { ports: _ports, selector: _selector, ...spec } = service.spec;
   assert.equal(spec, { type: "LoadBalancer", ...inherited.spec });
@@ -47,7 +47,7 @@ test("a Gateway's new Service gets the default load balancer settings, and recon
   assert.is(problems(statusOf(rendered, "Gateway", "edge")), "");
 });
 
-test("new load balancer defaults update a Gateway's Service, but immutable ones get a RecreationRequired Event", async () => {
+test("a Gateway gets a RecreationRequired Event if the configured loadBalancerClass differs from its existing Service's", async () => {
   const rendered = await render(internal, edge, await created(plain));
   const { metadata, spec } = serviceOf(rendered, "edge");
   assert.equal([spec.loadBalancerSourceRanges, spec.externalTrafficPolicy], [["10.0.0.0/8"], "Local"]);
@@ -61,7 +61,7 @@ test("new load balancer defaults update a Gateway's Service, but immutable ones 
   assert.equal(reasons(rendered, "Gateway default/edge"), ["RecreationRequired"]);
 });
 
-test("a Gateway's internal load balancer stays internal when the Service defaults are removed", async () => {
+test("a Gateway's existing Service keeps its internal load balancer annotation after HAPTIC's settings stop specifying it", async () => {
   let service = await created(internal);
   for (let round = 0; round < 2; round++) {
     const rendered = await render(plain, edge, service);
@@ -71,7 +71,7 @@ test("a Gateway's internal load balancer stays internal when the Service default
   }
 });
 
-test("a Gateway's Service regains a deleted default annotation, and fields set by other tools cause no warning", async () => {
+test("a configured load balancer annotation is restored after someone deletes it from a Gateway's Service", async () => {
   const edited = structuredClone(await created(internal));
   delete edited.metadata.annotations[`${AWS}scheme`];
   assert.is(serviceOf(await render(internal, edge, edited), "edge").metadata.annotations[`${AWS}scheme`], "internal");
@@ -81,7 +81,7 @@ test("a Gateway's Service regains a deleted default annotation, and fields set b
   assert.not(outdated(await render(plain, edge, mutated)));
 });
 
-test("a Gateway can override its existing Service's annotations, except the controller's internal one", async () => {
+test("a Gateway's spec.infrastructure.annotations can switch its existing Service from internal to internet-facing", async () => {
   const own = withAnnotations({ [`${AWS}scheme`]: "internet-facing", [RECORD]: "x" });
   const rendered = await render(internal, own, await created(internal));
   const { annotations } = serviceOf(rendered, "edge").metadata;
@@ -89,7 +89,7 @@ test("a Gateway can override its existing Service's annotations, except the cont
   assert.not(outdated(rendered));
 });
 
-test("Service defaults override neither the type nor the source ranges of a Gateway's existing load balancer", async () => {
+test("setting type ClusterIP in gateway.service.inherited does not change the type of a Gateway's existing LoadBalancer Service", async () => {
   const libraries = withService({
     inherited: {
       annotations: { [`${AWS}scheme`]: "internet-facing" },
@@ -109,7 +109,7 @@ test("Service defaults override neither the type nor the source ranges of a Gate
   assert.match(outdated(rendered), "differs in type.");
 });
 
-test("each Gateway address keeps its Service and target port when others are removed, added or reordered", async () => {
+test("each IP in a Gateway's spec.addresses keeps its own Service when the list is reordered, extended or shortened", async () => {
   const [a, b, c] = ["192.0.2.1", "192.0.2.2", "192.0.2.3"];
   const servicesFor = async (existing, ...values) => {
     const rendered = await render(plain, withAddresses(...values), ...existing);

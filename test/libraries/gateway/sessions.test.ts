@@ -117,7 +117,7 @@ trafficSuite(
       assert.equal([outcome, echo.headers.cookie], [first.outcome, cookie]);
     });
 
-    test("a session header keeps a client on its pod, even if a filter hides it from the pod", async (get) => {
+    test("header-based session persistence keeps a client on one pod, even if a filter removes the session header from requests", async (get) => {
       const first = await get("header");
       assert.is(first.headers["set-cookie"], undefined);
       const resumed = { headers: { "x-cart": first.headers["x-cart"] } };
@@ -275,7 +275,7 @@ podSuite("sessions while the cluster changes", {}, (test) => {
     assert.equal(await distinct(() => pod.get(HOST, resuming(moved))), [moved.outcome]);
   });
 
-  test("adding session persistence for another Service needs no reload on HAProxy 3.4", async (pod, version) => {
+  test("adding an HTTPRoute with session persistence and a new Service needs no reload on HAProxy 3.4", async (pod, version) => {
     const more = await startPods("more");
     const route = liveRoute("more", "more", { sessionPersistence: { sessionName: "more" } });
     const mode = await pod.deploy(

@@ -43,7 +43,7 @@ test("a Gateway of an unknown class and its routes are ignored", async () => {
   );
 });
 
-test("HTTP and TCP listeners on one port get ProtocolConflict, but an invalid listener causes no conflict", async () => {
+test("an HTTP listener and a TCP listener on one Gateway port both report ProtocolConflict", async () => {
   const rendered = await renderWith(
     gateway("edge", [
       listener("invalid", "HTTPS", 443, { tls: certificates("absent") }),
@@ -60,7 +60,7 @@ test("HTTP and TCP listeners on one port get ProtocolConflict, but an invalid li
   assert.match(problems(statusOf(rendered, "Gateway", "edge")), "Accepted=True/ListenersNotValid");
 });
 
-test("a route is served once its ListenerSet exists, and a ListenerSet cannot displace a Gateway's listener", async () => {
+test("an HTTPRoute whose parentRef names a ListenerSet is added to HAProxy's routing only once that ListenerSet exists", async () => {
   const set = resource("ListenerSet", "set", {
     parentRef: { name: "edge" },
     listeners: [http, listener("extra", "HTTP", 81)],
@@ -84,7 +84,7 @@ test("a backendRef to another namespace needs a ReferenceGrant for the route's k
   assert.not.match(denied.cfg, "other_web");
 });
 
-test("an HTTPRoute's unknown sectionName gets an Event, and a backendRef without a port shows in its status", async () => {
+test("an HTTPRoute whose sectionName matches no listener of its Gateway gets a NoMatchingParent Event", async () => {
   const parentRefs = [{ name: "edge", sectionName: "absent" }];
   const rendered = await renderWith(edge, route("web", [{ backendRefs: [{ name: "web" }] }], { parentRefs }));
   assert.match(rendered.events.join("\n"), "NoMatchingParent HTTPRoute default/web: Not attached to Gateway edge");
@@ -137,7 +137,7 @@ test("a BackendTLSPolicy for a port that its Service lacks is not accepted", asy
   ]);
 });
 
-test("with HTTP/3, the Service and its EndpointSlices have a UDP port for each HTTPS port", async () => {
+test("with HTTP/3 enabled, a Gateway's Service and EndpointSlice get a UDP port for the HTTPS listener", async () => {
   const secure = gateway("edge", [http, listener("https", "HTTPS", 443, { tls: certificates("absent") })]);
   const live = withGatewayClass({ extraContext: { http3: { enabled: true } } }).put(secure);
   const rendered = await live.render();
@@ -170,7 +170,7 @@ test("a route's status is limited to 32 parents and to messages of 1,024 charact
   assert.ok(parents[0].conditions[0].message.length <= 1024);
 });
 
-test("a Gateway is Programmed once its Service has an address, and an invalid Gateway keeps its Service", async () => {
+test("a Gateway reports Programmed=False until its Service has a load balancer address", async () => {
   const pending = await renderWith(edge);
   assert.is(problems(statusOf(pending, "Gateway", "edge")), "Programmed=False/AddressNotAssigned");
   const assigned = { ...serviceOf(pending, "edge"), status: { loadBalancer: { ingress: [{ hostname: "lb.test" }] } } };

@@ -32,7 +32,7 @@ async function outcomesDuring(pod: LivePod, work: () => Promise<unknown>): Promi
 }
 
 podSuite("ejection and deployments", {}, (test) => {
-  test("a pod ejected as unhealthy gets no requests during reloads or after the other endpoint is replaced", async (pod) => {
+  test("a backend pod that was ejected as unhealthy gets no requests while HAProxy reloads", async (pod) => {
     await eject(pod);
     // It would serve a request, but it passes no probe.
     bad.ignoresProbes = true;

@@ -244,7 +244,7 @@ podSuite("ejection", { agent: { metricsPort: 9101 } }, (test) => {
       if (error !== undefined) throw error;
     });
 
-  test("ejecting a failing pod needs no reload, persists across a reload, and is undone by an agent restart", async (pod) => {
+  test("a backend pod that refuses connections is marked down without a reload, and stays down after a later reload", async (pod) => {
     const [bad, ...good] = await startApps("last", 3);
     await pod.deploy(serving("last", [bad, good[0]]), site("last"));
     const pid = await pod.workerPid();

@@ -82,7 +82,7 @@ podSuite("idle connections", { extraContext: { timeouts: { httpKeepAlive: "10m" 
     assert.is(await pod.outcome("site.test"), "app-1");
   });
 
-  test("after a reload removes an auth service, old keep-alive connections get 503 and new ones are served", async (pod) => {
+  test("after a reload removes a route's auth-url, a request on a keep-alive connection to the old HAProxy process gets 503", async (pod) => {
     const urls = { http: "http://former.default.svc/check", grpc: "grpc://former-grpc.default.svc" };
     const names = Object.keys(urls);
     const guarded = names.map((name) => annotate(name, { "haproxy-haptic.org/auth-url": urls[name] }));

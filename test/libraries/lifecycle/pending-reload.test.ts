@@ -80,7 +80,7 @@ podSuite("a pending reload", { agent }, (test) => {
     stream.close();
   });
 
-  test("a route returns 503 while its new BackendTLSPolicy awaits a reload, and serves again if that is deleted", async (pod) => {
+  test("an HTTPRoute returns 503 while a change to its Service's BackendTLSPolicy awaits an HAProxy reload", async (pod) => {
     const outcomes = () => Promise.all(["san", "host"].map((name) => pod.outcome(`${name}.gateway.test`)));
     assert.equal(await outcomes(), ["secure", "secure"]);
     const policies = [policy("san", wrongSan), policy("host", { hostname: "other.test" })];
@@ -110,7 +110,7 @@ podSuite("a pending reload", { agent }, (test) => {
     assert.is(await pod.outcome("tls.test", { path: "/admin" }), 503);
   });
 
-  test("after a controller failover, runtime updates still apply, and routes that await a reload still return 503", async (pod) => {
+  test("after a controller failover during a pending reload, the new leader applies endpoint and allow list changes immediately", async (pod) => {
     const outcomes = (...hosts: string[]) => Promise.all(hosts.map((host) => pod.outcome(host, { from: "127.0.0.9" })));
     await pod.failOver();
     pod.actLarge();
@@ -232,7 +232,7 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     assert.equal([...new Set(outcomes)].sort(), version === "3.4" ? ["app-2", "app-3"] : ["app-2"]);
   });
 
-  test("while a reload is pending, a new route too long for one map entry is served by existing backends", async (pod) => {
+  test("while a reload is pending, a new HTTPRoute with 16 backendRefs and 900-byte header filters is served immediately", async (pod) => {
     const filters = [filter("ResponseHeaderModifier", { set: [{ name: "x-long", value: "x".repeat(900) }] })];
     const backendRefs = Array.from({ length: 16 }, () => backendRef("web", { filters }));
     await defer(pod, httpRoute("long", "", { backendRefs, retry: { attempts: 9 } }));
@@ -240,7 +240,7 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     assert.equal([...new Set(outcomes)], ["app-1"]);
   });
 
-  test("while a reload is pending, a header value that equals a new backend's name is sent unchanged", async (pod) => {
+  test("a response header set by an HTTPRoute is sent unchanged even if its value is the name of a backend that awaits a reload", async (pod) => {
     const value = "default_canary_80";
     const header = filter("ResponseHeaderModifier", { set: [{ name: "x-name", value }] });
     const errors = { "custom-errors": "404", "default-backend": "pages" };
@@ -278,7 +278,7 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     assert.equal([outcomes[0], outcomes.at(-1)], ["app-1", 429]);
   });
 
-  test("while a listener's change to HTTPS awaits a reload, a new route returns 503 over plain HTTP", async (pod) => {
+  test("while a listener's switch from HTTP to HTTPS awaits a reload, a new HTTPRoute returns 503 rather than serve unencrypted", async (pod) => {
     const secured = gateway("edge", [listener("http", "HTTPS", 80, { tls: certificates("mutual") })]);
     await defer(pod, secured, httpRoute("private", "web"));
     assert.is(await pod.outcome("private.gateway.test"), 503);
@@ -310,7 +310,7 @@ http-response set-header X-Frame-Options DENY
 };
 
 podSuite("pending frontend rules", { agent, snippets }, (test) => {
-  test("a new route returns 503 while a custom frontend rule that might protect it awaits a reload", async (pod) => {
+  test("a new Ingress returns 503 while a custom snippet's http-request deny rule in the frontend awaits a reload", async (pod) => {
     await pod.deploy(
       serving("web", [one]),
       annotated("open", "web", {}),
@@ -328,7 +328,7 @@ podSuite("pending frontend rules", { agent, snippets }, (test) => {
     await defer(pod, serving("web", [one]));
   });
 
-  test("while a reload is pending, access rules still update after HAProxy has rejected a runtime command", async (pod) => {
+  test("after HAProxy rejects a runtime update with an invalid regex, a corrected ACL applies without waiting for the reload", async (pod) => {
     await defer(pod, expressions("^/one"));
     assert.is(await pod.deploy(expressions("^/one", "^/(")), "scheduled");
     assert.match((await pod.client.state()).reload_owed!, "rejected");
@@ -338,7 +338,7 @@ podSuite("pending frontend rules", { agent, snippets }, (test) => {
     assert.is((await pod.client.state()).worker_ops_plan_id, "");
   });
 
-  test("routes that await a reload keep returning 503 after the regex path map is replaced at runtime", async (pod) => {
+  test("new routes that return 503 until a pending reload are not exposed early by a runtime update of the regex path map", async (pod) => {
     const regex = (name: string) => service(name, undefined, { annotations: { regex: `^${name}\\.test/[0-9]+` } });
     await pod.deploy(regex("z"), annotated("z", "web", {}, "z.test/other"), annotated("a", "web", {}, "a.test/other"));
     await pod.deploy(regex("a"));

@@ -87,7 +87,7 @@ const podsOf = ({ pools }: State, name: string) => pools[name].map((index) => PO
 const servicesOf = (state: State) => Object.keys(POOLS).flatMap((name) => serving(name, podsOf(state, name)));
 
 podSuite("edits during a pending reload", { agent }, (test) => {
-  test("random edits during a pending reload keep allow lists enforced and routes on their current endpoints", async (pod) => {
+  test("after random route and endpoint edits during a pending reload, requests follow the latest endpoints and IP allow lists", async (pod) => {
     let routes = routesOf(initial());
     const other = annotated("other", "green", { "auth-secret": "users" });
     await pod.deploy(routes, servicesOf(initial()), other, passwords("users", PASSWORD_HASHES[0]));

@@ -38,13 +38,13 @@ const answers = (pod, ...issuers) => Promise.all(issuers.map(({ headers }) => po
 // Only the first deployment reloads, so whatever works afterwards has needed no reload.
 podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }, (test) => {
   const tenants = Array.from({ length: 18 }, (_, i) => `team${i}`);
-  test("a JWT key in the initial configuration accepts its tokens, and tokens of other keys get 401", async (pod) => {
+  test("a route with JWT auth accepts a token signed with its configured key, and returns 401 for a token from an unknown key", async (pod) => {
     const others = tenants.map((name) => [workload({ ...web, name: `${name}/web` }), site(`${name}/app`, {})]);
     assert.is(await pod.deploy(workload(web), keys(first), guarded(), site("app", {}), ...others), "reload");
     assert.equal(await answers(pod, first, stranger), ["web", 401]);
   });
 
-  test("a namespace's first rate limit takes a spare or freed stick table and is enforced without a reload", async (pod) => {
+  test("the first rate limit annotation in a namespace is enforced without a reload", async (pod) => {
     const limit = async (name) => {
       assert.is(
         await pod.deploy(site(`${name}/app`, { "rate-limit-requests": 2, "rate-limit-period": "1h" })),
@@ -101,7 +101,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
     }
   });
 
-  test("a new JWT key works without a reload on HAProxy 3.4, and gives 503 until the reload on older versions", async (pod, version) => {
+  test("a newly added JWT verification key takes effect without a reload on HAProxy 3.4, but not on older versions", async (pod, version) => {
     const isRuntime = version === "3.4";
     assert.is(await pod.deploy(keys(first, second)), isRuntime ? "runtime" : "scheduled");
     assert.equal(await answers(pod, first, second, stranger), isRuntime ? ["web", "web", 401] : ["web", 503, 503]);
@@ -136,7 +136,7 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
   });
 });
 
-plain("adding timeouts.request with retries needs a reload if the agent cannot add Unix socket servers", async () => {
+plain("giving an HTTPRoute retries and a request timeout needs a reload if the HAProxy pod cannot add Unix socket servers live", async () => {
   const live = withGatewayClass({}).put(gateway("edge", [listener("http", "HTTP", 80)]), service("web"));
   const planOf = async (rule) => (await live.put(httpRoute("app", "web", rule)).render()).result.plan;
   const [before, after] = [await planOf({}), await planOf({ retry: {}, timeouts: { request: "1s" } })];
@@ -145,7 +145,7 @@ plain("adding timeouts.request with retries needs a reload if the agent cannot a
 });
 
 plain(
-  "if the agent cannot update JWT keys at runtime, adding a key needs a reload but removing one does not",
+  "if the HAProxy pod cannot update JWT keys at runtime, adding a key needs a reload but removing a key does not",
   async () => {
     const live = new Libraries().put(service("web"), guarded());
     const planOf = async (...issuers) => (await live.put(keys(...issuers)).render()).result.plan;

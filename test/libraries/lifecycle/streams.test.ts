@@ -71,7 +71,7 @@ podSuite("streams", {}, (test) => {
       await until("everything has drained", async () => (await draining(pod)).length === 0);
     });
 
-  test("a queued request is served after its backend was replaced", async (pod) => {
+  test("a request waiting in HAProxy's queue is served even if its Ingress's maxconn-server annotation changes meanwhile", async (pod) => {
     const limited = (limit: string) =>
       site("app", { "haproxy-haptic.org/maxconn-server": limit, "haproxy-haptic.org/timeout-queue": "1m" });
     await pod.deploy(...base(), limited("1"));
@@ -87,7 +87,7 @@ podSuite("streams", {}, (test) => {
     await until("everything has drained", async () => (await draining(pod)).length === 0);
   });
 
-  test("a request that is being authenticated is served after its backend was replaced", async (pod) => {
+  test("a request waiting for external auth is served even if its Ingress's maxconn-server annotation changes meanwhile", async (pod) => {
     const authUrl = { "haproxy-haptic.org/auth-url": "http://other.default.svc.cluster.local/check" };
     await pod.deploy(...base(), site("app", authUrl));
     green.isHanging = true;
@@ -113,7 +113,7 @@ podSuite("streams", {}, (test) => {
     assert.equal([await outcome, await pod.outcome("old.test")], ["app-1", 404]);
   });
 
-  test("re-adding a draining endpoint with another appProtocol causes a reload, and its stream stays open", async (pod) => {
+  test("a streaming response stays open when its endpoint is removed and then added back with a changed appProtocol", async (pod) => {
     await pod.deploy(...base());
     const stream = await pod.openStream("site.test");
     await pod.deploy(serving("app", []));

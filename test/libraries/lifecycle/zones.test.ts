@@ -97,7 +97,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     }
   });
 
-  test("changed topology hints apply as a runtime server update, and sticky sessions keep their pods", async (pod) => {
+  test("changing an EndpointSlice's topology hints shifts traffic to the newly preferred pods without a reload", async (pod) => {
     const sessions = [];
     for (const host of ["sticky.test", "sticky.gateway.test"]) {
       const responses = await Promise.all([1, 2, 3, 4, 5, 6].map(() => pod.get(host)));
@@ -188,7 +188,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     assert.ok(shareOf(await sample(pod, "app.test", 24), [a[0]]) > 0.25);
   });
 
-  test("traffic is spread over all pods if one lacks a valid topology hint, or no hint names HAProxy's zone", async (pod) => {
+  test("traffic is spread evenly over all pods of a Service if any of its endpoints lacks a valid topology hint", async (pod) => {
     for (const fields of [{ hints: undefined }, hintedFor("b,zone:a")]) {
       await pod.deploy(slice("app", pairs, (app) => (app === c[0] ? fields : {})));
       await assertEven(pod, "app.test", pairs);
@@ -205,7 +205,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     await pod.deploy(node("a"));
   });
 
-  test("topology hints apply only once a Service opts in, which needs no reload on HAProxy 3.4", async (pod, version) => {
+  test("a Service's topology hints are ignored until the Service opts in with the annotation topology-mode: Auto", async (pod, version) => {
     await pod.deploy(service("mode"), slice("mode", pairs), site("mode"));
     await assertEven(pod, "mode.test", pairs);
     const annotations = { "service.kubernetes.io/topology-mode": "Auto" };
@@ -213,7 +213,7 @@ podSuite("zone-aware routing", { libraries: ["zone-aware-routing"] }, (test) => 
     await assertPrefers(pod, "mode.test", a);
   });
 
-  test("random load balancing follows topology hints, while hashing ignores them and the Service gets an Event", async (pod) => {
+  test("hash-based load balancing ignores a Service's topology hints, and the Service gets a TopologyIgnored Event", async (pod) => {
     await pod.deploy(
       site("hash", { "consistent-hash-by": "$request_uri" }, "app"),
       site("random", { "load-balance": "random" }, "app"),

@@ -58,7 +58,7 @@ trafficSuite(
   "--compare",
   (version) => allDialects({ version }).put(workload(web), unchanged, changed),
   (test) => {
-    test("migrate-check --compare exits 0 if both proxies answer alike, using safe methods within --concurrency", async ({
+    test("migrate-check --compare exits 0 if the old ingress controller and HAPTIC give the same response to every request", async ({
       proxy,
     }) => {
       mostOpen = 0;
@@ -73,7 +73,7 @@ trafficSuite(
       }
     });
 
-    test("migrate-check --compare lists newly allowed requests, then newly blocked ones, then other differences", async ({
+    test("migrate-check --compare lists requests that the old controller denies but HAPTIC allows before all other differences", async ({
       proxy,
     }) => {
       const { code, out } = await compare(oldAddress, `http://${proxy.address}:8080`, "-f", "changed.json");

@@ -123,7 +123,7 @@ trafficSuite(
       assert.deepEqual([others, eventsFor("websocket-services")], [[], []]);
     });
 
-    test("after a migration, access restrictions still give 403 on ingress-nginx, HAPTIC and other-class Ingresses", async ({
+    test("with the settings that migrate-check suggests, Ingresses with access restrictions return 403 to disallowed clients", async ({
       proxy,
     }) => {
       for (const name of ["office", "native", "other"]) assert.equal(await outcome(proxy, name), 403, name);
@@ -169,7 +169,7 @@ trafficSuite(
 );
 
 plainTest(
-  "annotations unknown to ingress-nginx neither fail migrate-check nor make it turn on support for them",
+  "migrate-check reports an annotation that ingress-nginx does not know as ignored, not as a migration problem",
   () => {
     for (const { name } of lacking.map(({ metadata }) => metadata)) {
       const [finding, ...rest] = findingsOf(report, name);
@@ -194,7 +194,7 @@ plainTest("migrate-check suggests a fix for a security setting that ingress-ngin
 });
 
 plainTest(
-  "migrate-check reports Helm values that enable an annotation ingress-nginx ignored, or disable one it used",
+  "migrate-check reports a problem if HAPTIC's settings would activate an annotation that ingress-nginx ignored",
   async () => {
     const pick = (...names) => cluster.filter(({ metadata }) => names.includes(metadata.name));
     const judge = (objects, nginxIngress) =>
@@ -208,7 +208,7 @@ plainTest(
 );
 
 plainTest(
-  "migrate-check reports an nginx.org deny rule as unenforced unless the IngressClass is ingress-nginx's",
+  "migrate-check warns that an Ingress of F5's NGINX controller would lose the deny rule in its nginx.org/server-snippets",
   async () => {
     const guard = { "nginx.org/server-snippets": "deny all;", ...nginx({ "enable-cors": true }) };
     const { objects, ...rest } = await check([

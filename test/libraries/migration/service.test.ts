@@ -63,7 +63,7 @@ needing(test, missingPrograms("helm"))(
   },
 );
 
-test("migrate-check warns of exposure if the Helm values omit the controller Service's access restrictions", async () => {
+test("migrate-check reports a security risk if HAPTIC's settings omit the loadBalancerSourceRanges of ingress-nginx's Service", async () => {
   const found = verdicts(
     await check(internal, { settings: { libraries: ["nginx-ingress"], extraContext: {} } }),
     "edge",
@@ -71,12 +71,12 @@ test("migrate-check warns of exposure if the Helm values omit the controller Ser
   assert.deepEqual([found["metadata.annotations"], found["spec.loadBalancerSourceRanges"]], ["exposed", "exposed"]);
 });
 
-test("migrate-check warns of exposure if the controller's Service is private only through its fixed IP", async () => {
+test("migrate-check reports a security risk if only a fixed private MetalLB IP keeps ingress-nginx's Service off the internet", async () => {
   const report = await check([shop, published("edge", {}, { "metallb.io/loadBalancerIPs": "192.168.1.9" })]);
   assert.deepEqual(verdicts(report, "edge"), { "metallb.io/loadBalancerIPs": "exposed" });
 });
 
-test("migrate-check copies the controller Service's type and ports, and reports a second one as not migrated", async () => {
+test("migrate-check copies the type and ports of ingress-nginx's Service into the suggested Helm values", async () => {
   const report = await check([
     shop,
     controller({}, "--tcp-services-configmap=nginx/tcp"),
@@ -93,7 +93,7 @@ test("migrate-check copies the controller Service's type and ports, and reports 
   assert.deepEqual(verdicts(report, "edge-internal"), { Service: "lost" });
 });
 
-test("migrate-check suggests ClusterIP for a hostNetwork controller, and notes a Service missing from its input", async () => {
+test("migrate-check suggests a ClusterIP Service for HAProxy if ingress-nginx runs with hostNetwork", async () => {
   assert.equal((await check([shop, controller({ hostNetwork: true })])).helmValues.haproxy.service.type, "ClusterIP");
   assert.match((await check([shop, controller()])).notes.join(), /Service of ingress-nginx is not in the input/);
 });

@@ -201,7 +201,7 @@ plainTest("migrate-check translates every setting of a sample ingress-nginx inst
 });
 
 plainTest(
-  "migrate-check flags an allow list missing from Helm values as a security risk, but not a body size limit",
+  "migrate-check reports a security risk if HAPTIC's settings omit the ingress-nginx ConfigMap's whitelist-source-range",
   async () => {
     const { routeDefaults: _, ...rest } = extraContext;
     const found = verdicts(
@@ -216,7 +216,7 @@ plainTest(
 );
 
 plainTest(
-  "migrate-check --class reads only that controller's settings, and lists those it cannot translate",
+  "with two ingress-nginx installations, migrate-check --class reads only the settings of the one that serves that class",
   async () => {
     const objects = [
       site("plain", {}, "web", { ingressClassName: "internal" }),
@@ -256,7 +256,7 @@ plainTest(
 );
 
 plainTest(
-  "migrate-check flags an untranslatable identity header as a security risk, but not a timestamp header",
+  "migrate-check reports a security risk if it cannot translate an X-User header in ingress-nginx's proxy-set-headers",
   async () => {
     const { objects } = await check([
       site("plain", {}),
