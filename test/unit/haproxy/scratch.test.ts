@@ -10,7 +10,7 @@ import { claimScratch } from "../../../src/haproxy/binary/scratch.ts";
 const parent = mkdtempSync(join(tmpdir(), "haptic-scratch-test-"));
 test.after(() => rmSync(parent, { recursive: true, force: true }));
 
-test("a new process removes the temporary directory of a killed process, and no other directory", async () => {
+test("creating a temporary directory removes one left by a killed process, but not one that a running process uses", async () => {
   mkdirSync(join(parent, "other-1"));
   mkdirSync(join(parent, "part-without-owner"));
   const living = await claimScratch(parent, "part-");

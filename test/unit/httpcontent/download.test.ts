@@ -84,7 +84,7 @@ test("no request reaches a destination outside the allow-list, whether by IP add
   assert.is(other.requests.length, 0);
 });
 
-test("CLI commands download a template's URLs only with --fetch, and report skipped or failed downloads", async () => {
+test("a CLI command downloads the URLs that templates request only if --fetch is passed", async () => {
   const notes = [];
   const load = (list, path) =>
     directSources(list, (note) => notes.push(note)).http.load([{ request: request(path) }], signal);
@@ -96,7 +96,7 @@ test("CLI commands download a template's URLs only with --fetch, and report skip
   ]);
 });
 
-test("a failed download is retried with backoff, reported at the third failure, and not repeated on success", async () => {
+test("a failing download is retried after 1, 2 and 4 seconds, and its error is reported only at the third failure", async () => {
   let now = 0;
   const respond = () =>
     now < 7_000 ? Promise.reject(new Error("down")) : Promise.resolve({ body: { digest: "a", data: "a" } });

@@ -223,7 +223,7 @@ test("a rotated token file is read again at once after a 401, and otherwise peri
   await server.close();
 });
 
-test("half-written credential files during a rotation keep the previous credentials in use", async () => {
+test("the Kubernetes client keeps sending the last token it read if the token file disappears", async () => {
   const directory = mkdtempSync(join(tmpdir(), "haptic-token-"));
   const tokenFile = join(directory, "token");
   writeFileSync(tokenFile, "one");

@@ -52,7 +52,7 @@ test("the Kubernetes client trusts an intermediate CA, directly and through a pr
   proxy.close();
 });
 
-test("mutual TLS with an intermediate CA accepts clients that it signed, but not those its root signed", async () => {
+test("an HAProxy pod's agent that trusts an intermediate CA answers 401 to a client certificate issued by the root CA", async () => {
   const handlers = { state: async () => ({ status: 200, body: {} }) };
   const server = await createAgentServer({
     identity: { tlsDir: directory, tlsClientName: "peer" },

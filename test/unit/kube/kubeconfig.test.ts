@@ -40,7 +40,7 @@ function plugin(script: string) {
   };
 }
 
-test("in a KUBECONFIG list the first definition wins, and missing or empty files are skipped", async () => {
+test("if two files in KUBECONFIG define the same user, the token from the first file is used", async () => {
   const files = [
     join(directory, "missing"),
     write("empty", ""),

@@ -242,7 +242,7 @@ test("if every watch fails with 410 Gone, the client backs off before it lists t
   await bench.close();
 });
 
-test("after a long backoff, an expired resourceVersion still causes a new list at once", async () => {
+test("a watch that gets 410 Gone lists the objects again at once, even if earlier errors had increased the retry delay", async () => {
   const { bench, watch } = await watching();
   watch.response.destroy();
   for (let i = 0; i < 5; i++) (await probe(bench)).json(404, { kind: "Status", code: 404, reason: "NotFound" });
@@ -306,7 +306,7 @@ test("a watch relists if the API server comes back with an older resourceVersion
   await bench.close();
 });
 
-test("a watch that keeps receiving bookmarks reports no error after the idle timeout", async () => {
+test("BOOKMARK events keep an otherwise idle watch from failing with a timeout", async () => {
   const { bench, watch } = await watching({ idleLimitMs: 150 });
   for (let i = 11; i < 18; i++) {
     watch.event("BOOKMARK", { metadata: { resourceVersion: String(i) } });

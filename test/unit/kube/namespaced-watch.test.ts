@@ -22,7 +22,7 @@ function start() {
   };
 }
 
-test("a multi-namespace watch is synced once every namespace is listed, and includes changes made meanwhile", () => {
+test("a watch over several namespaces delivers its initial objects only after every namespace has been listed", () => {
   const send = start();
   assert.equal(send("a", "RELIST", "PAGE x y", "SYNCED", "DELETED x", "ADDED z"), ["RELIST"]);
   assert.equal(send("b", "RELIST", "PAGE stale", "FAULT", "RELIST", "PAGE w"), ["FAULT"]);

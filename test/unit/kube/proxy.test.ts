@@ -24,7 +24,7 @@ test("NO_PROXY bypasses the proxy for matching CIDR ranges, IP addresses, domain
   }
 });
 
-test("an HTTPS API server's proxy is the kubeconfig's, else HTTPS_PROXY before https_proxy, never HTTP_PROXY", () => {
+test("the proxy for an HTTPS API server is the kubeconfig's proxy-url if set, otherwise HTTPS_PROXY, and never HTTP_PROXY", () => {
   const server = "https://example.com";
   assert.is(selectProxy({ server }, { HTTP_PROXY: "a" }), undefined);
   assert.is(selectProxy({ server }, { HTTPS_PROXY: "a", https_proxy: "b" })?.host, "a");

@@ -38,7 +38,7 @@ async function secureServer(identity: { certificate: string; key: string }, ca: 
   return { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, clients, server };
 }
 
-test("after a client certificate rotation, new connections use the new one and open watches continue", async () => {
+test("the Kubernetes client switches to a rotated client certificate without interrupting an open watch", async () => {
   const authority = await createAuthority("test", new Date());
   const { url, clients, server } = await secureServer(
     await authority.issue(["127.0.0.1"], "server"),

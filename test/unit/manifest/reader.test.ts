@@ -122,7 +122,7 @@ test("the manifest reader returns every object of concatenated JSON and of lists
   ]);
 });
 
-test("kustomizations and objects with generateName are skipped with a note", () => {
+test("the manifest reader skips a Kustomization and an object named only by generateName, with a notice instead of an error", () => {
   const { problems, notes } = parseObjects(
     "kind: Kustomization\n---\n{apiVersion: batch/v1, kind: Job, metadata: {generateName: a-}}",
     "f",

@@ -148,7 +148,7 @@ test("the metric series of an HAProxy pod are removed when the pod is gone", asy
   assert.not.match(await figures.registry.metrics(), 'pod="n/one"');
 });
 
-test("the component diagram shows every controller state machine, with an edge for each event it consumes", async () => {
+test("the dashboard's architecture diagram shows every state machine of the controller and the events that it receives", async () => {
   const charts = (await loadMachines()).filter(
     ({ file }) => !/^(agent|dev|ratelimit|signin|telemetry)|supervisor/.test(file),
   );

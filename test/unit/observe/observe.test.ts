@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { EventHistory, FaultRegistry, startDebugServer } from "../../../src/observe/index.ts";
 
-test("an error reported repeatedly for an object keeps its first timestamp, and is cleared when reports stop", () => {
+test("the controller's list of current errors keeps the time of first occurrence when an object's error is reported again", () => {
   let now = 0;
   const changes: string[] = [];
   const faults = new FaultRegistry(
@@ -26,7 +26,7 @@ test("an error reported repeatedly for an object keeps its first timestamp, and 
   assert.equal(changes, ["Thing a Bad began", "Thing a Bad began", "Thing b Refused began", "Thing a Bad ended"]);
 });
 
-test("the debug event history shows events and fields under their public names, not their internal ones", () => {
+test("the debug server's event history lists the internal event PLAN.REJECTED under its public name PLAN.REFUSED", () => {
   const history = new EventHistory();
   history.add(1, { type: "PLAN.REJECTED" });
   history.add(2, { type: "WATCH.FAULTED", isRejected: true });

@@ -36,14 +36,14 @@ for (const [line, isDeaf] of [
   });
 }
 
-test("a server line that references a CA file is found in the middle of a long configuration", () => {
+test("the search for servers that use a changed CA file finds a server line in the middle of a 10,000-line haproxy.cfg", () => {
   const filler = Array.from({ length: 5_000 }, (_, i) => `    # filler ${i}\n`).join("");
   const line = "    server s 10.0.0.1:443 ssl ca-file ssl/ca.pem\n";
   assert.is(findStaleReference("ssl/ca.pem", planOf(filler + line + filler, "1\n")), line.trim());
   assert.is(findStaleReference("ssl/ca.pem", planOf(filler + filler, "1\n")), undefined);
 });
 
-test("changing the CA file of servers without a client certificate needs a reload, and the cause is reported", () => {
+test("a changed CA file needs a reload if a server line without a client certificate uses it", () => {
   const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
   const servers = "backend b\n    server s 10.0.0.1:443 ssl ca-file ssl/ca.pem\n";
   const deaf = diffPlans(planOf(servers, "2\n"), planOf(servers, "1\n"), options);
@@ -53,7 +53,7 @@ test("changing the CA file of servers without a client certificate needs a reloa
   assert.equal(kinds(diffPlans(planOf(bind, "2\n"), planOf(bind, "1\n"), options).ops), ["ca_set"]);
 });
 
-test("a changed CA file needs a reload on HAProxy 3.0, whose binds would lose their certificates", () => {
+test("on HAProxy 3.0, changing the CA file of a bind line needs a reload", () => {
   const options = { haproxyVersion: "3.0.11", agentOps: ALL_OPS };
   const bind = "frontend f\n    bind :443 ssl crt a.pem ca-file ssl/ca.pem\n";
   const { reasons } = diffPlans(planOf(bind, "2\n"), planOf(bind, "1\n"), options);

@@ -44,7 +44,7 @@ function plan(count: number, address = "10.0.0.1"): RenderPlan {
   });
 }
 
-test("a rendered configuration has the same ID and gives the same diff after serializing and decoding", async () => {
+test("a rendered configuration with 2,000 backends keeps its ID when it is serialized and decoded", async () => {
   const before = plan(2000);
   const blob = (await encodePlan(before, pause)) as Buffer;
   const back = await decodePlan(blob, pause);
@@ -78,7 +78,7 @@ test("decoding a serialized configuration rejects truncated or corrupt data and 
   await refused(other);
 });
 
-test("serializing a configuration keeps its crt-list flags and the route that each backend came from", async () => {
+test("a serialized and decoded configuration retains the name of the route that each backend was rendered for", async () => {
   const trees = emptyTrees();
   const backend = planBackend({ name: "a", servers: [], shape: "dynamic" }, "backend a\n");
   const of = (origin: string): RenderPlan =>

@@ -39,7 +39,7 @@ test("inserting a line in a long file changes only a few of the blocks that the 
   assert.ok(after.filter((block) => !known.has(block.digest)).length <= 4);
 });
 
-test("a file's digest is the SHA-256 over raw block digests and big-endian sizes", () => {
+test("the digest of a file that is split into blocks is the SHA-256 of each block's hash followed by the block's size", () => {
   const blocks = [blockOf(Buffer.from("a\n")), blockOf(Buffer.from("bc\n"))];
   const expected = createHash("sha256");
   for (const block of blocks) {

@@ -8,14 +8,14 @@ const blocksOf = (list) => cutBlocks(`${list.join("\n")}\n`);
 const before = blocksOf(lines);
 const affected = (list) => affectedEntries(before, blocksOf(list))?.map((entries) => entries.map(({ cert }) => cert));
 
-test("a crt-list diff compares a new line only with the first entry and those sharing its SNI or certificate", () => {
+test("diffing a 10,000-line crt-list skips non-default entries that share neither SNI nor certificate with the added line", () => {
   assert.equal(affected(lines.toSpliced(5_000, 0, "20.pem H9000.example")), [
     ["0.pem", "20.pem", "9000.pem"],
     ["0.pem", "20.pem", "20.pem", "9000.pem"],
   ]);
 });
 
-test("a crt-list diff compares a new line without SNI filters with every entry", () => {
+test("diffing a crt-list examines every existing entry if the added line has no SNI filter", () => {
   assert.is(affected(lines.toSpliced(5_000, 0, "any.pem"))[0].length, lines.length);
 });
 

@@ -16,7 +16,7 @@ import {
 import { blockOf } from "../../../src/plan/tree/chunks.ts";
 import { ALL_OPS, diff, kinds, OPTIONS, plan, PROFILE, server, type World } from "./worlds.ts";
 
-test("an unchanged configuration is a no-op, and a pod with an unknown one gets all files and a reload", () => {
+test("an HAProxy pod is reloaded if the controller does not know which configuration the pod runs", () => {
   const world: World = { backends: { a: { servers: [server("s1")] } } };
   assert.is(diff(world, world).verdict, "noop");
   const unknown = diffPlans(plan(world), undefined, OPTIONS);
@@ -127,7 +127,7 @@ test("on HAProxy 3.4 a backend is added before its map entries, and deleted afte
   assert.equal(ops[0], { kind: "backend_add", backend: "b", profile: "haptic-be-1", guid: "g" });
 });
 
-test("a new backend needs a reload before HAProxy 3.4, with a stick-table, or with a new defaults section", () => {
+test("adding a backend needs no reload on HAProxy 3.4, unless the backend has a stick-table or needs a new defaults section", () => {
   const next: World = { backends: { a: {} } };
   assert.is(diff(next, {}, { haproxyVersion: "3.2.1" }).verdict, "reload");
   assert.is(
@@ -138,7 +138,7 @@ test("a new backend needs a reload before HAProxy 3.4, with a stick-table, or wi
   assert.is(diff(next, {}).verdict, "runtime");
 });
 
-test("while a reload is pending, servers are added, changed and disabled at run time, but backends are not", () => {
+test("while a reload is pending, the servers of existing backends are updated through the Runtime API", () => {
   const server = (name: string, port: number) => ({ name, address: "10.0.0.1", port });
   const before = plan({
     backends: { a: { servers: [server("s1", 1), server("s2", 2)] }, b: { servers: [server("s1", 1)] } },
@@ -159,11 +159,11 @@ test("while a reload is pending, servers are added, changed and disabled at run 
   assert.equal(diffPlans(after, before, { ...OPTIONS, agentOps: poor }).inPlaceOps, [], "all of them or none");
 });
 
-test("removing an unused defaults section only rewrites the file, without a reload", () => {
+test("removing an unused defaults section rewrites haproxy.cfg without a reload", () => {
   assert.is(diff({ profiles: [] }, {}).verdict, "file_only");
 });
 
-test("changing a backend's mode, balance, guid, directives or default-server gives a reload reason naming it", () => {
+test("changing a backend setting such as mode or balance needs a reload, and the reported reason names the setting", () => {
   const base: Partial<BackendRecord> = { servers: [server("s1")] };
   for (const change of [
     { mode: "tcp" },
@@ -194,7 +194,7 @@ test("comments and blank lines in a backend section do not count as a configurat
   assert.is(of("backend a\n    server s 10.0.0.2:80\n", "backend a\n    server s 10.0.0.1:80\n"), "reload");
 });
 
-test("adding a server needs a reload if the backend's raw directives contain balance source", () => {
+test("adding a server needs a reload if the template writes 'balance source' into the backend as plain text", () => {
   const body = "    balance source";
   const { reasons } = diff({ backends: { a: { body, servers: [server("s")] } } }, { backends: { a: { body } } });
   assert.match(reasons[0] as string, "balance source");
@@ -205,7 +205,7 @@ test("changing a haproxy.cfg section needs a reload, and the reported reason nam
   assert.equal(reasons, ["frontend http changed"]);
 });
 
-test("a change needs a reload if the agent does not support its runtime operation", () => {
+test("adding a map entry needs a reload if the agent in the HAProxy pod does not support the map_add operation", () => {
   const known = new Set(ALL_OPS);
   known.delete("map_add");
   const { verdict, reasons } = diff({ maps: { "maps/m": "a b\n" } }, { maps: { "maps/m": "" } }, { agentOps: known });
@@ -213,7 +213,7 @@ test("a change needs a reload if the agent does not support its runtime operatio
   assert.match(reasons[0] as string, "map_add");
 });
 
-test("a map is updated per entry, but replaced whole for duplicate keys or a changed value with spaces", () => {
+test("a changed HAProxy map is updated entry by entry where possible, and replaced whole in cases such as a duplicate key", () => {
   const change = (before: string, after: string, ordered = false) =>
     diff({ maps: { "maps/m": after }, ordered }, { maps: { "maps/m": before }, ordered }).ops;
   assert.equal(change("a 1\nb 2\nc 3\n", "a 1\nb 4\nd x y\n"), [
@@ -243,7 +243,7 @@ test("a map that the worker has not loaded is only written to disk", () => {
   assert.is(diff({ maps: { "maps/m": "a 2\n" } }, { maps: { "maps/m": "a 1\n" } }, { loaded }).verdict, "file_only");
 });
 
-test("certificates are updated or created before a crt-list uses them; removed ones are only deleted from disk", () => {
+test("a new certificate is loaded through the Runtime API before the crt-list entry that refers to it is added", () => {
   const before: World = { certs: { "ssl/a.pem": "1" }, crtList: "ssl/a.pem a.example\nssl/z.pem z.example\n" };
   const { verdict, ops } = diff(
     {
@@ -332,7 +332,7 @@ test("a server that was added disabled gets its health checks when it is enabled
   ]);
 });
 
-test("removing a backend needs a reload before HAProxy 3.4, or if the backend is not dynamic", () => {
+test("removing a backend needs a reload before HAProxy 3.4, or if the backend is marked as unfit for run-time changes", () => {
   assert.equal(diff({}, { backends: { a: {} } }, { haproxyVersion: "3.2.1" }).reasons, [
     "backend a is gone, which requires a reload before HAProxy 3.4",
   ]);
@@ -353,7 +353,7 @@ test("the keywords of a server added at run time override those of default-serve
   ]);
 });
 
-test("a server added at run time gets check-ssl and check-send-proxy where haproxy.cfg would imply them", () => {
+test("a server with ssl and send-proxy-v2 also gets check-ssl and check-send-proxy when added through the Runtime API", () => {
   const names = (extra: string): string[] | undefined =>
     diff(
       { backends: { a: { servers: [server("s", "10.0.0.1", { extra })] } } },
@@ -383,7 +383,7 @@ test("a certificate or crt-list that the worker has not loaded is only written t
   assert.is(diff(world("2", "ssl/a.pem b\n"), world("1", "ssl/a.pem a\n"), { loaded }).verdict, "file_only");
 });
 
-test("a changed auxiliary file, such as an error page, causes a reload only if it is declared to need one", () => {
+test("a changed error page file causes a reload only if its reloadOnPush option is set", () => {
   const general = (content: string, reload: boolean): World => ({
     general: { "general/503.http": { text: content, reload } },
   });
@@ -392,7 +392,7 @@ test("a changed auxiliary file, such as an error page, causes a reload only if i
   assert.equal(diff({}, general("1", false)).removed, ["general/503.http"]);
 });
 
-test("a change with too many runtime operations or too many backends falls back to a reload", () => {
+test("adding 30 backends at once needs a reload if it exceeds the limit on Runtime API commands or on changed backends", () => {
   const many = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`b${i}`, { servers: [server("s")] }]));
   assert.is(diff({ backends: many }, {}).verdict, "runtime");
   assert.is(diff({ backends: many }, {}, { maxOps: 100 }).verdict, "reload");
@@ -494,7 +494,7 @@ function run(model: Model, op: Op, next: World): void {
   }
 }
 
-test("runtime operations turn the old configuration into the new one, and no map entry ever lacks its backend", () => {
+test("for random changes to backends, servers and maps, the computed Runtime API commands produce the desired configuration", () => {
   const record = fc.uniqueArray(
     fc.record({
       name: fc.constantFrom("s1", "s2", "s3", "s4"),

@@ -24,7 +24,7 @@ const standIn = (loaded: object, planned: object, shared: World = {}) =>
     { ...shared, backends: { loaded, planned }, maps: { ...shared.maps, [ROUTES]: "new planned\n" } },
   );
 
-test("a route whose backend awaits a reload uses a running one only if upstream, ACLs and protocol match", () => {
+test("until a reload adds its backend, a new route borrows a running backend only if Service, ACLs and protocol are equal", () => {
   const [deny, marked] = [{ body: "http-request deny" }, { body: "http-request set-header a b # haptic:no-guard" }];
   const connecting = (extra: string) => app({ servers: [server("s", "10.0.0.1", { extra })] });
   assert.is(standIn(app(), app(marked)), "loaded");
@@ -41,7 +41,7 @@ test("a route whose backend awaits a reload uses a running one only if upstream,
   }
 });
 
-test("a route that reaches a not yet loaded backend through another is mapped to an equivalent running one", () => {
+test("if a new route's backend forwards to a backend that awaits a reload, the route uses an equivalent running backend", () => {
   const [relay, structural] = [{ forwardsTo: "planned" }, app({ shape: "structural" })];
   const before = plan({ backends: { loaded: app() }, maps: { [ROUTES]: "" } });
   const after = plan({ backends: { loaded: app(), relay, planned: structural }, maps: { [ROUTES]: "new relay\n" } });
@@ -49,7 +49,7 @@ test("a route that reaches a not yet loaded backend through another is mapped to
   assert.equal(ops, [{ kind: "map_add", path: ROUTES, key: "new", value: "loaded" }]);
 });
 
-test("a route whose backend awaits a reload uses a running one only if their access-control map entries match", () => {
+test("until a reload adds its backend, a new route does not borrow a running backend whose map-based deny rules differ", () => {
   const path = "maps/haptic-setting-limit.map";
   const lookUp = `http-request set-var(txn.limit) be_name,map_str(${path})`;
   const profiles = (rule: string) => [planProfile(PROFILE.name, `mode http\n${lookUp}\n${rule}\n`)];
@@ -63,7 +63,7 @@ test("a route whose backend awaits a reload uses a running one only if their acc
   assert.is(standIn(app(), app(), { maps: { "maps/sizes.map": "planned 1\n" } }), CLOSED);
 });
 
-test("a route moved to a backend that awaits a reload keeps its old one only if its access rules are unchanged", () => {
+test("until a reload adds a route's new backend, the old backend serves the route only if the route's access rules are unchanged", () => {
   const move = (from: string, to: string, more: World = {}) =>
     valueAfter(
       { ...more, backends: { old: app() }, maps: { [ROUTES]: `new old${from}\n` } },
@@ -77,7 +77,7 @@ test("a route moved to a backend that awaits a reload keeps its old one only if 
   assert.is(move(",x", ",y"), `${CLOSED},y`);
 });
 
-test("a not yet loaded backend's name is replaced anywhere in a map value, unless backend fields are declared", () => {
+test("a map value's reference to a backend that HAProxy has not loaded yet is replaced by the placeholder haptic-reload-pending", () => {
   const change = (more: World) =>
     valueAfter(
       { ...more, backends: { loaded: app() }, maps: { [ROUTES]: "" } },
@@ -86,7 +86,7 @@ test("a not yet loaded backend's name is replaced anywhere in a map value, unles
   assert.equal([change({ fields }), change({})], ["loaded:planned", `loaded:${CLOSED}`]);
 });
 
-test("while a CRL change awaits a reload, the backend gets new servers with the old CRL, but no new routes", () => {
+test("while a backend's new crl-file awaits a reload, a server added through the Runtime API uses the old crl-file", () => {
   const verified = (crl: string, ...names: string[]) =>
     app({ servers: names.map((name) => server(name, "10.0.0.1", { extra: `ssl crl-file ${crl}` })) });
   const [before, after] = [
@@ -113,7 +113,7 @@ test("while a CRL change awaits a reload, the backend gets new servers with the 
   );
 });
 
-test("a saved record of Runtime API changes is restored only for the same HAProxy worker and configuration", () => {
+test("the saved list of Runtime API changes made to an HAProxy worker is discarded if the worker or its configuration changed", () => {
   const world = (name: string, address: string): World => ({
     backends: { [name]: app({ servers: [server("s", address)] }) },
     maps: { [ROUTES]: `new ${name}\n` },

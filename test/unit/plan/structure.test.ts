@@ -35,7 +35,7 @@ const guards = (text: string): string =>
     .pieces.map((piece) => piece.guardDigest)
     .join();
 
-test("adding a line marked haptic:no-guard counts as a haproxy.cfg change, but not as an access-rule change", () => {
+test("a haproxy.cfg line with the comment '# haptic:no-guard' is ignored when checking whether access rules changed", () => {
   const base = "frontend web\n    bind :80\n";
   const marked = `${base}    bind :81 # haptic:no-guard\n`;
   assert.is.not(digests(marked), digests(base));
@@ -43,7 +43,7 @@ test("adding a line marked haptic:no-guard counts as a haproxy.cfg change, but n
   assert.is.not(guards(`${marked}    http-request deny\n`), guards(base));
 });
 
-test("edits in a section marked haptic:no-guard are not access-rule changes, but those in the next section are", () => {
+test("a haproxy.cfg section with '# haptic:no-guard' on its header is ignored when checking whether access rules changed", () => {
   const users = (name: string) => `userlist all # haptic:no-guard\n    user ${name}\n`;
   assert.equal(headers(users("a")), ["userlist all"]);
   assert.is(guards(users("a")), guards(users("b")));
@@ -51,11 +51,11 @@ test("edits in a section marked haptic:no-guard are not access-rule changes, but
     assert.is.not(guards(`${users("a")}${header}\n`), guards(`${users("a")}${header}\n    http-request deny\n`));
 });
 
-test("adding a line marked haptic:deferred does not count as a change to its haproxy.cfg section", () => {
+test("adding a line with the comment '# haptic:deferred' leaves the checksum of its haproxy.cfg section unchanged", () => {
   assert.is(digests("peers all\n    table a size 1 # haptic:deferred\n"), digests("peers all\n"));
 });
 
-test("a haproxy.cfg section's header, such as 'frontend web', can be read back from its lookup key", () => {
+test("sectionOf() extracts the header 'frontend web' from the key under which that haproxy.cfg section is stored", () => {
   assert.is(sectionOf(structureKey("frontend web", "mount 1 x")), "frontend web");
 });
 

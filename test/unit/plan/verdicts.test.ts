@@ -84,7 +84,7 @@ test("servers are added live with roundrobin, leastconn, random, first or consis
   reloads(change({ balance: "static-rr" }), /balance static-rr/);
 });
 
-test("a new server's TLS files are loaded at run time if the controller manages them, else by a reload", () => {
+test("a new server's certificate and CA file are loaded without a reload if they are among the files that HAPTIC renders", () => {
   const before: World = {
     backends: { a: {} },
     certs: { "ssl/c.pem": "c" },
@@ -125,7 +125,7 @@ test("while a reload is pending, a server whose CA file is not loaded is not add
   );
 });
 
-test("a removed server is disabled, then deleted once it is removable, without a reload", () => {
+test("a server is removed without a reload by 'disable server', 'wait srv-removable' and 'del server', in that order", () => {
   for (const haproxyVersion of ["3.0.1", "3.2.1", "3.4.7"]) {
     const { verdict, ops } = diff({ backends: { a: {} } }, withServer({}), { haproxyVersion });
     assert.equal([verdict, kinds(ops)], ["runtime", ["server_disable", "wait_srv_removable", "server_del"]]);
@@ -212,7 +212,7 @@ test("changing the text of a haproxy.cfg section needs a reload", () => {
   reloads(diff({ structure: { ...order, "listen l": "1" } }, {}), "listen l is new");
 });
 
-test("a backend needs a reload if its haproxy.cfg text changes in a way that its metadata does not describe", () => {
+test("adding the line 'http-reuse safe' to a backend needs a reload, even if the backend's servers are unchanged", () => {
   const of = (text: string): RenderPlan => {
     const record: BackendRecord = { name: "a", servers: [server("s")], shape: "structural" };
     const backend = { ...planBackend(record, text), origin: "Route default/web" };
@@ -229,7 +229,7 @@ test("a backend needs a reload if its haproxy.cfg text changes in a way that its
 
 const map = (text: string, ordered = false): World => ({ maps: { "maps/m": text }, ordered });
 
-test("an unordered map is updated per entry, but replaced whole for bulk changes, duplicate or unsafe keys", () => {
+test("an HAProxy map whose order is irrelevant is updated entry by entry for 3 changes, but replaced whole for 1,000 new keys", () => {
   const loaded = loadedWith({ maps: ["maps/m"] });
   assert.equal(kinds(diff(map("a 1\nb 3\nd 4\n"), map("a 1\nb 2\nc 3\n"), { loaded }).ops), [
     "map_set",
@@ -242,7 +242,7 @@ test("an unordered map is updated per entry, but replaced whole for bulk changes
   assert.equal(kinds(diff(map(lines(5000)), map(lines(0)), { loaded }).ops), ["map_replace"]);
 });
 
-test("an ordered map is replaced whole on a reorder or prepend, but per entry on an append or new value", () => {
+test("an HAProxy map whose order matters is replaced whole when an entry is prepended, but not when an entry is appended", () => {
   assert.equal(kinds(diff(map("b 2\na 1\n", true), map("a 1\nb 2\n", true)).ops), ["map_replace"]);
   assert.equal(kinds(diff(map("c 3\na 1\nb 2\n", true), map("a 1\nb 2\n", true)).ops), ["map_replace"]);
   assert.equal(kinds(diff(map("a 1\nb 2\nc 3\n", true), map("a 1\nb 2\n", true)).ops), ["map_add"]);
@@ -287,7 +287,7 @@ test("certificates and CA files are created, updated and unloaded at run time", 
   assert.is(diff({}, cas("1"), { loaded: loadedWith({}) }).verdict, "file_only", "nothing to unload");
 });
 
-test("a CA file in use is not unloaded, and changing it needs a reload if the agent cannot 'set ssl ca-file'", () => {
+test("a CA file that is no longer rendered stays loaded in HAProxy while a server refers to it", () => {
   const withCa = withServer({ extra: "ssl ca-file ssl/ca.pem" });
   const loaded = loadedWith({ caFiles: ["ssl/ca.pem"] });
   const gone = diff(withCa, { ...withCa, caFiles: { "ssl/ca.pem": "1" } }, { loaded });
@@ -310,7 +310,7 @@ const inList = {
   loaded: loadedWith({ crtLists: LIST, certs: ["0.pem", "a.pem", "b.pem", "d.pem"] }),
 };
 
-test("loaded crt-list entries change at run time, but adding, removing or reordering a list needs a reload", () => {
+test("adding or removing a crt-list entry needs no reload, but adding or removing a whole crt-list does", () => {
   const before = list("d.pem *\na.pem a.example\n");
   const added = diff(list("d.pem *\na.pem a.example\nb.pem b.example\n"), before, inList);
   assert.equal([added.verdict, kinds(added.ops)], ["runtime", ["crtlist_add"]]);
@@ -328,7 +328,7 @@ test("loaded crt-list entries change at run time, but adding, removing or reorde
   reloads(diff({}, before), "crt-list general/list.txt is gone");
 });
 
-test("a new crt-list entry's certificate is loaded at run time if the controller manages it, else by a reload", () => {
+test("a new crt-list entry needs a reload if its certificate is neither loaded in HAProxy nor rendered by HAPTIC", () => {
   const certs = { "a.pem": "a", "d.pem": "d" };
   const [before, after] = [list("d.pem\n"), list("d.pem\na.pem a.example\n")];
   const options = { loaded: loadedWith({ crtLists: ["general/list.txt"], certs: ["d.pem"] }) };
@@ -359,7 +359,7 @@ test("changing or removing an auxiliary file reloads HAProxy only if the file se
     assert.is(diff(next, before).verdict, "file_only");
 });
 
-test("a pod is reloaded if its configuration is unknown or in another format, or its agent lacks a command", () => {
+test("an HAProxy pod is reloaded if the record of its current configuration is missing or has a different schema version", () => {
   const next = plan(withServer({}));
   const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
   assert.equal(diffPlans(next, undefined, options).reasons, ["the pod's current plan is unknown"]);
@@ -371,7 +371,7 @@ test("a pod is reloaded if its configuration is unknown or in another format, or
   assert.equal([verdict, told[0]?.text], ["reload", "the agent does not know the operation server_set_weight"]);
 });
 
-test("diffing against a pod's serialized configuration gives the same commands as against the original", async () => {
+test("serializing and decoding the old configuration does not change the Runtime API commands computed for an update", async () => {
   const before: World = { ...withServer({}), ...map("a 1\nb 2\n"), ...list("d.pem *\n") };
   const after: World = { ...withServer({ weight: 9 }), ...map("a 1\nb 3\n"), ...list("d.pem *\ne.pem e.example\n") };
   const pause = async (): Promise<void> => {};

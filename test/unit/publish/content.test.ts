@@ -33,7 +33,7 @@ const refused = async (work: Promise<unknown>): Promise<PublishError> => {
   throw new Error("nothing was refused");
 };
 
-test("a file's checksum depends only on its bytes, and computing it yields to the event loop", async () => {
+test("computing the SHA-256 checksum of a 40,000-line file yields to the event loop", async () => {
   const content = lines(40_000);
   let pauses = 0;
   const sum = await checksumOf(text(content), async () => void (pauses += 1));

@@ -50,31 +50,31 @@ const ready = (status: FileStatus | undefined): string => {
   return `${condition?.status} ${condition?.reason} ${condition?.message}`;
 };
 
-test("a file's status is Ready if every pod's configuration has the same content at that path", () => {
+test("an HAProxyMapFile is Ready if every HAProxy pod runs with the map content that the resource holds", () => {
   const status = lacking(file(), [pod("a", "now"), pod("b", "same")]);
   assert.equal(had(status), [`a ${OWN}`, `b ${OWN}`]);
   assert.is(ready(status), "True OnEveryPod 2 of 2 HAProxy pods run it");
 });
 
-test("a file's status lists a pod that has another version of it, with that version's checksum if known", () => {
+test("an HAProxyMapFile's status lists each HAProxy pod with the checksum of the map version on that pod, if known", () => {
   const status = lacking(file(), [pod("a", "other"), pod("b", "none"), pod("c", ""), pod("d", "now")]);
   assert.equal(had(status), ["a sha256:other", "b -", "c -", `d ${OWN}`]);
   assert.is(ready(status), "False NotOnEveryPod 1 of 4 HAProxy pods run it");
 });
 
-test("a file's Ready condition is False with reason ReloadDue while a pod has the file but has not reloaded", () => {
+test("an HAProxyMapFile has Ready=False with reason ReloadDue while an HAProxy pod has received the map but not reloaded", () => {
   const status = lacking(file(), [pod("a", "now", { runningPlanID: "other" }), pod("b", "now")]);
   assert.is(ready(status), "False ReloadDue 1 of 2 HAProxy pods run it");
 });
 
-test("a file's status stays unchanged if its pods report a configuration that the controller no longer knows", () => {
+test("an HAProxyMapFile's status is left unchanged if the HAProxy pods report a configuration ID unknown to the controller", () => {
   const before = lacking(file(), [pod("a", "other"), pod("b", "now")]);
   assert.is(lacking(file(before), [pod("a", "forgotten"), pod("b", "forgotten")], LATER), undefined);
   const fresh = lacking(file(), [pod("a", "forgotten")]);
   assert.equal(had(fresh), ["a -"]);
 });
 
-test("a pod's error appears only in the status of the files that the pod lacks", () => {
+test("an HAProxyMapFile's status shows an HAProxy pod's update error only if the pod lacks the current version of the map", () => {
   const problem = { lastError: "connection refused", consecutiveErrors: 3 };
   const status = lacking(file(), [pod("a", "other", problem), pod("b", "now", problem)]);
   assert.equal(
@@ -83,7 +83,7 @@ test("a pod's error appears only in the status of the files that the pod lacks",
   );
 });
 
-test("a file's Ready condition is False without pods, and lastTransitionTime changes only when it flips", () => {
+test("the lastTransitionTime of an HAProxyMapFile's Ready condition changes with the condition's status, not with its reason", () => {
   const nowhere = lacking(file(), []);
   assert.is(ready(nowhere), "False NoPods no HAProxy pod is known");
   assert.is(lacking(file(nowhere), [], LATER), undefined);
@@ -94,7 +94,7 @@ test("a file's Ready condition is False without pods, and lastTransitionTime cha
   assert.is(there?.observedGeneration, 1);
 });
 
-test("no status is written to the Kubernetes object of an old file version that is about to be deleted", () => {
+test("no status is written to an HAProxyMapFile that holds an outdated or removed map", () => {
   const told: ReportedFile = { path: PATH, checksum: "sha256:former", status: undefined };
   const news = { pods: [pod("a", "now")], planId: "now", plan: (id: string) => plans[id], checksum: () => OWN };
   assert.is(lackingStatuses([["k", { reported: { ...told, key: "" } }]], news, NOW).size, 0);
@@ -102,7 +102,7 @@ test("no status is written to the Kubernetes object of an old file version that 
   assert.is(lackingStatuses([["k", { reported: { ...unneeded, key: "" } }]], news, NOW).size, 0);
 });
 
-test("a file's status stays below 250 kB with 1,000 pods that report long errors", () => {
+test("an HAProxyMapFile's status stays below 250 kB even if 1,000 HAProxy pods report long errors", () => {
   const many = Array.from({ length: 1_000 }, (_, index) =>
     pod(`haproxy-${index}`, "other", { lastError: "x".repeat(1_000), consecutiveErrors: 1 }),
   );

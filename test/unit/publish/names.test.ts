@@ -6,7 +6,7 @@ const parent = { name: "main-haproxycfg", uid: "u1" };
 const map = carrierOf("map", false);
 const SUM = `sha256:${"1".repeat(64)}`;
 
-test("a file's Kubernetes object is named after it, with a hash of its content, path, type and owner", () => {
+test("an HAProxyMapFile's name is built from the map's file name and a hash that changes with content, path or owner", () => {
   const name = fileObjectName(map, "maps/Host_1.map", SUM, parent);
   assert.match(name, /^haproxy-map-host-1-map-[0-9a-f]{20}$/);
   assert.is(fileObjectName(map, "maps/Host_1.map", SUM, parent), name);

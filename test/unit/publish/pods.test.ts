@@ -16,7 +16,7 @@ const silent = (): { applied: string; running: string } => ({ applied: "", runni
 const entries = (from: PodTracker, published: readonly DeployedToPod[] = []): readonly DeployedToPod[] =>
   from.entries(published, silent, (planId) => (planId === "" ? undefined : `sum of ${planId}`));
 
-test("a pod's status entry shows how and when it was last updated, to which configuration, and reload reasons", () => {
+test("after an HAProxy pod reloads, the HAProxyCfg status shows the pod's configuration ID, reload time and reload reasons", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "reload", ok: true, reasons: ["section x changed"] });
   made.applied(pod("a").id, "p1", "reload");
@@ -36,7 +36,7 @@ test("a pod's status entry shows how and when it was last updated, to which conf
   ]);
 });
 
-test("a pod's status entry shows an agent-initiated reload and its reasons in place of the previous update", () => {
+test("the HAProxyCfg status shows a reload that an HAProxy pod started without a request from the controller", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "runtime", ok: true, reasons: [] });
   made.applied(pod("a").id, "p1", "runtime");
@@ -50,14 +50,14 @@ test("a pod's status entry shows an agent-initiated reload and its reasons in pl
   assert.equal([entry?.appliedPlanID, entry?.deployedAt], ["p1", NOW]);
 });
 
-test("a pod's status entry shows the configuration that the pod runs, even if a newer one was sent", () => {
+test("for a pod that awaits a reload, the HAProxyCfg status shows the IDs of both the received and the running configuration", () => {
   const made = book("a");
   made.applied(pod("a").id, "p2", "scheduled");
   const [entry] = made.entries([], () => ({ applied: "p2", running: "p1" }), nothing);
   assert.equal([entry?.appliedPlanID, entry?.runningPlanID, entry?.checksum], ["p2", "p1", undefined]);
 });
 
-test("a no-op check of an up-to-date pod leaves its status entry unchanged", () => {
+test("an update that changes nothing on an HAProxy pod leaves the pod's entry in the HAProxyCfg status unchanged", () => {
   const made = book("a");
   made.answered({ pod: pod("a").id, planId: "p1", mode: "runtime", ok: true, reasons: ["why"] });
   made.applied(pod("a").id, "p1", "runtime");
@@ -81,7 +81,7 @@ test("a new leader reports the same status for an up-to-date pod as the previous
   assert.equal(entries(next, published)[0]?.mode, "noop", "what another one brought there is not known");
 });
 
-test("a pod's status counts consecutive failures and keeps the first one's time, until a success clears them", () => {
+test("the HAProxyCfg status counts an HAProxy pod's consecutive failed updates, and resets the count after a successful update", () => {
   const made = book("a");
   made.failed(pod("a").id, "connection refused");
   made.failed(pod("a").id, "x".repeat(5_000));
@@ -94,7 +94,7 @@ test("a pod's status counts consecutive failures and keeps the first one's time,
   assert.equal([well?.consecutiveErrors, well?.lastError, well?.lastErrorAt], [0, undefined, undefined]);
 });
 
-test("a deleted pod loses its status entry, and an unreachable pod keeps it", () => {
+test("the HAProxyCfg status keeps listing an unreachable HAProxy pod until the pod is deleted", () => {
   const former = book("a", "b");
   former.applied(pod("a").id, "p1", "runtime");
   former.applied(pod("b").id, "p1", "runtime");
@@ -110,7 +110,7 @@ test("a deleted pod loses its status entry, and an unreachable pod keeps it", ()
   );
 });
 
-test("a recreated pod with the same name starts with a fresh status entry", () => {
+test("an HAProxy pod recreated under its old name does not inherit the old pod's errors in the HAProxyCfg status", () => {
   const former = book("a");
   former.failed(pod("a").id, "refused");
   const published = entries(former);
@@ -125,7 +125,7 @@ test("a recreated pod with the same name starts with a fresh status entry", () =
   }
 });
 
-test("an update result for an unknown pod creates no status entry", () => {
+test("an update result from a pod that the controller has not discovered adds no entry to the HAProxyCfg status", () => {
   const made = book("a");
   made.applied("stranger", "p", "runtime");
   made.failed("stranger", "no");
@@ -136,7 +136,7 @@ test("an update result for an unknown pod creates no status entry", () => {
   assert.is(entries(made)[0]?.appliedPlanID, undefined, "it was away meanwhile");
 });
 
-test("a pod's status lists at most eight reload reasons, the last of which counts the rest", () => {
+test("the HAProxyCfg status shortens a pod's 20 reload reasons to seven, followed by 'and 13 more'", () => {
   assert.equal(fewReasons(["a"]), ["a"]);
   assert.is(fewReasons(Array.from({ length: 8 }, (_, index) => `r${index}`)).at(-1), "r7");
   const many = fewReasons(Array.from({ length: 20 }, (_, index) => `r${index}`));
@@ -145,7 +145,7 @@ test("a pod's status lists at most eight reload reasons, the last of which count
   assert.is(fewReasons(["x".repeat(600)])[0]?.length, 512);
 });
 
-test("the status entries of 200 pods with long messages stay below 200 kB in total", () => {
+test("the pod list in the HAProxyCfg status stays below 200 kB even if 200 HAProxy pods report long errors", () => {
   const names = Array.from({ length: 200 }, (_, index) => `pod-${index}`);
   const made = book(...names);
   for (const name of names) {
@@ -159,7 +159,7 @@ test("the status entries of 200 pods with long messages stay below 200 kB in tot
   assert.ok(Buffer.byteLength(JSON.stringify(all)) < 200_000);
 });
 
-test("with 200 pods, each status entry keeps only its first reload reason and a count of the rest", () => {
+test("with 200 HAProxy pods, the HAProxyCfg status shows only each pod's first reload reason and the number omitted", () => {
   const names = Array.from({ length: 200 }, (_, at) => `p${100 + at}`);
   const reasons = Array.from({ length: 8 }, (_, at) => `reason ${at} ${"x".repeat(200)}`);
   const of = (count: number): readonly DeployedToPod[] => {

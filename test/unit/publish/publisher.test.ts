@@ -127,7 +127,7 @@ test("nothing is written to the Kubernetes API until HAProxy has accepted a rend
   assert.equal(api.counters.writes, {});
 });
 
-test("each kind of rendered file is stored as an owned Kubernetes object, private keys only in Secrets", async () => {
+test("rendered maps, crt-lists, error pages and certificates are stored as Kubernetes objects owned by the HAProxyCfg", async () => {
   const it = await scene();
   const { api } = it;
   it.accept(plan("global\n", WHOLE));
@@ -217,7 +217,7 @@ test("an unchanged map file keeps its Kubernetes object, and a changed one gets 
   assert.equal(it.names(), [], "what belongs to no file is gone");
 });
 
-test("file objects are created before the HAProxyCfg refers to them, and deleted only when unreferenced", async () => {
+test("when a map changes, the new HAProxyMapFile is created before the HAProxyCfg is updated, and the old one is deleted last", async () => {
   const it = await scene();
   it.accept(plan("one\n", [file("maps/host.map", "map", "a b\n")]));
   await it.pass();
@@ -237,7 +237,7 @@ test("file objects are created before the HAProxyCfg refers to them, and deleted
   ]);
 });
 
-test("a new leader finishes an interrupted HAProxyCfg update and deletes the obsolete file objects", async () => {
+test("a new leader finishes an interrupted HAProxyCfg update and deletes the Kubernetes objects that store obsolete files", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   await it.pass();
@@ -255,7 +255,7 @@ test("a new leader finishes an interrupted HAProxyCfg update and deletes the obs
   assert.is(it.desk.differs(), false);
 });
 
-test("an HAProxyCfg or file object that someone edits or deletes is restored at the next drift check", async () => {
+test("the controller restores a manually edited HAProxyCfg and a manually edited or deleted HAProxyMapFile", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -293,7 +293,7 @@ test("a large haproxy.cfg is stored compressed in the HAProxyCfg, with the check
   assert.is(other.cfg().spec.checksum, checksum);
 });
 
-test("the HAProxyCfg keeps the last valid configuration and shows repeated rejections in its conditions", async () => {
+test("after HAProxy rejects two configurations in a row, the HAProxyCfg holds the last valid one and has ConfigPinned=True", async () => {
   const it = await scene();
   it.accept(plan("good\n"));
   await it.pass();
@@ -379,7 +379,7 @@ test("a former leader does not overwrite the HAProxyCfg that the new leader wrot
   assert.is(it.cfg().spec.content, "two\n");
 });
 
-test("a cancelled HAProxyCfg update stops creating file objects and writes no error to the status", async () => {
+test("cancelling an HAProxyCfg update stops the remaining rendered files from being stored in Kubernetes", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   const abort = new AbortController();
@@ -404,7 +404,7 @@ test("rendering the same invalid configuration again does not block HAProxyCfg s
   assert.is(it.desk.differs(), true);
 });
 
-test("a controller that loses leadership reports no pending HAProxyCfg writes, lag or stored objects", async () => {
+test("a controller that loses leadership stops reporting its unfinished HAProxyCfg update as pending", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -429,7 +429,7 @@ const fileStatuses = (it: Scene): string[] =>
 const fileWrites = (it: Scene): number =>
   Object.entries(it.writes()).reduce((sum, [what, count]) => sum + (what.endsWith("files/status") ? count : 0), 0);
 
-test("a file object's status lists its pods after one API write, and is not rewritten while unchanged", async () => {
+test("when one map changes, only its HAProxyMapFile gets a status write, not the resources that store unchanged files", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   await it.pass();
@@ -449,7 +449,7 @@ test("a file object's status lists its pods after one API write, and is not rewr
   assert.is(it.desk.differs(), false);
 });
 
-test("a pod that fails to update shows its error in the status of each file it lacks, until it recovers", async () => {
+test("an HAProxyMapFile's status shows the error of an HAProxy pod that failed to receive the map, until the pod recovers", async () => {
   const it = await scene();
   const first = plan("one\n", WHOLE);
   it.accept(first);
@@ -474,7 +474,7 @@ test("a pod that fails to update shows its error in the status of each file it l
   assert.not.match(JSON.stringify(it.api.all("haproxymapfiles")), "connection refused");
 });
 
-test("a drift check restores an HAProxyMapFile's edited status without fetching unchanged file objects", async () => {
+test("the controller restores an HAProxyMapFile's manually cleared status without fetching the resources of unchanged files", async () => {
   const it = await scene();
   it.accept(plan("one\n", WHOLE));
   await it.pass();
@@ -493,7 +493,7 @@ test("a drift check restores an HAProxyMapFile's edited status without fetching 
   assert.is(fileStatuses(it)[2], "maps/host.map one this 0 OnEveryPod");
 });
 
-test("a 403 on writing a file object's status sets Synced=False, but the HAProxyCfg is still updated", async () => {
+test("a 403 on writing an HAProxyMapFile's status sets Synced=False on the HAProxyCfg, whose content is updated anyway", async () => {
   const it = await scene();
   it.accept(plan("one\n"));
   await it.pass();
@@ -580,7 +580,7 @@ test("a private key in any rendered file is stored only in Secrets, never in a c
   assert.match(s.cfg().spec.content, "published as a Secret");
 });
 
-test("templates see the latest non-rejected files in currentFiles, even right after a leader change", async () => {
+test("the template variable currentFiles holds the files of the latest render that HAProxy did not reject", async () => {
   const s = await scene();
   const withKey = (key) => plan("global\n", [file("general/key", "general", key)]);
   const [store, term] = [startPlanStore(), { epoch: 0 }];

@@ -55,7 +55,7 @@ test("a new leader keeps the HAProxyCfg's validation conditions until it has val
   assert.is(said(made({ gate: undefined }), "ConfigPinned"), "");
 });
 
-test("the Ready condition names the first five pods that do not run the configuration", () => {
+test("the HAProxyCfg's Ready condition names at most five HAProxy pods that do not run the current configuration", () => {
   assert.match(said(made({ pods: [] }), "Ready"), /^False NoPods /);
   for (const other of [
     running("b", "p0"),
@@ -84,7 +84,7 @@ test("a condition's lastTransitionTime changes only with its status, and an unch
   assert.is(time("Synced"), NOW);
 });
 
-test("a changed error message updates the Synced condition for reason TooLarge, but not for Unreachable", () => {
+test("the HAProxyCfg status is not rewritten if only the message of a Synced=False condition with reason Unreachable changes", () => {
   const before = made({ problem: { reason: "Unreachable", message: "no answer after 1 ms" } });
   assert.is(said(before, "Synced"), "False Unreachable no answer after 1 ms");
   assert.ok(sameStatus(before, made({ problem: { reason: "Unreachable", message: "no answer after 2 ms" } }, before)));

@@ -28,7 +28,7 @@ const createFeed = (actors, ticks) =>
     ticks,
   });
 
-test("an XState inspector started late receives state machines and transitions, but no event payloads", async () => {
+test("an XState inspector started after the controller receives state transitions, but not the secrets in event payloads", async () => {
   const relay = await reserveRelay();
   const room = createActor(createMachine({ invoke: { id: "lamp", src: lamp, input: SECRET } }), { id: "room" }).start();
   const child = room.getSnapshot().children.lamp;
@@ -75,7 +75,7 @@ test("an XState inspector started late receives state machines and transitions, 
   await until("inspection stops", () => feed.actors().length === 0);
 });
 
-test("an XState inspector client that joins after the relay's buffer overflowed still gets machine definitions", async () => {
+test("state machine definitions are resent, so an XState inspector that connects 200 messages late receives them", async () => {
   const relay = await reserveRelay();
   const { messages, stop } = relay.start();
   const supervisor = createActor(createMachine({ id: "supervisor", invoke: { id: "component", src: lamp } })).start();

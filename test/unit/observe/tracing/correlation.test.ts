@@ -27,7 +27,7 @@ test("a render keeps the correlation id of the change that started it, even if m
   assert.equal(correlator.renderStarted(), { id: "t-2", merged: [] });
 });
 
-test("deployment, pod and validation events get the correlation id of the render that they refer to", () => {
+test("internal events about validating and deploying a configuration get the correlation id of the render that produced it", () => {
   const correlator = new Correlator("t");
   const first = changed();
   correlator.note(first, undefined);

@@ -93,7 +93,7 @@ test("a reconciliation trace records render, validation and deployment times, an
   );
 });
 
-test("a reconciliation trace ends once, stating if its config was deployed, superseded, unchanged or rejected", () => {
+test("each reconciliation trace ends with exactly one outcome, such as deployed, superseded or rejected by HAProxy", () => {
   const { ended, at, render, schedule, complete } = begin();
   render(1_000, "c1", "p1", 1);
   schedule(1_005, "c1", "p1", 1);
@@ -118,7 +118,7 @@ test("a reconciliation trace ends once, stating if its config was deployed, supe
   );
 });
 
-test("a reconciliation trace is marked as deployed even if the pods apply the config after the timeout", () => {
+test("a reconciliation trace is marked as deployed when the last HAProxy pod is updated, even after the rollout timed out", () => {
   const { ended, at, render, schedule, trace } = begin();
   const timedOut = {
     type: "DEPLOYMENT.COMPLETED",

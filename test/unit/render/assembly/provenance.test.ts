@@ -78,7 +78,7 @@ test("the reason given for a reload names the changed object, template line and 
   );
 });
 
-test("a reload reason treats a line continued with a backslash as one directive", async () => {
+test("the reason reported for a reload does not reveal a token on a haproxy.cfg line continued with a backslash", async () => {
   const objects = world();
   const on = sourced({
     ...TEMPLATES,
@@ -95,7 +95,7 @@ test("a reload reason treats a line continued with a backslash as one directive"
   assert.not.match(told, /sesame|nobody/);
 });
 
-test("the reload reason for a changed or removed file or a new defaults section names the object behind it", async () => {
+test("when a file rendered from a Service changes, the reason reported for the reload names that Service", async () => {
   const objects = world();
   const on = sourced({
     ...templates,
@@ -128,7 +128,7 @@ test("the reload reason for a changed or removed file or a new defaults section 
   );
 });
 
-test("after a template edit, reload reasons name the HAProxyTemplateConfig and a backend's source object", async () => {
+test("when a template edit causes a reload, the reported reason names the HAProxyTemplateConfig and the template line", async () => {
   const objects = world();
   objects.put("routes", route("shop", "web", "web.example", "web"));
   const before = await planOf(sourced(TEMPLATES), objects);

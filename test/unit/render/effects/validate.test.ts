@@ -56,7 +56,7 @@ test("an http.Fetch call is recorded with its options, and its credentials do no
   assert.not.match(JSON.stringify(call), "s3cret");
 });
 
-test("a per-object snippet fails if it calls statusPatch() without listing it under 'effects'", async () => {
+test("a template snippet that runs per object fails if it calls statusPatch() without declaring that in its 'effects' list", async () => {
   const templates = {
     "haproxy.cfg": '{{ planRegistry.ProfileGroup() }}\n{{ render "rules" }}',
     rules: '{% statusPatch(item, map[string]any{"rendered": map[string]any{}}) %}',
@@ -119,7 +119,7 @@ const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
 for (const [template, problem] of refusals)
   test(`rendering ${template} fails: ${problem.source}`, async () => assert.match(await problemOf(template), problem));
 
-test("now() gives the render time in a top-level template, and is an error in a per-object snippet", async () => {
+test("now() returns the render time in the haproxy.cfg template, but is a compile error in a snippet that runs per object", async () => {
   let now = Date.UTC(2026, 10, 30);
   const rendering = service(main('# {{ now().Format("2006-01-02") }} {{ transitionTime(nil, "a", "True") }}'), {
     wallClock: () => now,
@@ -141,7 +141,7 @@ test("bytes that are not valid UTF-8 reach rendered files unchanged", async () =
   assert.equal([bytes("general/a.bin"), bytes("general/b.bin")], ["ff00c8800a", "fec3280a"]);
 });
 
-test("a misspelled resource field in a top-level template is a compile error only if a schema is known", () => {
+test("a misspelled resource field in the haproxy.cfg template is a compile error only if the resource's schema is known", () => {
   const schemas = readSchemas([
     {
       "x-kubernetes-group-version-kind": [{ group: "example.org", version: "v1", kind: "Route" }],

@@ -52,7 +52,7 @@ test("recordEvent accepts the severity 'error', and an unknown severity fails th
   assert.match((await renderWith("fatal")).problems[0].message, 'invalid severity "fatal"');
 });
 
-test("shared.Unique() outputs only the first object's value for a key, or the next's if it is deleted", async () => {
+test("if snippets call shared.Unique() with one key for several Kubernetes objects, only the first object's value is rendered", async () => {
   const unique =
     '{{ shared.Unique("c", "k", source + " " + tostring(item.metadata.name)) }}{{ shared.Unique("c", "k", "late") }}';
   const entries = {
@@ -62,7 +62,7 @@ test("shared.Unique() outputs only the first object's value for a key, or the ne
   assert.equal(await outputs(entries, drop("r0"), drop("r1")), ["routes r0", "routes r1", "endpoints e0"]);
 });
 
-test("shared.PublishRanked() keeps the lowest-ranked value per key, and values are joined in rank order", async () => {
+test("if snippets pass several values for one key to shared.PublishRanked(), the value with the lowest rank number wins", async () => {
   const entries = {
     "haproxy.cfg": `{{ toJSON(incremental_values("g", "c")) }} {{ incremental_ranked_text_fragment_join("g", "c", "+") }}${ALL}`,
     "c-a": [
@@ -77,7 +77,7 @@ test("shared.PublishRanked() keeps the lowest-ranked value per key, and values a
   ]);
 });
 
-test("a snippet with whenAnyPathExists runs only for objects with a listed field, even null or computed", async () => {
+test("a template snippet runs only for objects that have one of the fields listed in its whenAnyPathExists setting", async () => {
   const entries = {
     "c-a": ["{{ item.metadata.name }} ", { whenAnyPathExists: ["spec.rules[*].filters", "spec['a.b']"] }],
     "c-z": [`{% if item.spec.opt == true %}{% _ = deriveResource(source, item, "spec['a.b']", 1) %}{% end %}`, DERIVE],
@@ -86,7 +86,7 @@ test("a snippet with whenAnyPathExists runs only for objects with a listed field
   assert.equal(await outputs(entries, ...changes), ["", "r0", "r0 r1", "r0"]);
 });
 
-test("a field set by deriveResource in a top-level template is visible to later reads and later templates", async () => {
+test("a resource field that the haproxy.cfg template sets with deriveResource() is visible to templates rendered afterwards", async () => {
   const host = '{{ resources.routes.GetSingle("ns", "r0").spec.host }}';
   const derive = '{% _ = deriveResource("routes", routes[0], "spec.host", len(services)) %}';
   const service = serviceOf({ "haproxy.cfg": `${host} ${derive}${host}`, "file:later": host });
@@ -96,7 +96,7 @@ test("a field set by deriveResource in a top-level template is visible to later 
   assert.is(text(await planOf(service, on), "general/later"), "1\n");
 });
 
-test("a per-object snippet rendered with inherit_context still runs once per object", async () => {
+test("a snippet declared to run once per watched object does so even when included by render_glob with inherit_context", async () => {
   const entries = {
     "haproxy.cfg": '{% x := 1 %}{{ render_glob "c-*" inherit_context }}',
     "c-a": ["{{ item.spec.host }} ", {}],
@@ -105,7 +105,7 @@ test("a per-object snippet rendered with inherit_context still runs once per obj
   assert.equal(await outputs(entries), ["h0 h1 1"]);
 });
 
-test("a snippet's preview shows only its own output, but uses the values that other snippets share", async () => {
+test("previewing one template snippet shows only its output, not the output of the snippets whose data it reads", async () => {
   const entries = {
     a: ['{{ shared.Count("g", "c") }}', { group: "h", consumes: ["g"] }],
     b: ["hidden", { group: "h" }],
@@ -117,7 +117,7 @@ test("a snippet's preview shows only its own output, but uses the values that ot
   assert.equal(await outputs({ ...entries, "haproxy.cfg": previewTemplate({ templateSnippets }, "a") }), ["22"]);
 });
 
-test("incremental_values() returns an object selected by namespace and name only while it exists", async () => {
+test("the template function incremental_values() returns a watched object once it is created, and omits it once it is deleted", async () => {
   const entries = {
     "haproxy.cfg": `${ALL}{% for r in incremental_values("g", "c") %}{{ r.kind }}{% end %}`,
     "c-a": projection({ keys: ["ns", "x"] }),
@@ -125,7 +125,7 @@ test("incremental_values() returns an object selected by namespace and name only
   assert.equal(await outputs(entries, put("x", {}), drop("x")), ["", "Route", ""]);
 });
 
-test("a snippet included twice runs once per object; it may depend on a disabled one only optionally", async () => {
+test("a template snippet that depends on a disabled snippet compiles with 'optionalConsumes', but not with 'consumes'", async () => {
   const strippedSnippets = { gone: { incremental: { source: "other", ...PUBLISH } } };
   const entries = (field) => ({
     "haproxy.cfg": ALL + ALL,
@@ -136,7 +136,7 @@ test("a snippet included twice runs once per object; it may depend on a disabled
   assert.match(compile(entries("consumes"), { strippedSnippets }).problems[0].text, "list it in optionalConsumes");
 });
 
-test("the configuration hash that triggers reloads depends on the directives, not their source object", async () => {
+test("the haproxy.cfg hash that triggers reloads is unchanged when a second route renders a directive that is already there", async () => {
   const on = cluster(0);
   const service = serviceOf(LIBRARY);
   const structure = async (change) => (change(on), (await planOf(service, on)).structure.digest);
@@ -145,7 +145,7 @@ test("the configuration hash that triggers reloads depends on the directives, no
   assert.is.not(await structure(put("a", { rule: "option b" })), before);
 });
 
-test("status patches for one object merge by field, and top-level templates override per-object snippets", async () => {
+test("if the haproxy.cfg template and a snippet both set one status field with statusPatch(), the haproxy.cfg template wins", async () => {
   const patch = (fields) => `{% statusPatch(services[0], map[string]any{"deployed": map[string]any{${fields}}}) %}`;
   const service = serviceOf({
     "haproxy.cfg": patch('"a": "root"') + ALL,
@@ -158,7 +158,7 @@ test("status patches for one object merge by field, and top-level templates over
   );
 });
 
-test("only changed templated Kubernetes objects are reported, and a YAML error names its source object", async () => {
+test("if a template renders one ConfigMap per route, editing a route marks only that route's ConfigMap as changed", async () => {
   const on = cluster(3);
   const service = serviceOf({
     "haproxy.cfg": "",
