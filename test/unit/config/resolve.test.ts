@@ -35,7 +35,7 @@ const crd = {
   },
 };
 
-test("a watch uses the first served API version, and snippets and tests that need a missing API are dropped", () => {
+test("a template snippet is dropped if it requires an optional watched resource that the cluster does not serve", () => {
   const {
     assembled: { spec, strippedSnippets },
     resolution,

@@ -13,7 +13,7 @@ import {
 
 const test = suite("watches, defaults and durations");
 
-test("durations are parsed in Go's format", () => {
+test("a duration setting accepts Go syntax such as 300ms or 2h45m, but not 1d or 5 without a unit", () => {
   const readable: [string, number][] = [
     ["0", 0],
     ["300ms", 300],

@@ -30,7 +30,7 @@ test("BackendUnavailable is reported only if all of a backend's ready servers fa
   assert.match(message, "1 of 2 ready pods refuses connections, and 1 of 2 ready pods fails its health check");
 });
 
-test("failure reports are ignored for servers that are draining, removed or now on another port", () => {
+test("a backend is not reported as failing because of servers that are draining, were removed or have since changed port", () => {
   assert.is(judge(planOf(1), [report("old"), report("gone"), { ...report("pod-0"), backend: "sidecar" }]), undefined);
   assert.is(judge(planOf(1, 8080), [report("pod-0")]), undefined);
 });
@@ -49,7 +49,7 @@ test("haptic explain ignores a server failure that was reported before the serve
   assert.is(explainWith(planOf(1, 8080), [report("pod-0")]).outcome, "forwarded");
 });
 
-test("an agent's list of failing servers is kept for two failed polls and discarded at the third", async () => {
+test("the controller forgets an HAProxy pod's list of failing servers after three failed attempts in a row to refresh the list", async () => {
   let isUp = true;
   const failingServers = async () => (isUp ? [report("pod-0")] : Promise.reject(new Error("404")));
   const states = new ServerStates(() => ({ failingServers, close: async () => {} }));

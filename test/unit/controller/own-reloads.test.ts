@@ -73,7 +73,7 @@ test("reloads from before the controller started are not reported", async () => 
   assert.equal(on.records, []);
 });
 
-test("an agent-initiated reload emits an Event and raises the reload counter, but not the update counter", () => {
+test("an HAProxy reload that a pod's agent starts by itself emits a Kubernetes Event with the reason for the reload", () => {
   const book = new FaultReporter({
     faults: new FaultRegistry(
       () => new Date(0),
@@ -90,7 +90,7 @@ test("an agent-initiated reload emits an Event and raises the reload counter, bu
   assert.is(book.eventQueue.next()?.message, "HAProxy is reloaded: why");
 });
 
-test("a reload that replaces a Runtime API update is reported with its cause, such as a refused command", () => {
+test("if a pod reloads because HAProxy refused a Runtime API command, the reported reload reason names that command", () => {
   const reasons = (result: Partial<ApplyResult>): string =>
     agentReasons({ op_results: [], ...result } as ApplyResult, [], undefined)
       .map(({ rule, text }) => `${rule}: ${text}`)

@@ -34,7 +34,7 @@ test("sorting and searching a dashboard table of 10,000 rows does not block the 
   assert.ok(turns > 400, `${turns} turns`);
 });
 
-test("merging warnings drops duplicates and generic summaries, and keeps each distinct problem", () => {
+test("merging an object's warnings drops a generic warning such as ListenersNotValid if a more specific warning is present", () => {
   const merge = (...warnings: string[]) =>
     mergeRepeats(warnings.map((text) => ({ reason: text.split("|")[0], message: text.split("|")[1] }))).map(
       ({ reason, message }) => `${reason}|${message}`,

@@ -113,7 +113,7 @@ test("adding the very first backend needs no reload on HAProxy 3.4", async () =>
   assert.is(diff.verdict, "runtime", diff.reasons.join("; "));
 });
 
-test("a new host with its own certificate needs no reload on HAProxy 3.4, in any alphabetical position", async () => {
+test("a new host with its own certificate needs no reload on HAProxy 3.4, whether the certificate's name sorts first or last", async () => {
   for (const name of ["a", "z"]) {
     const objects = [certificate(`${name}-tls`), tls(name, `${name}.example`, `${name}-tls`)];
     const diff = await change(cluster(), "3.4.7", ...objects);
@@ -147,7 +147,7 @@ const timed = (timeout: string): object => {
   return { ...web, metadata: { ...web.metadata, annotations: { "haproxy-haptic.org/timeout-server": timeout } } };
 };
 
-test("a Service's timeout changes without a reload, and an invalid one is dropped with an Event", async () => {
+test("changing a Service's timeout-server annotation updates a map entry without an HAProxy reload", async () => {
   const key = "default_web_80";
   for (const version of ["3.0.11", "3.2.26", "3.4.7"]) {
     const live = cluster();
@@ -171,7 +171,7 @@ test("a Service's timeout changes without a reload, and an invalid one is droppe
   }
 });
 
-test("without a default certificate, the first certificate is added and removed without a reload", async () => {
+test("when no default certificate exists, adding or removing the only TLS certificate needs no reload on HAProxy 3.4", async () => {
   const live = new Example("ingress/config.yaml").put(
     service("web"),
     slice("web", []),

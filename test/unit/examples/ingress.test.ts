@@ -59,7 +59,7 @@ test("an Exact path takes precedence over the same Prefix path, regardless of th
   }
 });
 
-test("the Prefix paths / and /api of one host both go into the map that map_beg looks up", async () => {
+test("an Ingress with the Prefix paths / and /api gets one entry for each path in path-prefix.map", async () => {
   const rendered = await example()
     .put(
       ingress("a", "h.example", [
@@ -198,7 +198,7 @@ test("an endpoint without a pod reference becomes a server named after its IP ad
   ]);
 });
 
-test("unready and terminating pods are disabled servers, but serving ones stay enabled if no pod is ready", async () => {
+test("the HAProxy server for a terminating pod that can still serve is disabled, unless the Service has no ready pod", async () => {
   const going = { ready: false, serving: true, terminating: true };
   const starting = { ready: false, serving: false, terminating: false };
   const some = await example()
@@ -228,7 +228,7 @@ test("unready and terminating pods are disabled servers, but serving ones stay e
   assert.equal(none.backend("default_web_80")?.slice(1), ["server b 10.0.0.2:8080", "server c 10.0.0.3:8080 disabled"]);
 });
 
-test("a backend's data for runtime updates has the same GUID and servers as its section in haproxy.cfg", async () => {
+test("the servers that the controller records for a backend's Runtime API updates match the server lines in haproxy.cfg", async () => {
   const rendered = await example()
     .put(
       service("web"),
@@ -312,7 +312,7 @@ test("without any certificate, the HTTPS bind is rendered with an empty crt-list
   assert.match(withDefault.cfg, /:8443" ssl crt-list general\/certificates\.list alpn h2,http\/1\.1$/m);
 });
 
-test("an invalid default certificate gets an Event and turns on strict-sni, and other certificates stay", async () => {
+test("an invalid default certificate is left out of the crt-list, and the HTTPS bind gets strict-sni", async () => {
   const rendered = await example()
     .put(
       tlsSecret("default-certificate", "rubbish", "rubbish"),
@@ -505,7 +505,7 @@ test("each invalid TLS Secret is skipped with an Event, and HAProxy accepts the 
   }
 });
 
-test("among 20 Ingresses, an endpoint change re-renders only one snippet of the affected Ingress", async () => {
+test("with 20 Ingresses, changing an endpoint that only one Ingress uses re-executes a single template snippet", async () => {
   const live = example().put(service("web"), slice("web", [{ address: "10.0.0.1", pod: "a" }]));
   for (let i = 0; i < 20; i++)
     live.put(ingress(`i${i}`, `h${i}.example`, [{ service: i === 7 ? "web" : `other-${i}` }]));
@@ -516,7 +516,7 @@ test("among 20 Ingresses, an endpoint change re-renders only one snippet of the 
   assert.equal(after.backend("default_web_80")?.at(-1), "server b 10.0.0.2:8080");
 });
 
-test("incremental renders of objects added in reverse order give the same files as one full render", async () => {
+test("adding Kubernetes objects one by one, rendering after each, gives the same files as rendering all objects at once", async () => {
   const objects = [
     ...objectsOf("ingress/demo.yaml"),
     slice("web", [{ address: "10.0.0.1", pod: "a" }], [{ name: "http", port: 8080 }]),

@@ -50,7 +50,7 @@ test("a valid configuration passes the haproxy -c check without any message", as
   assert.is(verdict.message, "");
 });
 
-test("HAProxy's detailed error quotes an invalid map entry, unless the map is marked secret", async () => {
+test("a haproxy -c error shows an invalid map entry as *** if the map file is marked secret", async () => {
   const lookup = config("    http-request deny if { src,map_ip(maps/paths.map) -m found }\n");
   const tokens = map("hunter2 b\n");
   assert.match((await checker.check([lookup, tokens], never)).unmasked(), "'hunter2'");
@@ -58,7 +58,7 @@ test("HAProxy's detailed error quotes an invalid map entry, unless the map is ma
   assert.match(unmasked(), /'\*\*\*'.* line 1 of file 'maps\/paths.map'/);
 });
 
-test("a haproxy -c error names the production path and line, not the temporary copy", async () => {
+test("a haproxy -c error refers to /etc/haproxy/haproxy.cfg instead of the temporary copy that was checked", async () => {
   const { accepted, message } = await checker.check([config("    retrys here\n"), map("/a b\n")], never);
   assert.is(accepted, false);
   assert.match(message, "/etc/haproxy/haproxy.cfg:14");

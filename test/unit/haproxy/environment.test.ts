@@ -8,7 +8,7 @@ import { haproxyEnvironment } from "../../../src/haproxy/binary/environment.ts";
 import { createSpawner, summarizeRejection } from "../../../src/haproxy/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 
-test("HAProxy inherits only PATH and HAPTIC_HAPROXY_ENV_* in a pod, but other variables too outside Kubernetes", () => {
+test("in a Kubernetes pod, HAProxy's environment is built only from PATH and the HAPTIC_HAPROXY_ENV_* variables", () => {
   const env = { PATH: "/bin", OTHER: "1", HAPTIC_HAPROXY_ENV_MAXCONN: "10" };
   assert.equal(haproxyEnvironment({ ...env, KUBERNETES_SERVICE_HOST: "api" }), { PATH: "/bin", MAXCONN: "10" });
   assert.is(haproxyEnvironment(env)["OTHER"], "1");

@@ -40,7 +40,7 @@ function launchOnMac(command: string, env = {}) {
     .stderr;
 }
 
-test("on macOS, the CLI says to install Node 24 if it is missing, and to run haptic dev in Docker", () => {
+test("on macOS, haptic dev says that it needs Linux and suggests a docker run command", () => {
   const message = launchOnMac("version", { HAPTIC_NODE: "/bin/false" });
   assert.match(message, "Install Node 24");
   assert.not.match(message, "npm ci");

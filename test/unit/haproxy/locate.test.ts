@@ -34,7 +34,7 @@ async function locate(
   return [found.path, found.source, lines];
 }
 
-test("the HAProxy binary is taken from the flag first, then from HAPTIC_HAPROXY, then from PATH", async () => {
+test("an HAProxy binary given on the command line takes precedence over HAPTIC_HAPROXY, which takes precedence over PATH", async () => {
   const [newer, older] = [pretending("3.3.1"), pretending("3.1.0")];
   const environment = { HAPTIC_HAPROXY: newer, PATH: dirname(older) };
   assert.equal((await locate(real, environment)).slice(0, 2), [real, "flag"]);
@@ -70,7 +70,7 @@ test("a configured HAProxy binary that is missing, too old or another program is
   }
 });
 
-test("a request for HAProxy 3.2 picks 3.2.4 from PATH and skips 3.20.1", async () => {
+test("searching PATH for an HAProxy 3.2 binary picks version 3.2.4, not 3.20.1", async () => {
   const [other, matching] = [pretending("3.20.1"), pretending("3.2.4")];
   assert.equal(await locate("3.2", { PATH: `${dirname(other)}:${dirname(matching)}` }), [matching, "path", []]);
 });

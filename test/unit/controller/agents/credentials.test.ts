@@ -49,7 +49,7 @@ test("the controller loads its credentials for agents from a Secret, and again w
   assert.is(followed.current()?.username, "two");
 });
 
-test("a missing Secret is reported, and the last credentials stay in use if it is deleted or invalid", () => {
+test("the controller keeps its last valid credentials for agents if the credentials Secret is deleted or becomes invalid", () => {
   const { signals, followed, lines } = follow();
   signals.next({ type: "RELIST", reason: "start" });
   signals.next({ type: "SYNCED", resourceVersion: "1" });

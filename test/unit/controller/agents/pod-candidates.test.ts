@@ -23,7 +23,7 @@ test("pod discovery returns running pods that have an IP, sorted by name and wit
   ]);
 });
 
-test("pod discovery skips pods without an IP or a running agent, and terminating ones without container status", () => {
+test("pod discovery skips an HAProxy pod that has no IP or whose agent container is not running", () => {
   const found = candidatesOf(
     [
       pod("a", { phase: "Running" }),
@@ -36,7 +36,7 @@ test("pod discovery skips pods without an IP or a running agent, and terminating
   assert.equal(found, []);
 });
 
-test("an agent that is a native sidecar is found among the init containers", () => {
+test("pod discovery finds an HAProxy pod whose agent runs as a native sidecar in initContainers", () => {
   const sidecar = (state: object): KubeObject => ({
     ...pod("a", {
       phase: "Running",

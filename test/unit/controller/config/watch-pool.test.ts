@@ -55,7 +55,7 @@ const list = (signals: Subject<WatchSignal>, ...objects: KubeObject[]): void => 
   signals.next({ type: "SYNCED", resourceVersion: "1" });
 };
 
-test("watchedResources entries for the same objects share one API watch, and a change is reported once", async () => {
+test("two watchedResources entries for one resource type share a single Kubernetes API watch", async () => {
   const { pool, streams, said } = rig();
   const things = request("things");
   const [first, second, ...none] = pool.acquire([things, request("others", { resource: "others" }), byColour]);
@@ -125,7 +125,7 @@ test("an open API watch is reused only for the same selector, ignored fields and
   assert.ok(anew!.watch.value !== both!.watch.value && streams[4]!.signals.observed, "the last one has closed it");
 });
 
-test("a cache that unsubscribes from a shared Kubernetes watch stops updating, while the others continue", async () => {
+test("when two object caches share a Kubernetes watch and one unsubscribes, only the remaining cache gets new objects", async () => {
   const { pool, streams, said } = rig();
   const things = request("things");
   const [both] = pool.acquire([things, byColour]);

@@ -25,7 +25,7 @@ test("the error for a failed reload contains only HAProxy's [ALERT] lines, with 
   assert.is(describeRejection({ ...refused(true), error }), `reload: ${WORDS}`);
 });
 
-test("the error for a configuration that HAProxy rejected earlier has the original time and message", () => {
+test("if a pod is sent a configuration that its HAProxy already rejected, the error says when and why it was rejected", () => {
   const error = { stage: "known_bad", message: `HAProxy rejected these files at noon: ${OUTPUT}` } as const;
   assert.is(
     describeRejection({ ...refused(false), error }),
@@ -33,7 +33,7 @@ test("the error for a configuration that HAProxy rejected earlier has the origin
   );
 });
 
-test("a worker that exits without an alert is reported with all of HAProxy's output", () => {
+test("if an HAProxy worker crashes during a reload without an [ALERT] line, the error contains all of HAProxy's output", () => {
   const output =
     "[NOTICE]   (1) : Initializing new worker (2)\n[WARNING]  (1) : Failed to load worker (2) exited with code 139";
   const error = { stage: "reload", message: output } as const;

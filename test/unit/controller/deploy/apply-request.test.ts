@@ -54,7 +54,7 @@ const line = (number: number): string => `line ${number} ${"x".repeat(60)}\n`;
 const long = (changed = -1): string =>
   Array.from({ length: 3_000 }, (_, i) => (i === changed ? "changed\n" : line(i))).join("");
 
-test("an incremental update lists only changed and removed files, and the configuration it is based on", () => {
+test("an incremental update request to an HAProxy pod lists the changed and removed files instead of all files", () => {
   const before = planWith({ "general/a": long(), "general/gone": "old\n" });
   const after = planWith({ "general/a": long(1_500), "general/new": "new\n" });
   const { manifest, parts, verdict } = deltaDelivery(after, before, podAt(before), token);
@@ -106,14 +106,14 @@ test("a pod is reloaded if it is unknown which Runtime API changes its HAProxy w
   assert.is(reasons.length, 1);
 });
 
-test("a reload request for an outdated HAProxy worker names the configuration it is assumed to run", () => {
+test("a reload request to a pod carries the ID of the configuration that the controller expects HAProxy to be running", () => {
   const [before, after] = [planWith({ "general/a": "1\n" }), planWith({ "general/a": "2\n" })];
   const { manifest } = deltaDelivery(after, before, podAt(before, { workerOps: "waits" }), token);
   assert.is(manifest.mode, "reload");
   assert.is(manifest.expected_worker_ops_plan_id, "waits");
 });
 
-test("a full update lists every file, but uploads only those that the pod lacks", () => {
+test("a full update request to an HAProxy pod lists every file, but uploads only the files whose content the pod lacks", () => {
   const held = planWith({ "general/a": "same\n", "general/b": "old\n" });
   const plan = planWith({ "general/a": "same\n", "general/b": "new\n" });
   const { manifest, parts } = fullDelivery(plan, podAt(held), token, ["why"]);
@@ -132,7 +132,7 @@ test("a full update lists every file, but uploads only those that the pod lacks"
   assert.is(fullDelivery(plan, podAt(held), token, [], true).parts.length, 2);
 });
 
-test("2,500 runtime operations are sent in batches of 1,000, or as a reload if the agent cannot batch", () => {
+test("2,500 certificate updates through the Runtime API are sent to an HAProxy pod in batches of at most 1,000", () => {
   const agentOps: AgentState["agent_ops"] = ["cert_set", "cert_new"];
   const certs = (content: string): RenderPlan =>
     assemblePlan({
@@ -158,7 +158,7 @@ test("2,500 runtime operations are sent in batches of 1,000, or as a reload if t
   assert.equal([single.verdict, single.manifest.ops.length, single.manifest.op_batches], ["reload", 0, undefined]);
 });
 
-test("9,000 certificate updates need no reload if the agent supports many_batches and they fit one request", () => {
+test("updating 9,000 certificates needs no HAProxy reload if the pod's agent advertises the many_batches feature", () => {
   const certs = (content, padding) =>
     assemblePlan({
       ...emptyTrees(),
@@ -214,7 +214,7 @@ test("version skew is reported for an agent with another API version or without 
   assert.match(podStateOf({ ...state, features: [] }).skew!, "the worker's runtime state");
 });
 
-test("a request to mark a configuration as valid changes no files, and a rollback names the last good one", () => {
+test("a rollback request to an HAProxy pod carries the ID of that pod's last good configuration", () => {
   const plan = planWith({});
   const promote = promotion(plan.id, podAt(plan), token);
   assert.equal([promote.mode, promote.validated_plan_id, promote.changed, promote.ops], ["auto", plan.id, [], []]);
@@ -222,7 +222,7 @@ test("a request to mark a configuration as valid changes no files, and a rollbac
   assert.equal([revert.mode, revert.plan_id, revert.expected_prev_plan_id], ["revert_lkg", "good", plan.id]);
 });
 
-test("an older agent limited to 4,096 files can be sent a small delta, but not a full update of 5,001", () => {
+test("sending 5,001 files to an older agent that accepts only 4,096 fails with advice to upgrade the HAProxy pods", () => {
   const texts = Object.fromEntries(Array.from({ length: 5_000 }, (_, i) => [`general/${i}`, "x\n"]));
   const [before, after] = [planWith(texts), planWith({ ...texts, "general/new": "y\n" })];
   const old = podAt(before);

@@ -38,11 +38,11 @@ test("a failed reload counts as a rejected configuration, even if the worker cra
   assert.is((await send(rejecting(output, { performed: true, ok: false, output }))).cause, "configRejected");
 });
 
-test("an update that fails without a reload does not mark the configuration invalid, even with [ALERT]", async () => {
+test("a file write error on a pod does not count as HAProxy rejecting the configuration, even if the error contains [ALERT]", async () => {
   assert.is((await send(rejecting("cannot write general/[ALERT]"))).cause, "other");
 });
 
-test("an agent's 503 is classified as HAProxy being unavailable, and its 500 is thrown as an error", async () => {
+test("if a pod's agent answers a configuration update with 503, the failure is classified as HAProxy being unavailable", async () => {
   assert.is((await send(throwing(503))).cause, "unavailable");
   assert.instance(await send(throwing(500)).catch((error) => error), AgentClientError);
 });

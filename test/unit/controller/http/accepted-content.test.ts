@@ -97,7 +97,7 @@ async function start(objects, responses, root = '{{ render "backend" }}') {
   return { ...world, first: first.message ?? textOf(first.plan) };
 }
 
-test("at startup, valid http.Fetch content is used, and invalid content and objects are each reported", async () => {
+test("at startup, valid http.Fetch responses are rendered even if one URL returns content that fails validation", async () => {
   const objects = { a: { path: "/a" }, b: { path: "/b" }, c: { line: "BAD" }, d: { path: "/d", critical: "y" } };
   const world = await start(objects, { "/a": "a", "/b": "BAD", "/d": "d" });
   assert.equal([world.first, world.problems()], ["a;;d;", ["HAProxyValidationFailed", "HTTPContentRejected"]]);
@@ -110,7 +110,7 @@ test("a URL that returns invalid content keeps its previous content, while other
   assert.equal([await world.serve({ "/a": "", "/b": undefined }), world.problems()], [";b2;", []]);
 });
 
-test("an object that requires a URL's content is left out of haproxy.cfg until that content is valid", async () => {
+test("an object whose template fetches a URL marked critical is left out of haproxy.cfg until the URL returns valid content", async () => {
   const world = await start({ a: { line: "a" } }, { "/b": undefined });
   world.put("b", { path: "/b", critical: "y" });
   await world.deploy();
@@ -118,12 +118,12 @@ test("an object that requires a URL's content is left out of haproxy.cfg until t
   assert.equal([await world.serve({ "/b": "b" }), world.problems()], ["a;b;", []]);
 });
 
-test("if fetched content refers to another required URL, haproxy.cfg changes only once both are fetched", async () => {
+test("if an http.Fetch response makes a template fetch a second, critical URL, haproxy.cfg changes only once both are fetched", async () => {
   const world = await start({ a: { path: "/a", critical: "y" } }, { "/a": "/v1", "/v1": "1", "/v2": "2" });
   assert.equal([world.first, await world.serve({ "/a": "/v2" }), await world.serve()], ["1;", "1;", "2;"]);
 });
 
-test("newly fetched content that conflicts with a new object is rolled back until the object is deleted", async () => {
+test("if a refreshed http.Fetch response conflicts with a new Kubernetes object, the URL's previous response is used instead", async () => {
   const world = await start({ a: { path: "/a" } }, { "/a": "a" });
   await world.refresh({ "/a": "ONCE" });
   world.put("b", { line: "ONCE" });
@@ -132,7 +132,7 @@ test("newly fetched content that conflicts with a new object is rolled back unti
   assert.is(await world.serve(), "ONCE;");
 });
 
-test("cached http.Fetch content survives a credential rotation, and is not shared across credentials", async () => {
+test("two http.Fetch calls to one URL with different bearer tokens do not share a cached response", async () => {
   const world = await start(
     { a: { path: "/a", token: "1" } },
     { "/a": (response, { headers }) => response.end(headers.authorization) },
@@ -143,7 +143,7 @@ test("cached http.Fetch content survives a credential rotation, and is not share
   assert.is(world.http.store.requests.size, 2);
 });
 
-test("the admission webhook uses only cached http.Fetch content, and tolerates an uncached required URL", async () => {
+test("when templates are rendered for the admission webhook, http.Fetch returns cached responses and requests no new URL", async () => {
   const { put, service, inputs, http } = await start({ a: { path: "/a" } }, { "/a": "a" });
   put("b", { path: "/b", critical: "y" });
   put("c", { path: "/a" });

@@ -67,7 +67,7 @@ test("a JWKS download follows a redirect only to an allowed URL, at every hop", 
   assert.is(await own.refresh(redirect("/moved")), keySet("a"));
 });
 
-test("a new leader uses the newer of its own JWKS and the one that the previous leader stored", async () => {
+test("a newly elected controller adopts the JWKS saved by the previous leader, unless it has fetched a newer JWKS itself", async () => {
   const [behind, leader, ahead, fresh] = [replica(), replica(), replica(), replica()];
   await behind.refresh(keySet("1"));
   await leader.refresh(keySet("2"));
@@ -84,7 +84,7 @@ test("a new leader uses the newer of its own JWKS and the one that the previous 
   ]);
 });
 
-test("a stored JWKS is dropped only once the rendered configuration is known not to use it", async () => {
+test("the controller keeps saving a fetched JWKS until a render confirms that no template uses that JWKS", async () => {
   const own = replica();
   await own.refresh(keySet("a"));
   own.store.used.clear();

@@ -178,7 +178,7 @@ test("of two conflicting routes, the newer is rejected until the older is delete
   assert.equal(world.rejected(), []);
 });
 
-test("a deleted route's backend stays in haproxy.cfg until no other object refers to it", async () => {
+test("a deleted route's backend stays in haproxy.cfg as long as a use_backend rule of a second route names that backend", async () => {
   const world = cluster(5);
   world.put("user", { rule: "use_backend r1 if TRUE" });
   await world.load();
@@ -188,7 +188,7 @@ test("a deleted route's backend stays in haproxy.cfg until no other object refer
   assert.not.match(await world.settle(true), "backend r1");
 });
 
-test("at startup only the invalid route is rejected, even if the templates fail without some valid route", async () => {
+test("at startup, only the invalid route is quarantined, even if the templates require one specific valid route to exist", async () => {
   const world = cluster(9);
   world.put("r2", { owner: "sales" });
   await world.load((text) =>
@@ -200,7 +200,7 @@ test("at startup only the invalid route is rejected, even if the templates fail 
   assert.equal(world.rejected(), ["r2 RenderFailed"]);
 });
 
-test("a template error that breaks every route rejects the configuration, not the routes", async () => {
+test("if a template error breaks every route, the templates are rejected instead of the routes being quarantined", async () => {
   const breakBackends = (text: string) => text.replace("backend {{", "bakend {{");
   const breakSnippet = (text: string) => text.replace("!=", "==");
   for (const edit of [breakBackends, breakSnippet, (text: string) => text.replace("mode http", "mod http")]) {
@@ -224,7 +224,7 @@ test("an invalid route is served in its last valid version until a template chan
   assert.match(await world.settle(true), "# sales");
 });
 
-test("an EndpointSlice update that fails to render keeps the old endpoints, even across template changes", async () => {
+test("if the templates fail on an updated EndpointSlice, its previous endpoints stay in haproxy.cfg, even after a template edit", async () => {
   const world = cluster(3);
   await world.load();
   for (const [name, address] of [
@@ -260,7 +260,7 @@ test("if most routes fail at first startup, the error lists them and says the co
   assert.is(isInconclusive((await world.load(undefined, true)).message), false);
 });
 
-test("an EndpointSlice whose servers need an invalid certificate is rejected, but its route is served", async () => {
+test("if a backend's server lines use an invalid certificate, the EndpointSlice is quarantined instead of the route", async () => {
   const world = cluster(3);
   const certificate = String.raw` ssl verify none crt {{ fileRegistry.Register(\"cert\", \"c.pem\", \"garbage\") }}`;
   await world.load((text) =>
@@ -276,7 +276,7 @@ test("an EndpointSlice whose servers need an invalid certificate is rejected, bu
   assert.equal(world.rejected(), ["new-1 HAProxyValidationFailed"]);
 });
 
-test("an invalid edit falls back to the object's last valid version, even one not yet checked by HAProxy", async () => {
+test("after one valid and two invalid edits of a route in quick succession, haproxy.cfg contains the valid edit", async () => {
   const world = cluster(3);
   await world.load();
   for (const line of ["retries 7", "retrys", "balanse"]) {
@@ -287,7 +287,7 @@ test("an invalid edit falls back to the object's last valid version, even one no
   assert.match(world.inputs.quarantine.get("routes default/r1")!.message, "'balanse'");
 });
 
-test("a fail-closed route never keeps its old version, even if its deletion breaks another route", async () => {
+test("with failClosed set, a route that becomes invalid is removed from haproxy.cfg instead of keeping its last valid version", async () => {
   const world = cluster(5, { failClosed: new Set(["routes"]) });
   world.put("user", { rule: "use_backend r1 if TRUE" });
   await world.load();
@@ -298,7 +298,7 @@ test("a fail-closed route never keeps its old version, even if its deletion brea
   assert.equal(world.rejected(), ["r2 HAProxyValidationFailed", "user HAProxyValidationFailed"]);
 });
 
-test("an invalid route is left out of haproxy.cfg if the fallback rendered for it is invalid too", async () => {
+test("a quarantined route gets no backend if the fallback snippet marked runsWhenRejected also fails for that route", async () => {
   const world = cluster(3, { closable: new Set(["routes"]) });
   await world.load((text) => text.replace('"source":"routes"', '$&,"runsWhenRejected":true'));
   world.put("claims", { rule: "nonsense" });
@@ -328,7 +328,7 @@ test("invalid routes keep their last valid version after a restart, and are reva
   assert.equal((await world.settle()).match(/retries \d+/g), ["retries 20", "retries 11", "retries 13"]);
 });
 
-test("templates that passed validation before are accepted after a restart even if most routes fail", async () => {
+test("after a controller restart, previously validated templates are accepted even if three of four routes are invalid", async () => {
   const world = cluster(4);
   for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
   assert.ok("plan" in (await world.load(undefined, true, { wasValidated: true })));

@@ -33,7 +33,7 @@ const open = (configName: string, haproxyVersion = "3.4.0") =>
 const record = (id: string, bytes = 0) => ({ at: { alias: "a", id }, message: randomBytes(bytes).toString("base64") });
 const writes = () => Object.values(kube.counters.writes).reduce((sum, count) => sum + count, 0);
 
-test("a second controller reads the stored list of rejected objects and does not rewrite it unchanged", async () => {
+test("saving the list of quarantined objects causes no API write if a previous controller already saved an identical list", async () => {
   const stored = { validated: "mark", records: [record("one")] };
   assert.equal(await open("config").read(signal), { validated: "", records: [] });
   await open("config").write(stored, uid, signal);
@@ -50,13 +50,13 @@ test("user input in a rejection message stored by an earlier release is masked w
   assert.equal((await open("config").read(signal)).records, [{ ...records[0], message: alert("***") }]);
 });
 
-test("a rejected object's record is skipped if too large for the Secret, and a smaller one is stored", async () => {
+test("a 1.1 MB object is left out of the Secret that stores quarantined objects, while a small object is saved", async () => {
   const records = [record("huge", 1_100_000), record("small")];
   assert.is(await open("config").write({ validated: "", records }, uid, signal), 1);
   assert.equal((await open("config").read(signal)).records, [records[1]]);
 });
 
-test("an oversized JWKS or rejected-object record does not stop smaller ones being saved in the Secret", async () => {
+test("a 600 kB JWKS is left out of the Secret that stores the controller's quarantine state, while a small JWKS is saved", async () => {
   const keySets = [600_000, 10].map((size) => ({ source: `${size}`, url: "", body: { data: "k".repeat(size) } }));
   const records = [record("huge", 1_100_000), record("small")];
   assert.is(await open("config").write({ validated: "", records, keySets }, uid, signal), 2);

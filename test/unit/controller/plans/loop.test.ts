@@ -70,7 +70,7 @@ const step = fc.oneof(
   fc.constantFrom(["wait", 30], ["wait", 5_000], ["endCheck", true], ["endCheck", false], ["endDeployment"]),
 );
 
-test("in any order of events, the newest configuration ends up deployed if valid, and rejected if not", async () => {
+test("however renders, checks and rollouts interleave, the newest configuration ends up deployed if valid and rejected if invalid", async () => {
   const property = fc.asyncProperty(fc.array(step, { maxLength: 30, size: "max" }), render, async (steps, last) => {
     const loop = startLoop();
     const settle = [["wait", 5_000], ["endCheck", true], ["endDeployment"]];

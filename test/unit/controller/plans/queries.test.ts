@@ -44,14 +44,14 @@ test("a configuration is reported as in effect only after every pod has finished
   assert.equal(queries.podsAwaitingReload(it.state()), []);
 });
 
-test("a pod whose agent restarted is reported as out of date, but the last rollout still counts as done", () => {
+test("an HAProxy pod whose agent restarts after a finished rollout is reported as lacking the current configuration", () => {
   const it = settled();
   it.send("PODS.CHANGED", { pods: [podRef("a"), podRef("b", "b2")] });
   it.clock.now = 10_000;
   assert.equal([it.progress()[2], it.lagging(), queries.isConverged(it.state())], ["p1", ["n/b"], false]);
 });
 
-test("a pod stuck on an old configuration is reported as lagging, but one that is catching up is not", () => {
+test("of two outdated HAProxy pods, only the pod that has not recently applied a newer configuration is reported as lagging", () => {
   const it = settled();
   for (const planId of ["p2", "p3"]) {
     it.render(planId);
@@ -64,7 +64,7 @@ test("a pod stuck on an old configuration is reported as lagging, but one that i
   assert.equal(it.lagging(), ["n/b"]);
 });
 
-test("a configuration counts as deployed when a slow pod applies it after the rollout has ended", () => {
+test("a configuration whose rollout ended without updating any pod counts as deployed once a slow pod applies it", () => {
   const it = settled();
   it.render("p2");
   it.schedule("p2");
@@ -107,7 +107,7 @@ test("a configuration that fails validation is rolled back only if it was sent t
   assert.equal(queries.plansToRevert(it.state()), ["bad"]);
 });
 
-test("validation status tells one invalid configuration from two in a row, and resets after a valid one", () => {
+test("the controller's validation state is 'holding' after one invalid configuration and 'pinned' after two different ones in a row", () => {
   const it = settled();
   const gates = ["bad", "bad", "worse", "good"].map((planId) => {
     it.render(planId);
@@ -127,7 +127,7 @@ test("a rollout is reported as failed only when it fails on every pod", () => {
   assert.is(queries.failureOf(it.state()), "render");
 });
 
-test("endpoint updates are based on the newest configuration, or on the last loaded one if a pod rejects it", () => {
+test("if a pod rejects the newest configuration, endpoint changes are applied on top of the last configuration that HAProxy loaded", () => {
   const it = settled();
   it.render("p2");
   it.deploy("p2");
@@ -143,7 +143,7 @@ test("endpoint updates are based on the newest configuration, or on the last loa
   assert.is(it.base(), "p3");
 });
 
-test("endpoint updates are based on a running configuration that failed validation, until its rollback", () => {
+test("if a deployed configuration fails validation, endpoint changes are applied on top of it until a pod rolls it back", () => {
   const it = settled();
   it.render("bad");
   it.deploy("bad");
@@ -153,7 +153,7 @@ test("endpoint updates are based on a running configuration that failed validati
   assert.is(it.base(), "p1");
 });
 
-test("endpoint updates are based on an unvalidated configuration only if all of it was sent to the pods", () => {
+test("endpoint changes are not applied on top of an unvalidated configuration that was only partly sent to the HAProxy pods", () => {
   const it = startPlanStore(["a"]);
   it.render("p1");
   it.send("PLAN.EXPEDITED", { planId: "p1", seq: 1, isWhole: false });
@@ -163,7 +163,7 @@ test("endpoint updates are based on an unvalidated configuration only if all of 
   assert.is(queries.fastLaneBase(it.state()).planId, "p1");
 });
 
-test("after a pod rejects two endpoint updates in a row, later ones are validated first until the next rollout", () => {
+test("after a pod rejects two endpoint updates in a row, the controller validates endpoint updates before sending them", () => {
   const it = settled();
   it.expedite("p1");
   for (const planId of ["p1", "p1"]) it.fail("a", planId);

@@ -44,7 +44,7 @@ const turns = async (): Promise<void> => {
   for (let turn = 0; turn < 4; turn++) await new Promise((wake) => setImmediate(wake));
 };
 
-test("an event bus subscriber that asks for deferred delivery gets events in order, after the others", async () => {
+test("an event bus subscriber with deferred delivery gets events in publication order, after all synchronous subscribers", async () => {
   const { bus } = make();
   const seen: string[] = [];
   const hear =
@@ -64,7 +64,7 @@ test("an event bus subscriber that asks for deferred delivery gets events in ord
   assert.is(bus.metrics().depth, 0);
 });
 
-test("deferred event delivery skips removed subscribers, reports errors and links replies to their cause", async () => {
+test("the event bus does not deliver a queued event to a subscriber that unsubscribed after the event was published", async () => {
   const { bus, failures } = make();
   let heard = 0;
   const causes: unknown[] = [];

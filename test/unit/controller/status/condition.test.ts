@@ -30,19 +30,19 @@ const config = (status?: unknown): HAProxyTemplateConfig =>
     ...(status !== undefined && { status }),
   }) as unknown as HAProxyTemplateConfig;
 
-test("no status condition is written before the configuration's first validation result", () => {
+test("an HAProxyTemplateConfig gets no status condition before its first validation has finished", () => {
   assert.is(verdictOf(INITIAL_CONDITION_STATE), undefined);
   assert.is(conditionDiffers(INITIAL_CONDITION_STATE, config()), false);
 });
 
-test("an accepted configuration gets the reason ValidationSucceeded, and an unchanged status is not rewritten", () => {
+test("a valid HAProxyTemplateConfig gets a status condition with the reason ValidationSucceeded", () => {
   const status = conditionStatus(conditionState(accepted), config(), NOW);
   assert.is(conditionDiffers(conditionState(accepted), config()), true);
   assert.is(conditionDiffers(conditionState(accepted), config(status)), false);
   assert.is(verdictOf(conditionState(accepted))?.reason, "ValidationSucceeded");
 });
 
-test("a rejected configuration's status lists HAProxy's alerts, and a new alert keeps lastTransitionTime", () => {
+test("an HAProxyTemplateConfig whose output HAProxy rejects lists the [ALERT] lines in status.validationErrors", () => {
   const refused: BusEvent = {
     type: "ITERATION.REJECTED",
     version: "v",
@@ -67,7 +67,7 @@ test("a rejected configuration's status lists HAProxy's alerts, and a new alert 
   assert.is(later.conditions[0]?.message, "[ALERT] third");
 });
 
-test("the configuration's status condition is False from a template or validation error until the next success", () => {
+test("after a template error, an HAProxyTemplateConfig's status condition is False until a rendered haproxy.cfg passes validation", () => {
   const failed = conditionState(accepted, { type: "RENDER.FAILED", iteration: 1, message: "bad object" });
   assert.equal(verdictOf(failed), { status: "False", reason: "ConfigInvalid", message: "bad object" });
   const refused = noteEvent(
@@ -83,13 +83,13 @@ test("the configuration's status condition is False from a template or validatio
   assert.is(verdictOf(noteEvent(refused, { type: "PLAN.PASSED", planId: "r" }))?.status, "True");
 });
 
-test("while a configuration waits for a template library, its status says that the last good one is serving", () => {
+test("while an HAProxyTemplateConfig waits for a template library, its status says that the last good configuration is in use", () => {
   const held = conditionState(accepted, { type: "CONFIG.HELD", generation: 5, message: "library at 1" });
   assert.match(verdictOf(held)?.message ?? "", /last-good.*library at 1/);
   assert.is(held.generation, 5);
 });
 
-test("an invalid configuration is marked Stalled by the upgraded controller, but Reconciling by the old one", () => {
+test("during a controller upgrade, the new controller marks an invalid HAProxyTemplateConfig Stalled, and the old marks it Reconciling", () => {
   const invalid = { type: "CONFIG.INVALID", generation: 4, message: "typo" };
   const annotated = (status) => ({
     ...config(status),

@@ -30,7 +30,7 @@ test("a Warning Event whose cause is gone is followed by one Resolved Event", ()
   assert.equal(drain(ledger), ["Normal Resolved: BadPort is resolved: port 0"]);
 });
 
-test("a new message for the same reason and object replaces the warning without resolving it", () => {
+test("if only the message of an object's warning changes, a new Warning Event is emitted, but no Resolved Event", () => {
   const ledger = new EventQueue();
   ledger.state("objects", [bad]);
   ledger.state("objects", [{ ...bad, message: "port 70000" }]);
@@ -71,7 +71,7 @@ test("Events are written round-robin by namespace and object, and no active warn
   }
 });
 
-test("a new Warning Event is written before periodic repeats, and a resolved one is not repeated", () => {
+test("a Warning Event for a new problem is sent to Kubernetes ahead of queued repeats of older Warning Events", () => {
   const ledger = new EventQueue();
   ledger.state("objects", [bad]);
   ledger.state("gate", [{ ...bad, reason: "Standing" }]);
@@ -85,7 +85,7 @@ test("a new Warning Event is written before periodic repeats, and a resolved one
   ]);
 });
 
-test("a warning that flaps while Events are queued is written as one Resolved Event and one final Warning", () => {
+test("a warning that clears and returns twice before any Event is sent produces only one Resolved Event and one Warning Event", () => {
   const ledger = new EventQueue();
   for (const warnings of [[bad], [], [bad], [], [bad]]) ledger.state("objects", warnings);
   assert.equal(drain(ledger), ["Normal Resolved: BadPort is resolved: port 0", "Warning BadPort: port 0"]);

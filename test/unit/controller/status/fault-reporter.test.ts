@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { FaultReporter } from "../../../../src/controller/status/fault-reporter.ts";
 import { FaultRegistry } from "../../../../src/observe/index.ts";
 
-test("a deleted configuration is reported as ConfigMissing with a hint, until a new one is accepted", () => {
+test("after the HAProxyTemplateConfig is deleted, the controller reports ConfigMissing with advice on how to recreate it", () => {
   const ended: string[] = [];
   const faults = new FaultRegistry(
     () => new Date(0),
@@ -52,7 +52,7 @@ test("repeated failures to update a pod emit one Warning Event, which a successf
   assert.is(records.eventQueue.next()?.reason, "Resolved");
 });
 
-test("an unavailable HAProxy pod is reported after one failed update, or after seven if the pod is new", () => {
+test("a newly started pod whose HAProxy is unavailable is reported as faulty only after seven failed configuration updates", () => {
   const faults = new FaultRegistry(
     () => new Date(0),
     () => {},

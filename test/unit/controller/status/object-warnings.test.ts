@@ -8,7 +8,7 @@ function warning(name, reason = "CertificateExpiring") {
   return [`${name} ${reason}`, { object, reason, message: "soon" }];
 }
 
-test("a render reports only the objects whose warnings changed, even among 10,000 warnings", () => {
+test("if 10,000 objects have warnings and the warnings of two objects change, only those two objects are reported again", () => {
   const stated = [];
   const recorder = { state: (source, list) => stated.push(`${source} ${list.length}`) };
   const warnings = new ObjectWarnings(recorder, recorder);

@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { createFaultSummary } from "../../../../src/controller/status/published-faults.ts";
 import { FaultRegistry } from "../../../../src/observe/index.ts";
 
-test("the warning summary in the status counts each object once, is limited in size and drops fixed problems", () => {
+test("an HAProxyTemplateConfig's status summarizes the warnings of 1,000 Ingresses under at most 50 reasons", () => {
   const faults = new FaultRegistry(
     () => new Date(0),
     () => {},

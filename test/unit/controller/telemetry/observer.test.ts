@@ -77,7 +77,7 @@ test("telemetry events are recorded asynchronously, with their original timestam
   observation.close();
 });
 
-test("a leader election event is recorded in the event history at once, after all buffered events", () => {
+test("winning the leader election immediately flushes buffered telemetry events to the controller's event history, in order", () => {
   const { bus, observation, change } = rig();
   change();
   bus.publish({ type: "TERM.BEGAN", epoch: 7 }, "leaderElection");

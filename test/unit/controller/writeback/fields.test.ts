@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { isApplied } from "../../../../src/controller/writeback/fields.ts";
 import { checkOwnership, withTransitionTimes } from "../../../../src/controller/writeback/status-content.ts";
 
-test("an object is reapplied if the controller's own fields differ, but not for defaulted or foreign fields", () => {
+test("a Service that the controller manages counts as up to date if it differs only in fields that the controller does not own", () => {
   const live = {
     type: "ClusterIP",
     selector: { a: "1", b: "2" },
@@ -32,7 +32,7 @@ test("an object is reapplied if the controller's own fields differ, but not for 
   }
 });
 
-test("an unchanged condition keeps its lastTransitionTime when status parents are reordered or defaulted", () => {
+test("a condition in a route's status.parents keeps its lastTransitionTime when the parents are reordered", () => {
   const parent = (parentRef: object, status: string, lastTransitionTime = "") => ({
     parentRef,
     conditions: [{ type: "Ready", status, lastTransitionTime }],
@@ -51,7 +51,7 @@ test("an unchanged condition keeps its lastTransitionTime when status parents ar
   );
 });
 
-test("a status patch is rejected if its selector for the list entries it owns is empty or does not match them", () => {
+test("statusPatch fails if a template declares ownership of one controllerName but writes a status.parents entry for a different one", () => {
   const variants = { rendered: { parents: [{ controllerName: "a" }] } };
   assert.throws(() => checkOwnership({ variants, ownership: { parents: {} } }), /must be a map/);
   assert.throws(

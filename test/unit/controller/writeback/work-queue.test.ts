@@ -16,7 +16,7 @@ function setUp() {
   return { state, queue, drain: () => queue.drain(state.abort.signal) };
 }
 
-test("a slow work queue task blocks only its own key, and only that key's latest queued task runs next", async () => {
+test("a slow task in the work queue does not block tasks that are queued under a different key", async () => {
   const { queue, drain } = setUp();
   const slow = Promise.withResolvers();
   const ran: string[] = [];
@@ -31,7 +31,7 @@ test("a slow work queue task blocks only its own key, and only that key's latest
   assert.equal(ran, ["other", "latest"]);
 });
 
-test("a failed API write is retried after its backoff or Retry-After; a first 404 or 409 is not reported", async () => {
+test("a failed Kubernetes API write is retried with a doubling delay, or after Retry-After if the response has that header", async () => {
   const { state, queue, drain } = setUp();
   const failures = [{ status: 409 }, { status: 404 }, { status: 429, retryAfterMs: 7_000 }];
   queue.add("a", () => {

@@ -21,7 +21,7 @@ function site(): {
 
 const fault = { event: "fault.raised", object: "Pod default/p", reason: "ApplyFailed" };
 
-test("haptic dev prints a 'deployed' line for later changes, but not for the initial rollout", () => {
+test("haptic dev prints a 'deployed' line for an Ingress changed after startup, but not for the initial rollout", () => {
   const { reporter, told, logs } = site();
   const reached: number[] = [];
   reporter.onDeployed(({ pods }) => reached.push(pods));
@@ -33,7 +33,7 @@ test("haptic dev prints a 'deployed' line for later changes, but not for the ini
   assert.equal([told, reached], [["Ingress default/two: deployed on 1 pod after 0.0 ms, no reload"], [1, 1]]);
 });
 
-test("haptic dev collects the reasons for HAProxy reloads, whether the controller or the pod started them", () => {
+test("haptic dev records the reason for an HAProxy reload, whether the controller or the HAProxy pod started the reload", () => {
   const { reporter, logs } = site();
   logs({ event: "pod.applied", pod: "p", plan: "1", mode: "scheduled", reasons: ["global changed"] });
   logs({ event: "pod.reloaded", pod: "p", plan: "1", mode: "reload", reasons: ["the worker differs"] });

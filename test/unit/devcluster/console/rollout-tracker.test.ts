@@ -51,7 +51,7 @@ test("haptic dev reports a deployment only for object changes that led to an upd
   assert.equal(ledger.applied({ pod: "1", plan: "p2", mode: "runtime" }, 5_003)!.objects, ["Service b"]);
 });
 
-test("haptic dev reports a template edit as deployed only after it is validated and applied, however late", () => {
+test("haptic dev reports a template edit as deployed only after the new templates are validated and HAProxy has their output", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.changed("Route b", 1);
@@ -77,7 +77,7 @@ test("haptic dev does not report a template edit as deployed when a pod applies 
   assert.equal(overtaking.objects, ["HAProxyTemplateConfig a", "Route c"]);
 });
 
-test("haptic dev reports a template edit that leaves the output unchanged as deployed once, without a reload", () => {
+test("if a template edit does not change the rendered files, haptic dev reports the edit as deployed with 'no reload'", () => {
   const ledger = new RolloutTracker(2);
   ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 0);
   ledger.applied({ pod: "2", plan: "p1", mode: "reload" }, 1);
@@ -90,7 +90,7 @@ test("haptic dev reports a template edit that leaves the output unchanged as dep
   assert.equal(ledger.applied({ pod: "2", plan: "p2", mode: "runtime" }, 30_003)!.objects, ["Route b"]);
 });
 
-test("haptic dev reports a template edit with unchanged output only once every pod has applied that output", () => {
+test("haptic dev waits for a running rollout to finish before reporting a template edit that changes no rendered file", () => {
   const ledger = new RolloutTracker(2);
   ledger.changed("Route b", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 2);

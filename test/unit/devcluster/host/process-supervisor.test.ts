@@ -54,7 +54,7 @@ test("the process supervisor kills a process that ignores SIGTERM, together with
   await supervisor.clear(100);
 });
 
-test("after SIGKILL, the supervisor leaves no child process or folder behind", async () => {
+test("if the process supervisor itself is killed with SIGKILL, its child processes end and its temporary folder is removed", async () => {
   const own = join(folder, "c");
   mkdirSync(own);
   const script = join(folder, "supervisor.ts");

@@ -161,7 +161,7 @@ test("a deleted pod is replaced, and deleting a Deployment deletes its pods", as
   await close();
 });
 
-test("a dev backend is stopped and frees its port if its Pod cannot be created or the cluster has shut down", async () => {
+test("the dev cluster stops the HTTP server that simulates a backend pod if creating the Pod object fails", async () => {
   const api = await startEmbeddedApi({ host: "127.61.3.2" });
   const client = createKubeClient(directConnection({ server: api.url }));
   const free = ["127.61.3.3", "127.61.3.4"];

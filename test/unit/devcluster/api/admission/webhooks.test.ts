@@ -119,7 +119,7 @@ test("an admission webhook timeout fails the request, unless failurePolicy is Ig
   assert.is((await call(world.api, "POST", maps, map("a"))).status, 201);
 });
 
-test("mutating webhooks see each other's changes, and IfNeeded reinvokes one after a later change", async (world) => {
+test("a mutating webhook with reinvocationPolicy IfNeeded is called again if a later webhook changes the object", async (world) => {
   configure(world, "Mutating", [
     { path: "/a", reinvocationPolicy: "IfNeeded" },
     { path: "/b" },

@@ -61,7 +61,7 @@ const setOf = (managers: Managers, name: string): unknown => {
   return found === undefined ? undefined : toFieldsV1(found.set);
 };
 
-test("server-side apply records applied fields in managedFields, with defaults filled into list item keys", () => {
+test("server-side apply records a port that omits its protocol in managedFields under a key with the default protocol TCP", () => {
   const { managers } = apply({}, { color: "red", plain: ["x"], tags: ["a"], ports: [{ port: 80 }] }, "one", none);
   assert.equal(setOf(managers, "one"), {
     "f:spec": {
@@ -73,7 +73,7 @@ test("server-side apply records applied fields in managedFields, with defaults f
   });
 });
 
-test("in server-side apply, managers co-own a field with equal values, and other values conflict unless forced", () => {
+test("a server-side apply that changes a field owned by other field managers fails with a conflict, unless the apply is forced", () => {
   const one = apply({}, { color: "red" }, "one", none);
   const two = apply(one.object, { color: "red" }, "two", one.managers);
   assert.is(two.managers.size, 2);

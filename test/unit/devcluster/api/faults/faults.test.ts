@@ -15,7 +15,7 @@ test.before.each(async (context) => {
 });
 test.after.each(({ api }) => api.close());
 
-test("an injected HTTP error fails matching API requests the given number of times, with the server's message", async ({
+test("a 409 fault injected into the dev API server with count 2 fails two matching requests, and the third succeeds", async ({
   api,
 }) => {
   await call(api, "POST", maps, map("a"));
@@ -75,7 +75,7 @@ test("an injected stale read returns the objects and resourceVersion of an earli
   assert.equal(names((await call(api, "GET", maps)).body), ["a", "b"]);
 });
 
-test("a watch stalled by fault injection gets its events when the fault is removed, and others continue", async ({
+test("a ConfigMap watch stalled by fault injection receives its delayed events once the fault is removed", async ({
   api,
 }) => {
   const id = api.faults.add({ fault: { type: "stall" }, resources: ["configmaps"] });
@@ -91,7 +91,7 @@ test("a watch stalled by fault injection gets its events when the fault is remov
   other.close();
 });
 
-test("fault injection can drop one watch after a delay, all watches at once, or a request", async ({ api }) => {
+test("fault injection in the dev API server can close the connection of a watch or of a GET request", async ({ api }) => {
   api.faults.add({ fault: { type: "drop", afterMs: 30 }, count: 1 });
   await (
     await watch(api, `${maps}?watch=true`)
@@ -108,7 +108,7 @@ test("fault injection can drop one watch after a delay, all watches at once, or 
   );
 });
 
-test("injected API delays add up, and random faults repeat for the same seed", async ({ api }) => {
+test("randomly injected 503 errors in the dev API server occur in an identical sequence when the random seed is reused", async ({ api }) => {
   api.faults.add({ fault: { type: "slow", ms: 40 } });
   api.faults.add({ fault: { type: "slow", ms: 40 } });
   const begun = performance.now();

@@ -169,7 +169,7 @@ test("an Event is the same object in the core and events.k8s.io APIs", async ({ 
   assert.is(found["reportingComponent"], "haproxy-haptic.org/controller");
 });
 
-test("faults.failNext fails only the next matching API request, with a status or a closed connection", async ({
+test("faults.failNext makes the dev API server fail only the next request that matches the given method and path", async ({
   api,
 }) => {
   api.faults.failNext({ status: 503, match: /^PATCH .*configmaps/, reason: "ServiceUnavailable", retryAfter: 2 });

@@ -41,7 +41,7 @@ test("a protobuf Service is decoded with its list of ports and an IntOrString ta
   ]);
 });
 
-test("an unknown kind and malformed protobuf are rejected", () => {
+test("decoding a protobuf request body fails if the body is malformed or holds an unknown resource kind", () => {
   assert.throws(() => decodeProtobuf(envelope("x.io/v1", "Gadget", Buffer.alloc(0))), /send JSON/);
   assert.throws(() => decodeProtobuf(Buffer.from("k8s\0\xff\xff\xff")), /unable to decode protobuf/);
 });

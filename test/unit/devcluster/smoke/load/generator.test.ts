@@ -45,7 +45,7 @@ async function bareServer(act: (n: number) => string | undefined): Promise<{ por
 
 const plain = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
-test("the load generator opens one connection per worker with keep-alive, and one per request without", async () => {
+test("the load generator reuses connections in keep-alive mode, and opens one connection per request in one-shot mode", async () => {
   let [connections, posted] = [0, ""];
   const server = createServer((request, response) => {
     request.on("data", (chunk: Buffer) => (posted += chunk.toString()));
