@@ -58,28 +58,31 @@ for (const [title, program] of HELMS) {
       }
     });
 
-  scenario("a CA-issued certificate in the default TLS Secret survives helm upgrade, rollback, uninstall and reinstall", (release) => {
-    const { upgrade, helm, certificate, putCertificate } = release;
-    upgrade();
-    const generated = certificate();
-    upgrade();
-    assert.deepEqual(certificate(), generated);
-    const renamed = { defaultCertificate: { dnsNames: ["new.example"] } };
-    upgrade(renamed);
-    assert.equal(new X509Certificate(atob(certificate()["tls.crt"])).subjectAltName, "DNS:new.example");
-    putCertificate();
-    const force = program === "helm" ? ["--force-conflicts"] : [];
-    for (const step of [
-      upgrade,
-      () => helm("rollback"),
-      () => helm("rollback", ["1", ...force]),
-      release.uninstall,
-      upgrade,
-    ]) {
-      step();
-      assert.deepEqual(certificate(), issued);
-    }
-  });
+  scenario(
+    "a CA-issued certificate in the default TLS Secret survives helm upgrade, rollback, uninstall and reinstall",
+    (release) => {
+      const { upgrade, helm, certificate, putCertificate } = release;
+      upgrade();
+      const generated = certificate();
+      upgrade();
+      assert.deepEqual(certificate(), generated);
+      const renamed = { defaultCertificate: { dnsNames: ["new.example"] } };
+      upgrade(renamed);
+      assert.equal(new X509Certificate(atob(certificate()["tls.crt"])).subjectAltName, "DNS:new.example");
+      putCertificate();
+      const force = program === "helm" ? ["--force-conflicts"] : [];
+      for (const step of [
+        upgrade,
+        () => helm("rollback"),
+        () => helm("rollback", ["1", ...force]),
+        release.uninstall,
+        upgrade,
+      ]) {
+        step();
+        assert.deepEqual(certificate(), issued);
+      }
+    },
+  );
 
   scenario("an upgrade from the previous chart version keeps the certificates, and can be rolled back", (release) => {
     const { upgrade, helm, kubectl } = release;

@@ -114,20 +114,23 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
 
 const check34 = needing(test, missingHaproxy("3.4"));
 
-check34("after a Runtime API command fails, the agent skips the remaining batches of commands and reloads HAProxy instead", async () => {
-  const { pod, controller, hosts, files } = await start("3.4", "127.107.13.1");
-  hosts["two.example"] = "one";
-  const refused: Op = { kind: "server_enable", backend: "one", server: "nobody" };
-  const batch = [refused, ...Array.from({ length: 999 }, () => ({ ...refused, server: "s1" }))];
-  const result = await controller.change(files(), batch, { op_batches: [[entry("two.example")]] });
-  assert.is(result.mode, "reload");
-  assert.equal(
-    [result.op_results[0]!.ok, result.op_results[999]!.ok, result.op_results[1_000]!.ok],
-    [false, true, false],
-  );
-  assert.match(result.op_results[1_000]!.output, "in an earlier batch was rejected");
-  assert.match(await pod.runtime("get map maps/host.map two.example"), 'value="one"');
-});
+check34(
+  "after a Runtime API command fails, the agent skips the remaining batches of commands and reloads HAProxy instead",
+  async () => {
+    const { pod, controller, hosts, files } = await start("3.4", "127.107.13.1");
+    hosts["two.example"] = "one";
+    const refused: Op = { kind: "server_enable", backend: "one", server: "nobody" };
+    const batch = [refused, ...Array.from({ length: 999 }, () => ({ ...refused, server: "s1" }))];
+    const result = await controller.change(files(), batch, { op_batches: [[entry("two.example")]] });
+    assert.is(result.mode, "reload");
+    assert.equal(
+      [result.op_results[0]!.ok, result.op_results[999]!.ok, result.op_results[1_000]!.ok],
+      [false, true, false],
+    );
+    assert.match(result.op_results[1_000]!.output, "in an earlier batch was rejected");
+    assert.match(await pod.runtime("get map maps/host.map two.example"), 'value="one"');
+  },
+);
 
 check34(
   "the agent rejects an update whose batches of Runtime API commands are empty, too large or too many",
@@ -293,21 +296,24 @@ check34(
   },
 );
 
-check34("adding a map entry through the Runtime API and then removing the entry with a reload causes no second reload", async () => {
-  const { pod, controller, hosts, files } = await start("3.4", "127.107.17.1");
-  hosts["two.example"] = "one";
-  assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
-  delete hosts["two.example"];
-  const { reload } = await controller.load(files());
-  hosts["three.example"] = "one";
-  const result = await controller.change(files(), [entry("three.example")]);
-  assert.is(result.mode, "runtime");
-  // Give the agent time to compare HAProxy's runtime state with the files.
-  await new Promise((resolve) => setTimeout(resolve, 1_500));
-  const { haproxy, worker_ops_plan_id: ops, applied_plan_id: applied } = await pod.client.state();
-  assert.is(haproxy?.worker_pid, reload?.worker_pid, "no further reload");
-  assert.is(ops, applied);
-});
+check34(
+  "adding a map entry through the Runtime API and then removing the entry with a reload causes no second reload",
+  async () => {
+    const { pod, controller, hosts, files } = await start("3.4", "127.107.17.1");
+    hosts["two.example"] = "one";
+    assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
+    delete hosts["two.example"];
+    const { reload } = await controller.load(files());
+    hosts["three.example"] = "one";
+    const result = await controller.change(files(), [entry("three.example")]);
+    assert.is(result.mode, "runtime");
+    // Give the agent time to compare HAProxy's runtime state with the files.
+    await new Promise((resolve) => setTimeout(resolve, 1_500));
+    const { haproxy, worker_ops_plan_id: ops, applied_plan_id: applied } = await pod.client.state();
+    assert.is(haproxy?.worker_pid, reload?.worker_pid, "no further reload");
+    assert.is(ops, applied);
+  },
+);
 
 check34("the agent verifies an added backend by querying HAProxy for that backend only", async () => {
   const { pod } = await start("3.4", "127.107.19.1");

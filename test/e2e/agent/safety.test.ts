@@ -237,49 +237,52 @@ check("an uploaded file that does not match its digest gets 400, and the agent k
   assert.is((await pod.client.state()).applied_plan_id, controller.planId);
 });
 
-check("on the controller's request, the agent reverts HAProxy to the last configuration that passed validation", async () => {
-  const { pod, controller } = await start();
-  const first = await controller.load(one);
-  const worker = first.haproxy!.worker_pid;
-  const ops = [{ kind: "server_set_addr" as const, backend: "one", server: "s1", address: upstream, port: 9002 }];
-  const second = await controller.change(two, ops);
-  assert.is(second.mode, "runtime");
-  assert.is(second.lkg_plan_id, first.plan_id);
-  const again = {
-    ...deltaShipment(setOf(one), setOf(two), {
+check(
+  "on the controller's request, the agent reverts HAProxy to the last configuration that passed validation",
+  async () => {
+    const { pod, controller } = await start();
+    const first = await controller.load(one);
+    const worker = first.haproxy!.worker_pid;
+    const ops = [{ kind: "server_set_addr" as const, backend: "one", server: "s1", address: upstream, port: 9002 }];
+    const second = await controller.change(two, ops);
+    assert.is(second.mode, "runtime");
+    assert.is(second.lkg_plan_id, first.plan_id);
+    const again = {
+      ...deltaShipment(setOf(one), setOf(two), {
+        planId: second.plan_id,
+        prev: first.plan_id,
+        token: controller.token,
+        ops,
+      }),
+    };
+    assert.is(resultOf(await pod.client.apply(again.manifest, again.parts)).mode, "noop");
+    const promote = deltaShipment(setOf(two), setOf(two), {
       planId: second.plan_id,
-      prev: first.plan_id,
+      prev: second.plan_id,
       token: controller.token,
-      ops,
-    }),
-  };
-  assert.is(resultOf(await pod.client.apply(again.manifest, again.parts)).mode, "noop");
-  const promote = deltaShipment(setOf(two), setOf(two), {
-    planId: second.plan_id,
-    prev: second.plan_id,
-    token: controller.token,
-    extra: { validated_plan_id: second.plan_id },
-  });
-  const promoted = resultOf(await pod.client.apply(promote.manifest, promote.parts));
-  assert.is(promoted.mode, "noop");
-  assert.is(promoted.lkg_plan_id, second.plan_id);
-  const third = await controller.change(one, [
-    { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9001 },
-  ]);
-  assert.is(third.haproxy!.worker_pid, worker);
-  const revert = deltaShipment(setOf(one), setOf(one), {
-    planId: "unused",
-    prev: third.plan_id,
-    token: controller.token,
-    mode: "revert_lkg",
-  });
-  const reverted = resultOf(await pod.client.apply(revert.manifest, revert.parts));
-  assert.ok(reverted.ok, JSON.stringify(reverted.error));
-  assert.is(reverted.mode, "reload");
-  assert.is(reverted.applied_plan_id, second.plan_id);
-  assert.is(current(pod), two["haproxy.cfg"]);
-  assert.equal(await get(pod.address, "one.example"), { status: 200, body: "9002" });
-});
+      extra: { validated_plan_id: second.plan_id },
+    });
+    const promoted = resultOf(await pod.client.apply(promote.manifest, promote.parts));
+    assert.is(promoted.mode, "noop");
+    assert.is(promoted.lkg_plan_id, second.plan_id);
+    const third = await controller.change(one, [
+      { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9001 },
+    ]);
+    assert.is(third.haproxy!.worker_pid, worker);
+    const revert = deltaShipment(setOf(one), setOf(one), {
+      planId: "unused",
+      prev: third.plan_id,
+      token: controller.token,
+      mode: "revert_lkg",
+    });
+    const reverted = resultOf(await pod.client.apply(revert.manifest, revert.parts));
+    assert.ok(reverted.ok, JSON.stringify(reverted.error));
+    assert.is(reverted.mode, "reload");
+    assert.is(reverted.applied_plan_id, second.plan_id);
+    assert.is(current(pod), two["haproxy.cfg"]);
+    assert.equal(await get(pod.address, "one.example"), { status: 200, body: "9002" });
+  },
+);
 
 check(
   "while the minimum reload interval delays a reload, the agent applies a server address change immediately",
@@ -532,29 +535,35 @@ check("the agent rejects a file path outside its directory, or one that names it
   assert.is(current(pod, "escape/owned"), "x");
 });
 
-check("the agent accepts an upload to /v1/plan only if the upload carries the ID of the currently applied configuration", async () => {
-  const { pod, controller } = await start();
-  await controller.load(one);
-  assert.is((await pod.client.state()).applied_plan_stored, false);
-  assert.equal(await pod.client.putPlan("something else", Buffer.from("x")), {
-    kind: "moved",
-    appliedPlanId: controller.planId,
-  });
-  assert.equal(await pod.client.putPlan(controller.planId, Buffer.from("the plan")), {
-    kind: "stored",
-    planId: controller.planId,
-  });
-  assert.is(Buffer.from((await pod.client.state()).applied_plan ?? "", "base64").toString(), "the plan");
-  assert.is((await pod.client.state({ plan: false })).applied_plan, undefined);
-});
+check(
+  "the agent accepts an upload to /v1/plan only if the upload carries the ID of the currently applied configuration",
+  async () => {
+    const { pod, controller } = await start();
+    await controller.load(one);
+    assert.is((await pod.client.state()).applied_plan_stored, false);
+    assert.equal(await pod.client.putPlan("something else", Buffer.from("x")), {
+      kind: "moved",
+      appliedPlanId: controller.planId,
+    });
+    assert.equal(await pod.client.putPlan(controller.planId, Buffer.from("the plan")), {
+      kind: "stored",
+      planId: controller.planId,
+    });
+    assert.is(Buffer.from((await pod.client.state()).applied_plan ?? "", "base64").toString(), "the plan");
+    assert.is((await pod.client.state({ plan: false })).applied_plan, undefined);
+  },
+);
 
-check("the agent stores a 3 MiB attachment to a configuration update in full, and leaves no temporary file", async () => {
-  const { pod, controller } = await start();
-  const plan = Buffer.alloc(3 * 1024 * 1024, 0x70);
-  assert.ok((await controller.load(one, {}, plan)).ok);
-  assert.is(Buffer.from((await pod.client.state()).applied_plan ?? "", "base64").length, plan.length);
-  assert.equal(readdirSync(join(pod.baseDir, ".haptic", "staging")), []);
-});
+check(
+  "the agent stores a 3 MiB attachment to a configuration update in full, and leaves no temporary file",
+  async () => {
+    const { pod, controller } = await start();
+    const plan = Buffer.alloc(3 * 1024 * 1024, 0x70);
+    assert.ok((await controller.load(one, {}, plan)).ok);
+    assert.is(Buffer.from((await pod.client.state()).applied_plan ?? "", "base64").length, plan.length);
+    assert.equal(readdirSync(join(pod.baseDir, ".haptic", "staging")), []);
+  },
+);
 
 check("a restarted agent reports its configuration as unknown if a file was changed while it was down", async () => {
   const { pod, controller } = await start();

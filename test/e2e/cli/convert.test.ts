@@ -145,12 +145,15 @@ ofRelease.before(async (context) => {
   Object.assign(context, JSON.parse((await convert("-f", "release.json", ...flags, "-o", "json")).out));
 });
 
-ofRelease("`haptic convert` turns settings that apply to all Ingresses into one shared HAProxyRoutePolicy, not one per HTTPRoute", ({ objects }) => {
-  assert.deepEqual(
-    objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
-    ["Gateway haptic", "HAProxyRoutePolicy haptic-defaults", "HTTPRoute a", "HTTPRoute b"],
-  );
-});
+ofRelease(
+  "`haptic convert` turns settings that apply to all Ingresses into one shared HAProxyRoutePolicy, not one per HTTPRoute",
+  ({ objects }) => {
+    assert.deepEqual(
+      objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
+      ["Gateway haptic", "HAProxyRoutePolicy haptic-defaults", "HTTPRoute a", "HTTPRoute b"],
+    );
+  },
+);
 
 ofRelease(
   "convert copies an Ingress's labels, except those by which a deployment tool would prune the route",

@@ -244,43 +244,46 @@ test("`haptic diff` compares an edited configuration with the cluster's, using t
 });
 
 const withPod = needing(test, testHaproxy("3.4") === undefined ? "HAProxy 3.4 is not installed" : undefined);
-withPod("`haptic diff` against a running HAProxy pod gives the same result with --agent (live query) and --state (saved state)", async () => {
-  const dir = scratch("diff");
-  const identities = await makeIdentities(dir);
-  mkdirSync(join(dir, "pod"), { recursive: true });
-  // The example reads its socket path from this variable, which is set in a real pod when HAProxy starts.
-  process.env["HAPTIC_WORKER_SOCKET"] = join(dir, "pod", "haproxy-worker.sock");
-  const pod = await startPod({ binary: testHaproxy("3.4")!, address: "127.91.4.2", identities, name: "pod" });
-  try {
-    const example = new Example("ingress/config.yaml").put(...web);
-    const plan = (await example.render()).outcome.result!.plan;
-    const state = podStateOf(await pod.client.state({ plan: false }));
-    const { manifest, parts } = fullDelivery(plan, state, { leader_epoch: 1, render_seq: 1 }, [], true);
-    const applied = await pod.client.apply(manifest, new Map(parts.map(({ path, bytes }) => [path, bytes])));
-    assert.is(applied.kind === "result" && applied.result.ok, true, JSON.stringify(applied));
-    await pod.client.putPlan(plan.id, (await encodePlan(plan, async () => {}))!);
+withPod(
+  "`haptic diff` against a running HAProxy pod gives the same result with --agent (live query) and --state (saved state)",
+  async () => {
+    const dir = scratch("diff");
+    const identities = await makeIdentities(dir);
+    mkdirSync(join(dir, "pod"), { recursive: true });
+    // The example reads its socket path from this variable, which is set in a real pod when HAProxy starts.
+    process.env["HAPTIC_WORKER_SOCKET"] = join(dir, "pod", "haproxy-worker.sock");
+    const pod = await startPod({ binary: testHaproxy("3.4")!, address: "127.91.4.2", identities, name: "pod" });
+    try {
+      const example = new Example("ingress/config.yaml").put(...web);
+      const plan = (await example.render()).outcome.result!.plan;
+      const state = podStateOf(await pod.client.state({ plan: false }));
+      const { manifest, parts } = fullDelivery(plan, state, { leader_epoch: 1, render_seq: 1 }, [], true);
+      const applied = await pod.client.apply(manifest, new Map(parts.map(({ path, bytes }) => [path, bytes])));
+      assert.is(applied.kind === "result" && applied.result.ok, true, JSON.stringify(applied));
+      await pod.client.putPlan(plan.id, (await encodePlan(plan, async () => {}))!);
 
-    const files = ["-f", "config.yaml", "-f", "timed"];
-    const tls = ["--agent-tls-dir", identities.controllerDir, "--agent-tls-name", SERVER_NAME];
-    const asked = await folder.haptic(["diff", "--agent", "https://127.91.4.2:5555", ...tls, ...files, "--json"]);
-    assert.is(asked.code, 1, asked.err);
-    assert.match(verdicts(told(asked)).join(), /^3\.4\S* runtime$/, asked.out);
-    assert.equal(
-      told(asked).versions[0]!.operations.map(({ kind }) => kind),
-      ["map_add"],
-    );
-    const stated = await folder.haptic(["agent", "state", "--plan", "--base-dir", pod.baseDir]);
-    assert.is(stated.code, 0, stated.err);
-    const read = await folder.haptic(["diff", "--state", "-", ...files, "--json"], stated.out);
-    assert.equal(told(read).versions, told(asked).versions, read.err);
-    const nobody = await folder.haptic(["diff", "--agent", "https://127.91.4.3:5555", ...tls, ...files]);
-    assert.equal([nobody.code, /HAPTIC_E_AGENT_CLIENT/.test(nobody.err)], [2, true], nobody.err);
-    assert.match(nobody.err, "--agent-tls-dir must contain");
-  } finally {
-    delete process.env["HAPTIC_WORKER_SOCKET"];
-    await pod.close();
-    rmSync(dir, { recursive: true, force: true });
-  }
-});
+      const files = ["-f", "config.yaml", "-f", "timed"];
+      const tls = ["--agent-tls-dir", identities.controllerDir, "--agent-tls-name", SERVER_NAME];
+      const asked = await folder.haptic(["diff", "--agent", "https://127.91.4.2:5555", ...tls, ...files, "--json"]);
+      assert.is(asked.code, 1, asked.err);
+      assert.match(verdicts(told(asked)).join(), /^3\.4\S* runtime$/, asked.out);
+      assert.equal(
+        told(asked).versions[0]!.operations.map(({ kind }) => kind),
+        ["map_add"],
+      );
+      const stated = await folder.haptic(["agent", "state", "--plan", "--base-dir", pod.baseDir]);
+      assert.is(stated.code, 0, stated.err);
+      const read = await folder.haptic(["diff", "--state", "-", ...files, "--json"], stated.out);
+      assert.equal(told(read).versions, told(asked).versions, read.err);
+      const nobody = await folder.haptic(["diff", "--agent", "https://127.91.4.3:5555", ...tls, ...files]);
+      assert.equal([nobody.code, /HAPTIC_E_AGENT_CLIENT/.test(nobody.err)], [2, true], nobody.err);
+      assert.match(nobody.err, "--agent-tls-dir must contain");
+    } finally {
+      delete process.env["HAPTIC_WORKER_SOCKET"];
+      await pod.close();
+      rmSync(dir, { recursive: true, force: true });
+    }
+  },
+);
 
 test.run();

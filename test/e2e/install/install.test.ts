@@ -172,36 +172,39 @@ test("an HAProxy pod deleted under load fails no request and terminates before i
   });
 });
 
-later("when the leading controller pod is killed under load, a new leader takes over and no request fails", async () => {
-  const holder = async (): Promise<string> =>
-    (await kubectl("get", "lease", "haptic", "--output=jsonpath={.spec.holderIdentity}")).trim();
-  await withoutLoss(async () => {
-    const leader = await holder();
-    await kubectl("delete", "pod", leader, "--force", "--grace-period=0");
-    await until("another one leads", async () => ![leader, ""].includes(await holder()));
-    await node.kubectl("scale", "deployment/web", "--replicas=3");
-    await until(
-      "its changes reach HAProxy",
-      async () =>
-        (
-          await node.kubectl(
-            "-n",
-            NAMESPACE,
-            "exec",
-            (await podsOf("loadbalancer"))[0],
-            "-c",
-            "haproxy",
-            "--",
-            "sh",
-            "-c",
-            "cat /etc/haproxy/current/haproxy.cfg",
+later(
+  "when the leading controller pod is killed under load, a new leader takes over and no request fails",
+  async () => {
+    const holder = async (): Promise<string> =>
+      (await kubectl("get", "lease", "haptic", "--output=jsonpath={.spec.holderIdentity}")).trim();
+    await withoutLoss(async () => {
+      const leader = await holder();
+      await kubectl("delete", "pod", leader, "--force", "--grace-period=0");
+      await until("another one leads", async () => ![leader, ""].includes(await holder()));
+      await node.kubectl("scale", "deployment/web", "--replicas=3");
+      await until(
+        "its changes reach HAProxy",
+        async () =>
+          (
+            await node.kubectl(
+              "-n",
+              NAMESPACE,
+              "exec",
+              (await podsOf("loadbalancer"))[0],
+              "-c",
+              "haproxy",
+              "--",
+              "sh",
+              "-c",
+              "cat /etc/haproxy/current/haproxy.cfg",
+            )
           )
-        )
-          .split("\n")
-          .filter((line) => /^\s*server \S+ 10\.244\./.test(line)).length === 3,
-    );
-  });
-});
+            .split("\n")
+            .filter((line) => /^\s*server \S+ 10\.244\./.test(line)).length === 3,
+      );
+    });
+  },
+);
 
 test("an HAProxy or controller pod that is deleted during its startup terminates within 60 seconds", async () => {
   for (const component of ["loadbalancer", "controller"]) {

@@ -165,11 +165,14 @@ trafficSuite(
     const both = onBothSchemes(test);
     const distinct = async (count, send) => [...new Set(await repeat(count, send))].sort();
 
-    both("with retries enabled on an Ingress, a GET that fails on one backend pod is retried on a second, but a POST is not", async (get) => {
-      assert.is((await get("timeout/hang")).status, 504);
-      assert.equal(await distinct(4, () => get("retry")), ["web"]);
-      assert.equal(await distinct(4, () => get("retry", { method: "POST" })), ["sick", "web"]);
-    });
+    both(
+      "with retries enabled on an Ingress, a GET that fails on one backend pod is retried on a second, but a POST is not",
+      async (get) => {
+        assert.is((await get("timeout/hang")).status, 504);
+        assert.equal(await distinct(4, () => get("retry")), ["web"]);
+        assert.equal(await distinct(4, () => get("retry", { method: "POST" })), ["sick", "web"]);
+      },
+    );
 
     both("hash-based load balancing sends requests with the same key or client IP to the same pod", async (get) => {
       assert.is((await distinct(4, (i) => get(`hash/${i}?user=a`))).length, 1);
@@ -259,9 +262,7 @@ trafficSuite(
       }
     });
 
-    test("a TLS cipher list annotation restricts clients only on the annotated Ingress's host", async ({
-      proxy,
-    }) => {
+    test("a TLS cipher list annotation restricts clients only on the annotated Ingress's host", async ({ proxy }) => {
       assert.is((await client(proxy, true)("www.named")).certificate, "named.test");
       const get = client(proxy, { maxVersion: "TLSv1.2", ciphers: "ECDHE+CHACHA20" });
       assert.equal([await refused(get("named")), await refused(get("gzip"))], ["refused", "web"]);

@@ -90,7 +90,9 @@ trafficSuite(
       objects,
     ),
   (test) => {
-    test("an ACME solver Ingress is exempt from the cluster-wide default IP allow list, but only on its challenge path", ({ proxy }) =>
+    test("an ACME solver Ingress is exempt from the cluster-wide default IP allow list, but only on its challenge path", ({
+      proxy,
+    }) =>
       assertRoutes(proxy, {
         [`shop.test${TOKEN}`]: "solver",
         [`shop.test${TOKEN}/admin`]: 403,
@@ -193,11 +195,17 @@ plain(
   },
 );
 
-plain("with reserveHosts, an ACME solver HTTPRoute for a tenant's host is admitted in the Gateway's namespace, not a second tenant's", async () => {
-  const live = withGatewayClass({ extraContext: { reserveHosts: true } }).put(edge, solverRoute("first", "shop"));
-  assert.is(await admit(live, route("team/shop", [rule("/", "web")], on("edge", "shop")), "httpRoutes"), "admitted");
-  assert.is(await admit(live.remove(solverRoute("first", "shop")), solverRoute("b", "shop"), "httpRoutes"), "admitted");
-  assert.is(await admit(live, solverRoute("rival/solver", "shop"), "httpRoutes"), "is reserved");
-});
+plain(
+  "with reserveHosts, an ACME solver HTTPRoute for a tenant's host is admitted in the Gateway's namespace, not a second tenant's",
+  async () => {
+    const live = withGatewayClass({ extraContext: { reserveHosts: true } }).put(edge, solverRoute("first", "shop"));
+    assert.is(await admit(live, route("team/shop", [rule("/", "web")], on("edge", "shop")), "httpRoutes"), "admitted");
+    assert.is(
+      await admit(live.remove(solverRoute("first", "shop")), solverRoute("b", "shop"), "httpRoutes"),
+      "admitted",
+    );
+    assert.is(await admit(live, solverRoute("rival/solver", "shop"), "httpRoutes"), "is reserved");
+  },
+);
 
 plain.run();

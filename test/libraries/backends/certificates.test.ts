@@ -128,7 +128,10 @@ trafficSuite(
         assert.equal(reasons(rendered, `Ingress ${id}`), ["CertificateConflict"]);
     });
 
-    test("a Gateway listener serves the certificate that matches the client's SNI name", async ({ proxy, rendered }) => {
+    test("a Gateway listener serves the certificate that matches the client's SNI name", async ({
+      proxy,
+      rendered,
+    }) => {
       await assertServed(proxy, { "blog.a.test": "wild-a", "shop.a.test": "shop-a" }, { port: podPort(rendered, 443) });
       await assertServed(proxy, { "blog.a.test": "wild-a" }, { port: podPort(rendered, 444) });
     });

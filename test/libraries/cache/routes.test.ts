@@ -113,13 +113,13 @@ cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
     assert.equal([...entries].map((entry) => entry[0]).sort(), ["a", "b"]);
   });
 
-  test("a repeated request to an HTTPRoute with external auth is a cache hit despite the auth service's Date header", async ({ results }) => {
+  test("a repeated request to an HTTPRoute with external auth is a cache hit despite the auth service's Date header", async ({
+    results,
+  }) => {
     assert.is(await results("checked", [{ api: "HTTPRoute" }, { api: "HTTPRoute" }]), "MISS HIT");
   });
 
-  test("requests that differ only in their SNI name get separate cache entries", async ({
-    get,
-  }) => {
+  test("requests that differ only in their SNI name get separate cache entries", async ({ get }) => {
     const seen = [];
     for (const servername of ["other.test", "secure.test", "secure.test"]) {
       const { cache, headers } = await get("secure", { port: 8443, tls: { servername } });

@@ -57,7 +57,9 @@ trafficSuite(
       ]);
     });
 
-    test("HAProxy takes the client IP from a PROXY protocol header only if the sender's address is configured as trusted", async ({ proxy }) => {
+    test("HAProxy takes the client IP from a PROXY protocol header only if the sender's address is configured as trusted", async ({
+      proxy,
+    }) => {
       const preamble = "PROXY TCP4 192.0.2.9 192.0.2.10 1234 443\r\n";
       for (const tls of [false, true])
         assert.is((await forwarded(proxy, { from: "127.0.2.1", preamble, tls }))[0], "192.0.2.9");

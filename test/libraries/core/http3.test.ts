@@ -109,7 +109,10 @@ trafficSuite(
       assert.is((await sendH3(proxy, podPort(rendered, 443), { servername: "second.test" })).outcome, "421");
     });
 
-    test("on a port with both an HTTPS and a TLS passthrough listener, an HTTP/3 request for the passthrough host gets 404", async ({ proxy, rendered }) => {
+    test("on a port with both an HTTPS and a TLS passthrough listener, an HTTP/3 request for the passthrough host gets 404", async ({
+      proxy,
+      rendered,
+    }) => {
       assert.is((await sendH3(proxy, podPort(rendered, 8443))).outcome, "web");
       assert.is((await sendH3(proxy, podPort(rendered, 8443), { host: "pass.test" })).outcome, "404");
     });

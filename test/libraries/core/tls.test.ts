@@ -89,7 +89,10 @@ explainedSuite(
       assert.is((await proxy.request({ tls: { servername: "" } })).certificate, "default");
     });
 
-    test("an Ingress whose TLS Secret is missing or invalid is served with the default certificate and gets an Event", async ({ proxy, rendered }) => {
+    test("an Ingress whose TLS Secret is missing or invalid is served with the default certificate and gets an Event", async ({
+      proxy,
+      rendered,
+    }) => {
       for (const name of Object.keys(broken)) {
         assert.equal(await served(proxy, name), ["default"]);
         for (const kind of ["Secret", "Ingress"])
@@ -111,7 +114,10 @@ explainedSuite(
       );
     });
 
-    test("an expired certificate is served to clients, and its Secret gets a CertificateExpired Event", async ({ proxy, rendered }) => {
+    test("an expired certificate is served to clients, and its Secret gets a CertificateExpired Event", async ({
+      proxy,
+      rendered,
+    }) => {
       assert.equal(await served(proxy, "expired"), ["expired"]);
       assert.equal(
         ["expired", "expiring", "crlf"].map((name) => reasons(rendered, `Secret default/${name}`)),

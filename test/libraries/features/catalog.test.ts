@@ -174,10 +174,13 @@ trafficSuite("the catalog of route features", build, (suite) => {
     },
   );
 
-  suite("when a route policy makes an HTTPRoute reject all requests, the policy's status names that HTTPRoute", ({ rendered }) => {
-    assert.match(statusOf(rendered, KIND, "platform").ancestors[0].conditions[0].message, "HTTPRoute default/forged");
-    assert.equal(reasons(rendered, `${KIND} default/platform`), ["RoutesClosed"]);
-  });
+  suite(
+    "when a route policy makes an HTTPRoute reject all requests, the policy's status names that HTTPRoute",
+    ({ rendered }) => {
+      assert.match(statusOf(rendered, KIND, "platform").ancestors[0].conditions[0].message, "HTTPRoute default/forged");
+      assert.equal(reasons(rendered, `${KIND} default/platform`), ["RoutesClosed"]);
+    },
+  );
 
   both(
     "unusable API keys in a Secret are reported by line number in an Event, and the other keys work",
@@ -202,10 +205,13 @@ trafficSuite("the catalog of route features", build, (suite) => {
     },
   );
 
-  suite("an auth-realm annotation needs no auth method on its own route if, for example, the Gateway's policy sets one", async (context) => {
-    assert.match((await client(context.proxy)("shared/heir")).headers["www-authenticate"], "Heir");
-    assert.is((await clientOf(context)("realm-below-policy", token({}, "platform"))).outcome, "web");
-  });
+  suite(
+    "an auth-realm annotation needs no auth method on its own route if, for example, the Gateway's policy sets one",
+    async (context) => {
+      assert.match((await client(context.proxy)("shared/heir")).headers["www-authenticate"], "Heir");
+      assert.is((await clientOf(context)("realm-below-policy", token({}, "platform"))).outcome, "web");
+    },
+  );
 
   suite("an ExternalAuth filter runs before an annotation's redirect", async (context) => {
     assert.is((await clientOf(context)("filtered")).outcome, 500);

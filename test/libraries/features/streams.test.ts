@@ -87,7 +87,9 @@ trafficSuite("guards on streams", build, (test) => {
     }
   });
 
-  test("enabling TLS passthrough on an Ingress does not let requests bypass the header check on its /admin path", async ({ proxy }) => {
+  test("enabling TLS passthrough on an Ingress does not let requests bypass the header check on its /admin path", async ({
+    proxy,
+  }) => {
     assert.is((await client(proxy, true)("admin/admin")).outcome, 503);
   });
 

@@ -136,13 +136,16 @@ podSuite("settings without a reload", { agent: { reloadIntervalMs: 3_600_000 } }
   });
 });
 
-plain("giving an HTTPRoute retries and a request timeout needs a reload if the HAProxy pod cannot add Unix socket servers live", async () => {
-  const live = withGatewayClass({}).put(gateway("edge", [listener("http", "HTTP", 80)]), service("web"));
-  const planOf = async (rule) => (await live.put(httpRoute("app", "web", rule)).render()).result.plan;
-  const [before, after] = [await planOf({}), await planOf({ retry: {}, timeouts: { request: "1s" } })];
-  const options = { haproxyVersion: "3.4", agentOps: new Set(agentOpsForVersion("3.4")), features: new Set() };
-  assert.is(diffPlans(after, before, options).verdict, "reload");
-});
+plain(
+  "giving an HTTPRoute retries and a request timeout needs a reload if the HAProxy pod cannot add Unix socket servers live",
+  async () => {
+    const live = withGatewayClass({}).put(gateway("edge", [listener("http", "HTTP", 80)]), service("web"));
+    const planOf = async (rule) => (await live.put(httpRoute("app", "web", rule)).render()).result.plan;
+    const [before, after] = [await planOf({}), await planOf({ retry: {}, timeouts: { request: "1s" } })];
+    const options = { haproxyVersion: "3.4", agentOps: new Set(agentOpsForVersion("3.4")), features: new Set() };
+    assert.is(diffPlans(after, before, options).verdict, "reload");
+  },
+);
 
 plain(
   "if the HAProxy pod cannot update JWT keys at runtime, adding a key needs a reload but removing a key does not",

@@ -73,7 +73,9 @@ oracleSuite("annotations against NGINX", objects, (test) => {
       assert.is((await same(`${name}.test/a%20b?c=d`)).status, status);
   });
 
-  test("an Ingress with ingress-nginx header annotations yields the same request and response headers in HAProxy and NGINX", async ({ same }) => {
+  test("an Ingress with ingress-nginx header annotations yields the same request and response headers in HAProxy and NGINX", async ({
+    same,
+  }) => {
     const headers = {
       "x-scheme": "https",
       "x-request-id": "own",
@@ -118,7 +120,9 @@ oracleSuite("annotations against NGINX", objects, (test) => {
       for (const size of [1024, 1025]) await same("limited.test/", { method: "POST", headers, body: "b".repeat(size) });
   });
 
-  test("HAProxy matches ImplementationSpecific Ingress paths and applies rewrite-target as NGINX does", async ({ same }) => {
+  test("HAProxy matches ImplementationSpecific Ingress paths and applies rewrite-target as NGINX does", async ({
+    same,
+  }) => {
     for (const path of ["/admin.php", "/Admin", "/./admin/./a"]) await same(`string.test${path}`);
     for (const path of ["/API/a?b", "/api/./a", "/Older", "/other"]) await same(`regex.test${path}`);
   });

@@ -141,13 +141,17 @@ oracleSuite("connections against NGINX", objects, (test) => {
       return statuses;
     });
 
-  both("the limit-rate annotation makes one download take longer than twenty unthrottled downloads in a row, as in NGINX", "overtaken", (server) => {
-    const others = async () => {
-      for (let i = 0; i < 20; i++) await server.request({ host: "mirrored.test", path: "/large" });
-      return "overtaken";
-    };
-    return Promise.race([server.request({ host: "throttled.test", path: "/large" }).catch(() => "failed"), others()]);
-  });
+  both(
+    "the limit-rate annotation makes one download take longer than twenty unthrottled downloads in a row, as in NGINX",
+    "overtaken",
+    (server) => {
+      const others = async () => {
+        for (let i = 0; i < 20; i++) await server.request({ host: "mirrored.test", path: "/large" });
+        return "overtaken";
+      };
+      return Promise.race([server.request({ host: "throttled.test", path: "/large" }).catch(() => "failed"), others()]);
+    },
+  );
 
   test("a backend read timeout gives 504 as in NGINX, while a connect timeout gives 503 unlike NGINX", async ({
     nginx: oracle,

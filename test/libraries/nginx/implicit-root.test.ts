@@ -40,10 +40,13 @@ trafficSuite(
     const test = (name, expected) =>
       suite(name, async ({ proxy }) => assert.equal(await outcomes(client(proxy), expected), expected));
 
-    test("on a host with ingress-nginx annotations, an unmatched path goes to the default backend, not to a hostless Ingress rule", {
-      plain: "system/missing",
-      native: "web",
-    });
+    test(
+      "on a host with ingress-nginx annotations, an unmatched path goes to the default backend, not to a hostless Ingress rule",
+      {
+        plain: "system/missing",
+        native: "web",
+      },
+    );
     test("an Ingress's IP restriction also gives 403 on unmatched paths of its host and its server-alias", {
       aliased: 403,
       alias: 403,
@@ -55,18 +58,21 @@ trafficSuite(
       start: 302,
       "snippet/c": 410,
     });
-    test("a request for /projects/a%2Fb matches the Ingress path regex /projects/[^/]+$, although %2F decodes to a slash", {
-      "anchored/projects/a%2Fb": "web",
-    });
-    test("a request for /%40open gets 403 from an IP-restricted Ingress for /, even if a second namespace serves /@open", {
-      "shared/%40open": 403,
-    });
-
-    suite(
-      "an Ingress for /a gets no conflict Event when a newer Ingress serves / on the same host",
-      ({ rendered }) => {
-        for (const name of ["rule", "default", "start"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
+    test(
+      "a request for /projects/a%2Fb matches the Ingress path regex /projects/[^/]+$, although %2F decodes to a slash",
+      {
+        "anchored/projects/a%2Fb": "web",
       },
     );
+    test(
+      "a request for /%40open gets 403 from an IP-restricted Ingress for /, even if a second namespace serves /@open",
+      {
+        "shared/%40open": 403,
+      },
+    );
+
+    suite("an Ingress for /a gets no conflict Event when a newer Ingress serves / on the same host", ({ rendered }) => {
+      for (const name of ["rule", "default", "start"]) assert.equal(reasons(rendered, `Ingress default/${name}`), []);
+    });
   },
 );

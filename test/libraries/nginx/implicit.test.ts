@@ -146,7 +146,9 @@ oracleSuite(
       assert.is((await proxy.request({ host: "start.test" })).headers.location, "/app");
     });
 
-    test("with rewrite-target, the backend receives the path with %2F decoded and double slashes merged, as in NGINX", async ({ same }) => {
+    test("with rewrite-target, the backend receives the path with %2F decoded and double slashes merged, as in NGINX", async ({
+      same,
+    }) => {
       const urls = { "//users": "/users", "/a%2Fb": "/a/b", "/a%20b%3F%25?c=%2F": "/a%20b%3F%25?c=%2F" };
       for (const [path, url] of Object.entries(urls)) assert.is((await same(`api.test/api${path}`)).echo.url, url);
       for (const path of ["/api/%40a+b", "/api/%C3%A4", "/api/a%252Fb", "/search/a+b", "/search/a%26b?c"])
@@ -222,7 +224,9 @@ oracleSuite(
       assert.equal(reasons(rendered, "Ingress default/files"), ["UnsupportedDirective"]);
     });
 
-    test("a request for a Service without endpoints goes to the default backend with X-Code and X-Service-Name headers", async ({ same }) => {
+    test("a request for a Service without endpoints goes to the default backend with X-Code and X-Service-Name headers", async ({
+      same,
+    }) => {
       const { headers } = (await same("down.test/app?a", { headers: { accept: "text/html", "x-code": "200" } })).echo;
       assert.equal([headers["x-code"], headers["x-service-name"]], ["503", "empty"]);
     });
@@ -258,7 +262,9 @@ oracleSuite(
     });
 
     // ingress-nginx does this in Lua, which the oracle lacks.
-    test("X-Forwarded-Host replaces the Host header sent to the backend only if the request comes from a trusted proxy", async ({ proxy }) => {
+    test("X-Forwarded-Host replaces the Host header sent to the backend only if the request comes from a trusted proxy", async ({
+      proxy,
+    }) => {
       const received = async (from, headers) => {
         const { echo } = await proxy.request({ host: "hashed.test", from, headers });
         return ["host", "x-forwarded-host", "x-forwarded-port"].map((name) => echo.headers[name]);

@@ -87,7 +87,9 @@ oracleSuite(
       assert.is((await same("windows.test/")).headers["x-b"], "b");
     });
 
-    test("a snippet's rewrite directive that redirects gives the same Location header in HAProxy and NGINX", async ({ same }) => {
+    test("a snippet's rewrite directive that redirects gives the same Location header in HAProxy and NGINX", async ({
+      same,
+    }) => {
       assert.is((await same("moved.test/old/a%20b?c")).headers.location, "http://moved.test/new/a%20b?c");
     });
 

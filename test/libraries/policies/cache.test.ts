@@ -56,7 +56,9 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
       return run({ get, isShared, rendered: fleet.rendered });
     });
 
-  test("a route policy with caching serves a repeated request from the cache, unless the response exceeds the size limit", async ({ isShared }) => {
+  test("a route policy with caching serves a repeated request from the cache, unless the response exceeds the size limit", async ({
+    isShared,
+  }) => {
     hooks.set("/large", (_, response) => response.end("x".repeat(100_001)));
     const language = (name) => ({ headers: { "accept-language": name } });
     assert.ok(await isShared("cached"));
@@ -76,9 +78,7 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     assert.is((await get("private")).outcome, 401);
   });
 
-  test("a 404 response is cached only if the route policy sets cache.negativeTTLSeconds", async ({
-    isShared,
-  }) => {
+  test("a 404 response is cached only if the route policy sets cache.negativeTTLSeconds", async ({ isShared }) => {
     hooks.set("/html", (_, response) => response.setHeader("content-type", "text/html"));
     for (const query of ["status=404", "set-cookie=a%3D1"]) {
       assert.ok(await isShared(`options/?${query}`), query);
@@ -87,7 +87,9 @@ cacheSuite("the cache of route policies", objects, {}, (suite) => {
     for (const path of ["live", "html"]) assert.not.ok(await isShared(`options/${path}`), path);
   });
 
-  test("with cache.staleIfErrorSeconds in a route policy, an expired response is served when the backend answers 500", async ({ get }) => {
+  test("with cache.staleIfErrorSeconds in a route policy, an expired response is served when the backend answers 500", async ({
+    get,
+  }) => {
     const addresses = ["stale", "errors/failing", "conditional/tagged?etag=%22a%22"];
     const serials = [];
     for (const address of addresses) serials.push((await get(address)).serial);

@@ -61,10 +61,13 @@ if (address === undefined) {
         },
       );
 
-      both("a route answers 503 once the HAProxy agent check sent to agentCheck.address reports the backend as down", async ({ outcome }) => {
-        await untilEqual(() => outcome("agent"), 503);
-        assert.ok(agentChecks > 0);
-      });
+      both(
+        "a route answers 503 once the HAProxy agent check sent to agentCheck.address reports the backend as down",
+        async ({ outcome }) => {
+          await untilEqual(() => outcome("agent"), 503);
+          assert.ok(agentChecks > 0);
+        },
+      );
     },
   );
 }

@@ -167,9 +167,12 @@ trafficSuite(
       },
     );
 
-    both("a route policy that reads the API key from a query parameter admits a valid key and answers 401 to a wrong key", async ({ outcome }) => {
-      assert.equal([await outcome("query/?key=key"), await outcome("query/?key=wrong")], ["web", 401]);
-    });
+    both(
+      "a route policy that reads the API key from a query parameter admits a valid key and answers 401 to a wrong key",
+      async ({ outcome }) => {
+        assert.equal([await outcome("query/?key=key"), await outcome("query/?key=wrong")], ["web", 401]);
+      },
+    );
 
     both(
       "with satisfy any, an allowed IP address needs no API key, and a denied one gets 403 even with a key",
@@ -193,14 +196,17 @@ trafficSuite(
       },
     );
 
-    both("a request without a valid JWT gets a WWW-Authenticate header with the URL of the route's OAuth resource metadata", async ({ get, kind }) => {
-      const host = kind === "HTTPRoute" ? "tools.test" : "tools.rpc.test";
-      const link = `resource_metadata="http://${host}/.well-known/oauth-protected-resource/mcp"`;
-      const challenge = async (options) => (await get("tools/mcp", options)).headers["www-authenticate"];
-      assert.is(await challenge(), `Bearer ${link}`);
-      assert.is(await challenge(token({ exp: 1 })), `Bearer error="invalid_token", ${link}`);
-      assert.is(await challenge(token({})), `Bearer error="insufficient_scope", ${link}`);
-    });
+    both(
+      "a request without a valid JWT gets a WWW-Authenticate header with the URL of the route's OAuth resource metadata",
+      async ({ get, kind }) => {
+        const host = kind === "HTTPRoute" ? "tools.test" : "tools.rpc.test";
+        const link = `resource_metadata="http://${host}/.well-known/oauth-protected-resource/mcp"`;
+        const challenge = async (options) => (await get("tools/mcp", options)).headers["www-authenticate"];
+        assert.is(await challenge(), `Bearer ${link}`);
+        assert.is(await challenge(token({ exp: 1 })), `Bearer error="invalid_token", ${link}`);
+        assert.is(await challenge(token({})), `Bearer error="insufficient_scope", ${link}`);
+      },
+    );
 
     http(
       "OAuth protected resource metadata is served without a token or a route rule for its path",
@@ -229,20 +235,17 @@ trafficSuite(
       },
     );
 
-    both(
-      "a per-consumer rate limit keeps one counter for each JWT subject or API key owner",
-      async ({ get, kind }) => {
-        const [first, second] = kind === "HTTPRoute" ? ["key", "second"] : ["bare", "bare"];
-        const keys = ["wrong", "wrong", first, second];
-        const keyed = await repeat(4, (i) =>
-          get("by-key", { headers: { "x-api-key": keys[i] }, from: `127.0.1.${i + 1}` }),
-        );
-        assert.equal(keyed, [401, 401, "web", 429]);
-        const subjects = [`ann ${kind}`, `bob ${kind}`, `ann ${kind}`, undefined, undefined];
-        const sent = (i) => token({ sub: subjects[i], jti: i }, { "x-api-key": first });
-        assert.equal(await repeat(5, (i) => get("by-subject", sent(i))), ["web", "web", 429, "web", 429]);
-      },
-    );
+    both("a per-consumer rate limit keeps one counter for each JWT subject or API key owner", async ({ get, kind }) => {
+      const [first, second] = kind === "HTTPRoute" ? ["key", "second"] : ["bare", "bare"];
+      const keys = ["wrong", "wrong", first, second];
+      const keyed = await repeat(4, (i) =>
+        get("by-key", { headers: { "x-api-key": keys[i] }, from: `127.0.1.${i + 1}` }),
+      );
+      assert.equal(keyed, [401, 401, "web", 429]);
+      const subjects = [`ann ${kind}`, `bob ${kind}`, `ann ${kind}`, undefined, undefined];
+      const sent = (i) => token({ sub: subjects[i], jti: i }, { "x-api-key": first });
+      assert.equal(await repeat(5, (i) => get("by-subject", sent(i))), ["web", "web", 429, "web", 429]);
+    });
 
     both(
       "a rate limit keyed by a header rejects with the configured status and skips exempt IP addresses",
@@ -258,16 +261,19 @@ trafficSuite(
       assert.equal(await repeat(4, (i) => get("annotated", token(claims[i]))), [403, "web", 429, "web"]);
     });
 
-    both("a route policy's limit on concurrent requests gives 429 only to the client IP that exceeds the limit", async ({ outcome, kind }) => {
-      const from = kind === "HTTPRoute" ? "127.0.1.1" : "127.0.1.2";
-      const arrived = once(held, "arrived");
-      const first = outcome("concurrent/hold", { from });
-      await Promise.race([arrived, first]);
-      assert.is(await outcome("concurrent", { from }), 429);
-      assert.is(await outcome("concurrent", { from: from.replace(".1.", ".2.") }), "web");
-      held.dispatchEvent(new Event("release"));
-      assert.is(await first, "web");
-    });
+    both(
+      "a route policy's limit on concurrent requests gives 429 only to the client IP that exceeds the limit",
+      async ({ outcome, kind }) => {
+        const from = kind === "HTTPRoute" ? "127.0.1.1" : "127.0.1.2";
+        const arrived = once(held, "arrived");
+        const first = outcome("concurrent/hold", { from });
+        await Promise.race([arrived, first]);
+        assert.is(await outcome("concurrent", { from }), 429);
+        assert.is(await outcome("concurrent", { from: from.replace(".1.", ".2.") }), "web");
+        held.dispatchEvent(new Event("release"));
+        assert.is(await first, "web");
+      },
+    );
 
     http("a Gateway's and a route's limits on concurrent requests both apply", async ({ outcome }) => {
       for (const [name, from] of [

@@ -124,12 +124,15 @@ trafficSuite(
       },
     );
 
-    http("requests for a Service without endpoints go to the Service named in the route policy's errorPages.service", async ({ outcome }) => {
-      assert.is(await outcome("down"), "errors");
-      const seen = new Set();
-      for (let i = 0; i < 40; i++) seen.add(await outcome("split"));
-      assert.equal([...seen].sort(), ["errors", "web"]);
-    });
+    http(
+      "requests for a Service without endpoints go to the Service named in the route policy's errorPages.service",
+      async ({ outcome }) => {
+        assert.is(await outcome("down"), "errors");
+        const seen = new Set();
+        for (let i = 0; i < 40; i++) seen.add(await outcome("split"));
+        assert.equal([...seen].sort(), ["errors", "web"]);
+      },
+    );
 
     both(
       "if a route policy and a route annotation both configure the request ID header, the policy wins",

@@ -150,8 +150,9 @@ trafficSuite(
       expect(get, { "s3/a;b\\c%3Bd%5Ce%253Bf%255Cg/h;i%3Fj/k%253Fl": 400 }),
     );
 
-    both("a client cannot bypass an IP allow list by combining a percent-encoded path with a forged client IP header", (get) =>
-      expect(get, { "header/@acme%2flib": 400 }, { headers: { "x-client": "127.0.0.9" } }),
+    both(
+      "a client cannot bypass an IP allow list by combining a percent-encoded path with a forged client IP header",
+      (get) => expect(get, { "header/@acme%2flib": 400 }, { headers: { "x-client": "127.0.0.9" } }),
     );
 
     test("a request with a percent-encoded path is redirected to HTTPS if the Ingress for the decoded path requires HTTPS", (context) =>

@@ -107,22 +107,25 @@ trafficSuite(
   (test) => {
     const both = onBothApis(test);
 
-    both("a route's IP allow and deny lists admit the same clients whether haproxy.cfg rules or Lua code enforce the lists", async (get) => {
-      const clients = {
-        "127.0.1.1": "web",
-        "127.0.1.9": 403,
-        "127.0.1.65": "web",
-        "127.0.1.67": 403,
-        "127.0.1.128": 403,
-      };
-      for (const name of ["native", "lua"])
-        for (const [from, expected] of Object.entries(clients)) {
-          const { outcome, headers, echo } = await get(name, { from, headers: { "x-in": "forged" } });
-          const received = Buffer.from(headers["x-out"], "latin1").toString();
-          assert.equal([name, from, outcome, received], [name, from, expected, "é %[src]"]);
-          if (echo) assert.is(echo.headers["x-in"], "i".repeat(2400));
-        }
-    });
+    both(
+      "a route's IP allow and deny lists admit the same clients whether haproxy.cfg rules or Lua code enforce the lists",
+      async (get) => {
+        const clients = {
+          "127.0.1.1": "web",
+          "127.0.1.9": 403,
+          "127.0.1.65": "web",
+          "127.0.1.67": 403,
+          "127.0.1.128": 403,
+        };
+        for (const name of ["native", "lua"])
+          for (const [from, expected] of Object.entries(clients)) {
+            const { outcome, headers, echo } = await get(name, { from, headers: { "x-in": "forged" } });
+            const received = Buffer.from(headers["x-out"], "latin1").toString();
+            assert.equal([name, from, outcome, received], [name, from, expected, "é %[src]"]);
+            if (echo) assert.is(echo.headers["x-in"], "i".repeat(2400));
+          }
+      },
+    );
 
     both(
       "a redirecting route answers 403 instead of the redirect to a client outside its IP allow list",

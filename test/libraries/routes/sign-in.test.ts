@@ -255,23 +255,20 @@ function define(test) {
     );
   });
 
-  both(
-    "OIDC callback and sign-out URLs are served even if no route rule matches their paths",
-    async (get) => {
-      const state = `state=haptic-sso.${clientId(CLIENT)}.abc`;
-      assert.is((await get(`app/oauth2/callback?code=1&${state}`)).headers.location, "/callback");
-      assert.is(asked.at(-1).settings[0].name, CLIENT);
-      const goState = `state=haptic-sso.${clientId("Secret default/go")}.abc`;
-      assert.is((await get(`go/login/done?${goState}`)).headers.location, "/callback");
-      assert.equal(asked.at(-1).settings[0].claims, [{ claim: "tenant", header: "X-Tenant" }]);
-      for (const path of [`authorize?${state}`, "oauth2/callback?state=own", "oauth2/callback?state=haptic-sso.0.a"])
-        assert.is((await get(`open/${path}`)).outcome, "web", path);
+  both("OIDC callback and sign-out URLs are served even if no route rule matches their paths", async (get) => {
+    const state = `state=haptic-sso.${clientId(CLIENT)}.abc`;
+    assert.is((await get(`app/oauth2/callback?code=1&${state}`)).headers.location, "/callback");
+    assert.is(asked.at(-1).settings[0].name, CLIENT);
+    const goState = `state=haptic-sso.${clientId("Secret default/go")}.abc`;
+    assert.is((await get(`go/login/done?${goState}`)).headers.location, "/callback");
+    assert.equal(asked.at(-1).settings[0].claims, [{ claim: "tenant", header: "X-Tenant" }]);
+    for (const path of [`authorize?${state}`, "oauth2/callback?state=own", "oauth2/callback?state=haptic-sso.0.a"])
+      assert.is((await get(`open/${path}`)).outcome, "web", path);
 
-      const cookie = `${cookieName(CLIENT)}=a; ${cookieName(CLIENT)}-r=b; haptic-sso-0=c`;
-      assert.is((await get("app/.haptic/sign-out", withCookie(cookie))).headers.location, "/sign-out");
-      assert.equal([asked.at(-1).settings.length, asked.at(-1).headers.cookie], [1, cookie]);
-    },
-  );
+    const cookie = `${cookieName(CLIENT)}=a; ${cookieName(CLIENT)}-r=b; haptic-sso-0=c`;
+    assert.is((await get("app/.haptic/sign-out", withCookie(cookie))).headers.location, "/sign-out");
+    assert.equal([asked.at(-1).settings.length, asked.at(-1).headers.cookie], [1, cookie]);
+  });
 
   both("a client-supplied claim header is removed if the signed-in user lacks that claim", async (get) => {
     const client = "Secret default/go";

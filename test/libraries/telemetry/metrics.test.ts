@@ -69,7 +69,9 @@ trafficSuite(
   "access log",
   (version) => withEdge({ version }).put(...objects),
   (test) => {
-    test("an access log entry has the request ID, the User-Agent and the address of the backend pod", async ({ proxy }) => {
+    test("an access log entry has the request ID, the User-Agent and the address of the backend pod", async ({
+      proxy,
+    }) => {
       await proxy.request({ host: "shop.test", path: "/first", headers: { "user-agent": 'a, "b" \\ \u00ff' } });
       const entry = JSON.parse(await proxy.logLine("/first"));
       assert.match(entry.request_id, /^[\da-f]{32}$/);

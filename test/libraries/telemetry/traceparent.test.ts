@@ -23,7 +23,9 @@ explainedSuite(
       assert.is(JSON.parse(await proxy.logLine("/valid")).trace_id, TRACE);
     });
 
-    test("a request with an invalid or missing traceparent header is forwarded with a new trace ID", async ({ proxy }) => {
+    test("a request with an invalid or missing traceparent header is forwarded with a new trace ID", async ({
+      proxy,
+    }) => {
       const invalid = [
         [],
         "text",

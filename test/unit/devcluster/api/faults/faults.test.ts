@@ -91,7 +91,9 @@ test("a ConfigMap watch stalled by fault injection receives its delayed events o
   other.close();
 });
 
-test("fault injection in the dev API server can close the connection of a watch or of a GET request", async ({ api }) => {
+test("fault injection in the dev API server can close the connection of a watch or of a GET request", async ({
+  api,
+}) => {
   api.faults.add({ fault: { type: "drop", afterMs: 30 }, count: 1 });
   await (
     await watch(api, `${maps}?watch=true`)
@@ -108,7 +110,9 @@ test("fault injection in the dev API server can close the connection of a watch 
   );
 });
 
-test("randomly injected 503 errors in the dev API server occur in an identical sequence when the random seed is reused", async ({ api }) => {
+test("randomly injected 503 errors in the dev API server occur in an identical sequence when the random seed is reused", async ({
+  api,
+}) => {
   api.faults.add({ fault: { type: "slow", ms: 40 } });
   api.faults.add({ fault: { type: "slow", ms: 40 } });
   const begun = performance.now();

@@ -50,7 +50,9 @@ test("TokenReview accepts an issued token for its audience and lifetime", async 
   assert.is((await review(api, { token: own, audiences: ["haptic"] })).error, "invalid bearer token");
 });
 
-test("TokenReview rejects a forged token, and a token issued before its ServiceAccount was deleted and recreated", async ({ api }) => {
+test("TokenReview rejects a forged token, and a token issued before its ServiceAccount was deleted and recreated", async ({
+  api,
+}) => {
   const own = await token(api, {});
   assert.is((await review(api, { token: own })).authenticated, true);
   const [head = "", body = "", signature = ""] = own.split(".");
