@@ -88,7 +88,11 @@ export interface Explanation extends Partial<Pick<Facts, "basis" | "notChecked">
 /** The route's steps, after the guards that ran because the path can also be read as that of another route. */
 function listSteps(data: RouteData, { log, steps: ran }: Observation): ReturnType<RouteData["steps"]> {
   // Each line has a reading and its route.
-  const others = (log.other_routes?.trim().split("\n") ?? []).map((line) => decodeRoute(line.split(" ")[1] ?? ""));
+  const lines = Buffer.from(log.other_routes ?? "", "base64")
+    .toString()
+    .split("\n")
+    .filter(Boolean);
+  const others = lines.map((line) => decodeRoute(line.split(" ")[1] ?? ""));
   return [
     ...others.flatMap(({ chain }) => data.steps(chain)).filter(({ text }) => ran.has(text)),
     ...data.steps(log.policy ?? ""),

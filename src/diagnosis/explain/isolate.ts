@@ -56,7 +56,6 @@ export const VARIABLES = [
   "reason",
   "policy",
   "filters",
-  "other_routes",
   "gateway_listener_id",
   "gateway_scope",
   "explain_agent",
@@ -67,11 +66,13 @@ export const VARIABLES = [
 ] as const;
 
 const FIELDS = VARIABLES.map((name) => `%(${name})[var(txn.${name})]`).join(" ");
+/** In base64, because HAProxy 3.0 does not escape line breaks in JSON logs. */
+const OTHER_ROUTES = "%(other_routes)[var(txn.other_routes),base64]";
 const CONNECTION = "%{+json}o %(port)cp %(frontend)f";
 const TIMEOUT = "%(server_timeout)[cur_server_timeout]";
 const LOGGING = [
   "log stdout len 65535 format raw local0",
-  `log-format "${CONNECTION} %(client)ci %(backend)b %(server)s %(termination)ts ${TIMEOUT} ${FIELDS}"`,
+  `log-format "${CONNECTION} %(client)ci %(backend)b %(server)s %(termination)ts ${TIMEOUT} ${FIELDS} ${OTHER_ROUTES}"`,
   `error-log-format "${CONNECTION} %(error)[fc_err_str]"`,
 ];
 

@@ -31,7 +31,7 @@ export interface Probe {
 }
 
 type ConnectionField = "frontend" | "client" | "backend" | "server" | "server_timeout" | "termination" | "error";
-type LogField = (typeof VARIABLES)[number] | ConnectionField;
+type LogField = (typeof VARIABLES)[number] | ConnectionField | "other_routes";
 
 export interface Observation {
   /** Undefined if the connection ended without a response. */
