@@ -49,7 +49,7 @@ async function respond({ method, url, headers }, response) {
   response.end(body.subarray(size >> 1));
 }
 
-function randomScenario(random) {
+function randomScenario(random, version) {
   const pick = (...choices) => choices[whole(random, choices.length)];
   const storable = { "cache-control": "max-age=600" };
   const resource = {
@@ -58,7 +58,8 @@ function randomScenario(random) {
     headers: pick(storable, storable, storable, {}, { "cache-control": "private" }, { ...storable, "set-cookie": "a" }),
     isChunked: pick(true, false),
     delay: pick(0, 0, 5, 30),
-    hasHints: pick(false, false, true),
+    // Debian's HAProxy 3.0.11 can truncate the response after an interim one, even with a minimal configuration.
+    hasHints: pick(false, false, version !== "3.0"),
   };
   const condition = (name) => ({ [name]: `"${whole(random, 2)}"` });
   const read = () => ({
@@ -158,7 +159,8 @@ cacheSuite("a full cache", objects, { shards: 1, malloc: `${SHARD_SIZE / MB}m` }
       assert.ok(withCache <= without, `${withCache} requests instead of ${without}: ${JSON.stringify(scenario)}`);
     }
     await fill(fleet, 100_000);
-    for (let batch = 0; batch < (isFullTier ? 60 : 8); batch++) await times(4, () => compare(randomScenario(random)));
+    for (let batch = 0; batch < (isFullTier ? 60 : 8); batch++)
+      await times(4, () => compare(randomScenario(random, fleet.version)));
     assert.ok(hits > 0);
   });
 });
