@@ -202,7 +202,7 @@ test("a frozen leader that resumes after a takeover updates no pod and becomes a
   await replicas.close();
 });
 
-test("the leader recreates a deleted Lease at once, with the same fencing token", async () => {
+test("the leader recreates a deleted Lease at once, and stays the leader", async () => {
   const replicas = await begin(9, 3);
   const leader = theLeader(replicas);
   const { epoch } = lease(replicas.world);

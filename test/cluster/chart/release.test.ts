@@ -79,7 +79,7 @@ test("the chart installs Valkey for rate limits, and helm upgrade keeps its gene
   assert.equal(secret("haptic-valkey").password, password);
 });
 
-test("helm upgrade regenerates certificates only if their DNS names or validity period change", async () => {
+test("helm upgrade regenerates the agent, webhook and default certificates only if their DNS names or validity period change", async () => {
   const first = certificates();
   await upgrade({});
   assert.deepEqual(certificates(), first);

@@ -146,7 +146,7 @@ test("an IP allow list is enforced without a gap while it moves from an HTTPRout
   for (const object of [app(), own, listenerPolicy("other", {}), gateway([])]) system.remove(object);
 });
 
-test("an invalid Ingress edit that adds an IP allow list gives 503, not the old unrestricted route", async () => {
+test("after an Ingress gains an IP allow list and an invalid cipher, an unlisted client gets 503 and is not served", async () => {
   const settings = { "allowlist-source-range": "192.0.2.0/24", "ssl-ciphers": "NOSUCH" };
   const late = (...more) => ingress("other", "late", ["/"], more[0], { host: "late.test", ...more[1] });
   system.put(late());

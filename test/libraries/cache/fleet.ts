@@ -155,6 +155,8 @@ export function cacheSuite(name, objects, options, define) {
   for (const version of haproxyVersions) {
     const test = needing(suite(`${name} on HAProxy ${version}`), missingVarnish() ?? missingHaproxy(version));
     test("HAProxy and Varnish start without warnings", async (fleet) => {
+      // The origin outlives each fleet.
+      web.requests.length = 0;
       Object.assign(fleet, await startFleet(version, objects, options));
       await fleet.untilUp();
       assert.not.match(fleet.proxies[0].stderr(), /^\[(ALERT|WARNING).* config : (?!.*milliseconds to verify)/m);

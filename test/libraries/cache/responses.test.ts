@@ -216,6 +216,7 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
       "auto/failing?cache-control=max-age=1,stale-if-error=600": "STALE 200",
       "resilient/failing?cache-control=s-maxage=1": "MISS 500",
     };
+    hooks.delete("/failing");
     for (const target of Object.keys(expected)) await get(target);
     hooks.set("/failing", (_, response) => (response.statusCode = 500));
     await sleep(1100);

@@ -263,7 +263,7 @@ podSuite("ejection", { agent: { metricsPort: 9101 } }, (test) => {
     await untilDown(pod, "last", [], async () => {});
   });
 
-  test("a request succeeds when the TLS handshake with the backend takes more than a second", async (pod) => {
+  test("the default connect timeout lets a pod take more than a second for its TLS handshake", async (pod) => {
     const { certificate, key } = await issue(["slow.test"]);
     const { port } = await startBackend("slow", { tls: { cert: certificate, key } });
     const relay = createServer((client) => {

@@ -163,7 +163,7 @@ test("the admission webhook denies both an invalid HAProxyRoutePolicy and a GRPC
   assert.match(await denial(live, "routePolicies", "twice"), "already limit the rule's concurrent requests");
 });
 
-test("a WAF policy with custom rules is rejected unless SPOE support and spoaHub.allowCatalogs are enabled", async () => {
+test("a policy that takes WAF rules from a ConfigMap is rejected, and the error names the setting that allows it", async () => {
   const waf = { waf: { policy: "strict", catalogRef: { name: "rules" } } };
   for (const [libraries, spec, message] of [
     [[], waf, "needs the library spoa-hub"],

@@ -197,6 +197,7 @@ trafficSuite(
       }));
 
     test("a request with .. in its path is served but not mirrored if the mirror target has a path prefix", async (context) => {
+      backends[1].requests.length = 0;
       await expect(clientOf(context, "Ingress"), { "mirrored/a/../b": "/a/../b", "mirrored/b": "/b" });
       const copies = () =>
         backends[1].requests

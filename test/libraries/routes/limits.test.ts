@@ -176,7 +176,7 @@ trafficSuite(
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected), expected);
     });
 
-    test("HAProxy logs no Lua error while requests exceed its header, password check and regex limits", ({ proxy }) =>
+    test("HAProxy logs no Lua error while it handles oversized headers and floods of wrong passwords", ({ proxy }) =>
       assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
   },
 );

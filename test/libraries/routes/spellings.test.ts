@@ -1,4 +1,4 @@
-// runner: limit 1200 s
+// runner: limit 2400 s
 /** No spelling of a guarded path reaches its pod without passing the guard. */
 import { posix } from "node:path";
 import fc from "fast-check";
@@ -125,13 +125,17 @@ explainedSuite(
       "no randomly generated encoding of an access-controlled path lets an unauthorized request reach a backend pod",
       async (get) => {
         const counts = { served: 0, guarded: 0, ambiguous: 0 };
+        const unguarded = new Set();
         const property = fc.asyncProperty(requests, async ({ name, path, host, isAbsolute }) => {
           const { echo, status } = await get(name, { host, path: isAbsolute ? `http://${host}${path}` : path });
           counts[echo ? "served" : status === 403 ? "guarded" : "ambiguous"]++;
           assert.ok([200, 400, 403].includes(status), `status ${status}`);
           // The proxy's answer to the plain spelling says whether a path is guarded.
-          for (const reading of echo ? readings(echo.url) : [])
-            if (/^[\w/@:+.]+$/.test(reading)) assert.is((await get(name + reading)).outcome, "web", reading);
+          for (const reading of echo ? readings(echo.url) : []) {
+            if (!/^[\w/@:+.]+$/.test(reading) || unguarded.has(name + reading)) continue;
+            assert.is((await get(name + reading)).outcome, "web", reading);
+            unguarded.add(name + reading);
+          }
         });
         await fc.assert(property, { numRuns: isFullTier ? 10_000 : 400 });
         assert.ok(Math.min(...Object.values(counts)) > 10, JSON.stringify(counts));

@@ -149,7 +149,7 @@ test("migrate-check reports an Ingress too large to render as blocked, and still
   assert.equal(find(checked, "invalid").findings[0].status, "lost");
 });
 
-test("migrate-check can render an Ingress with a 120-line server-snippet and eight paths", async () => {
+test("migrate-check does not report an Ingress as unsupported just because its server-snippet is long", async () => {
   const snippet = Array.from({ length: 120 }, (_, i) => `if ($arg_a = ${i}) { return 403; }`).join("\n");
   const checked = await checkMigration(
     read(withPaths("long", 8, { "server-snippet": snippet }), service("web")),

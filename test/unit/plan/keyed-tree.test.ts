@@ -63,7 +63,7 @@ test("removing the first key of a hash tree's chunk gives the same tree as never
   }
 });
 
-test("a no-op update returns the same hash tree, and changing one key reuses all other chunks", () => {
+test("updating one key of the immutable map ChunkedTree copies only the part that holds this key", () => {
   const tree = ChunkedTree.from(
     Array.from({ length: 10_000 }, (_, i) => [`k${i}`, i] as const),
     digestOf,

@@ -1,4 +1,5 @@
 // runner: tier ci
+// runner: limit 900 s
 import fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

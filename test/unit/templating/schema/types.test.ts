@@ -248,7 +248,7 @@ test("the schema reader lists input documents that contain no schema as unused",
   assert.equal(schemas.unused, [2]);
 });
 
-test("looking up a resource's type gives undefined if no schema matches its name and API version", () => {
+test("a Kubernetes resource without an OpenAPI schema for its API version has no type in templates", () => {
   assert.is(schemas.resource("example.org/v2", "widgets", "w"), undefined);
   assert.is(schemas.resource("v1", "pods", "pods"), undefined);
 });
