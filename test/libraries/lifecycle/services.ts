@@ -61,6 +61,7 @@ export async function startBlackHole(app: App): Promise<void> {
   );
   const recover = app.recover.bind(app);
   app.recover = async () => {
+    app.recover = recover;
     for (const socket of fillers) socket.destroy();
     kill();
     await once(child, "close");

@@ -86,7 +86,7 @@ test("the agent refuses Runtime API commands computed for a configuration that H
   assert.is(ask(behind, manifest()), "file_only");
 });
 
-test("the agent refuses an incremental update with a reload if HAProxy is not running the configuration that the update expects", () => {
+test("the agent refuses an incremental update, even one that asks for a reload, if HAProxy runs an unexpected configuration", () => {
   const difference = manifest({ mode: "reload", expected_worker_ops_plan_id: "p0" });
   assert.is(
     ask(holding({ pendingReload: "scheduled", runningPlanId: "p0", workerOpsPlanId: "p0" }), difference),
