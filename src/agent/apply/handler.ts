@@ -172,7 +172,9 @@ export class ApplyHandler {
     const rejected = context.outcomes.find((outcome) => !outcome.ok)?.output;
     const reason =
       rejected === undefined ? (context.failure ?? "an operation failed") : summarizeRejection(rejected).message;
-    await changes.requireReload(this.#store, context.entry!, context.set!, reason);
+    // A server whose deletion was skipped is still in traffic, and must not count as draining.
+    const ops = context.ops.filter((_, index) => context.outcomes[index]?.ok === true);
+    await changes.requireReload(this.#store, { ...context.entry!, ops }, context.set!, reason);
     context.taken = true;
   }
 

@@ -2,7 +2,7 @@
  * Chooses the in-place operations: the runtime API changes that a pod makes at once if it has to defer its reload. It
  * does no I/O.
  */
-import { LIMITS } from "../../agent/api.ts";
+import { type ApplyResult, LIMITS } from "../../agent/api.ts";
 import {
   attachmentOf,
   decodeView,
@@ -80,6 +80,20 @@ export function restoredWorkers(blob: Buffer, workerOps: string, plan: RenderPla
     // The caller then assumes the worker's state, and keeps new routes closed until the reload.
     return [];
   }
+}
+
+/** These operations come first, and a rejected certificate makes the agent skip all others. */
+const TLS_OPERATION = /^(cert|ca|crtlist|jwt)_/;
+
+/**
+ * The worker after a runtime update from `baseline` that ended in a deferred reload. If the agent skipped its changes,
+ * the next update must repeat them: a route could otherwise arrive without its credentials or servers.
+ */
+export function workersAfterFailure(baseline: RenderPlan, { op_results: results }: ApplyResult): KnownWorker[] {
+  const changes = results.filter(({ kind }) => !TLS_OPERATION.test(kind));
+  const failed = changes.filter(({ ok }) => !ok);
+  const wasSkipped = failed.some(({ kind }) => failed.length === changes.length || kind.startsWith("map_"));
+  return wasSkipped ? [{ id: "", view: workerView(baseline, true) }] : [];
 }
 
 export const definitionsBetween = (ops: readonly Op[], before: RenderPlan, after: RenderPlan): Record<string, string> =>

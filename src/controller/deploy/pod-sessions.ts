@@ -30,7 +30,7 @@ import {
 } from "./apply-request.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
-import { blobForApply, type KnownWorker, restoredWorkers, storedWorker } from "./in-place.ts";
+import { blobForApply, type KnownWorker, restoredWorkers, storedWorker, workersAfterFailure } from "./in-place.ts";
 import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
 import { describeRejection } from "./apply-error.ts";
 import { agentReasons, agentReload, describeReasons } from "./reload-reasons.ts";
@@ -404,6 +404,10 @@ export class PodSessions {
     const { result } = response;
     const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);
     this.#served = this.#deps.epoch();
+    if (manifest.mode === "auto" && result.mode === "scheduled") {
+      const baseline = this.#deps.plans.get(session.baseline);
+      if (baseline !== undefined) session.workers = workersAfterFailure(baseline, result);
+    }
     this.#storeState(session, afterApply(session.state, result));
     const message = result.ok ? "" : describeRejection(result, this.#filesOf(manifest.plan_id));
     this.#deps.onApply({
