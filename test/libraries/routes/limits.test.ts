@@ -176,8 +176,9 @@ trafficSuite(
       assert.equal(await outcomes(clientOf(context, "Ingress"), expected), expected);
     });
 
+    // On a slow machine, HAProxy also warns of a blocked thread, in a text that mentions "heavy Lua processing".
     test("HAProxy logs no Lua error while it handles oversized headers and floods of wrong passwords", ({ proxy }) =>
-      assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+      assert.equal(proxy.stderr().match(/.*(?<!heavy )Lua.*/g), null));
   },
 );
 
