@@ -49,6 +49,8 @@ interface Response {
 export interface Proxy {
   readonly address: string;
   request(options: Request): Promise<Response>;
+  /** Sends a command to the runtime API. */
+  runtime(command: string): Promise<string>;
   /** Waits for an access log line that contains the text. */
   logLine(part: string): Promise<string>;
   /** What HAProxy has written to stderr. */
@@ -109,9 +111,10 @@ export async function serve(
   child.stdout.on("data", (chunk) => (stdout += chunk));
   child.stderr.on("data", (chunk) => (stderr += chunk));
   const hasExited = () => (child.exitCode ?? child.signalCode) !== null;
+  const runtime = (command: string) => text(connect(socket).end(`${command}\n`));
   await until(
     () => `HAProxy starts:\n${stderr}`,
-    async () => hasExited() || text(connect(socket).end("show version\n")).catch(() => ""),
+    async () => hasExited() || runtime("show version").catch(() => ""),
   );
   if (hasExited()) {
     await close();
@@ -120,6 +123,7 @@ export async function serve(
   return {
     address,
     request: (options) => send(address, options),
+    runtime,
     logLine: (part) =>
       until(
         () => `${part} is logged. The log ends with:\n${stdout.slice(-4_000)}`,

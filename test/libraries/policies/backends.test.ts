@@ -6,7 +6,7 @@ import { connect, createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
 import * as assert from "uvu/assert";
-import { untilEqual } from "../../support/poll.ts";
+import { until, untilEqual } from "../../support/poll.ts";
 import { repeat } from "../annotations/fixtures.ts";
 import { podPort } from "../gateway/objects.ts";
 import { trafficSuite, workload } from "../harness/index.ts";
@@ -91,7 +91,8 @@ const objects = [
   tuned("alone", { ...single, standalone: true }),
   site("alone-too", "web", uses("alone")),
   tuned("overflow", { maxConnections: 1, maxQueue: 1, affinity: { dynamic: false } }, "pair"),
-  [true, false].flatMap((abortOnClose) => tuned(`abort-${abortOnClose}`, { ...single, abortOnClose })),
+  tuned("abort", { maxConnections: 1, abortOnClose: true }),
+  tuned("keep", { ...single, abortOnClose: false }),
   tuned("slow", { timeouts: { server: "50ms" } }),
   site("patient", "web", { ...uses("slow"), timeouts: { request: "30s" } })[0],
   tuned("tunnel", { timeouts: { tunnel: "100ms" } }),
@@ -184,11 +185,19 @@ trafficSuite(
     );
 
     http("abortOnClose drops a queued request when its client disconnects", async (context) => {
-      for (const [abort, termination] of Object.entries({ true: /^C/, false: /^sQ/ }))
-        await whileHeld(context.outcome(`abort-${abort}/hold`), async () => {
-          open(context, `abort-${abort}`, `GET /left-${abort}`).end().resume();
-          assert.match(JSON.parse(await context.proxy.logLine(`/left-${abort}`)).termination, termination);
-        });
+      const { proxy, outcome } = context;
+      const terminationOf = async (path) => JSON.parse(await proxy.logLine(path)).termination;
+      await whileHeld(outcome("abort/hold"), async () => {
+        const client = open(context, "abort", "GET /aborted").resume();
+        // HAProxy 3.0 can miss a FIN that arrives together with the request.
+        await until("the request is queued", async () => /,BACKEND,1,/.test(await proxy.runtime("show stat -1 2 -1")));
+        client.end();
+        assert.match(await terminationOf("/aborted"), /^CQ/);
+      });
+      await whileHeld(outcome("keep/hold"), async () => {
+        open(context, "keep", "GET /kept").end().resume();
+        assert.match(await terminationOf("/kept"), /^sQ/);
+      });
     });
 
     both("timeouts.server gives 504 for a slow pod", async ({ outcome }) => assert.is(await outcome("slow/slow"), 504));
