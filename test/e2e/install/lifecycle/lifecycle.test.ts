@@ -114,7 +114,8 @@ async function inventory() {
   return rows
     .trim()
     .split("\n")
-    .map((row) => row.trim().replaceAll(/ +/g, "/"));
+    .map((row) => row.trim().replaceAll(/ +/g, "/"))
+    .filter((name) => !name.startsWith("kube-node-lease/"));
 }
 
 let before;
