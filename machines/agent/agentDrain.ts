@@ -4,6 +4,9 @@
  * time limit, the caller gets a response and may stop HAProxy. The agent disconnects once HAProxy stops listening,
  * because its connection would keep HAProxy alive.
  *
+ * New connections may never cease: the requests of a keep-alive client open internal ones. So after half of the time
+ * limit, responses close their connections even if HAProxy is not quiet.
+ *
  * Runs from the drain request until the agent disconnects, or until `stopTimeout` if HAProxy is never stopped.
  * Reads and emits no events. `reportDrainResult` reports how the drain ended.
  */
@@ -17,6 +20,11 @@ export interface DrainReading {
   readonly mayHaveClients?: boolean;
 }
 
+export interface DrainSettings {
+  /** Whether every response closes its connection. */
+  readonly closesConnections: boolean;
+}
+
 export type DrainEnd = "quiet" | "limit";
 
 export interface DrainInput {
@@ -24,7 +32,7 @@ export interface DrainInput {
   readonly limitMs: number;
 }
 
-interface DrainContext extends DrainInput {
+interface DrainContext extends DrainInput, DrainSettings {
   readonly last: DrainReading | undefined;
   /** Number of connections accepted during the drain. */
   readonly came: number;
@@ -34,7 +42,7 @@ export const agentDrainMachine = setup({
   types: { context: {} as DrainContext, input: {} as DrainInput },
   actors: {
     /** Makes HAProxy report "not ready", and reads its count of accepted connections. */
-    setNotReadyAndCountConnections: fromPromise<DrainReading>(() =>
+    setNotReadyAndCountConnections: fromPromise<DrainReading, DrainSettings>(() =>
       Promise.reject(new Error("this actor is provided by the wiring")),
     ),
     /** Makes every response close its connection, and counts the idle ones. */
@@ -45,6 +53,7 @@ export const agentDrainMachine = setup({
       last: params.reading,
       came: context.came + connectionsSince(context.last, params.reading),
     })),
+    startClosingConnections: assign({ closesConnections: true }),
     /** Reports the result to the caller that requested the drain. */
     reportDrainResult: (_args, _params: { readonly end: DrainEnd; readonly came: number }) => {},
     disconnectFromWorker: () => {},
@@ -58,6 +67,7 @@ export const agentDrainMachine = setup({
   delays: {
     quietPeriod: ({ context }) => context.quietMs,
     limit: ({ context }) => context.limitMs,
+    halfOfLimit: ({ context }) => context.limitMs / 2,
     lookInterval: 250,
     countInterval: 1_000,
     stopTimeout: 60_000,
@@ -65,12 +75,13 @@ export const agentDrainMachine = setup({
 }).createMachine({
   id: "agentDrain",
   description: "HAProxy serves until new connections stop. The agent disconnects once it is stopping.",
-  context: ({ input }) => ({ ...input, last: undefined, came: 0 }),
+  context: ({ input }) => ({ ...input, last: undefined, came: 0, closesConnections: false }),
   initial: "draining",
   states: {
     draining: {
       initial: "counting",
       after: {
+        halfOfLimit: { actions: "startClosingConnections" },
         limit: {
           target: "stopping",
           actions: { type: "reportDrainResult", params: ({ context }) => ({ end: "limit", came: context.came }) },
@@ -94,6 +105,7 @@ export const agentDrainMachine = setup({
               invoke: {
                 id: "look",
                 src: "setNotReadyAndCountConnections",
+                input: ({ context }) => ({ closesConnections: context.closesConnections }),
                 onDone: [
                   {
                     guard: { type: "hasNewConnections", params: ({ event }) => ({ reading: event.output }) },
@@ -151,6 +163,7 @@ export const agentDrainMachine = setup({
           invoke: {
             id: "watch",
             src: "setNotReadyAndCountConnections",
+            input: { closesConnections: true },
             onDone: "waiting",
             onError: { target: "#agentDrain.ended", actions: "disconnectFromWorker" },
           },

@@ -26,9 +26,10 @@ modelTests({
     { type: "xstate.after.stopTimeout.agentDrain.stopping" },
     { type: "xstate.after.lookInterval.agentDrain.draining.counting.pausing" },
     { type: "xstate.after.quietPeriod.agentDrain.draining.counting" },
+    { type: "xstate.after.halfOfLimit.agentDrain.draining" },
     { type: "xstate.after.limit.agentDrain.draining" },
   ],
-  key: ({ last, came }: { last?: object; came: number }) => ({ last, came: Math.min(came, 3) }),
+  key: ({ last, came, closesConnections }) => ({ last, came: Math.min(came, 3), closesConnections }),
   invariants: {
     "the caller is answered once, when draining ends": exactlyWhen("does reportDrainResult", [
       "from draining",

@@ -4,7 +4,12 @@
  */
 import { chmodSync, rmSync } from "node:fs";
 import { createActor, fromPromise } from "xstate";
-import { agentDrainMachine, type DrainEnd, type DrainReading } from "../../../machines/agent/agentDrain.ts";
+import {
+  agentDrainMachine,
+  type DrainEnd,
+  type DrainReading,
+  type DrainSettings,
+} from "../../../machines/agent/agentDrain.ts";
 import { RuntimeError } from "../../common/errors.ts";
 import {
   connectWorker,
@@ -54,7 +59,7 @@ export function startDrain(options: DrainOptions, letGo: () => void): Drain {
   const actor = createActor(
     agentDrainMachine.provide({
       actors: {
-        setNotReadyAndCountConnections: fromPromise(() => lookAt(options)),
+        setNotReadyAndCountConnections: fromPromise(({ input }) => lookAt(options, input)),
         countIdle: fromPromise(() => countIdle(options)),
       },
       actions: { reportDrainResult: (_, drained) => resolve(drained), disconnectFromWorker: letGo },
@@ -75,7 +80,7 @@ export async function drain(options: DrainOptions): Promise<Drained> {
   }
 }
 
-async function lookAt({ ignoredFrontends, ...sockets }: DrainOptions): Promise<DrainReading> {
+async function lookAt({ ignoredFrontends, ...sockets }: DrainOptions, settings: DrainSettings): Promise<DrainReading> {
   const session = await connectWorker(sockets, LOOK_TIMEOUT_MS);
   try {
     // The master still relays commands to a stopping worker. Disconnect, because this connection would keep it from
@@ -83,6 +88,7 @@ async function lookAt({ ignoredFrontends, ...sockets }: DrainOptions): Promise<D
     if (session.info.stopping) throw new RuntimeError("the worker is stopping");
     await session.enableExperimental(LOOK_TIMEOUT_MS);
     await session.command(SET_DRAINING, undefined, LOOK_TIMEOUT_MS);
+    if (settings.closesConnections) await session.command(CLOSE_CONNECTIONS, undefined, LOOK_TIMEOUT_MS);
     const { text } = await session.command(SHOW_FRONTENDS, undefined, LOOK_TIMEOUT_MS);
     const { pid, startMicros } = session.info;
     const ignored = new Set(ignoredFrontends);

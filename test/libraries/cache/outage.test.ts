@@ -1,6 +1,10 @@
 // runner: tier full
 /** No failure of the cache fails a request. */
+import { once } from "node:events";
+import { Agent, get as httpGet } from "node:http";
+import { text } from "node:stream/consumers";
 import * as assert from "uvu/assert";
+import { until } from "../../support/poll.ts";
 import { cached, cacheSuite, web } from "./fleet.ts";
 
 let page = 0;
@@ -68,5 +72,26 @@ cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
     fleet.shards[1].start();
     await fleet.untilUp(1);
     assert.is(await load(fleet), "MISS");
+  });
+
+  test("a draining HAProxy pod uses the cache until it stops, and then bypasses it on a keep-alive connection", async (fleet) => {
+    const [proxy] = fleet.proxies;
+    const options = { host: proxy.address, port: 8080, path: "/last", headers: { host: "shop.test" } };
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    const request = async () => {
+      const [response] = await once(httpGet({ ...options, agent }), "response");
+      await text(response);
+      return `${response.statusCode} ${response.headers["x-cache"]}`;
+    };
+    await proxy.runtime("experimental-mode on; set var proc.haptic.draining bool(true)");
+    assert.equal([await request(), await request()], ["200 MISS", "200 HIT"]);
+    proxy.stop();
+    await until("HAProxy has stopped listening", () =>
+      proxy.request({}).then(
+        () => false,
+        () => true,
+      ),
+    );
+    assert.is(await request(), "200 BYPASS");
   });
 });

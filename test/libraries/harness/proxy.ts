@@ -55,6 +55,8 @@ export interface Proxy {
   logLine(part: string): Promise<string>;
   /** What HAProxy has written to stderr. */
   stderr(): string;
+  /** Starts a soft stop. */
+  stop(): void;
   close(): Promise<void>;
 }
 
@@ -134,6 +136,7 @@ export async function serve(
             .find((line) => line.includes(part)),
       ),
     stderr: () => stderr,
+    stop: () => void child.kill("SIGUSR1"),
     close,
   };
 }

@@ -37,7 +37,7 @@ async function keepAlive(pod: LivePod, host: string) {
     async get() {
       const outgoing = request({ host: pod.address, port: pod.portOf(host), headers: { host }, agent }).end();
       const [response] = await once(outgoing, "response");
-      response.socket.once("close", () => (client.isClosed = true));
+      if (!outgoing.reusedSocket) response.socket.once("close", () => (client.isClosed = true));
       await text(response);
       return { status: response.statusCode, reused: outgoing.reusedSocket, connection: response.headers.connection };
     },
@@ -92,6 +92,20 @@ podSuite("idle connections", { extraContext: { timeouts: { httpKeepAlive: "10m" 
     for (const client of clients) assert.equal(await client.get(), { ...LAST_RESPONSE, status: 503 });
     for (const name of names) assert.is(await pod.outcome(`${name}.test`), "app-1");
     await until("the reason is logged", () => readFileSync(pod.logFile, "utf8").includes('"worker_replaced"'));
+  });
+
+  test("a drain closes a keep-alive connection whose requests keep opening internal connections", async (pod) => {
+    const client = await keepAlive(pod, "login.test");
+    let end;
+    const options = { ...agentPaths({ baseDir: pod.baseDir }), quietMs: 2_000, limitMs: 20_000, ignoredFrontends: [] };
+    const drained = drain(options).then((result) => (end = result.end));
+    let response;
+    do response = await sleep(100).then(client.get);
+    while (response.connection !== "close" && end === undefined);
+    assert.equal(response, LAST_RESPONSE);
+    assert.is(await drained, "quiet");
+    // A new worker is not draining.
+    await reload(pod);
   });
 
   test("a terminating HAProxy pod serves a last request on each keep-alive connection before its drain ends", async (pod) => {

@@ -126,6 +126,13 @@ local function compute_key(txn, headers, key)
   })
 end
 
+-- A terminating pod closes the listeners of the hops. An older agent may stop it without setting proc.haptic.closing.
+-- `stopping` alone is also true after a reload, when the new worker has the listeners.
+local function is_terminating(txn)
+  return R.is_true(txn:get_var("proc.haptic.closing"))
+    or R.is_true(txn:get_var("proc.haptic.draining")) and R.is_true(txn.f:stopping())
+end
+
 -- The request goes to the cache only if txn.cache_key is set, so an error leaves it on the direct path.
 core.register_action("route_cache", { "http-req" }, function(txn)
   txn:set_var("txn.cache", "BYPASS")
@@ -138,8 +145,7 @@ core.register_action("route_cache", { "http-req" }, function(txn)
   if not is_plain_read(txn, headers) or not fits(txn) or is_personal(headers, key) then return end
   -- The key and the excluded paths describe only one reading of a path.
   if txn:get_var("txn.other_routes") or txn:get_var("txn.dot_segments") then return end
-  -- A pod that is about to stop will close the listeners of the hops.
-  if R.is_true(txn:get_var("proc.haptic.closing")) then return end
+  if is_terminating(txn) then return end
   if not R.has_endpoints(txn, "cache_shards") then
     txn:set_var("txn.cache_degraded", 1)
     return
