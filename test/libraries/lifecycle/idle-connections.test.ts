@@ -100,7 +100,7 @@ podSuite("idle connections", { extraContext: { timeouts: { httpKeepAlive: "10m" 
     const options = { ...agentPaths({ baseDir: pod.baseDir }), quietMs: 2_000, limitMs: 20_000, ignoredFrontends: [] };
     const drained = drain(options).then((result) => (end = result.end));
     let response;
-    do response = await sleep(100).then(client.get);
+    do response = await sleep(100).then(() => client.get());
     while (response.connection !== "close" && end === undefined);
     assert.equal(response, LAST_RESPONSE);
     assert.is(await drained, "quiet");
