@@ -143,9 +143,10 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     },
     {
       what: "HAProxy refuses",
-      edit: `backend broken\n    no-such-keyword\n`,
+      // Messages show a rejected word only if it resembles a keyword.
+      edit: `backend broken\n    retrys 3\n`,
       reason: "TestsFailed",
-      text: /no-such-keyword/,
+      text: /unknown keyword 'retrys'[^]*line 2 of global-top-900-edit/,
     },
   ] as const;
   const CONFIG_OBJECT = `HAProxyTemplateConfig default/${CONFIG.name}`;
