@@ -387,12 +387,10 @@ export class Cluster {
     return Number(/^Pid: (\d+)$/m.exec(info)?.[1]);
   }
 
-  /** How often HAProxy itself has reloaded since it was started. The master does not answer during a reload. */
+  /** How often HAProxy itself has reloaded since it was started. */
   async reloadsOf(pod: number): Promise<number> {
-    const [, count] = await eventually("HAProxy's master answers", async () =>
-      /^\d+\s+master\s+(\d+)/m.exec(await this.#haproxySays(pod, "haproxy-master.sock", "show proc")),
-    );
-    return Number(count);
+    const processes = await this.#haproxySays(pod, "haproxy-master.sock", "show proc");
+    return Number(/^\d+\s+master\s+(\d+)/m.exec(processes)?.[1]);
   }
 
   workerPids(): Promise<number[]> {

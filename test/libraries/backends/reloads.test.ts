@@ -32,8 +32,14 @@ for (const version of haproxyVersions) {
   );
   let cluster, dns;
   let edits = 0;
+  // A reload may still be pending when the pods have settled, and the master does not answer during one.
+  const reloadCount = () =>
+    eventually("HAProxy's master answers", async () => {
+      const count = await cluster.reloadsOf(0);
+      return Number.isNaN(count) ? undefined : count;
+    });
   const reload = async () => {
-    const before = await cluster.reloadsOf(0);
+    const before = await reloadCount();
     await cluster.setSnippet("defaults-settings-900-tarpit", `timeout tarpit ${++edits}s\n`);
     await eventually("HAProxy has reloaded", async () => (await cluster.reloadsOf(0)) > before, 60_000);
     await cluster.settled();
@@ -67,7 +73,7 @@ for (const version of haproxyVersions) {
     await served(cluster, "hashed.example");
     await cluster.settled();
     for (const names of [["d", "c", "b", "a"], ["c"]]) {
-      const reloads = await cluster.reloadsOf(0);
+      const reloads = await reloadCount();
       for (const name of names) {
         const others = cluster.endpointsOf("hashed").filter(({ pod }) => pod !== name);
         await cluster.setEndpoints("hashed", [...others, ...(await cluster.newEndpoints("hashed", 1, [name]))]);
@@ -75,7 +81,7 @@ for (const version of haproxyVersions) {
       }
       await eventually("the old address is gone", async () => !(await assignment()).includes(undefined));
       await cluster.settled();
-      assert.is(await cluster.reloadsOf(0), reloads);
+      assert.is(await reloadCount(), reloads);
       const before = await assignment();
       await reload();
       assert.equal(await assignment(), before);
