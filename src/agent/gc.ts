@@ -1,7 +1,7 @@
 /**
  * Keeps the agent's memory small, if `--expose-gc` is set (see bin/node-flags.mjs). When the agent is idle after
  * writing files, it runs a minor collection (from 0.3 ms). If the process has grown, it also runs a full collection
- * that releases V8's spare pages (5 to 10 ms). Otherwise V8 would keep 30 MiB for 12 MiB of live objects.
+ * that releases V8's spare pages (up to 65 ms). Otherwise V8 would keep 30 MiB for 12 MiB of live objects.
  */
 
 /** Growth of resident memory, in bytes, that triggers a full collection. */
