@@ -24,6 +24,7 @@ export const PARTS = [
   "nginx",
   "oauth2-proxy",
   "actionlint",
+  "registry",
 ] as const;
 export type Part = (typeof PARTS)[number];
 

@@ -8,6 +8,7 @@ import { provideCoraza } from "../../parts/coraza.ts";
 import { provideNginx } from "../../parts/nginx.ts";
 import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
 import { provideNode } from "../../parts/real-node.ts";
+import { provideRegistry } from "../../parts/registry.ts";
 import { provideSpop } from "../../parts/spop.ts";
 import { provideVarnish } from "../../parts/varnish.ts";
 import { provideXdsProtos } from "../../parts/xds-protos.ts";
@@ -42,6 +43,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     coraza: () => provideCoraza(console.log),
     varnish: () => provideVarnish(console.log),
     nginx: () => provideNginx(console.log),
+    registry: () => provideRegistry(console.log),
     aioquic: () => provideAioquic(console.log),
     "xds-protos": () => provideXdsProtos(console.log),
   };
