@@ -7,8 +7,8 @@ import { existsSync } from "node:fs";
 const npm = (...args) =>
   execFileSync("npm", [...args, "--global=false", "--dry-run=false"], { stdio: ["ignore", 2, 2] });
 
-// `npm ci` sets up a checkout, which runs from its sources.
-if (process.env.npm_command !== "ci") {
+// `npm ci`, `npm exec` and `npm link` use the checkout, which runs from its sources.
+if (!["ci", "exec", "link"].includes(process.env.npm_command)) {
   if (!existsSync("node_modules/esbuild")) npm("ci", "--ignore-scripts", "--include=dev", "--include=optional");
   npm("run", "build");
 }

@@ -39,10 +39,10 @@ class Terminal {
 
   async run(line: string): Promise<string> {
     const command = line
-      .replace("npx haptic", `"${process.execPath}" "${root}/bin/haptic.mjs"`)
+      .replace("npx --no -- haptic", `"${process.execPath}" "${root}/bin/haptic.mjs"`)
       .replace("127.77.0.", this.#subnet);
     const options = { cwd: this.cwd, env: this.env };
-    if (!line.startsWith("npx haptic dev")) return (await promisify(exec)(command, options)).stdout;
+    if (!line.startsWith("npx --no -- haptic dev")) return (await promisify(exec)(command, options)).stdout;
     const dev = spawn("sh", ["-c", `exec ${command} 2>&1`], options);
     const exited = once(dev, "exit");
     this.#stop = async () => {
