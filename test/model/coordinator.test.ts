@@ -31,6 +31,20 @@ modelTests({
       ({ after }) => after.context.iterationReady && after.context.podsSettled,
     ),
     "a running render is never interrupted": whenever(["from rendering", "on"], ["in rendering", not("starts render")]),
+    "a render is superseded exactly while a trigger waits for it": exactlyWhen("in rendering.superseded", [
+      "in rendering",
+      ({ after }) => after.context.pending.length > 0,
+    ]),
+    "a superseded render is followed by one more": whenever(
+      ["from rendering.superseded", anyOf("done", "failed")],
+      ["starts render", "in rendering.current"],
+    ),
+    "every plan is announced": exactlyWhen("emits PLAN.RENDERED", "done render planId=p1"),
+    "a coordinator that is ready is idle or renders": whenever(
+      ({ after }) => after.context.iterationReady && after.context.podsSettled,
+      anyOf("in idle", "in rendering"),
+    ),
+    "a render has a reason": whenever("starts render", ({ after }) => after.context.current.length > 0),
     "no trigger waits while idle": whenever("in idle", ({ after }) => after.context.pending.length === 0),
     "every failed render is reported": exactlyWhen(
       "emits RENDER.FAILED",
@@ -41,15 +55,17 @@ modelTests({
     "render requests that arrive during a render are merged into a single follow-up render": [
       [trigger("configuration"), "waiting"],
       ["ITERATION.ACCEPTED", "waiting"],
-      ["PODS.SETTLED", "rendering", "starts render reasons=[configuration]"],
-      trigger("resource_change"),
-      trigger("drift_prevention"),
+      ["PODS.SETTLED", "rendering.current", "starts render reasons=[configuration]"],
+      [trigger("resource_change"), "rendering.superseded"],
+      [trigger("drift_prevention"), "rendering.superseded"],
       [
         done("render", { type: "PLAN.RENDERED", planId: "p1" }),
-        "rendering",
+        "rendering.current",
         "emits PLAN.RENDERED planId=p1",
         "starts render reasons=[resource_change,drift_prevention]",
       ],
+      trigger("resync"),
+      [failed("render"), "rendering.current", "emits RENDER.FAILED", "starts render reasons=[resync]"],
       [failed("render"), "idle", "emits RENDER.FAILED"],
     ],
   },

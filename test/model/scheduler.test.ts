@@ -27,13 +27,29 @@ modelTests({
     completed(1),
     completed(2),
   ],
-  key: ({ deployment, isDue, verify, isVerifying }) => [deployment, isDue, verify, isVerifying],
+  key: ({ deployment, verify, isVerifying }) => [deployment, verify, isVerifying],
   // The deployment number grows forever, and the first few cover all behavior.
   skip: ({ context }) => context.deployment > 2,
   invariants: {
     "only a drift check is interrupted": whenever(
       ["from deploying", "emits DEPLOYMENT.SCHEDULED"],
       ({ event, before }) => event.deployment === before.context.deployment || before.context.isVerifying,
+    ),
+    "a drift check is not lost": whenever(
+      "on reasons=[drift_prevention]",
+      anyOf("emits DEPLOYMENT.SCHEDULED verify=true", ({ after }) => after.context.verify),
+    ),
+    "a request during a deployment is not lost": whenever(
+      ["from deploying", anyOf("on PLAN.EXPEDITED", "on PODS.CHANGED")],
+      anyOf("in deploying.superseded", "emits DEPLOYMENT.SCHEDULED"),
+    ),
+    "a deployment ends only with its own result": whenever(
+      ["from deploying", "in idle"],
+      ({ event, before }) => event.deployment === before.context.deployment,
+    ),
+    "a plan that all pods have supersedes nothing": whenever(
+      ["from deploying.current", "on PLAN.RELEASED reasons=[resource_change]", isConverged],
+      ["in deploying.current", not("emits")],
     ),
     "nothing is scheduled without a plan or without pods": whenever(not(canDeploy), not("emits")),
     "a plan that all pods have is not scheduled again": whenever(
@@ -54,16 +70,16 @@ modelTests({
   },
   scenarios: {
     "a new configuration is deployed without waiting for a running drift check": [
-      [released("drift_prevention"), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=1 verify=true"],
-      [released(), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=2 verify=false"],
+      [released("drift_prevention"), "deploying.current", "emits DEPLOYMENT.SCHEDULED deployment=1 verify=true"],
+      [released(), "deploying.current", "emits DEPLOYMENT.SCHEDULED deployment=2 verify=false"],
     ],
     "rollout requests during a rollout are merged into one more, which includes any requested drift check": [
-      [released(), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=1 verify=false"],
-      [released("drift_prevention"), "deploying"],
-      [released(), "deploying"],
-      [completed(1), "deploying", "emits DEPLOYMENT.SCHEDULED deployment=2 verify=true"],
+      [released(), "deploying.current", "emits DEPLOYMENT.SCHEDULED deployment=1 verify=false"],
+      [released("drift_prevention"), "deploying.superseded"],
+      [released(), "deploying.superseded"],
+      [completed(1), "deploying.current", "emits DEPLOYMENT.SCHEDULED deployment=2 verify=true"],
       [completed(2), "idle"],
-      ["PODS.CHANGED", "deploying", "emits DEPLOYMENT.SCHEDULED deployment=3 verify=false"],
+      ["PODS.CHANGED", "deploying.current", "emits DEPLOYMENT.SCHEDULED deployment=3 verify=false"],
     ],
   },
 });

@@ -1,13 +1,13 @@
 /**
- * Generates `machines/diagrams/NAME.md` (Mermaid) and `NAME.svg` (also shown on the controller's debug web page) for
- * every state machine.
+ * Generates `machines/diagrams/NAME.svg` and the page `NAME.md` that embeds it, for every state machine. The
+ * controller's debug web page shows the same SVG.
  *
  * Without arguments, it writes the diagrams and removes those of deleted machines.
  * `--check` writes nothing, and exits with 1 if a committed diagram is out of date.
  * `--diff REF` writes nothing, and describes how the machines changed since a git revision.
  */
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { toModel, toMermaid } from "./model.ts";
+import { toModel } from "./model.ts";
 import { splitIntoPictures } from "./pictures.ts";
 import { toSvg } from "./svg.ts";
 import { describeChange } from "./diff.ts";
@@ -43,11 +43,9 @@ const LEGEND = "Numbered transitions of a state are tried in order, and the firs
 const expected = new Map<string, string>();
 for (const { file, machine } of await loadMachines()) {
   const pictures = splitIntoPictures(toModel(machine));
-  const sections = pictures.map(
-    (picture, index) => `${index === 0 ? "" : `## ${picture.id}\n\n`}\`\`\`mermaid\n${toMermaid(picture)}\`\`\``,
-  );
+  const image = `![The states and transitions of ${machine.id}](${machine.id}.svg)`;
   const origin = `Generated from \`machines/${file}\` by \`npm run diagrams\`; do not edit. ${LEGEND}`;
-  expected.set(`${machine.id}.md`, `${[`# ${machine.id}`, readPurpose(file), origin, ...sections].join("\n\n")}\n`);
+  expected.set(`${machine.id}.md`, `${[`# ${machine.id}`, readPurpose(file), origin, image].join("\n\n")}\n`);
   expected.set(`${machine.id}.svg`, await toSvg(pictures));
 }
 

@@ -1,4 +1,4 @@
-/** Converts an XState machine to plain data, and prints that as a Mermaid state diagram. */
+/** Converts an XState machine to plain data, and words the labels of its diagram. */
 import type { AnyStateMachine, AnyStateNode } from "xstate";
 
 export interface TransitionModel {
@@ -137,42 +137,3 @@ export const detailsOf = (node: StateModel): string[] =>
       index === 0 ? line : `… ${line}`,
     ),
   );
-
-/** Mermaid reads `:` as the end of a name, and `"` as the end of a text. */
-const mermaidText = (text: string): string => text.replaceAll(":", "∶").replaceAll('"', "'");
-const mermaidId = (id: string): string => id.replace(/[^A-Za-z0-9_]/g, "_");
-
-/** Prints one picture of `splitIntoPictures`. */
-export function toMermaid(root: StateModel): string {
-  const lines: string[] = ["stateDiagram-v2"];
-  /** Mermaid can draw an edge between two compound states only at the top level, so those edges are printed last. */
-  const last: string[] = [];
-
-  const print = (node: StateModel, depth: number): void => {
-    const pad = "  ".repeat(depth);
-    const title = `${pad}state "${[node.key, ...detailsOf(node)].map(mermaidText).join("<br/>")}" as ${mermaidId(node.id)}`;
-    if (node.states.length === 0) {
-      lines.push(title);
-      if (node.type === "final") lines.push(`${pad}${mermaidId(node.id)} --> [*]`);
-      return;
-    }
-    lines.push(`${title} {`);
-    node.states.forEach((child, index) => {
-      if (node.type === "parallel" && index > 0) lines.push(`${pad}  --`);
-      print(child, depth + 1);
-    });
-    if (node.initial !== undefined) lines.push(`${pad}  [*] --> ${mermaidId(node.initial)}`);
-    for (const child of node.states) {
-      for (const transition of child.transitions) {
-        if (transition.target === undefined) continue;
-        const line = `${mermaidId(child.id)} --> ${mermaidId(transition.target)}: ${labelOf(transition).map(mermaidText).join("<br/>")}`;
-        if (node.states.some((state) => state.id === transition.target)) lines.push(`${pad}  ${line}`);
-        else last.push(`  ${line}`);
-      }
-    }
-    lines.push(`${pad}}`);
-  };
-
-  print(root, 1);
-  return `${[...lines, ...last].join("\n")}\n`;
-}

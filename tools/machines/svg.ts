@@ -9,8 +9,15 @@ import type { StateModel } from "./model.ts";
 
 const Elk = elkModule as unknown as new () => { layout(graph: ElkNode): Promise<ElkNode> };
 const LINE = 16;
-/** Estimates the width in pixels. Capital letters are wider. */
-const widthOf = (text: string): number => Math.ceil(text.length * 6.5 + text.replace(/[^A-Z]/g, "").length * 1.6) + 16;
+const count = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0;
+/** Estimates the width in pixels, with padding, in DejaVu Sans, which is wider than the other usual system fonts. */
+const widthOf = (text: string): number =>
+  Math.ceil(
+    text.length * 7.4 +
+      count(text, /[A-Z]/g) * 1.1 +
+      count(text, /[mwMW…→]/g) * 3.5 -
+      count(text, /[^\w…→]|[fijlrtI]/g) * 3.1,
+  ) + 20;
 const escape = (text: string): string => text.replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);
 const round = (value: number): string => value.toFixed(1);
 
@@ -30,14 +37,23 @@ const ORDERED = {
   "elk.layered.cycleBreaking.strategy": "MODEL_ORDER",
 };
 
-/** NETWORK_SIMPLEX keeps arrows straight. SIMPLE bends more of them, but gives a narrower picture. */
-type Placement = "NETWORK_SIMPLEX" | "SIMPLE";
-const PAGE_WIDTH = 1_000;
+type Placement = Readonly<Record<string, string>>;
+/** The first keeps arrows straight. The others bend more of them or add rows, but can give a narrower picture. */
+const PLACEMENTS: readonly Placement[] = [
+  { "elk.layered.nodePlacement.strategy": "NETWORK_SIMPLEX" },
+  { "elk.layered.nodePlacement.strategy": "SIMPLE" },
+  ...["4", "3"].map((bound) => ({
+    "elk.layered.nodePlacement.strategy": "SIMPLE",
+    "elk.layered.layering.strategy": "COFFMAN_GRAHAM",
+    "elk.layered.layering.coffmanGraham.layerBound": bound,
+  })),
+];
+const PAGE_WIDTH = 900;
 
 const toElk = (node: StateModel, ordered: boolean, placement: Placement): ElkNode => {
   const details = detailsOf(node);
   const height = 26 + details.length * LINE;
-  const width = Math.max(70, widthOf(node.key) + 10, ...details.map(widthOf));
+  const width = Math.max(70, Math.ceil(widthOf(node.key) * 1.12), ...details.map(widthOf));
   if (node.states.length === 0) return { id: node.id, width, height: Math.max(34, height) };
   const children = node.states.map((child) => toElk(child, ordered, placement));
   const edges: ElkExtendedEdge[] = node.states.flatMap((child) =>
@@ -50,7 +66,13 @@ const toElk = (node: StateModel, ordered: boolean, placement: Placement): ElkNod
           sources: [child.id],
           targets: [transition.target],
           labels: [
-            { text: label.join("\n"), width: Math.max(...label.map(widthOf)) - 12, height: label.length * LINE },
+            {
+              text: label.join("\n"),
+              width: Math.max(...label.map(widthOf)) - 14,
+              height: label.length * LINE + 2,
+              // A label between two arrows could belong to either, so each sits on its own.
+              layoutOptions: { "elk.edgeLabels.inline": "true" },
+            },
           ],
         },
       ];
@@ -68,13 +90,15 @@ const toElk = (node: StateModel, ordered: boolean, placement: Placement): ElkNod
       "elk.algorithm": "layered",
       "elk.direction": "DOWN",
       "elk.aspectRatio": "0.8",
-      "elk.layered.nodePlacement.strategy": placement,
+      ...placement,
       "elk.padding": `[top=${height + 8},left=14,bottom=14,right=14]`,
       "elk.nodeSize.constraints": "MINIMUM_SIZE",
-      "elk.nodeSize.minimum": `(${width}, 60)`,
+      // ELK swaps the two when it lays out the whole hierarchy downwards.
+      "elk.nodeSize.minimum": ordered ? `(${width}, 60)` : `(60, ${width})`,
       "elk.spacing.nodeNode": "30",
       "elk.layered.spacing.nodeNodeBetweenLayers": "36",
-      "elk.spacing.edgeLabel": "4",
+      "elk.spacing.edgeLabel": "0",
+      "elk.spacing.edgeEdge": "8",
       ...(ordered && ORDERED),
     },
   };
@@ -102,11 +126,13 @@ async function drawPicture(root: StateModel, offset: number, placement: Placemen
       "elk.algorithm": "layered",
       "elk.hierarchyHandling": ordered ? "SEPARATE_CHILDREN" : "INCLUDE_CHILDREN",
       "elk.randomSeed": "1",
+      ...placement,
       "elk.direction": "DOWN",
     },
   });
   const boxes: string[] = [];
   const lines: string[] = [];
+  const labels: string[] = [];
   const origins = new Map<string, readonly [number, number]>([["@page", [0, offset]]]);
 
   const path = ({ startPoint, bendPoints, endPoint }: ElkEdgeSection, x: number, y: number): string =>
@@ -148,9 +174,14 @@ async function drawPicture(root: StateModel, offset: number, placement: Placemen
         }
       }
       for (const label of edge.labels ?? []) {
+        const left = x + (label.x ?? 0);
+        const top = y + (label.y ?? 0);
+        labels.push(
+          `<rect x="${round(left)}" y="${round(top)}" width="${label.width}" height="${label.height}" class="b"/>`,
+        );
         for (const [row, text] of (label.text ?? "").split("\n").entries()) {
-          const baseline = y + (label.y ?? 0) + 12 + row * LINE;
-          lines.push(`<text x="${round(x + (label.x ?? 0))}" y="${round(baseline)}" class="l">${escape(text)}</text>`);
+          const baseline = top + 13 + row * LINE;
+          labels.push(`<text x="${round(left + 3)}" y="${round(baseline)}" class="l">${escape(text)}</text>`);
         }
       }
     }
@@ -159,7 +190,22 @@ async function drawPicture(root: StateModel, offset: number, placement: Placemen
   for (const child of layout.children ?? []) draw(child, 0, offset);
   drawEdges(layout);
 
-  return { width: Math.ceil(layout.width ?? 0), height: Math.ceil(layout.height ?? 0), elements: [...boxes, ...lines] };
+  return {
+    width: Math.ceil(layout.width ?? 0),
+    height: Math.ceil(layout.height ?? 0),
+    elements: [...boxes, ...lines, ...labels],
+  };
+}
+
+/** Returns the first drawing that fits the page, or else the narrowest. */
+async function drawToFit(picture: StateModel, offset: number): Promise<Drawing> {
+  const drawings: Drawing[] = [];
+  for (const placement of PLACEMENTS) {
+    const drawing = await drawPicture(picture, offset, placement);
+    if (drawing.width <= PAGE_WIDTH) return drawing;
+    drawings.push(drawing);
+  }
+  return drawings.reduce((narrowest, each) => (each.width < narrowest.width ? each : narrowest));
 }
 
 /** Stacks the pictures in one SVG. Equal pictures give identical bytes on any machine. */
@@ -168,8 +214,7 @@ export async function toSvg(pictures: readonly StateModel[]): Promise<string> {
   let width = 0;
   let height = 0;
   for (const picture of pictures) {
-    const straight = await drawPicture(picture, height, "NETWORK_SIMPLEX");
-    const drawing = straight.width <= PAGE_WIDTH ? straight : await drawPicture(picture, height, "SIMPLE");
+    const drawing = await drawToFit(picture, height);
     elements.push(...drawing.elements);
     width = Math.max(width, drawing.width);
     height += drawing.height;
@@ -180,7 +225,7 @@ export async function toSvg(pictures: readonly StateModel[]): Promise<string> {
       '<path d="M0 0L8 4L0 8z"/></marker></defs>',
     "<style>rect{fill:#fff;stroke:#334155}text{font:12px ui-sans-serif,system-ui,sans-serif}.k{font-weight:600}" +
       ".f,.l{fill:#475569}.e{fill:none;stroke:#475569}.on>rect{fill:#dbeafe;stroke:#1d4ed8;stroke-width:2}" +
-      ".reference>rect{stroke-dasharray:4 3}</style>",
+      ".b{fill:#f1f5f9;stroke:none}.reference>rect{stroke-dasharray:4 3}</style>",
     ...elements,
     "</svg>",
     "",

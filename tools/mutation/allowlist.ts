@@ -7,10 +7,18 @@ const explanations: Readonly<Record<string, readonly string[]>> = {
     "agent.detached.attaching on START.REQUESTED #0: targets agent.detached.starting",
     "agent.detached.pausing on START.REQUESTED #0: targets agent.detached.starting",
   ],
-  "a coordinator that has rendered stays ready, so `waiting` moves to `idle` at once": [
-    "coordinator.rendering done(render) #0: targets coordinator.waiting",
-    "coordinator.rendering error(render) #0: targets coordinator.waiting",
-  ],
+  "a coordinator that has rendered stays ready, so `waiting` and `starting` move on at once": [
+    "waiting",
+    "starting",
+  ].flatMap((state) =>
+    [
+      "idle on RECONCILE.TRIGGERED #0",
+      "rendering done(render) #0",
+      "rendering done(render) #1",
+      "rendering error(render) #0",
+      "rendering error(render) #1",
+    ].map((transition) => `coordinator.${transition}: targets coordinator.${state}`),
+  ),
   "the interval is never 0 in `waiting`, so `choosing` returns there at once": [
     "driftMonitor.waiting on DEPLOYMENT.COMPLETED #0: targets driftMonitor.choosing",
     "driftMonitor.waiting after interval #0: targets driftMonitor.choosing",

@@ -1,5 +1,6 @@
 /**
- * Runs the leader's renders, one at a time. Triggers that arrive during a render are merged into the next one.
+ * Runs the leader's renders, one at a time, and the latest inputs win. Any number of triggers during a render make it
+ * `superseded`: it still finishes, and one more follows.
  *
  * Runs during a leadership term, and reuses the render cache of the active configuration.
  * Reads: RECONCILE.TRIGGERED, ITERATION.ACCEPTED, PODS.SETTLED.
@@ -9,7 +10,7 @@
  * out. Otherwise it could target the wrong HAProxy version and would be replaced right after its deployment. Later
  * renders never wait for discovery.
  */
-import { assign, emit, fromPromise, setup } from "xstate";
+import { assign, emit, fromPromise, setup, stateIn } from "xstate";
 import type { BusEventOf, CoordinatorEmitted, TriggerReason } from "../events.ts";
 
 export interface RenderRequest {
@@ -35,6 +36,19 @@ interface CoordinatorContext extends CoordinatorInput {
 
 const merge = (known: readonly TriggerReason[], reason: TriggerReason): readonly TriggerReason[] =>
   known.includes(reason) ? known : [...known, reason];
+
+const queueRenderReason = {
+  type: "queueRenderReason",
+  params: ({ event }: { event: { reason: TriggerReason } }) => event,
+} as const;
+const announceResult = {
+  type: "announceResult",
+  params: ({ event }: { event: { output: RenderReply } }) => event.output,
+} as const;
+const announceFailed = {
+  type: "announceFailed",
+  params: ({ event }: { event: { error: unknown } }) => ({ message: String(event.error) }),
+} as const;
 
 export const coordinatorMachine = setup({
   types: {
@@ -64,32 +78,40 @@ export const coordinatorMachine = setup({
   guards: {
     isConfigAcceptedAndDiscoverySettled: ({ context }) => context.iterationReady && context.podsSettled,
     hasQueuedRenderTriggers: ({ context }) => context.pending.length > 0,
+    isCurrent: stateIn({ rendering: "current" }),
   },
 }).createMachine({
   id: "coordinator",
   context: ({ input }) => ({ ...input, current: [], pending: [] }),
   initial: "waiting",
   on: {
-    "RECONCILE.TRIGGERED": {
-      actions: { type: "queueRenderReason", params: ({ event }) => ({ reason: event.reason }) },
-    },
+    "RECONCILE.TRIGGERED": { actions: queueRenderReason },
     "ITERATION.ACCEPTED": { actions: "markIterationReady" },
     "PODS.SETTLED": { actions: "markPodsSettled" },
   },
   states: {
-    waiting: { always: { guard: "isConfigAcceptedAndDiscoverySettled", target: "idle" } },
-    idle: { always: { guard: "hasQueuedRenderTriggers", target: "rendering" } },
+    waiting: { always: { guard: "isConfigAcceptedAndDiscoverySettled", target: "starting" } },
+    starting: { always: [{ guard: "hasQueuedRenderTriggers", target: "rendering" }, { target: "idle" }] },
+    idle: { on: { "RECONCILE.TRIGGERED": { target: "rendering", actions: queueRenderReason } } },
     rendering: {
       entry: "takeQueuedReasons",
       invoke: {
         id: "render",
         src: "render",
         input: ({ context }) => ({ reasons: context.current }),
-        onDone: { target: "idle", actions: { type: "announceResult", params: ({ event }) => event.output } },
-        onError: {
-          target: "idle",
-          actions: { type: "announceFailed", params: ({ event }) => ({ message: String(event.error) }) },
-        },
+        onDone: [
+          { guard: "isCurrent", target: "idle", actions: announceResult },
+          { target: "rendering", reenter: true, actions: announceResult },
+        ],
+        onError: [
+          { guard: "isCurrent", target: "idle", actions: announceFailed },
+          { target: "rendering", reenter: true, actions: announceFailed },
+        ],
+      },
+      initial: "current",
+      states: {
+        current: { on: { "RECONCILE.TRIGGERED": { target: "superseded", actions: queueRenderReason } } },
+        superseded: {},
       },
     },
   },

@@ -1,6 +1,7 @@
 /**
- * Paces the deployer: one deployment runs at a time, and the next takes the plan that the plan store names by then.
- * There is no rate limit here, because the agents limit reloads.
+ * Paces the deployer: one deployment runs at a time, and the latest plan wins. Any number of requests during a
+ * deployment make it `superseded`, and one more follows with the plan that the plan store names by then. There is no
+ * rate limit here, because the agents limit reloads.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RELEASED, PLAN.EXPEDITED, PODS.CHANGED, DEPLOYMENT.COMPLETED.
@@ -20,7 +21,6 @@ interface SchedulerContext {
   readonly planState: () => PlanState;
   /** Number of the newest deployment. */
   readonly deployment: number;
-  readonly isDue: boolean;
   /** The next deployment is a drift check. */
   readonly verify: boolean;
   /** The running deployment is a drift check. */
@@ -28,6 +28,22 @@ interface SchedulerContext {
 }
 
 const isDriftCheck = ({ reasons }: Release): boolean => reasons.includes("drift_prevention");
+
+const fromEvent = <E>({ event }: { event: E }): E => event;
+const storeDriftCheck = { type: "storeDriftCheck", params: fromEvent } as const;
+const isCurrentDeployment = { type: "isCurrentDeployment", params: fromEvent } as const;
+
+/** The transitions for the events that request a deployment. */
+const onRequest = (target: string) =>
+  ({
+    "PLAN.RELEASED": {
+      guard: { type: "isDriftCheckOrNotOnAllPods", params: fromEvent },
+      target,
+      actions: storeDriftCheck,
+    },
+    "PLAN.EXPEDITED": target,
+    "PODS.CHANGED": target,
+  }) as const;
 
 export const schedulerMachine = setup({
   types: {
@@ -37,44 +53,44 @@ export const schedulerMachine = setup({
     emitted: {} as SchedulerEmitted,
   },
   actions: {
-    requestDeployment: assign({ isDue: true }),
     storeDriftCheck: assign(({ context }, release: Release) => ({ verify: context.verify || isDriftCheck(release) })),
     incrementDeploymentNumber: assign(({ context }) => ({ deployment: context.deployment + 1 })),
     announceScheduled: emit(({ context: { deployment, planState, verify } }) => {
       const { planId = "", seq = 0 } = nextDeployment(planState()) ?? {};
       return { type: "DEPLOYMENT.SCHEDULED", deployment, planId, seq, verify };
     }),
-    takeRequest: assign(({ context }) => ({ isDue: false, verify: false, isVerifying: context.verify })),
+    takeDriftCheck: assign(({ context }) => ({ verify: false, isVerifying: context.verify })),
   },
   guards: {
-    isDueAndHasPlanAndPods: ({ context }) => context.isDue && nextDeployment(context.planState()) !== undefined,
+    hasPlanAndPods: ({ context }) => nextDeployment(context.planState()) !== undefined,
     isDriftCheckOrNotOnAllPods: ({ context }, release: Release) =>
       isDriftCheck(release) || !isConverged(context.planState()),
-    isOtherPlanDueDuringDriftCheck: ({ context: { isDue, isVerifying, planState } }) =>
-      isDue && isVerifying && planState().desired?.planId !== planState().deployment.planId,
+    isOtherPlanDueDuringDriftCheck: ({ context: { isVerifying, planState } }) =>
+      isVerifying && planState().desired?.planId !== planState().deployment.planId,
     isCurrentDeployment: ({ context }, params: { deployment: number }) => params.deployment === context.deployment,
   },
 }).createMachine({
   id: "scheduler",
-  context: ({ input }) => ({ ...input, deployment: 0, isDue: false, verify: false, isVerifying: false }),
+  context: ({ input }) => ({ ...input, deployment: 0, verify: false, isVerifying: false }),
   initial: "idle",
-  on: {
-    "PLAN.RELEASED": {
-      guard: { type: "isDriftCheckOrNotOnAllPods", params: ({ event }) => event },
-      actions: ["requestDeployment", { type: "storeDriftCheck", params: ({ event }) => event }],
-    },
-    "PLAN.EXPEDITED": { actions: "requestDeployment" },
-    "PODS.CHANGED": { actions: "requestDeployment" },
-  },
+  // A request that finds another one waiting joins it. XState evaluates the `always` guards after every event.
+  on: { "PLAN.RELEASED": { actions: storeDriftCheck } },
   states: {
-    idle: { always: { guard: "isDueAndHasPlanAndPods", target: "deploying" } },
+    idle: { on: onRequest("requested") },
+    requested: { always: { guard: "hasPlanAndPods", target: "deploying" } },
     deploying: {
-      entry: ["incrementDeploymentNumber", "announceScheduled", "takeRequest"],
-      always: { guard: "isOtherPlanDueDuringDriftCheck", target: "idle" },
-      on: {
-        "DEPLOYMENT.COMPLETED": {
-          guard: { type: "isCurrentDeployment", params: ({ event }) => event },
-          target: "idle",
+      entry: ["incrementDeploymentNumber", "announceScheduled", "takeDriftCheck"],
+      initial: "current",
+      states: {
+        current: {
+          on: {
+            ...onRequest("superseded"),
+            "DEPLOYMENT.COMPLETED": { guard: isCurrentDeployment, target: "#scheduler.idle" },
+          },
+        },
+        superseded: {
+          always: { guard: "isOtherPlanDueDuringDriftCheck", target: "#scheduler.requested" },
+          on: { "DEPLOYMENT.COMPLETED": { guard: isCurrentDeployment, target: "#scheduler.requested" } },
         },
       },
     },

@@ -2,7 +2,6 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { assign, createMachine, fromPromise, raise, setup } from "xstate";
 import type { AnyStateMachine } from "xstate";
-import { toModel, toMermaid } from "../../../tools/machines/model.ts";
 import { lintMachine } from "../../../tools/lint/machine-lint.ts";
 
 const rules = (machine: unknown): string[] =>
@@ -89,17 +88,6 @@ test("the state machine linter reports a machine with too many states", () => {
   );
   const machine = createMachine({ id: "large", initial: "s0", states } as never);
   assert.equal(rules(machine), ["too-large 31 states; split a machine that has more than 25"]);
-});
-
-test("a state machine's Mermaid diagram shows guards, actions and the initial state, and escapes separators", () => {
-  const machine = setup({ guards: { fit: () => true }, actions: { note: () => {} } }).createMachine({
-    id: "draw",
-    initial: "a",
-    states: { a: { on: { "X:Y": { target: "b", guard: "fit", actions: "note" } } }, b: {} },
-  });
-  const text = toMermaid(toModel(machine));
-  assert.match(text, /\[\*\] --> draw_a/);
-  assert.match(text, /draw_a --> draw_b: X∶Y \[fit\] \/ note/);
 });
 
 test.run();

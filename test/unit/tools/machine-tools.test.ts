@@ -63,7 +63,7 @@ test("the state machine diagram check fails for a missing, outdated or orphaned 
   copy.edit("machines/controller/podProbe.ts", "backoff: ", "pause: ");
   const drifted = copy.run("machines/diagrams", "--check");
   assert.is(drifted.code, 1);
-  for (const kind of ["md", "svg"]) assert.match(drifted.text, `machines/diagrams/podProbe.${kind} is out of date`);
+  assert.match(drifted.text, "machines/diagrams/podProbe.svg is out of date");
   assert.is(copy.run("machines/diagrams").code, 0);
   assert.is(copy.run("machines/diagrams", "--check").code, 0);
 });

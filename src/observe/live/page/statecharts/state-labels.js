@@ -21,6 +21,8 @@ const BY_PATH = /** @type {Record<string, string>} */ ({
   "controller.serving.nothing": "no configuration",
   "controller.term.following.warming": "standby",
   "controller.term.leading": "",
+  "coordinator.rendering.current": "rendering",
+  "coordinator.rendering.superseded": "rendering, 1 queued",
   "discovery.following": "watching pods",
   "discovery.meeting": "contacting pods",
   "driftMonitor.waiting": "idle",
@@ -43,6 +45,9 @@ const BY_PATH = /** @type {Record<string, string>} */ ({
   "podProbe.waiting": "unreachable",
   "reconciler.beginning": "starting",
   "rolloutMonitor.converged": "all pods current",
+  "scheduler.deploying.current": "deploying",
+  "scheduler.deploying.superseded": "deploying, 1 queued",
+  "scheduler.requested": "no plan or no pods",
   "watcher.live.quiet": "watching",
   "watcher.live.refractory": "watching",
 });
