@@ -53,7 +53,7 @@ async function startFleet(version, objects, options) {
   const addresses = Array.from({ length: count }, (_, i) => block.pod(i));
   const sharedCache = { enabled: true, responseTimeoutMs };
   const render = (routes) =>
-    withEdge({ version, extraContext: { sharedCache, ...extraContext } })
+    withEdge({ version, snippets: options.snippets, extraContext: { sharedCache, ...extraContext } })
       .put(
         workload(web),
         service("haptic-cache"),

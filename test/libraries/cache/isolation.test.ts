@@ -47,12 +47,18 @@ const objects = [
   cached("mistyped", { "cache-key": "heder:X-Tenant" }),
   cached("reserved", { "cache-key": "header:X-Haptic-Cache-Key" }),
   cached("snippet", { "config-backend": "http-request deny unless { src 127.0.0.2 }" }),
+  cached("operator"),
 ];
 const headers = (values) => ({ headers: values });
 const signedIn = (user) => headers({ cookie: sessionCookie("Secret default/client", "session.test", { user }) });
 const extraContext = { annotations: { allowSnippets: true }, ...signInContext };
+const snippets = {
+  "frontend-filters-250-outside": "http-request set-var(txn.outside) bool(true) unless { src 127.0.0.2 }\n",
+  "backend-directives-100-office":
+    '{% if ingress.metadata.name == "operator" %}http-request deny if { var(txn.outside) -m bool }{% end %}',
+};
 
-cacheSuite("cache isolation", objects, { extraContext }, (test) => {
+cacheSuite("cache isolation", objects, { extraContext, snippets }, (test) => {
   for (const api of APIS) {
     const on = (...requests) => requests.map((options) => ({ api, ...options }));
 
@@ -175,9 +181,11 @@ cacheSuite("cache isolation", objects, { extraContext }, (test) => {
   });
 
   test("a backend snippet that denies a client IP still applies on a route with caching enabled", async ({ get }) => {
-    const outcomes = [];
-    for (const from of ["127.0.0.2", "127.0.0.2", "127.0.0.3"]) outcomes.push((await get("snippet", { from })).outcome);
-    assert.equal(outcomes, ["web", "web", 403]);
+    for (const name of ["snippet", "operator"]) {
+      const outcomes = [];
+      for (const from of ["127.0.0.2", "127.0.0.2", "127.0.0.3"]) outcomes.push((await get(name, { from })).outcome);
+      assert.equal(outcomes, ["web", "web", 403], name);
+    }
   });
 
   test("x-haptic-cache-* headers sent by a client affect neither caching nor routing", async ({ get }) => {

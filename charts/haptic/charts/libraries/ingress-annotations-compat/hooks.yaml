@@ -102,13 +102,19 @@ templateSnippets:
     template: |
       {%- import "util-read-annotations" for ReadService -%}
       {%%-
-        own := ReadService(ingress, svcName)
+        own := map[string]any{}
+        if path {
+          own = ReadService(ingress, svcName)
+        }
         s := merge(options.annotations.settings, own.settings)
         settings := s
         sources := merge(options.annotations.sources, own.sources)
         a := map[string]any{"object": ingress, "settings": s, "sources": sources}
         add := func(option string, text string) {
           serverOpts[option] = append(toSlice(serverOpts[option]), text)
+        }
+        if options.isDetour {
+          _ = render "annotation-detour-settings" inherit_context
         }
         if s {
           _ = render_glob "annotation-backend-*" inherit_context
@@ -186,5 +192,16 @@ templateSnippets:
           route["backend"], route["closed"] = "service_unavailable", true
           route["policy"] = RespondStep(Response{Status: 503})
         }
-        _ = render_glob "annotation-hosts-*" inherit_context
+        route["annotationSteps"] = route.policy
+      -%%}
+
+  # An alias copies the route, so it waits for the steps of all hooks.
+  ingress-finish-900-hosts:
+    template: |
+      {%%-
+        if options.annotations and not route.skip {
+          var a map[string]any = options.annotations
+          var s, settings map[string]any = a.settings, a.settings
+          _ = render_glob "annotation-hosts-*" inherit_context
+        }
       -%%}

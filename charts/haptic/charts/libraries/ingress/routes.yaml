@@ -36,30 +36,48 @@ templateSnippets:
 
   ingress-backend:
     template: |
-      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-service-backend" for ServiceBackend, UseService -%}
+      {%- import "util-services" for ResolveService -%}
       {%%
+        // The backend options for a path, after all backend-directives-* snippets.
+        var BackendOptions = func(ingress any, options map[string]any, path any) map[string]any {
+          svcName := tostring(path.backend.service.name)
+          port := toint(path.backend.service.port.number)
+          portName := tostring(path.backend.service.port.name)
+          serverOpts := map[string]any{"flags": []any{}, "profile": []any{}, "body": []any{}}
+          serverOpts["settings"] = map[string]any{}
+          if options.passthrough {
+            serverOpts["mode"] = "tcp"
+          }
+          if directives := strip(render_glob "backend-directives-*" inherit_context); directives != "" {
+            serverOpts["body"] = append(toStringSlice(serverOpts.body), split(directives, "\n")...)
+          }
+          return serverOpts
+        }
+
         // The name of the backend for a path. A broken reference returns 503 instead of falling to another route.
+        // It leaves the finished backend options in options.serverOpts.
         var BackendFor = func(ingress any, options map[string]any, path any) string {
           if renderSubject.rejected {
             return "service_unavailable"
           }
           svcName := tostring(path.backend.service.name)
-          port := toint(path.backend.service.port.number)
-          portName := tostring(path.backend.service.port.name)
           if svcName == "" {
             recordEvent(ingress, "InvalidBackend", "Only Service backends are supported. Other backends return 503.")
             return "service_unavailable"
           }
-          serverOpts := map[string]any{"flags": []any{}, "profile": []any{}, "body": []any{}}
-          serverOpts["settings"] = map[string]any{}
-          if directives := strip(render_glob "backend-directives-*" inherit_context); directives != "" {
-            serverOpts["body"] = append(toStringSlice(serverOpts.body), split(directives, "\n")...)
-          }
-          reference := portName
+          options["serverOpts"] = BackendOptions(ingress, options, path)
+          reference := tostring(path.backend.service.port.name)
           if reference == "" {
-            reference = tostring(port)
+            reference = tostring(toint(path.backend.service.port.number))
           }
-          backend := UseService(ingress.metadata.namespace, svcName, reference, serverOpts)
+          var backend ServiceBackend
+          if options.skipsBackends {
+            port := ResolveService(ingress.metadata.namespace, svcName, reference)
+            backend = ServiceBackend{"service_unavailable", port.Reason, port.Message}
+          } else {
+            backend = UseService(ingress.metadata.namespace, svcName, reference, options.serverOpts)
+          }
           if backend.Reason != "" {
             recordEvent(ingress, backend.Reason, backend.Message + ". Its paths return 503.")
           }
@@ -95,6 +113,8 @@ templateSnippets:
             if not path.isImplicit {
               route["backend"] = BackendFor(ingress, options, path)
             }
+            // A route with another backend than this one has been redirected by a hook.
+            route["serviceBackend"] = route.backend
             if not route.path {
               route["path"] = "/"
             }
@@ -105,6 +125,7 @@ templateSnippets:
             _ = render_glob "ingress-claim-*" inherit_context
             if not renderSubject.rejected {
               _ = render_glob "ingress-route-*" inherit_context
+              _ = render_glob "ingress-finish-*" inherit_context
             }
             if path.isImplicit and not route.skip {
               // Nobody has asked for this route, so losing it is no conflict.

@@ -147,6 +147,9 @@ templateSnippets:
           servers := []any{}
           if port := ResolveService(namespace, name, request.port); port.Reason == "" {
             _ = render_glob "service-backend-*" inherit_context
+            if options.body or options.profile {
+              _ = render "enforce-backend-guards" inherit_context
+            }
             servers = BackendServers(port, options)
             options["upstream"] = sprintf("%s/%s:%d", namespace, name, port.Number)
             if flags := ServerFlags(port, options); options.mode != "tcp" and IsHTTP2(flags) {

@@ -75,6 +75,9 @@ templateSnippets:
           }
           name := namespace + "_" + service + "_" + port
           _ = render_glob "service-options-*" inherit_context
+          if used.body or used.profile {
+            _ = render "publish-guard-variables" inherit_context
+          }
           if used.owner {
             // The owner's settings change in a map, under the same backend name.
             name += "_" + sha256(toJSON(merge(used, map[string]any{"settings": ""})))[:16]

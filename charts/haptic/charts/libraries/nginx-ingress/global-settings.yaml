@@ -74,6 +74,16 @@ templateSnippets:
       {{ Refuse(403, "nginx_blocked") }}
       {% end %}
 
+  # A blocked client's connection is decrypted, and gets the same answer as on other hosts.
+  ssl-tcp-request-600-nginx-blocked-clients:
+    template: |
+      {% for network in toStringSlice(extraContext.nginxIngress.blockCidrs) %}
+          acl nginx_blocked src {{ network }}
+      {% end %}
+      {% if extraContext.nginxIngress.blockCidrs %}
+          tcp-request content unset-var(txn.backend_name) if nginx_blocked
+      {% end %}
+
   # These run before a route's own header steps, which override them.
   frontend-filters-040-nginx-headers:
     template: |

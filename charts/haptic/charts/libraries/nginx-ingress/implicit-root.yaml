@@ -57,7 +57,7 @@ templateSnippets:
       {%%-
         if id := split(tostring(extraContext.annotations.defaultBackendService), "/"); len(id) == 2 {
           if backend := UseServicePort(id[0], id[1]); backend.Reason == "" {
-            route["backend"] = backend.Name
+            route["backend"], route["serviceBackend"] = backend.Name, backend.Name
           }
         }
       -%%}

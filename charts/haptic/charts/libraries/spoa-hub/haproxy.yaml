@@ -56,6 +56,20 @@ templateSnippets:
           http-request set-var(txn.waf_no_body) bool(true) if waf_streams !waf_selected
           http-request set-var(txn.waf_policy,ifnotset) var(txn.route_flags),field(2,=) if waf_requested
 
+  passthrough-check-500-spoa:
+    template: |
+      {%%-
+        var selected any
+        for key, policy := range extraContext.spoaHub.routes {
+          if key == "*" or hasPrefix(route.id, key + "/") {
+            selected = policy
+          }
+        }
+        if selected {
+          show "the WAF policy in extraContext.spoaHub.routes\n"
+        }
+      -%%}
+
   # This runs before rewrites and authentication, so the agent sees what the client sent.
   frontend-filters-190-spoa-inspect:
     template: |

@@ -9,7 +9,28 @@ templateSnippets:
         // The variables that backends read. A hop-variables-* snippet prints further names, without "txn.".
         var HopVariables = func() []string {
           more := on_own_lines(render_glob "hop-variables-*")
-          return regexp(`\w+`).FindAll("backend_name host scheme hash_key route_id grpc client_sni " + more, -1)
+          return unique(regexp(`\w+`).FindAll("backend_name host scheme hash_key route_id grpc client_sni " + more, -1))
+        }
+
+        // The variables that the guards of backends read.
+        var GuardedVariables = func() []string {
+          return regexp(`\w+`).FindAll(render_glob "hop-variables-*-guards", -1) | reject(name => name == "hash_key")
+        }
+
+        // A guard may compare its variable as a number or an address, which HAProxy reads from text but not from bytes.
+        var asText = func(name string) string {
+          if GuardedVariables() contains name {
+            return ",concat()"
+          }
+          return ""
+        }
+
+        // The log format that sends a variable over a hop, and the rule that restores it from a sample.
+        var SendVariable = func(name string) string {
+          return sprintf("%%[var(txn.%s)%s,base64]", name, asText(name))
+        }
+        var RestoreVariable = func(name string, sample string) string {
+          return sprintf("http-request set-var(txn.%s,ifnotempty) %s,b64dec%s", name, sample, asText(name))
         }
 
         // The lines that both ends of an internal hop to a route's backend need.
@@ -27,7 +48,7 @@ templateSnippets:
             "http-request set-header x-haptic-connection %[req.fhdr(connection)] if sets_connection",
           }
           for name in HopVariables() {
-            lines = append(lines, sprintf("http-request set-header x-haptic-%s %%[var(txn.%s),base64]", name, name))
+            lines = append(lines, sprintf("http-request set-header x-haptic-%s %s", name, SendVariable(name)))
           }
           return join(lines, "\n    ")
         }
@@ -41,7 +62,7 @@ templateSnippets:
             ReportPod("x-haptic-pod"),
           }
           for name in HopVariables() {
-            restore := sprintf("http-request set-var(txn.%s,ifnotempty) req.fhdr(x-haptic-%s),b64dec", name, name)
+            restore := RestoreVariable(name, "req.fhdr(x-haptic-" + name + ")")
             lines = append(lines, restore, "http-request del-header x-haptic-" + name)
           }
           return join(lines, "\n    ")

@@ -22,6 +22,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {% import "util-backend" for Backend, Profile %}
+      {% import "util-hop" for GuardedVariables, RestoreVariable, SendVariable %}
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-tracing" for ReportPod %}
       {%%
@@ -31,6 +32,10 @@ templateSnippets:
           "http-request set-header x-haptic-next %[be_name,field(2,.,0)] # haptic:no-guard",
           "http-request set-header x-haptic-hash-key %[var(txn.hash_key),hex] # haptic:no-guard",
           "http-request set-header x-haptic-connection %[req.fhdr(connection)] # haptic:no-guard",
+        }
+        variables := GuardedVariables()
+        for name in variables {
+          profile = append(profile, sprintf("http-request set-header x-haptic-var-%s %s", name, SendVariable(name)))
         }
         Profile("", map[string]any{"profile": profile})
       %%}
@@ -46,6 +51,10 @@ templateSnippets:
           http-request del-header x-haptic-connection
           http-request del-header x-haptic-next
           http-request del-header x-haptic-hash-key
+      {% for name in variables %}
+          {{ RestoreVariable(name, "req.fhdr(x-haptic-var-" + name + ")") }}
+          http-request del-header x-haptic-var-{{ name }}
+      {% end %}
           {{ ReportPod("x-haptic-pod") }}
           use_backend %[var(txn.next)]
 

@@ -52,6 +52,7 @@ templateSnippets:
   util-gateway-backends:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-backend-guards" for BackendRules, Guards, Uncacheable, WithoutCaching -%}
       {%- import "util-backend-protocols" for IsHTTP2, ProtocolFlags, HTTP2Rules -%}
       {%- import "util-gateway" -%}
       {%- import "util-gateway-attach" for Attachment -%}
@@ -174,14 +175,18 @@ templateSnippets:
             options["profile"] = []string{"http-reuse always"}
           }
 
+          // The options of the backend that runs the HTTP rules.
+          var used map[string]any
           name := ""
           if policy := tlsPolicy(attachment, target, port.Name); not policy {
-            name = use(withSettings(route, target.Name, rule, "", options))
+            used = withSettings(route, target.Name, rule, "", options)
+            name = use(used)
           } else if policy.rejected or policy.unresolved or attachment.Gateway.unresolved {
             return ErrorBackend(route), ""
           } else if flags := tlsFlags(policy, attachment.Gateway, http2); not policy.names {
             secured := merge(options, map[string]any{"protocol": "http", "flags": flags})
-            name = use(withSettings(route, target.Name, rule, "", secured))
+            used = withSettings(route, target.Name, rule, "", secured)
+            name = use(used)
           } else {
             if not isNil(rule.session) {
               problem := "The Service " + target.Name + " is served without sessionPersistence, because "
@@ -197,10 +202,20 @@ templateSnippets:
             }
             pods := withSettings(route, target.Name, rule, "tcp", map[string]any{"flags": flags, "body": verify})
             pods["mode"] = "tcp"
-            name = relay(use(pods), "tcp", http2, withSettings(route, target.Name, rule, "http", options))
+            used = WithoutCaching(withSettings(route, target.Name, rule, "http", options))
+            _ = render "publish-guard-variables" inherit_context
+            name = relay(use(pods), "tcp", http2, used)
           }
           if deadline := DeadlineOptions(rule); deadline {
-            name = UseDeadline(name, http2, withSettings(route, target.Name, rule, "deadline", deadline))
+            deadline = withSettings(route, target.Name, rule, "deadline", deadline)
+            // The guards behind the relay need the client's address.
+            if Guards(BackendRules(used) + "\n" + render_glob "backend-profile-*") {
+              deadline["client"] = merge(map[string]any{"hasHashKey": false}, deadline.client)
+              if extraContext.sharedCache.enabled {
+                deadline["body"] = append(toStringSlice(deadline.body), Uncacheable)
+              }
+            }
+            name = UseDeadline(name, http2, deadline)
           }
           return name, podBackend
         }

@@ -22,6 +22,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
       {%- import "util-concurrency-limits" for ConcurrencyCounters -%}
+      {%- import "util-detours" for Detour -%}
       {%- import "util-error-page-steps" for ErrorPageSteps -%}
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
@@ -162,9 +163,9 @@ templateSnippets:
           }
           if section == "errorPages" {
             // These steps follow the choice among backendRefs. The Service is in the policy's namespace.
-            a := map[string]any{"object": object, "settings": settings, "sources": sources}
+            pages := map[string]any{"object": object, "settings": settings, "sources": sources}
             service := append(toSlice(rule.backendRefs), nil)[0].name
-            draft.LastSteps = ErrorPageSteps(a, split(id, "/")[0], service)
+            draft.LastSteps = ErrorPageSteps(pages, split(id, "/")[0], service, Detour{Context: a})
           } else if not isSkipped[section] {
             rulePolicies.Settings = merge(rulePolicies.Settings, settings)
             rulePolicies.Sources = merge(rulePolicies.Sources, sources)

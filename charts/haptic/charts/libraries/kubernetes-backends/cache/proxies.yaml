@@ -64,14 +64,14 @@ templateSnippets:
   # The table has the keys for which a shard has just requested a bypass, which is no failure.
   cache-proxies:
     template: |
-      {% import "util-hop" for HopVariables %}
+      {% import "util-hop" for HopVariables, RestoreVariable, SendVariable %}
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-tracing" for ExportsSpans, ReportPod %}
       {%%
         addresses := []string{"src", "src_port", "dst", "dst_port"}
         variables := HopVariables() | reject(name => hasPrefix(name, "cache_"))
         fields := addresses | map(name => "%[" + name + "]")
-        fields = append(fields, variables | map(name => "%[var(txn." + name + "),base64]")...)
+        fields = append(fields, variables | map(name => SendVariable(name))...)
         field := func(index int) string { return sprintf("req.fhdr(x-haptic-cache-route),field(%d,|)", index + 1) }
       %%}
       {% macro ForwardToBackend() %}
@@ -80,7 +80,7 @@ templateSnippets:
           http-request set-{{ replace(name, "_", "-") }} {{ field(i) }}
       {% end %}
       {% for i, name := range variables %}
-          http-request set-var(txn.{{ name }},ifnotempty) {{ field(len(addresses) + i) }},b64dec
+          {{ RestoreVariable(name, field(len(addresses) + i)) }}
       {% end %}
           http-request del-header x-haptic-cache -m beg
           http-after-response del-header x-haptic-cache -m beg

@@ -6,12 +6,13 @@ templateSnippets:
       {%- import "util-annotation-urls" for ParseURL -%}
       {%- import "util-nginx-advice" for Advice -%}
       {%- import "util-nginx-directives" -%}
-      {%- import "util-service-backend" for UseService -%}
       {%%
         const MaxSnippetLength = 6000
 
         type Program struct {
           Words []string
+          // The positions of the words that are SERVICE:PORT, which each route replaces with a backend.
+          Services []int
           // The variables that it sets.
           Names []string
           // Problems with their lines. The first kind closes paths.
@@ -56,8 +57,7 @@ templateSnippets:
           if not labels or labels[2] != namespace or not hasPrefix(text, "http://") or indexAny(text, "$?") >= 0 {
             return nil
           }
-          backend := UseService(namespace, labels[1], url.Port, map[string]any{})
-          return Instruction("proxy_pass", backend.Name, url.Authority, url.Path)
+          return Instruction("proxy_pass", labels[1] + ":" + url.Port, url.Authority, url.Path)
         }
 
         // The variables in a directive's arguments, apart from those in expressions and the one that it sets.
@@ -93,6 +93,7 @@ templateSnippets:
           }
           declare(directives)
 
+          services := []int{}
           var compile func(block []any, scope string, isTop bool)
           compile = func(block []any, scope string, isTop bool) {
             for directive in block {
@@ -139,6 +140,9 @@ templateSnippets:
               if name == "internal" {
                 warnings = append(warnings, subject + " admits rewrites, but X-Accel-Redirect is not supported")
               }
+              if translated[0] == "proxy_pass" {
+                services = append(services, len(words) + 2)
+              }
               words = append(words, translated...)
               if inner != "" {
                 compile(toSlice(directive.block), inner, false)
@@ -147,6 +151,6 @@ templateSnippets:
             }
           }
           compile(directives, context, true)
-          return Program{Words: words, Names: names, Errors: errors, Warnings: warnings}
+          return Program{Words: words, Services: services, Names: names, Errors: errors, Warnings: warnings}
         }
       %%}

@@ -89,6 +89,7 @@ templateSnippets:
   nginx-snippet-steps:
     template: |
       {%- import "util-annotations" for Flag, Report -%}
+      {%- import "util-detours" for Detour, UseDetour -%}
       {%- import "util-nginx-directives" for Expression, Instruction -%}
       {%- import "util-nginx-snippet" for CompileSnippet, Program -%}
       {%- import "util-route-filters" for Filter -%}
@@ -106,7 +107,15 @@ templateSnippets:
         }
         var programs []Program = a.cache[cacheKey]
         server, own := programs[0], programs[2]
-        server.Words = append(append([]string{}, server.Words...), programs[1].Words...)
+        withBackends := func(program Program) []string {
+          words := append([]string{}, program.Words...)
+          for position in program.Services {
+            target := split(words[position], ":")
+            words[position] = UseDetour(Detour{a, options, path}, namespace, target[0], target[1])
+          }
+          return words
+        }
+        server.Words = append(withBackends(server), withBackends(programs[1])...)
         own.Words = append(append([]string{}, own.Words...), programs[3].Words...)
 
         report := func(setting string, program Program) {
@@ -173,7 +182,20 @@ templateSnippets:
           Flag(route, "nginx-underscores")
         }
         route["hasNginxSnippet"] = true
-        show step("nginx_server", []any{}, server.Words)
+        for program in []Program{programs[1], programs[3]} {
+          if program.Words contains "return" or program.Words contains "limit_except" {
+            route["hasGlobalReturn"] = true
+          }
+        }
+        serverStep := step("nginx_server", []any{}, server.Words)
+        if server.Services {
+          closed := append([]string{}, server.Words...)
+          for position in server.Services {
+            closed[position] = "service_unavailable"
+          }
+          route["nginxServerStep"] = map[string]any{"open": serverStep, "closed": step("nginx_server", []any{}, closed)}
+        }
+        show serverStep
         show step("nginx_location", []any{match, tostring(path.path), pattern, access, rewrite, target}, words)
         hasAddressRules := own.Words contains "access" or server.Words contains "access"
         if hasAddressRules and s["ssl-passthrough"] {

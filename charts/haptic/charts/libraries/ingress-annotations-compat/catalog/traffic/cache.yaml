@@ -108,10 +108,17 @@ templateSnippets:
   annotation-cache:
     template: |
       {%- import "util-annotations" for Invalid, Report -%}
+      {%- import "util-backend-guards" for Guards -%}
       {%- import "util-route-cache" for Cache, CacheStep -%}
       {%%-
         if not extraContext.sharedCache.enabled {
           problem := "the shared cache is disabled. Set the Helm value cache.varnish.enabled"
+          Report(a, a.sources["cache-enable"], "CacheDisabled", problem, true)
+          return
+        }
+        // Such a rule does not rename the backend, so entries from before it would still be found.
+        if Guards(render_glob "backend-profile-*") {
+          problem := "a hit would skip a guard in a backend-profile-* snippet. Move that rule to frontend-filters-*"
           Report(a, a.sources["cache-enable"], "CacheDisabled", problem, true)
           return
         }

@@ -59,6 +59,11 @@ templateSnippets:
         shared.Publish("canary-claims", item.metadata.namespace + "/" + item.metadata.name, claimed)
       -%%}
 
+  # The main Ingress requests the canary's backend. One without its settings, such as affinity, would stand in for that
+  # while a reload is pending.
+  ingress-options-510-canary:
+    template: '{% options["skipsBackends"] = options.annotations.settings.canary %}'
+
   annotation-policy-550-canary:
     template: |
       {%- import "ingress-backend" for BackendFor -%}
@@ -78,6 +83,7 @@ templateSnippets:
           cookie = s["session-cookie-name"] + "-canary-" + sha256(canary.name)[:6]
         }
         if not inherited.backendClosed {
+          route["detour"] = "canary"
           show CanaryStep(Canary{
             Backend: backend,
             Header: own["canary-by-header"],

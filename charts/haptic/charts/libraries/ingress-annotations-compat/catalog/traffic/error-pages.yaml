@@ -36,22 +36,28 @@ templateSnippets:
   util-error-page-steps:
     template: |
       {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-detours" for Detour, UseDetour -%}
       {%- import "util-route-backends" for ErrorPages, ErrorPagesSteps, FallbackStep -%}
       {%- import "util-service-backend" for ServiceBackend, UseService -%}
       {%%
-        // The reference is NAME[:PORT]. The port defaults to the Service's first.
-        var UseServicePort = func(namespace string, reference string) ServiceBackend {
+        // Splits NAME[:PORT]. The port defaults to the Service's first.
+        var readReference = func(namespace string, reference string) (string, string) {
           target := split(reference, ":")
           service := resources.services.GetSingle(namespace, target[0])
           for _, port := range toSlice(dig(service, "spec", "ports")) {
             target = append(target, tostring(port.port))
           }
-          return UseService(namespace, target[0], append(target, "80")[1], nil)
+          return target[0], append(target, "80")[1]
+        }
+
+        var UseServicePort = func(namespace string, reference string) ServiceBackend {
+          name, port := readReference(namespace, reference)
+          return UseService(namespace, name, port, nil)
         }
 
         // `serviceName` is the route's own Service, which the pages are told. `a.hasNoFallback` keeps the default
         // backend from standing in for it.
-        var ErrorPageSteps = func(a map[string]any, ownNamespace string, serviceName string) string {
+        var ErrorPageSteps = func(a map[string]any, ownNamespace string, serviceName string, from Detour) string {
           s := a.settings
           use := func(setting string, namespace string, reference string) string {
             backend := UseServicePort(namespace, reference)
@@ -72,7 +78,8 @@ templateSnippets:
             steps += ErrorPagesSteps(ErrorPages{Backend: backend, Statuses: statuses, Service: serviceName})
           }
           if s["default-backend"] and backend != "" and statuses not contains "503" and not a.hasNoFallback {
-            steps += FallbackStep(backend, serviceName)
+            name, port := readReference(ownNamespace, s["default-backend"])
+            steps += FallbackStep(UseDetour(from, ownNamespace, name, port), serviceName)
           }
           return steps
         }
@@ -80,13 +87,23 @@ templateSnippets:
 
   annotation-policy-560-default-backend:
     template: |
-      {%- import "util-error-page-steps" for ErrorPageSteps -%}
       {%%-
         if s["default-backend"] or s["custom-errors"] {
-          // The default backend stands in for the Services of the rules. It does not serve the paths that none has.
-          a["hasNoFallback"] = path.isImplicit and toSlice(ingress.spec.rules) | filter(rule => rule.http.paths)
-          show ErrorPageSteps(a, ingress.metadata.namespace, path.backend.service.name)
+          show render "annotation-default-backend" inherit_context
         }
+      -%%}
+
+  annotation-default-backend:
+    template: |
+      {%- import "util-detours" for Detour -%}
+      {%- import "util-error-page-steps" for ErrorPageSteps -%}
+      {%%-
+        // The default backend stands in for the Services of the rules. It does not serve the paths that none has.
+        a["hasNoFallback"] = path.isImplicit and toSlice(ingress.spec.rules) | filter(rule => rule.http.paths)
+        if s["default-backend"] {
+          route["detour"] = "default-backend"
+        }
+        show ErrorPageSteps(a, ingress.metadata.namespace, path.backend.service.name, Detour{a, options, path})
       -%%}
 
   features-030-check-default-backend-service:

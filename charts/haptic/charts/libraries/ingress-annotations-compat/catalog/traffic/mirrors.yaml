@@ -15,13 +15,29 @@ templatingSettings:
 templateSnippets:
   annotation-policy-800-mirror:
     template: |
+      {%%-
+        if s["mirror-target"] {
+          show render "annotation-mirror" inherit_context
+        }
+      -%%}
+
+  annotation-mirror:
+    template: |
       {%- import "util-annotation-urls" for ParseURL, URLBackend -%}
-      {%- import "util-annotations" for Invalid -%}
+      {%- import "util-annotations" for Invalid, Report -%}
+      {%- import "util-backend-guards" for BackendRules, Guards -%}
       {%- import "util-dot-segments" for RejectDotSegments -%}
       {%- import "util-escape" for QuoteFormat -%}
       {%- import "util-route-backends" for Mirror, MirrorStep -%}
       {%%-
-        if not s["mirror-target"] {
+        // The author of config-backend has chosen both its rules and the mirror.
+        own := RejectDotSegments
+        if not a.sources["config-backend"].layer {
+          own += tostring(s["config-backend"])
+        }
+        if Guards(BackendRules(options.serverOpts)) | reject(rule => own contains strip(rule)) {
+          problem := "it would copy the requests that a rule of the backend rejects. Remove it, or ask the operator"
+          Report(a, a.sources["mirror-target"], "UnsupportedAnnotation", problem, true)
           return
         }
         url := ParseURL(s["mirror-target"])

@@ -24,7 +24,6 @@ templateSnippets:
         if not options.passthrough {
           return
         }
-        serverOpts["mode"] = "tcp"
         for list, test := range map[string]string{"allowlist": "unless", "denylist": "if"} {
           if networks := toStringSlice(s[list + "-source-range"]); networks {
             add("body", "acl " + list + " always_false")
@@ -41,25 +40,6 @@ templateSnippets:
         }
       -%%}
 
-  # HAProxy ignores HTTP rules in a TCP backend.
-  annotation-backend-zzz-passthrough:
-    template: |
-      {%- import "util-annotations" for Report -%}
-      {%%-
-        if not options.passthrough {
-          return
-        }
-        const rejects = `^\s*http-request\s+(deny|reject|tarpit|silent-drop|auth|return)\b`
-        lines := append(toStringSlice(serverOpts.body), toStringSlice(serverOpts.profile)...)
-        if lines | filter(line => regex_search(line, rejects)) {
-          origin := merge(a.sources["ssl-passthrough"], map[string]any{"security": true})
-          problem := "an http-request rule of the backend cannot be enforced on encrypted traffic. Remove it"
-          Report(a, origin, "InvalidAnnotationValue", problem, false)
-          // The backend stays unused, but HAProxy would warn about its rules.
-          serverOpts["body"], serverOpts["profile"] = []any{}, []any{}
-        }
-      -%%}
-
   # Prepares the route for the host's HTTP requests.
   annotation-policy-020-passthrough:
     template: |
@@ -72,9 +52,9 @@ templateSnippets:
   annotation-passthrough-route:
     template: |
       {%- import "util-annotations" for Derive, Invalid -%}
+      {%- import "util-detours" for Detour, UseDetour -%}
       {%- import "util-route-features" for AppliesTo -%}
       {%- import "util-route-filters" for Filter -%}
-      {%- import "util-service-backend" for UseService -%}
       {%%-
         for setting in keys(s) | filter(name => s[name]) {
           entry := coalesce(extraContext.annotationSettings[setting], a.sources[setting])
@@ -85,11 +65,12 @@ templateSnippets:
         if route.host == "" {
           Invalid(a, "ssl-passthrough", "every rule needs a host")
         }
-        if a.closed or route.closed or route.backend == "service_unavailable" {
+        if a.closed or route.closed or route.backend == "service_unavailable" or route.backend != route.serviceBackend {
           return
         }
         if port := s["ssl-passthrough-http-port"]; port {
-          route["backend"] = UseService(ingress.metadata.namespace, path.backend.service.name, port, nil).Name
+          backend := UseDetour(Detour{a, options, path}, ingress.metadata.namespace, path.backend.service.name, port)
+          route["backend"], route["serviceBackend"] = backend, backend
         } else {
           Derive(a, "ssl-passthrough", "https-redirect", true)
         }
@@ -97,31 +78,31 @@ templateSnippets:
         show Filter("passthrough")
       -%%}
 
-  # It comes last, so that it sees the steps of all hooks.
-  ingress-route-zzz-passthrough:
+  ingress-finish-500-passthrough:
     template: |
       {%%-
-        if options.annotations.settings["ssl-passthrough"] and (route.passthrough or options.passesThrough) {
+        s := options.annotations.settings
+        if not s["ssl-passthrough"] or s.canary {
+          return
+        }
+        isWithheld := (route.skip or route.backend != route.serviceBackend) and not options.annotations.closed
+        if route.passthrough or options.passesThrough or isWithheld {
           _ = render "annotation-passthrough-host" inherit_context
         }
       -%%}
 
-  annotation-passthrough-host:
+  # Each passthrough-check-* snippet sees the finished `route`, and prints a line for each guard that needs HTTP.
+  passthrough-check-100-steps:
     template: |
-      {%- import "ingress-backend" for BackendFor -%}
-      {%- import "ingress-reservations" for IsReserved -%}
-      {%- import "util-annotations" for Networks, Report -%}
-      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-annotations" for Networks -%}
       {%- import "util-route-access" for AllowStep, DenyStep -%}
-      {%- import "util-route-backends" for RespondStep, Response -%}
       {%- import "util-route-features" for UserSettings -%}
       {%- import "util-route-filters" for GuardsOfStream -%}
       {%%-
-        var a map[string]any = options.annotations
         // The backend enforces these two.
         allowed, denied := Networks(a, "allowlist-source-range"), Networks(a, "denylist-source-range")
         lists := []string{AllowStep(allowed), DenyStep(denied)}
-        if lost := GuardsOfStream(route.policy) | reject(step => lists contains step); lost and not route.closed {
+        if lost := GuardsOfStream(route.policy) | reject(step => lists contains step); lost {
           // Steps do not record their hook, so this names the user's annotations that may have caused it.
           own := keys(UserSettings(a)) | filter(name => a.settings[name] and a.sources[name].key)
           likely := own | filter(name => a.sources[name].security or a.sources[name].guard)
@@ -132,13 +113,57 @@ templateSnippets:
           if own {
             problem += " of " + join(own | map(name => tostring(a.sources[name].key)), " or ")
           }
-          problem += " cannot be enforced on encrypted traffic. Use allowlist-source-range or denylist-source-range"
-          Report(a, a.sources["ssl-passthrough"], "InvalidAnnotationValue", problem + ", or remove passthrough", false)
+          show problem, "\n"
+        }
+      -%%}
+
+  passthrough-check-200-route:
+    template: |
+      {%%-
+        if route.skip or route.backend != route.serviceBackend {
+          show "a snippet's decision to remove a path or replace its backend\n"
+        }
+        // A hook sets a flag for a rule of the HTTP frontends.
+        const harmless = `^(https-redirect|hsts|silent|nginx|nginx-snippet|nginx-underscores)$`
+        for flag in toStringSlice(route.flags) | reject(each => regex_search(each, harmless)) {
+          show "the rule for the route flag ", flag, "\n"
+        }
+      -%%}
+
+  passthrough-check-300-backend:
+    template: |
+      {%- import "ingress-backend" for BackendOptions -%}
+      {%- import "util-backend-guards" for BackendRules, Guards, HTTPGuards -%}
+      {%%-
+        if HTTPGuards(BackendRules(BackendOptions(ingress, inherited, path))) {
+          show "an http-request rule of the backend\n"
+        }
+        // An operator who guards TCP backends too has decided what applies to them.
+        if Guards(render_glob "backend-profile-*") and not Guards(render_glob "tcp-backend-profile-*") {
+          show "a rule in a backend-profile-* snippet\n"
+        }
+      -%%}
+
+  annotation-passthrough-host:
+    template: |
+      {%- import "ingress-backend" for BackendFor -%}
+      {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-annotations" for Report -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-route-backends" for RespondStep, Response -%}
+      {%%-
+        var a map[string]any = options.annotations
+        inherited := merge(options, map[string]any{"passthrough": true})
+        if not route.closed {
+          if lost := strip(render_glob "passthrough-check-*" inherit_context); lost != "" {
+            problem := split(lost, "\n")[0] + " cannot be enforced on encrypted traffic. " +
+              "Use allowlist-source-range or denylist-source-range instead, or remove passthrough"
+            Report(a, a.sources["ssl-passthrough"], "InvalidAnnotationValue", problem, false)
+          }
         }
 
         // The host's shortest path provides the Service.
         backend, order := "", sprintf(" %04d", len(tostring(path.path)))
-        inherited := merge(options, map[string]any{"passthrough": true})
         if not a.closed and not route.closed {
           backend = BackendFor(ingress, inherited, path)
         }

@@ -1,0 +1,70 @@
+# A detour sends a route's requests to a Service that its path does not name, such as a default backend. It takes none
+# of the bundled backend settings, which describe the path's own Service, but it must pass the operator's rules.
+templateSnippets:
+  util-detours:
+    template: |
+      {%- import "ingress-backend" for BackendOptions -%}
+      {%- import "util-service-backend" for UseService -%}
+      {%%
+        // Context is the route's `a`. Options and Path are those of an Ingress, and nil for other kinds.
+        type Detour struct {
+          Context, Options map[string]any
+          Path any
+        }
+
+        // Returns the name of the backend for a port of the Service.
+        var UseDetour = func(from Detour, namespace string, svcName string, reference string) string {
+          ingress := from.Context.object
+          options := merge(from.Options, map[string]any{"annotations": from.Context, "isDetour": true})
+          port, portName := 0, reference
+          if isdigit(reference) {
+            port, portName = toint(reference), ""
+          }
+          path, serverOpts := from.Path, map[string]any{"settings": map[string]any{}}
+          if path {
+            target := map[string]any{"name": svcName, "port": map[string]any{"number": port, "name": portName}}
+            backend := map[string]any{"service": target}
+            path = map[string]any{"path": tostring(path.path), "pathType": path.pathType, "backend": backend}
+            serverOpts = BackendOptions(ingress, options, path)
+          } else {
+            service := resources.services.GetSingle(namespace, svcName)
+            _ = render "annotation-backend" inherit_context
+          }
+          if options.backendClosed {
+            return "service_unavailable"
+          }
+          return UseService(namespace, svcName, reference, serverOpts).Name
+        }
+      %%}
+
+  annotation-detour-settings:
+    template: |
+      {%- import "util-backend-guards" for Guards -%}
+      {%- import "util-route-features" for UserSettings -%}
+      {%%-
+        kept := keys(UserSettings(a))
+        if Guards(tostring(s["config-backend"])) {
+          kept = append(kept, "config-backend")
+        }
+        for setting in keys(s) | reject(name => kept contains name) {
+          delete(s, setting)
+        }
+      -%%}
+
+  # The backend that a hook has chosen may be a guard, such as an authenticating proxy.
+  ingress-finish-100-detours:
+    template: |
+      {%%-
+        if route.detour and route.backend != route.serviceBackend and not route.closed {
+          _ = render "annotation-cancel-detour" inherit_context
+        }
+      -%%}
+
+  annotation-cancel-detour:
+    template: |
+      {%- import "util-route-filters" for Filter -%}
+      {%%-
+        route["policy"] = tostring(route.policy) + Filter("backend", route.backend)
+        problem := "A snippet has replaced the backend of a path, so its " + route.detour + " gets no requests."
+        recordEvent(ingress, "UnsupportedAnnotation", problem + " Remove it, or ask the operator.")
+      -%%}

@@ -1,0 +1,41 @@
+# Keeps a tenant's settings from skipping what the operator's hooks and global snippets enforce.
+templateSnippets:
+  passthrough-check-600-nginx-snippets:
+    template: |
+      {%- if route.hasGlobalReturn -%}
+      return or limit_except in a snippet of extraContext.nginxIngress
+      {% end -%}
+
+  ingress-finish-050-nginx-locations:
+    template: |
+      {%%-
+        if route.nginxServerStep and not route.closed {
+          _ = render "nginx-close-locations" inherit_context
+        }
+      -%%}
+
+  # A location of the server-snippet runs none of the route's guards. Its author may skip only those of annotations.
+  nginx-close-locations:
+    template: |
+      {%- import "util-route-features" for UserSettings -%}
+      {%- import "util-route-filters" for GuardsOfStream -%}
+      {%%-
+        // Steps do not record their hook. Those that a route has without any bundled setting are the operator's.
+        stepsOf := func(route map[string]any, options map[string]any) string {
+          var canary any
+          canaryKey := ""
+          _ = render "annotation-route" inherit_context
+          return route.policy
+        }
+        context := merge(options.annotations, map[string]any{"settings": UserSettings(options.annotations)})
+        context["sources"] = merge(context.sources, nil)
+        steps := stepsOf(merge(route, nil), merge(options, map[string]any{"annotations": context, "nginxServer": nil}))
+        // A location does check the host's client certificates.
+        printed := GuardsOfStream(steps) | reject(step => hasPrefix(step, "client_certificate"))
+        added := GuardsOfStream(route.policy) | reject(step => GuardsOfStream(route.annotationSteps) contains step)
+        if printed or added or route.backend != route.serviceBackend {
+          route["policy"] = replace(route.policy, route.nginxServerStep.open, route.nginxServerStep.closed)
+          problem := "proxy_pass in the server-snippet would skip a guard of the operator, so its location returns 503."
+          recordEvent(ingress, "UnsupportedGuard", problem + " Use a path of the Ingress instead.", "error")
+        }
+      -%%}
