@@ -79,7 +79,7 @@ module.exports = {
       comment: "templating, stores, plan, config and schema know nothing of actors, buses, HTTP or Kubernetes clients.",
       severity: "error",
       from: { path: pure },
-      to: { path: "^(machines/|node_modules/(xstate|rxjs|undici|pino|prom-client|@kubernetes)/)" },
+      to: { path: "^(machines/|node_modules/(xstate|rxjs|undici|pino|@prometheus-io|@kubernetes)/)" },
     },
     {
       name: "yaml-through-the-manifest-reader",

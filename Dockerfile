@@ -7,7 +7,7 @@
 # HAProxy 3.0 or newer on a Debian-like system, with `haproxy` on PATH. Pin it by digest for a release.
 ARG HAPROXY_IMAGE=docker.io/library/haproxy:3.4.7
 # Used only to build. The Node.js runtime comes from package-lock.json.
-ARG NODE_IMAGE=docker.io/library/node:24.22.3-bookworm-slim
+ARG NODE_IMAGE=docker.io/library/node:24.23.0-bookworm-slim
 
 FROM ${NODE_IMAGE} AS packages
 WORKDIR /src

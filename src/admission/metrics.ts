@@ -1,5 +1,5 @@
 /** Prometheus metrics of the webhook. */
-import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import { Counter, Gauge, Histogram, type Registry } from "@prometheus-io/client";
 import type { Decision } from "./types.ts";
 
 interface Sources {

@@ -4,13 +4,13 @@
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Gauge, type Registry } from "prom-client";
+import { Gauge, type Registry } from "@prometheus-io/client";
 
 /**
  * Reads `tls.crt` in `directory` at each scrape, so that a renewal shows at once. An unreadable file gives no sample.
  */
 export function exportCertificateExpiry(registry: Registry, directory: string): void {
-  const gauge: Gauge = new Gauge({
+  const gauge: Gauge<string> = new Gauge<string>({
     name: "haptic_transport_certificate_expiry_timestamp_seconds",
     help: "When this process's certificate for mutual TLS expires, in Unix time",
     registers: [registry],

@@ -1,5 +1,5 @@
 /** Serves `/metrics` on its own port, so that it can be exposed to scrapers without any other route. */
-import type { Registry } from "prom-client";
+import type { Registry } from "@prometheus-io/client";
 import { listenPlain, type PlainServer } from "./plain-server.ts";
 
 export type MetricsServer = PlainServer;

@@ -3,7 +3,7 @@
  * scrape time. Label values are pod names, `watchedResources` keys, event types or constants, so their cardinality is
  * bounded.
  */
-import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom-client";
+import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "@prometheus-io/client";
 import type { BusEvent } from "../../machines/controller/events.ts";
 import type { ApplyNote, RenderTrace } from "./tracing/render-traces.ts";
 

@@ -1,5 +1,5 @@
 /** The sidecar's metrics. docs/guides/sign-in.md lists them. */
-import { Counter, Gauge, Histogram, Registry } from "prom-client";
+import { Counter, Gauge, Histogram, Registry } from "@prometheus-io/client";
 
 export class SignInMetrics {
   readonly registry = new Registry();

@@ -1,5 +1,5 @@
 /**
- * The Prometheus series of each route. They are not in a prom-client registry, because that blocks the event loop while
+ * The Prometheus series of each route. They are not in a Registry, because that blocks the event loop while
  * it formats a whole scrape. The UDP socket that receives HAProxy's request records would overflow meanwhile.
  */
 import type { RequestRecord } from "./record.ts";

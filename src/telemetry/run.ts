@@ -1,7 +1,7 @@
 /** Wires the telemetry state machine to its sockets and metrics. */
 import type { Socket } from "node:dgram";
 import type { Logger } from "pino";
-import { Counter, Registry } from "prom-client";
+import { Counter, Registry } from "@prometheus-io/client";
 import { type ActorOptions, type AnyActorLogic, createActor, fromPromise, toPromise } from "xstate";
 import { telemetryMachine } from "../../machines/telemetry/telemetry.ts";
 import { readDeployedRoutes } from "./deployed-routes.ts";

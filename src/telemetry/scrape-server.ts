@@ -1,7 +1,7 @@
 /** Serves `/metrics` in chunks, and lets the event loop receive HAProxy's request records between them. */
 import type { IncomingMessage } from "node:http";
 import { pipeline } from "node:stream/promises";
-import type { Registry } from "prom-client";
+import type { Registry } from "@prometheus-io/client";
 import { listenPlain, type PlainServer } from "../common/plain-server.ts";
 import type { RouteMetrics } from "./route-metrics.ts";
 import type { Scraper } from "./scrapers.ts";

@@ -14,7 +14,7 @@ import {
 import { detectResources, resourceAttributesEnvDetector, resourceFromAttributes } from "@opentelemetry/resources";
 import { AlwaysOnSampler, BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import type { Logger } from "pino";
-import { Counter, type Registry } from "prom-client";
+import { Counter, type Registry } from "@prometheus-io/client";
 import type { RequestRecord } from "./record.ts";
 import { createSpanExporter } from "./span-exporter.ts";
 import { type Outcome, parseTraceFields } from "./trace-fields.ts";

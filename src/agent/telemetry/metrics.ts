@@ -1,7 +1,7 @@
 /**
  * The agent's Prometheus metrics: event counters, and gauges read at scrape time. Imported only if metrics are enabled.
  */
-import { Counter, Gauge, Registry } from "prom-client";
+import { Counter, Gauge, Registry } from "@prometheus-io/client";
 import type { DegradedCount } from "./degraded.ts";
 import type { AgentNote } from "./events.ts";
 import type { OldWorkers } from "../reload/rate-limit.ts";

@@ -5,7 +5,7 @@
  * serve from the current endpoints of its Service. Only one that leads to a Service without a loaded backend may
  * keep an earlier Service or answer 503.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import * as assert from "uvu/assert";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { backendRef } from "../gateway/objects.ts";

@@ -1,5 +1,5 @@
 // runner: limit 1200 s
-import fc from "fast-check";
+import * as fc from "fast-check";
 import * as assert from "uvu/assert";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { nginx } from "../annotations/fixtures.ts";

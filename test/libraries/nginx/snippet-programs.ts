@@ -1,5 +1,5 @@
 /** Generates server and configuration snippets within the supported grammar, and requests for them. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const pick = fc.constantFrom;
 /** A tagged template whose placeholders are arbitraries. */

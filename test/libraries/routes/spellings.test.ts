@@ -1,7 +1,7 @@
 // runner: limit 2400 s
 /** No spelling of a guarded path reaches its pod without passing the guard. */
 import { posix } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import * as assert from "uvu/assert";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { native } from "../annotations/fixtures.ts";

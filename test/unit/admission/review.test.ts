@@ -1,7 +1,7 @@
 // runner: tier ci
 // runner: needs haproxy
 /** Tests admission reviews with the real renderer and a real `haproxy -c`. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { disclose } from "../../../src/admission/diagnostics.ts";

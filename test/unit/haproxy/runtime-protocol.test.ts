@@ -36,8 +36,8 @@ test("HAProxy 3.0's prompts and payload continuation marks are stripped from Run
   assert.equal(frames("\n> + + + \n> [6]: New server registered.\n\n> "), ["", "", "New server registered."]);
 });
 
-test("Runtime API responses are parsed the same however the stream is split into chunks", () => {
-  fc.assert(
+test("Runtime API responses are parsed the same however the stream is split into chunks", async () => {
+  await fc.assert(
     fc.property(
       fc.constantFrom(silent, prompted, "\n> + + + \n> x\ny\n\n> "),
       fc.array(fc.nat(200), { maxLength: 8 }),
@@ -71,8 +71,8 @@ test("a value in a Runtime API payload may contain spaces and semicolons, but no
   assert.throws(() => safePayloadText("value", "a\rb"), /line break/);
 });
 
-test("Runtime API commands are joined into lines below the size limit, complete and in order", () => {
-  fc.assert(
+test("Runtime API commands are joined into lines below the size limit, complete and in order", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: LINE_LIMIT - 1 }), { maxLength: 30 }), (sizes) => {
       const commands = sizes.map((size, i) => String.fromCodePoint(97 + (i % 26)).repeat(size));
       const lines = joinCommands(commands);

@@ -3,7 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { formatProblem, parseObjects } from "../../../src/config/index.ts";
@@ -72,12 +72,12 @@ test("64-bit integers stay exact through YAML and JSON", () => {
   }
 });
 
-test("random strings are unchanged after they are written as YAML and parsed again", () => {
+test("random strings are unchanged after they are written as YAML and parsed again", async () => {
   const lines = fc
     .array(fc.constantFrom("a", " ", "\n", "\t", "\r", "---", "#", "<<", "y", "\uFEFF"))
     .map((parts) => parts.join(""));
   const text = fc.oneof(numberLike, lines, fc.string());
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (key, value) =>
       assert.equal(Object.entries(parseYaml(formatYaml({ [key]: [value] }))[0]), [[key, [value]]]),
     ),

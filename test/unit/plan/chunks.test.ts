@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { type Block, blockOf, cutBlocks, joinBlocks, rootDigest, splices, totalSize } from "../../../src/plan/index.ts";
@@ -7,8 +7,8 @@ import { type Block, blockOf, cutBlocks, joinBlocks, rootDigest, splices, totalS
 const lines = (count: number, seed = 0): string =>
   Array.from({ length: count }, (_, i) => `host${(i * 7919 + seed) % 100_003}.example.com backend_${i}\n`).join("");
 
-test("splitting a text into blocks and joining them gives the same bytes", () => {
-  fc.assert(
+test("splitting a text into blocks and joining them gives the same bytes", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string({ unit: "grapheme", maxLength: 300 }), { maxLength: 400 }), (parts) => {
       const text = parts.join("\n");
       assert.is(joinBlocks(cutBlocks(text)).toString("utf8"), Buffer.from(text).toString("utf8"));
@@ -50,12 +50,12 @@ test("the digest of a file that is split into blocks is the SHA-256 of each bloc
   assert.is(rootDigest(blocks), expected.digest("hex"));
 });
 
-test("applying the block-level diff of two file versions to the old version gives the new one", () => {
+test("applying the block-level diff of two file versions to the old version gives the new one", async () => {
   const pool = Array.from({ length: 12 }, (_, i) => blockOf(Buffer.from(`block ${i}\n`)));
   const list = fc
     .array(fc.integer({ min: 0, max: 11 }), { maxLength: 14 })
     .map((indexes) => indexes.map((i) => pool[i] as Block));
-  fc.assert(
+  await fc.assert(
     fc.property(list, list, (before, after) => {
       const result: Block[] = [];
       let at = 0;
@@ -73,13 +73,13 @@ test("applying the block-level diff of two file versions to the old version give
   );
 });
 
-test("a file's incrementally updated digest and size equal those computed from scratch", () => {
+test("a file's incrementally updated digest and size equal those computed from scratch", async () => {
   const pool = Array.from({ length: 60 }, (_, i) => blockOf(Buffer.from(`block ${i}\n`.repeat(i + 1))));
   const list = fc
     .array(fc.integer({ min: 0, max: 59 }), { minLength: 15, maxLength: 40 })
     .map((indexes) => indexes.map((i) => pool[i] as Block));
   const edit = fc.record({ at: fc.nat(40), remove: fc.nat(6), insert: fc.array(fc.nat(59), { maxLength: 6 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(list, fc.array(edit, { maxLength: 5 }), (first, edits) => {
       let before = first;
       rootDigest(before);

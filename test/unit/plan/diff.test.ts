@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import {
@@ -494,7 +494,7 @@ function run(model: Model, op: Op, next: World): void {
   }
 }
 
-test("for random changes to backends, servers and maps, the computed Runtime API commands produce the desired configuration", () => {
+test("for random changes to backends, servers and maps, the computed Runtime API commands produce the desired configuration", async () => {
   const record = fc.uniqueArray(
     fc.record({
       name: fc.constantFrom("s1", "s2", "s3", "s4"),
@@ -526,7 +526,7 @@ test("for random changes to backends, servers and maps, the computed Runtime API
       },
     }));
   });
-  fc.assert(
+  await fc.assert(
     fc.property(world, world, (before, after) => {
       const result = diff(after, before);
       assert.is.not(result.verdict, "reload", result.reasons.join());

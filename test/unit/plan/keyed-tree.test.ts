@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { ChunkedTree, sha256, treeDifferences } from "../../../src/plan/index.ts";
@@ -10,8 +10,8 @@ const step = fc.array(fc.tuple(key, fc.option(fc.integer({ min: 0, max: 5 }), { 
   maxLength: 60,
 });
 
-test("a hash tree's chunks and digest depend on its content, not on the order of changes", () => {
-  fc.assert(
+test("a hash tree's chunks and digest depend on its content, not on the order of changes", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
       let tree = ChunkedTree.empty(digestOf);
       const model = new Map<string, number>();
@@ -101,9 +101,9 @@ test("trees whose keys concatenate to the same string (ab, c and a, bc) have dif
   assert.is.not(a.digest, b.digest);
 });
 
-test("the diff of two hash trees lists exactly the keys that differ, with their old and new values", () => {
+test("the diff of two hash trees lists exactly the keys that differ, with their old and new values", async () => {
   const content = fc.dictionary(key, fc.integer({ min: 0, max: 3 }), { maxKeys: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(content, step, (entries, changes) => {
       const before = ChunkedTree.from(Object.entries(entries), digestOf);
       const after = before.update(new Map(changes));

@@ -1,7 +1,7 @@
 /**
  * A map's diff must not depend on earlier diffs, although cached key counts are passed from one block list to the next.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { assemblePlan, diffPlans, emptyTrees, planFile, type RenderPlan } from "../../../src/plan/index.ts";
@@ -41,11 +41,11 @@ const change = fc.record({
 const entriesOf = (lines: readonly string[]): Map<string, string> =>
   new Map(lines.map((each) => each.split(" ") as [string, string]));
 
-test("the Runtime API commands computed for a changed map file turn its old entries into the new ones", () => {
+test("the Runtime API commands computed for a changed map file turn its old entries into the new ones", async () => {
   const keys = fc.uniqueArray(fc.integer({ min: 0, max: 60 }), { maxLength: 40 });
   const lines = (of: readonly number[], salt: number): string[] => of.map((key) => `k${key} v${(key * salt) % 3}`);
   let single = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(keys, keys, fc.nat({ max: 4 }), fc.nat({ max: 4 }), (first, then, from, to) => {
       const [old, now] = [lines(first, from), lines(then, to)];
       // One block replaces another. They may have common leading and trailing lines.
@@ -67,8 +67,8 @@ test("the Runtime API commands computed for a changed map file turn its old entr
   assert.ok(single > 1_000);
 });
 
-test("diffing two versions of a map gives the same runtime operations regardless of earlier diffs", () => {
-  fc.assert(
+test("diffing two versions of a map gives the same runtime operations regardless of earlier diffs", async () => {
+  await fc.assert(
     fc.property(fc.array(block, { maxLength: 6 }), fc.array(change, { maxLength: 6 }), (first, changes) => {
       // Equal blocks are the same object in every list, as in a real render.
       const known = new Map<string, Block>();

@@ -1,6 +1,6 @@
 // runner: tier ci
 import { setImmediate } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { diffPlans, type OpKind, type RenderPlan } from "../../../src/plan/index.ts";

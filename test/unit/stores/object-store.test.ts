@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   createStoreSet,
   ObjectStore,
@@ -98,8 +98,8 @@ const bare = (object: KubeObject): unknown => {
 };
 const bareAll = (list: readonly KubeObject[]): unknown[] => list.map(bare);
 
-test("after random writes and relists, the object cache matches a reference model and old snapshots are intact", () => {
-  fc.assert(
+test("after random writes and relists, the object cache matches a reference model and old snapshots are intact", async () => {
+  await fc.assert(
     fc.property(steps, (sequence) => {
       const store = new ObjectStore(OPTIONS, "demo.io/v1");
       const set = createStoreSet([["things", store]]);
@@ -180,8 +180,8 @@ test("after random writes and relists, the object cache matches a reference mode
   );
 });
 
-test("the object cache stays sorted through random inserts and deletes, and an earlier listing is unchanged", () => {
-  fc.assert(
+test("the object cache stays sorted through random inserts and deletes, and an earlier listing is unchanged", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(1500), fc.boolean()), { minLength: 500, maxLength: 3000 }), (writes) => {
       const store = new ObjectStore({ indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" }, "v1");
       const held = new Set<string>();

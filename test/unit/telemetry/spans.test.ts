@@ -1,6 +1,6 @@
 /** Spans that cannot be exported are counted. */
 import { pino } from "pino";
-import { Registry } from "prom-client";
+import { Registry } from "@prometheus-io/client";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createSpanWriter } from "../../../src/telemetry/spans.ts";

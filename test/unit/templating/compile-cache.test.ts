@@ -1,7 +1,7 @@
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { CompileCache, createEngine, openCompileCache, readSchemas } from "../../../src/templating/index.ts";
@@ -83,11 +83,11 @@ const code = (set) => set.emitted().toSorted((a, b) => (a.key < b.key ? -1 : 1))
 const pieces = (set) => set.pieces.map(({ source, offset }) => `${source.name}:${offset}`).sort();
 
 for (const place of ["memory", "a file"])
-  test(`after any edits, compiled templates cached in ${place} behave like freshly compiled ones`, () => {
+  test(`after any edits, compiled templates cached in ${place} behave like freshly compiled ones`, async () => {
     const edit = fc.constantFrom(
       ...Object.entries(VERSIONS).flatMap(([name, texts]) => texts.map((text) => ({ [name]: text }))),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(edit, { maxLength: 8, size: "max" }), fc.boolean(), (edits, provenance) => {
         const memory = new CompileCache();
         const texts = { ...first };

@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
@@ -46,9 +46,9 @@ const templates = fc
 
 const data = { d: { x: 1, list: ["a", 2, null] }, routes: [{ spec: {} }] };
 
-test("a random template either renders or fails with an error location, and never crashes the engine", () => {
+test("a random template either renders or fails with an error location, and never crashes the engine", async () => {
   let ran = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(templates, (template) => {
       const setup = {
         data,

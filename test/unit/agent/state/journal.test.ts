@@ -46,8 +46,8 @@ function entry(seq: number, sizes: readonly number[] = []): EntryRecord {
 
 const bytesOf = (sizes: readonly number[]): Buffer[] => sizes.map((size, i) => Buffer.alloc(size, i + 1));
 
-test("journal records and their file content are unchanged after encoding and decoding", () => {
-  fc.assert(
+test("journal records and their file content are unchanged after encoding and decoding", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(fc.integer({ min: 0, max: 50 }), { maxLength: 5 }), { maxLength: 6 }), (entries) => {
       const written = entries.map((sizes, i) => ({ record: entry(i + 1, sizes), blocks: bytesOf(sizes) }));
       const bytes = Buffer.concat(written.map(({ record, blocks }) => encodeRecord(record, blocks)));

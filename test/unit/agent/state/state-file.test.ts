@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { changeFiles, checksumOfFiles, diffFiles } from "../../../../src/agent/state/file-index.ts";
@@ -14,8 +14,8 @@ const path = fc.integer({ min: 0, max: 300 }).map((number) => `certs/"${number}"
 const changes = fc.array(fc.tuple(path, fc.option(fc.nat(9), { freq: 3 })), { maxLength: 40 });
 const sorted = (files) => [...files].sort((a, b) => (a.path < b.path ? -1 : 1));
 
-test("the agent's state file lists exactly the current files after any sequence of changes", () => {
-  fc.assert(
+test("the agent's state file lists exactly the current files after any sequence of changes", async () => {
+  await fc.assert(
     fc.property(fc.array(changes, { maxLength: 8 }), (steps) => {
       const [model, encoder] = [emptyModel(), new StateEncoder()];
       for (const step of steps) {
@@ -32,11 +32,11 @@ test("the agent's state file lists exactly the current files after any sequence 
   );
 });
 
-test("diffFiles finds the added and removed files, whatever the order of its inputs", () => {
+test("diffFiles finds the added and removed files, whatever the order of its inputs", async () => {
   const pool = ["a", "b", "c", "d", "e", "f"].flatMap((name) => [fileOf(name, 1), fileOf(name, 2)]);
   const set = fc.shuffledSubarray(pool).map((files) => new Map(files.map((file) => [file.path, file])));
   const missing = (from, other) => sorted(from.values().filter((file) => other.get(file.path) !== file));
-  fc.assert(
+  await fc.assert(
     fc.property(set, set, (before, after) => {
       const { removed, added } = diffFiles(before, after);
       assert.equal([sorted(removed), sorted(added)], [missing(before, after), missing(after, before)]);

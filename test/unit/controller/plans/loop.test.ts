@@ -1,5 +1,5 @@
 /** Runs the plan store, the render gate and the scheduler together, against random renders, checks and pods. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, fromPromise, SimulatedClock } from "xstate";

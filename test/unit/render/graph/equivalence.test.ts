@@ -1,6 +1,6 @@
 // runner: tier ci
 // runner: limit 900 s
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { objectId } from "../../../../src/stores/index.ts";

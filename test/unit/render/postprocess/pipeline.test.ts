@@ -1,5 +1,5 @@
 // runner: tier ci
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { RE2JS } from "re2js";
@@ -86,13 +86,13 @@ test("a regex post-processor drops the carriage return of CRLF lines and keeps t
   assert.is(replaceLines("ab\nba\n", [lineProcessor("^a", "b").rule, lineProcessor("^bb$", "c").rule]), "c\nba\n");
 });
 
-test("post-processor fast paths for whitespace and literal patterns give the same output as the regex engine", () => {
+test("post-processor fast paths for whitespace and literal patterns give the same output as the regex engine", async () => {
   const classes = [" ", "[ ]", "\\t", "[ \\t]", "\\s", "[[:space:]]", "[[:blank:]]"];
   const borders = classes.flatMap((set) =>
     ["+", "*"].flatMap((times) => [`^${set}${times}`, `${set}${times}$`, `^${set}${times}$`, `(?m)^${set}${times}$`]),
   );
   const line = fc.string({ unit: fc.constantFrom(" ", "\t", "a", ".", "$", "\v", "\f"), maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...borders, "^$", "a", "a\\.", "\\$"),
       line,

@@ -1,6 +1,6 @@
 import { createPublicKey, generateKeyPairSync } from "node:crypto";
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
@@ -91,9 +91,9 @@ test("an error in the callback of a piped function, such as sort_by, fails the r
   );
 });
 
-test("marshalYAML output parses back to its input", () => {
+test("marshalYAML output parses back to its input", async () => {
   const text = fc.string({ unit: fc.constantFrom(..."a1 \n\t:#-'\"|.e~?") });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (a, b) => {
       const value = { [a]: [b, { k: a, l: [[b]] }], z: b };
       assert.equal(parse(render("{{ marshalYAML(value) }}", { data: { value } })), value);

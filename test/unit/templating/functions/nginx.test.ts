@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parseNginx } from "../../../../src/templating/functions/codecs/nginx.ts";
@@ -22,16 +22,16 @@ test("the NGINX parser reports errors with their line, and limits input size and
   assert.throws(() => parseNginx(" ".repeat(65_537)), /longer than/);
 });
 
-test("the NGINX parser reads a quoted argument back as its original text", () => {
+test("the NGINX parser reads a quoted argument back as its original text", async () => {
   const quote = (word) => `"${word.replaceAll(/["\\]/g, "\\$&")}"`;
   const lists = fc.array(fc.string({ unit: "binary-ascii" }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(lists, (list) => assert.equal(words(`${list.map(quote).join(" ")};`), [list])),
     runs,
   );
 });
 
-test("for any input, the NGINX parser returns directives or an error with a valid line number", () => {
+test("for any input, the NGINX parser returns directives or an error with a valid line number", async () => {
   const unit = fc.constantFrom(..."a;{}\"'\\$# \n)\0é".split(""), "a;", "b {");
   const property = fc.property(fc.string({ unit, maxLength: 40, size: "max" }), (text) => {
     let lines;
@@ -42,7 +42,7 @@ test("for any input, the NGINX parser returns directives or an error with a vali
     }
     return lines.every((line) => line >= 1 && line <= text.split("\n").length);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
 test.run();

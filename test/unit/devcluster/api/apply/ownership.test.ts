@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { emptySet, fromFieldsV1, toFieldsV1 } from "../../../../../src/devcluster/api/apply/field-set.ts";
@@ -105,7 +105,7 @@ test("an Update transfers ownership of the fields that it changes to its field m
   assert.equal(setOf(managers, "editor"), { "f:spec": { "f:color": {} } });
 });
 
-test("repeating a server-side apply changes neither the object nor its field ownership", () => {
+test("repeating a server-side apply changes neither the object nor its field ownership", async () => {
   const port = fc.record(
     {
       port: fc.integer({ min: 1, max: 4 }),
@@ -123,7 +123,7 @@ test("repeating a server-side apply changes neither the object nor its field own
     },
     { requiredKeys: [], noNullPrototype: true },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(spec, spec, (first, second) => {
       const one = apply({}, first, "one", none);
       const two = apply(one.object, second, "two", one.managers, true);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { ApiObject } from "../../../../../src/schema/objects.ts";
@@ -21,9 +21,9 @@ const object = (name: string, value: number): ApiObject => ({
 const shown = (store: ResourceStore): readonly string[] =>
   store.records().map((record) => `${record.key}@${record.revision}`);
 
-test("the dev API server lists objects in key order, also as of an earlier resourceVersion", () => {
+test("the dev API server lists objects in key order, also as of an earlier resourceVersion", async () => {
   const operation = fc.record({ name: fc.constantFrom("a", "b", "b.c", "b-c", "d"), remove: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 40 }), (operations) => {
       const store = newStore(1000);
       const seen = new Map<number, readonly string[]>([[0, []]]);
