@@ -7,6 +7,7 @@
  * operations for the HAProxy worker process. Files are sent in blocks, which are runs of whole lines identified by
  * their digests.
  */
+import type { MissedOp } from "../plan/index.ts";
 import type { Op, OpKind } from "../plan/ops.ts";
 import type { FileKind } from "../plan/types.ts";
 
@@ -47,6 +48,20 @@ export const NO_TOKEN: Token = { leader_epoch: 0, render_seq: 0 };
 
 /** The agent keeps its pod unready until a leader has confirmed the files, so they may be sent before their check. */
 export const PRELOAD_FEATURE = "preload";
+
+/** The agent stores plans as deltas, and reports a `WorkerRecord`. */
+export const RECORD_FEATURE = "worker_record";
+
+/** The last update that changed a worker which waits for a reload. It can contain secrets. */
+export interface WorkerRecord {
+  /** The plans that the update led from and to. `GET /v1/plan` returns both. */
+  base_plan_id: string;
+  plan_id: string;
+  /** From the manifest's `worker_update`. Absent if the worker ran exactly `base_plan_id` before the update. */
+  views?: string;
+  /** All other operations of the update ran. */
+  missed_ops: MissedOp[];
+}
 
 export interface BlockRef {
   digest: string;
@@ -98,6 +113,10 @@ export interface Manifest {
   /** The controller's ID for the worker's runtime state after `in_place_ops` have run during a pending reload. */
   worker_ops_plan_id?: string;
   worker_ops_plan_proof?: string;
+  /** The controller's opaque description of the worker before and after `in_place_ops`, for the `WorkerRecord`. */
+  worker_update?: { base_plan_id: string; views: string };
+  /** The request's part `plan` is a delta from `expected_prev_plan_id`, not a snapshot. */
+  plan_is_delta?: boolean;
   /** A plan that passed `haproxy -c`. If it is the applied plan, the agent promotes it to last known good. */
   validated_plan_id?: string;
   validated_plan_proof?: string;
@@ -150,6 +169,8 @@ export interface ApplyResult {
   lkg_plan_id: string;
   lkg_plan_proof?: string;
   applied_token: Token;
+  /** As in `AgentState`. */
+  applied_plan_recorded?: boolean;
   op_results: OpResult[];
   reload?: {
     performed: boolean;
@@ -237,6 +258,10 @@ export interface AgentState {
   /** The serialized plan in base64. Omitted if none is stored, or if the query has `plan=0`. */
   applied_plan?: string;
   applied_plan_stored: boolean;
+  /** `GET /v1/plan` can return the applied plan, so the next one may be sent as a delta. */
+  applied_plan_recorded?: boolean;
+  /** Only if the query has `worker=1`. Absent if no reload is pending, or if the worker's state is unknown. */
+  worker_record?: WorkerRecord;
   files: Record<string, { digest: string; size: number }>;
   runtime_inventory?: RuntimeInventory;
   reload_pending_at?: string;

@@ -1,6 +1,7 @@
 /** The operations and features that this agent supports. A controller that needs others falls back to a full reload. */
 import { compareVersions } from "../haproxy/index.ts";
 import type { OpKind } from "../plan/ops.ts";
+import { RECORD_FEATURE } from "./api.ts";
 
 /** Operations available on every supported HAProxy version. */
 export const AGENT_OPS_30: readonly OpKind[] = [
@@ -67,4 +68,5 @@ export const FEATURES = [
   "large_sets",
   "in_place_files",
   "socket_servers",
+  RECORD_FEATURE,
 ] as const;

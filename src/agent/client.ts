@@ -50,8 +50,14 @@ export type PlanOutcome =
 
 /** All methods throw AgentClientError for an unexpected response. Its `status` is 0 if there was no response. */
 export interface AgentClient {
-  /** `verify` makes the agent write its files to disk and re-hash them. `plan: false` omits the serialized plan. */
-  state(query?: { readonly verify?: boolean; readonly plan?: boolean }, signal?: AbortSignal): Promise<AgentState>;
+  /**
+   * `verify` makes the agent write its files to disk and re-hash them. `plan: false` omits the serialized plan, and
+   * `worker` adds the record of the worker.
+   */
+  state(
+    query?: { readonly verify?: boolean; readonly plan?: boolean; readonly worker?: boolean },
+    signal?: AbortSignal,
+  ): Promise<AgentState>;
   /**
    * Sends an update. `parts` maps each path with new content to the pieces of that content, in order. Callers need not
    * concatenate them.
@@ -67,6 +73,8 @@ export interface AgentClient {
    * files, or "" if unknown.
    */
   putPlan(planId: string, blob: Uint8Array, signal?: AbortSignal, proof?: string): Promise<PlanOutcome>;
+  /** A snapshot and the deltas that lead from it to this plan. Empty if the agent does not have it. */
+  getPlan(planId: string, signal?: AbortSignal): Promise<Buffer[]>;
   failingServers(signal?: AbortSignal): Promise<readonly FailingServer[]>;
   close(): Promise<void>;
 }
@@ -159,6 +167,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
       const search = new URLSearchParams();
       if (query.verify === true) search.set("verify", "1");
       if (query.plan === false) search.set("plan", "0");
+      if (query.worker === true) search.set("worker", "1");
       const suffix = search.size > 0 ? `?${search.toString()}` : "";
       const reply = await call("GET", `/v1/state${suffix}`, undefined, "", signal);
       if (reply.status !== 200) throw statusError("state", reply);
@@ -187,6 +196,12 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
       if (reply.status === 409)
         return { kind: "moved", appliedPlanId: (reply.body as { applied_plan_id: string }).applied_plan_id };
       throw statusError("plan", reply);
+    },
+    async getPlan(planId, signal) {
+      const reply = await call("GET", `/v1/plan?plan_id=${encodeURIComponent(planId)}`, undefined, "", signal);
+      if (reply.status === 404) return [];
+      if (reply.status !== 200) throw statusError("plan", reply);
+      return (reply.body as { blobs: string[] }).blobs.map((blob) => Buffer.from(blob, "base64"));
     },
     async failingServers(signal) {
       const reply = await call("GET", "/v1/servers", undefined, "", signal);

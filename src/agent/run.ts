@@ -4,7 +4,8 @@ import type { AddressInfo } from "node:net";
 import { pino, type Logger } from "pino";
 import manifest from "../../package.json" with { type: "json" };
 import type { BodyTimeouts } from "./http/body-timeout.ts";
-import { ApplyHandler, storePlan } from "./apply/handler.ts";
+import { ApplyHandler } from "./apply/handler.ts";
+import { readPlan, storePlan } from "./http/plan-requests.ts";
 import { serveDrain, type DrainOptions } from "./lifecycle/drain.ts";
 import { EjectionFile } from "./ejection/ejection-file.ts";
 import { Ejector } from "./ejection/ejector.ts";
@@ -23,7 +24,7 @@ import type { Prepared, PrepareOptions } from "./lifecycle/prepare.ts";
 import { ReloadLimiter, pacingDefaults, readOldWorkers, type ReloadLimits } from "./reload/rate-limit.ts";
 import { wireOldWorkers } from "./reload/old-workers.ts";
 import { readReloadTimings, type ReloadTimings } from "./reload/timings.ts";
-import { createAgentServer, EarlyResponse } from "./http/server.ts";
+import { createAgentServer, EarlyResponse, type StateQuery } from "./http/server.ts";
 import { linkState } from "./state/state-link.ts";
 import { PrepareHandler } from "./lifecycle/prepare-handler.ts";
 import { stateOf, type AgentResponse } from "./apply/context.ts";
@@ -125,7 +126,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
           "Failed to link the state file",
         );
     }
-    const plans = new PlanStore(store.tree);
+    const plans = new PlanStore(store.tree, () => store.plansInUse);
     await plans.load();
     const starts = new PrepareHandler(store);
     const isConfirmed = trackConfirmation(store);
@@ -184,7 +185,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       log.warn({ event: "agent.worker_lost" }, "HAProxy closed the runtime connection");
       actor.send({ type: "WORKER.LOST" });
     };
-    const readState = async (query: { verify: boolean; plan: boolean }): Promise<AgentResponse> => {
+    const readState = async (query: StateQuery): Promise<AgentResponse> => {
       if (!store.recovered) return { status: 503, body: { error: "the agent has not loaded its state yet" } };
       if (query.verify) {
         // Write the files to disk only once the worker is up to date. Writing them empties the journal, which is the
@@ -199,12 +200,14 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         await store.checkWorker();
       }
       const { planId } = store.model;
-      const appliedPlan = query.plan ? await plans.read(planId) : undefined;
+      const appliedPlan = query.plan ? await plans.readPublished(planId) : undefined;
       const extras = {
         agentVersion: manifest.version,
         allowsPreload,
         appliedPlan,
-        planStored: plans.holds(planId),
+        planStored: plans.isPublished(planId),
+        planRecorded: plans.describes(planId),
+        includesWorker: query.worker,
         violation: monitor.broken,
         reloadPendingAt: handler.reloadPendingAt,
         ownReload: handler.ownReloads.last,
@@ -248,13 +251,14 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
           return response;
         },
         onApplied: (response) => monitor.recordResponse(response),
+        readPlan: (planId) => readPlan(plans, planId),
         storePlan: (plan, blob) => storePlan(store, plans, plan, blob),
       },
     });
     lock.serve(async (method, url) => {
       if (method === "GET" && url.pathname === "/state") {
         const hasFlag = (name: string): boolean => url.searchParams.get(name) === "1";
-        return readState({ verify: hasFlag("verify"), plan: hasFlag("plan") });
+        return readState({ verify: hasFlag("verify"), plan: hasFlag("plan"), worker: false });
       }
       if (method === "GET" && url.pathname === "/health") return { status: 200, body: { ok: true, ready } };
       if (method === "POST" && url.pathname === "/start") {

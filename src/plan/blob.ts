@@ -53,7 +53,7 @@ export async function encodePlan(
   const push = async (kind: number, owner: object, content: () => Uint8Array): Promise<void> => {
     let frame = frames.get(owner);
     if (frame === undefined) {
-      const packed = zstdCompressSync(content(), ZSTD);
+      const packed = compress(content());
       frame = Buffer.allocUnsafe(packed.length + 5);
       frame.writeUInt8(kind, 0);
       frame.writeUInt32BE(packed.length, 1);
@@ -82,7 +82,7 @@ export async function encodePlan(
   await tree(FRAMES.maps, plan.maps.chunks, same);
   const seen = new Set<string>();
   for (const [, file] of plan.files.entries()) {
-    if (file.kind !== "map" && file.kind !== "crtlist") continue;
+    if (!keepsContent(file)) continue;
     for (const block of file.blocks) {
       if (seen.has(block.digest) || block.bytes.length !== block.size) continue;
       seen.add(block.digest);
@@ -122,7 +122,7 @@ export async function decodePlan(blob: Uint8Array, pause: Pause): Promise<Render
     const kind = bytes.readUInt8(at);
     const length = bytes.readUInt32BE(at + 1);
     if (at + 5 + length > bytes.length) throw new PlanBlobError("it ends in the middle of a frame");
-    const content = unpack(bytes.subarray(at + 5, at + 5 + length));
+    const content = decompress(bytes.subarray(at + 5, at + 5 + length));
     total += content.length;
     if (total > MAX_PLAN_BYTES) throw new PlanBlobError("it holds more than a plan may");
     if (kind === FRAMES.block) {
@@ -146,10 +146,16 @@ export async function decodePlan(blob: Uint8Array, pause: Pause): Promise<Render
 export function attachmentOf(blob: Buffer): Buffer | undefined {
   const at = MAGIC.length + 32;
   if (blob.length < at + 5 || blob.readUInt8(at) !== FRAMES.attachment) return undefined;
-  return unpack(blob.subarray(at + 5, at + 5 + blob.readUInt32BE(at + 1)));
+  return decompress(blob.subarray(at + 5, at + 5 + blob.readUInt32BE(at + 1)));
 }
 
-function unpack(packed: Uint8Array): Buffer {
+/** Whether a stored plan has the file's content. */
+export const keepsContent = ({ kind }: Pick<PlanFile, "kind">): boolean => kind === "map" || kind === "crtlist";
+
+export const compress = (bytes: Uint8Array): Buffer => zstdCompressSync(bytes, ZSTD);
+
+/** Throws PlanBlobError. */
+export function decompress(packed: Uint8Array): Buffer {
   try {
     return zstdDecompressSync(packed, { maxOutputLength: MAX_FRAME_BYTES });
   } catch (cause) {

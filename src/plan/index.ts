@@ -1,5 +1,7 @@
 /** Plans, the output of a render: building, serializing and comparing them. */
-export { attachmentOf, decodePlan, encodePlan, MAX_BLOB_BYTES, type Pause } from "./blob.ts";
+export { attachmentOf, compress, decodePlan, decompress, encodePlan, MAX_BLOB_BYTES, type Pause } from "./blob.ts";
+export { decodeChain, encodeDelta, encodeSnapshot } from "./delta.ts";
+export { type MissedOp, missedOps } from "./missed-ops.ts";
 export {
   blockOf,
   type BlockSplice,
@@ -16,6 +18,7 @@ export { canonicalJson, sha256 } from "./tree/digest.ts";
 export { type DiffOptions, diffPlans } from "./diff/diff.ts";
 export { changedEntries } from "./diff/maps.ts";
 export {
+  backendOf,
   compileFieldPattern,
   decodeView,
   diffInPlace,

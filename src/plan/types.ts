@@ -194,6 +194,8 @@ export interface RenderPlan {
   /** Keyed by path. */
   readonly maps: KeyedTree<PlanMap>;
   readonly origins?: PlanOrigins;
+  /** In a plan that was read from an agent: the ID of the configuration that rendered it, if that was stored. */
+  readonly renderedBy?: Digest | undefined;
 }
 
 /** Outcome of comparing a plan with what one pod holds. */

@@ -218,6 +218,16 @@ modelTests({
       [5_000, "blob.storing", "starts storeBlob"],
       [done("storeBlob", { tookMs: 1 }), "blob.stored"],
     ],
+    "a newer plan does not interrupt an upload, and is uploaded afterwards": [
+      apply("p1"),
+      done("readState", known("p1", { blobStored: false })),
+      [500, "blob.storing.current", "starts storeBlob planId=p1"],
+      apply("p2"),
+      done("send", { kind: "applied", mode: "runtime", known: known("p2", { blobStored: false }) }),
+      [done("storeBlob", { tookMs: 20 }), "blob.settling"],
+      [999, "blob.settling"],
+      [1, "blob.storing.current", "starts storeBlob planId=p2"],
+    ],
     "a rejected configuration is rolled back on the pod and not sent again": [
       apply("p1"),
       done("readState", known("p1")),

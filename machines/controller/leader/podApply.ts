@@ -12,10 +12,10 @@
  * An agent that does not respond in time is reported as failed, but the request continues: a slow reload cannot be told
  * from a frozen agent.
  *
- * The blob upload waits fifty times as long as the previous upload took. So a burst of changes uploads only some plans,
- * and large plans less often.
+ * Each apply carries the plan as a delta, and the blob replaces the deltas so far. Its upload waits fifty times as long
+ * as the previous one took, and a newer plan does not interrupt it.
  */
-import { assign, enqueueActions, fromPromise, sendParent, setup } from "xstate";
+import { assign, enqueueActions, fromPromise, sendParent, setup, stateIn } from "xstate";
 import type { PodApplied, PodFailure } from "../events.ts";
 
 /** The state that the pod last reported. The strings are plan ids; "" if unknown. */
@@ -219,6 +219,7 @@ export const podApplyMachine = setup({
     /** While reading, the state is known only if the read is a drift check. */
     isNewPlan: ({ context: { known, wanted } }, { planId }: { planId: string }) =>
       known?.applied === wanted && planId !== wanted,
+    isUploadSuperseded: stateIn({ blob: { storing: "superseded" } }),
     hasNoDesiredPlan: ({ context }) => context.wanted === "",
     isUpToDate: ({ context }) => context.form === "delta" && context.known?.applied === context.wanted,
     isAppliedPlanValidatedButNotLastGood: ({ context: { known, validated } }) =>
@@ -440,12 +441,20 @@ export const podApplyMachine = setup({
         stored: { on: { "BLOB.STALE": "settling" } },
         settling: { after: { blobSettle: "storing" } },
         storing: {
-          on: { "BLOB.STALE": "settling" },
+          initial: "current",
+          states: { current: { on: { "BLOB.STALE": "superseded" } }, superseded: {} },
           invoke: {
             id: "storeBlob",
             src: "storeBlob",
             input: ({ context }) => ({ pod: context.pod, planId: context.known?.applied ?? "" }),
-            onDone: { target: "stored", actions: { type: "storeUploadDuration", params: ({ event }) => event.output } },
+            onDone: [
+              {
+                guard: "isUploadSuperseded",
+                target: "settling",
+                actions: { type: "storeUploadDuration", params: ({ event }) => event.output },
+              },
+              { target: "stored", actions: { type: "storeUploadDuration", params: ({ event }) => event.output } },
+            ],
             onError: "failed",
           },
         },

@@ -117,6 +117,8 @@ export interface StateExtras {
   readonly allowsPreload: boolean;
   readonly appliedPlan: Buffer | undefined;
   readonly planStored: boolean;
+  readonly planRecorded: boolean;
+  readonly includesWorker: boolean;
   readonly violation: string | undefined;
   readonly reloadPendingAt: number | undefined;
   readonly ownReload: OwnReload | undefined;
@@ -140,11 +142,13 @@ export function stateOf(store: StateStore, extras: StateExtras): AgentState {
     ...(store.suspect && { applied_plan_id: "", applied_plan_proof: "" }),
     applied_token: model.token,
     applied_plan_stored: extras.planStored,
+    applied_plan_recorded: extras.planRecorded,
     files,
     runtime_inventory: inventoryView(store.options.baseDir, inventory),
     pending_deletes: { servers: [...model.pendingServers], backends: [...model.pendingBackends] },
   };
   if (extras.appliedPlan !== undefined) state.applied_plan = extras.appliedPlan.toString("base64");
+  if (extras.includesWorker && model.workerRecord !== undefined) state.worker_record = model.workerRecord;
   if (extras.reloadPendingAt !== undefined) state.reload_pending_at = new Date(extras.reloadPendingAt).toISOString();
   const reloadReason = recoveryReason(model);
   if (reloadReason !== undefined) state.reload_owed = reloadReason;

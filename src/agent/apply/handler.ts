@@ -3,10 +3,11 @@
  * step that they invoke, and finds the request's data in its ApplyContext. An apply is a request from the controller
  * that updates the pod's HAProxy files and runtime state.
  */
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { AgentRequestError, messageOf } from "../../common/errors.ts";
 import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
 import { summarizeRejection } from "../../haproxy/index.ts";
+import { missedOps } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { AppliedMode, Manifest, OwnReload } from "../api.ts";
 import * as changes from "./steps.ts";
@@ -17,7 +18,6 @@ import { describeRejection } from "../reload/rejection-cache.ts";
 import type { ApplyBody } from "../http/multipart.ts";
 import { RecoveryReloads } from "../reload/recovery-reloads.ts";
 import type { PlanStore } from "../state/plan-store.ts";
-import { readFile } from "node:fs/promises";
 import { checksumOf } from "../state/plan-checksums.ts";
 import { reclaimNames, withoutDraining } from "../worker/removals.ts";
 import { errorResponse } from "../http/server.ts";
@@ -104,7 +104,7 @@ export class ApplyHandler {
         context.respond({ status: 409, body: { missing: outcome.missing } });
         return "answered";
       case "noop":
-        await this.#keepPlan(context);
+        this.#recordPlan(context);
         this.#finish(context, "noop");
         return "answered";
       case "known_bad":
@@ -112,6 +112,7 @@ export class ApplyHandler {
         this.#finish(context, "rejected", { stage: "known_bad", message: describeRejection(outcome.rejection) });
         return "answered";
       case "change": {
+        this.#recordPlan(context);
         context.set = outcome.set;
         context.way = outcome.way;
         if (outcome.way === "revert" && this.#revertsFilesOnly()) return "operate";
@@ -157,7 +158,6 @@ export class ApplyHandler {
     const context = this.#context(id);
     changes.commitEntry(this.#store, context.entry!, context.set!);
     const hasRemovals = this.#store.removals.add(context.ops, context.manifest);
-    if (context.planBlob !== undefined) await this.#keepPlan(context);
     this.#finish(context, context.ops.length > 0 ? "runtime" : "file_only");
     if (hasRemovals) this.#options.onRemovals();
   }
@@ -172,9 +172,7 @@ export class ApplyHandler {
     const rejected = context.outcomes.find((outcome) => !outcome.ok)?.output;
     const reason =
       rejected === undefined ? (context.failure ?? "an operation failed") : summarizeRejection(rejected).message;
-    // A server whose deletion was skipped is still in traffic, and must not count as draining.
-    const ops = context.ops.filter((_, index) => context.outcomes[index]?.ok === true);
-    await changes.requireReload(this.#store, { ...context.entry!, ops }, context.set!, reason);
+    await changes.requireReload(this.#store, context.entry!, context.set!, reason, context.outcomes);
     context.taken = true;
   }
 
@@ -193,19 +191,16 @@ export class ApplyHandler {
       context.marks.written = this.#options.monotonic();
       const { outcomes } = await changes.operateEntry(this.#store, context.entry, set);
       context.outcomes = outcomes;
-      changes.commitEntry(this.#store, context.entry, set);
+      const sent = new Set(context.ops);
+      const withheld = context.entry.worker_update ? context.manifest.in_place_ops.filter((op) => !sent.has(op)) : [];
+      changes.commitEntry(this.#store, context.entry, set, missedOps([...context.ops, ...withheld], outcomes));
       if (this.#store.removals.add(context.ops, manifest)) this.#options.onRemovals();
       // Force a reload if a map or ACL operation failed. A missing server or certificate affects only itself, but a
       // missing map entry may be the access restriction of a route that is added later.
       if (outcomes.some(({ ok }, index) => !ok && /^(map|acl)_/.test(context.ops[index]!.kind)))
-        this.#store.append({
-          type: "owed",
-          seq: this.#store.nextSeq(),
-          reason: "an in-place operation was rejected",
-        });
+        this.#store.requireReload("an in-place operation was rejected", this.#store.model.workerRecord);
       context.marks.operated = this.#options.monotonic();
     }
-    await this.#keepPlan(context);
     this.reloadPendingAt ??= this.#options.nextReloadAt();
     this.ownReloads.markReasonReported(this.#store.model);
     this.#finish(context, "scheduled", undefined, this.reloadPendingAt);
@@ -268,7 +263,6 @@ export class ApplyHandler {
     const context = id === undefined ? undefined : this.#contexts.get(id);
     if (context === undefined) return;
     if (end === "loaded") {
-      await this.#keepPlan(context);
       this.#finish(context, "reload");
     } else {
       const message =
@@ -292,12 +286,22 @@ export class ApplyHandler {
     return context.way === "revert" ? this.#store.tree.lkgPlanId : context.manifest.plan_id;
   }
 
-  async #keepPlan(context: ApplyContext): Promise<void> {
-    const blob = context.planBlob;
-    if (blob === undefined || context.manifest.plan_id !== this.#store.model.planId) return;
-    await this.#options.plans.store(context.manifest.plan_id, [
-      "bytes" in blob ? blob.bytes : await readFile(blob.path),
-    ]);
+  /** Stores the plan before its journal entry, so that no crash leaves an applied plan without its description. */
+  #recordPlan({ manifest, planBlob: blob }: ApplyContext): void {
+    if (blob === undefined) return;
+    const baseId = manifest.plan_is_delta === true ? manifest.expected_prev_plan_id : undefined;
+    this.#tryStoring((plans) =>
+      plans.add(manifest.plan_id, baseId, "bytes" in blob ? blob.bytes : readFileSync(blob.path)),
+    );
+  }
+
+  /** The apply goes on without its plan. The response says so, and the controller sends a snapshot. */
+  #tryStoring(write: (plans: PlanStore) => void): void {
+    try {
+      write(this.#options.plans);
+    } catch (error) {
+      this.#store.note({ what: "plan not stored", error });
+    }
   }
 
   #finish(
@@ -308,7 +312,11 @@ export class ApplyHandler {
   ): void {
     const times = { now: this.#options.monotonic(), at: this.#options.now() };
     const result = resultOf(this.#store, context, mode, times, error, scheduledAt);
-    const { inventory, options } = this.#store;
+    const { inventory, options, model } = this.#store;
+    const hasSnapshot = context.planBlob !== undefined && context.manifest.plan_is_delta !== true;
+    if (hasSnapshot && context.manifest.plan_id === model.planId)
+      this.#tryStoring((plans) => plans.publish(model.planId));
+    result.applied_plan_recorded = this.#options.plans.describes(model.planId);
     Object.assign(result, reportInventory(options.baseDir, inventory, context.manifest.inventory_generation));
     // A reload that the agent started itself is reported only once. Do not report it in a `noop` response, because the
     // controller does not write those to the status.
@@ -323,25 +331,4 @@ export class ApplyHandler {
     if (context === undefined) throw new AgentRequestError(`request ${id} is over`, 410);
     return context;
   }
-}
-
-/**
- * Handles `PUT /v1/plan`. The serialized plan is stored only if it is the applied one both before and after the upload.
- */
-export async function storePlan(
-  store: StateStore,
-  plans: PlanStore,
-  plan: { readonly id: string; readonly proof: string },
-  blob: AsyncIterable<Uint8Array>,
-): Promise<AgentResponse> {
-  const checksum = (): string => checksumOf(store.model, store.model.planId);
-  const isHeld = (): boolean => plan.id === store.model.planId && (plan.proof === "" || plan.proof === checksum());
-  if (plan.id === "" || !isHeld()) {
-    // Drain the body without storing it, so that the size and time limits still produce their errors.
-    for await (const _ of blob);
-    if (plan.id === "") throw new AgentRequestError("plan_id is missing");
-  } else if (await plans.store(plan.id, blob, isHeld)) {
-    return { status: 200, body: { plan_id: plan.id, proof: checksum() } };
-  }
-  return { status: 409, body: { applied_plan_id: store.model.planId, applied_plan_proof: checksum() } };
 }

@@ -13,6 +13,8 @@ import {
   type WorkerIdentity,
   type WorkerInfo,
 } from "../../haproxy/index.ts";
+import { type MissedOp, missedOps } from "../../plan/index.ts";
+import { subjectOf } from "../worker/removal-queue.ts";
 import { LIMITS, type Conflict, type Manifest } from "../api.ts";
 import { admit, conflictOf, type ApplyAction } from "./fencing.ts";
 import type { StateStore } from "../state/state-store.ts";
@@ -131,7 +133,8 @@ type EntryMode = "operate" | "scheduled";
  */
 function entryOf(store: StateStore, manifest: Manifest, set: StagedSet, mode: EntryMode, planId: string): EntryRecord {
   const scheduled = mode === "scheduled";
-  const inPlace = scheduled && !fitsWorker(store, manifest) ? [] : manifest.in_place_ops;
+  const isInPlace = scheduled && fitsWorker(store, manifest);
+  const inPlace = scheduled && !isInPlace ? [] : manifest.in_place_ops;
   const ops = scheduled ? inPlace : [...manifest.ops, ...inPlace, ...(manifest.op_batches ?? []).flat()];
   const partial = inPlace.length > 0 ? (manifest.worker_ops_plan_id ?? "") : store.model.workerOpsPlanId;
   const partialChecksum =
@@ -145,6 +148,7 @@ function entryOf(store: StateStore, manifest: Manifest, set: StagedSet, mode: En
     worker: store.session === undefined ? null : { pid: store.worker.pid, startMicros: store.worker.startMicros },
     worker_ops_plan_id: scheduled ? partial : planId,
     ...(partialChecksum !== undefined && { worker_ops_plan_proof: partialChecksum }),
+    ...(isInPlace && { worker_update: manifest.worker_update }),
     ops,
     scheduled,
     staged: set.large,
@@ -219,11 +223,14 @@ export async function operateEntry(
   }
 }
 
-/** Records in the journal that the operations succeeded, and applies the entry to the model. */
-export function commitEntry(store: StateStore, entry: EntryRecord, set: StagedSet): void {
+/** Records in the journal that all operations but `missed` succeeded, and applies the entry to the model. */
+export function commitEntry(store: StateStore, entry: EntryRecord, set: StagedSet, missed: MissedOp[] = []): void {
   const { pid, startMicros } = store.worker;
-  store.append({ type: "done", seq: store.nextSeq(), entry: entry.seq, worker: { pid, startMicros } });
-  if (!set.large) store.take(entry, set.changes);
+  // The `done` record of a scheduled entry amends the worker's record, which the entry creates.
+  if (!set.large && entry.scheduled) store.take(entry, set.changes);
+  const done = { type: "done", seq: store.nextSeq(), entry: entry.seq, worker: { pid, startMicros } } as const;
+  store.append(missed.length > 0 ? { ...done, missed_ops: missed } : done);
+  if (!set.large && !entry.scheduled) store.take(entry, set.changes);
   store.operated.push(...entry.ops);
 }
 
@@ -237,14 +244,24 @@ export async function requireReload(
   entry: EntryRecord,
   set: StagedSet,
   reason: string,
+  outcomes: readonly OpOutcome[],
 ): Promise<void> {
-  if (!set.large) {
+  const missed = missedOps(entry.ops, outcomes);
+  // A server or backend whose deletion was skipped is still in traffic, and must not count as draining.
+  if (set.large) {
+    for (const name of missed.filter(({ kind }) => kind.endsWith("_del")).flatMap((op) => subjectOf(op) ?? [])) {
+      store.model.pendingServers.delete(name);
+      store.model.pendingBackends.delete(name);
+    }
+  } else {
+    const ops = entry.ops.filter((_, index) => outcomes[index]?.ok === true);
     await store.checkpoint().catch(() => undefined);
     const former = store.model.rollbackSet ?? store.tree.lastCheckpoint?.name ?? null;
-    store.take({ ...entry, scheduled: true, worker_ops_plan_id: "" }, set.changes);
+    store.take({ ...entry, ops, scheduled: true, worker_ops_plan_id: "" }, set.changes);
     store.model.rollbackSet = former;
   }
-  store.requireReload(reason);
+  const record = { base_plan_id: entry.prev_plan_id, plan_id: entry.plan_id, missed_ops: missed };
+  store.requireReload(reason, record);
 }
 
 /** Writes a file set that needs a reload. The previous set is kept for rollback. */
@@ -254,7 +271,8 @@ export function takeForReload(
   set: StagedSet,
   planId = manifest.plan_id,
 ): Promise<EntryRecord> {
-  return writeEntry(store, { ...manifest, in_place_ops: [] }, { ...set, large: true }, "scheduled", planId);
+  const { worker_update: _unused, ...rest } = manifest;
+  return writeEntry(store, { ...rest, in_place_ops: [] }, { ...set, large: true }, "scheduled", planId);
 }
 
 /** Asks the master to reload, once. Throws a retriable MasterError while it is busy or re-executing itself. */
@@ -311,6 +329,7 @@ export async function rollBack(store: StateStore): Promise<boolean> {
     token: restored.token,
     runningPlanId: restored.runningPlanId,
     workerOpsPlanId: touched ? "" : restored.workerOpsPlanId,
+    workerRecord: touched ? store.model.workerRecord : undefined,
     checksums: restored.checksums,
     pendingReload: touched ? "the previous configuration must be reloaded" : null,
     rollbackSet: null,

@@ -13,14 +13,21 @@ import { basicGate, certificateGate, type AgentIdentity, type Gate } from "../au
 import { readApplyBody, type ApplyBody, type BodyOptions } from "./multipart.ts";
 import type { AgentResponse } from "../apply/context.ts";
 
+export interface StateQuery {
+  readonly verify: boolean;
+  readonly plan: boolean;
+  readonly worker: boolean;
+}
+
 export interface ServerHandlers {
   readonly isReady: () => boolean;
-  readonly state: (query: { readonly verify: boolean; readonly plan: boolean }) => Promise<AgentResponse>;
+  readonly state: (query: StateQuery) => Promise<AgentResponse>;
   readonly failingServers: () => Promise<readonly FailingServer[]>;
   /** Checks the manifest before the other parts are read, and throws to reject the request. */
   readonly preview: BodyOptions["onManifest"];
   readonly stagingPath: () => string;
   readonly apply: (body: ApplyBody) => Promise<AgentResponse>;
+  readonly readPlan: (planId: string) => AgentResponse;
   readonly storePlan: (
     plan: { readonly id: string; readonly proof: string },
     blob: AsyncIterable<Uint8Array>,
@@ -149,6 +156,7 @@ async function route(
       return handlers.state({
         verify: url.searchParams.get("verify") === "1",
         plan: url.searchParams.get("plan") !== "0",
+        worker: url.searchParams.get("worker") === "1",
       });
     case "GET /v1/servers":
       return { status: 200, body: { failing: await handlers.failingServers() } };
@@ -159,6 +167,8 @@ async function route(
       over();
       return handlers.apply(body);
     }
+    case "GET /v1/plan":
+      return handlers.readPlan(url.searchParams.get("plan_id") ?? "");
     case "PUT /v1/plan": {
       const blob = piecesOf(request, LIMITS.planBlobBytes, watch());
       const { searchParams: given } = url;

@@ -51,6 +51,7 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   need(manifest.ops.length + manifest.in_place_ops.length <= maxOps, `more than ${maxOps} operations`);
   checkBatches(manifest.op_batches);
   checkChecksums(manifest);
+  checkRecordFields(manifest);
   const { definitions = {}, linger_ms: lingerMs = 0 } = manifest;
   need(
     isCount(lingerMs) && lingerMs <= LIMITS.waitBudgetMs,
@@ -75,6 +76,14 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   checkPathSet(files.map((file) => file.path));
   for (const op of [...manifest.ops, ...manifest.in_place_ops, ...(manifest.op_batches ?? []).flat()])
     checkOp(op, reserved);
+}
+
+function checkRecordFields({ worker_update: update, plan_is_delta: isDelta = false }: Manifest): void {
+  need(typeof isDelta === "boolean", "plan_is_delta is not a boolean");
+  need(
+    update === undefined || (isRecord(update) && isPlanId(update.base_plan_id) && typeof update.views === "string"),
+    "worker_update is not base_plan_id and views",
+  );
 }
 
 /** Validates `op_batches`, the batches that follow `ops`. */

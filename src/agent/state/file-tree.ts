@@ -7,7 +7,7 @@
  *
  * - BASE/current -> .haptic/sets/12
  * - BASE/haproxy.cfg, BASE/maps … -> current/…
- * - BASE/.haptic/{journal, lkg -> sets/9, sets/, staging/, plan}
+ * - BASE/.haptic/{journal, lkg -> sets/9, sets/, staging/, plan, plans/}
  */
 import {
   closeSync,
@@ -107,6 +107,10 @@ export class Tree {
    */
   get planPath(): string {
     return this.#private("plan");
+  }
+
+  get plansDir(): string {
+    return this.#private("plans");
   }
 
   get currentDir(): string {

@@ -23,7 +23,7 @@ import { AgentTreeError } from "../../common/errors.ts";
 import type { WorkerIdentity } from "../../haproxy/index.ts";
 import type { FileKind } from "../../plan/types.ts";
 import type { Op } from "../../plan/ops.ts";
-import type { Token } from "../api.ts";
+import type { Manifest, Token, WorkerRecord } from "../api.ts";
 
 /** Hex digest and size in bytes. */
 export type BlockPair = readonly [digest: string, size: number];
@@ -58,6 +58,8 @@ export interface EntryRecord {
   readonly worker_ops_plan_id: string;
   /** The checksum of that state. Set only if it is an intermediate one that matches no complete set of files. */
   readonly worker_ops_plan_proof?: string;
+  /** Describes the worker before and after the operations of a scheduled entry. */
+  readonly worker_update?: Manifest["worker_update"];
   readonly ops: readonly Op[];
   /** True if the change waits for a reload. `ops` are then only the operations that can run before it. */
   readonly scheduled: boolean;
@@ -69,12 +71,23 @@ export interface EntryRecord {
 
 export type JournalRecord =
   | EntryRecord
-  /** `worker` ran the operations of the entry whose `seq` is `entry`. */
-  | { readonly type: "done"; readonly seq: number; readonly entry: number; readonly worker: WorkerIdentity }
+  /** `worker` ran the operations of the entry whose `seq` is `entry`, except for `missed_ops`. */
+  | {
+      readonly type: "done";
+      readonly seq: number;
+      readonly entry: number;
+      readonly worker: WorkerIdentity;
+      readonly missed_ops?: WorkerRecord["missed_ops"];
+    }
   /** `worker` was loaded from the set of `plan_id`. */
   | { readonly type: "loaded"; readonly seq: number; readonly plan_id: string; readonly worker: WorkerIdentity }
   /** A reload is pending, for example because an operation failed. */
-  | { readonly type: "owed"; readonly seq: number; readonly reason: string }
+  | {
+      readonly type: "owed";
+      readonly seq: number;
+      readonly reason: string;
+      readonly worker_record?: WorkerRecord | undefined;
+    }
   /** The controller sent the applied plan again with a newer fencing token (leader epoch and render number). */
   | { readonly type: "token"; readonly seq: number; readonly token: Token }
   /** These draining servers and backends were deleted from the worker. */

@@ -5,8 +5,8 @@
  */
 import type { WorkerIdentity } from "../../haproxy/index.ts";
 import type { FileKind } from "../../plan/types.ts";
-import { type BlockRef, NO_TOKEN, type Token } from "../api.ts";
-import type { JournalFile, JournalRecord, ReadRecord } from "./journal.ts";
+import { type BlockRef, NO_TOKEN, type Token, type WorkerRecord } from "../api.ts";
+import type { EntryRecord, JournalFile, JournalRecord, ReadRecord } from "./journal.ts";
 import { notePending } from "../worker/removal-queue.ts";
 import { changeFiles, copyFiles } from "./file-index.ts";
 import { keepChecksums } from "./plan-checksums.ts";
@@ -44,6 +44,8 @@ export interface Model {
   workerOpsPlanId: string;
   /** The worker that `runningPlanId` and `workerOpsPlanId` describe. */
   worker: WorkerIdentity | null;
+  /** What that worker has while a reload is pending, if it is known. */
+  workerRecord: WorkerRecord | undefined;
   /** File set checksums of `runningPlanId` and `workerOpsPlanId`, where they differ from the applied plan. */
   checksums: Map<string, string>;
   files: Map<string, StoredFile>;
@@ -66,6 +68,7 @@ export function emptyModel(): Model {
     runningPlanId: "",
     workerOpsPlanId: "",
     worker: null,
+    workerRecord: undefined,
     checksums: new Map(),
     files: new Map(),
     pendingReload: null,
@@ -152,11 +155,12 @@ export function replay(model: Model, { record, blocks }: ReadRecord, checkpointN
 /** Applies an accepted entry to the model. */
 export function applyEntry(
   model: Model,
-  entry: Extract<JournalRecord, { type: "entry" }>,
+  entry: EntryRecord,
   changes: ReadonlyMap<string, StoredFile | null>,
   checkpointName: string | null,
 ): void {
   if (entry.scheduled) keepChecksums(model);
+  model.workerRecord = entry.scheduled ? workerRecordAfter(model, entry) : undefined;
   changeFiles(model.files, changes);
   model.seq = Math.max(model.seq, entry.seq);
   model.generation += 1;
@@ -173,6 +177,20 @@ export function applyEntry(
     model.runningPlanId = entry.plan_id;
   }
   notePending(model, entry.ops);
+}
+
+function workerRecordAfter(
+  { workerRecord, planId, workerOpsPlanId }: Model,
+  entry: EntryRecord,
+): WorkerRecord | undefined {
+  if (entry.worker_update !== undefined) {
+    const { base_plan_id: baseId, views } = entry.worker_update;
+    return { base_plan_id: baseId, plan_id: entry.plan_id, views, missed_ops: [] };
+  }
+  // The controller did not say where these operations lead.
+  if (entry.ops.length > 0) return undefined;
+  const isUpToDate = planId !== "" && workerOpsPlanId === planId;
+  return workerRecord ?? (isUpToDate ? { base_plan_id: planId, plan_id: planId, missed_ops: [] } : undefined);
 }
 
 /**
@@ -195,6 +213,8 @@ export function applyRecord(model: Model, record: Exclude<JournalRecord, { type:
   switch (record.type) {
     case "done":
       model.worker = record.worker;
+      if (model.workerRecord !== undefined && record.missed_ops !== undefined)
+        model.workerRecord = { ...model.workerRecord, missed_ops: record.missed_ops };
       if (model.pendingReload === inProgressReason(record.entry)) {
         model.pendingReload = null;
         model.rollbackSet = null;
@@ -204,6 +224,7 @@ export function applyRecord(model: Model, record: Exclude<JournalRecord, { type:
       model.runningPlanId = record.plan_id;
       model.workerOpsPlanId = record.plan_id;
       keepChecksums(model);
+      model.workerRecord = undefined;
       model.worker = record.worker;
       model.pendingReload = null;
       model.rollbackSet = null;
@@ -212,6 +233,7 @@ export function applyRecord(model: Model, record: Exclude<JournalRecord, { type:
       break;
     case "owed":
       model.pendingReload = record.reason;
+      model.workerRecord = record.worker_record;
       model.workerOpsPlanId = "";
       break;
     case "token":

@@ -5,7 +5,7 @@
 import { crc32 } from "node:zlib";
 import type { WorkerIdentity } from "../../haproxy/index.ts";
 import type { FileKind } from "../../plan/types.ts";
-import type { Token } from "../api.ts";
+import type { Token, WorkerRecord } from "../api.ts";
 import { diffFiles } from "./file-index.ts";
 import type { Model, StoredBlock, StoredFile } from "./model.ts";
 
@@ -20,6 +20,7 @@ export interface StateDocument {
   readonly running_plan_id: string;
   readonly worker_ops_plan_id: string;
   readonly worker: WorkerIdentity | null;
+  readonly worker_record?: WorkerRecord | undefined;
   /** Pairs of plan ID and file set checksum. */
   readonly proofs?: readonly (readonly [string, string])[];
   readonly owed: string | null;
@@ -80,6 +81,7 @@ function headOf(model: Model, createdAt: number, folder: number): Omit<StateDocu
     running_plan_id: model.runningPlanId,
     worker_ops_plan_id: model.workerOpsPlanId,
     worker: model.worker,
+    worker_record: model.workerRecord,
     ...(model.checksums.size > 0 && { proofs: [...model.checksums] }),
     owed: model.pendingReload,
     former: model.rollbackSet,
@@ -106,6 +108,7 @@ export function decodeState(document: StateDocument): Model {
     runningPlanId: document.running_plan_id,
     workerOpsPlanId: document.worker_ops_plan_id,
     worker: document.worker,
+    workerRecord: document.worker_record,
     checksums: new Map(document.proofs ?? []),
     files,
     pendingReload: document.owed,

@@ -18,7 +18,7 @@ import {
   type WorkerInfo,
 } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
-import type { ApplyResult } from "../api.ts";
+import type { ApplyResult, WorkerRecord } from "../api.ts";
 import { ensureSet } from "../lifecycle/bootstrap.ts";
 import { emptyInventory, nameResolver, readInventory, recordOps, type Inventory } from "../worker/inventory.ts";
 import { RemovalSchedule } from "../worker/removal-queue.ts";
@@ -105,6 +105,12 @@ export class StateStore {
   /** The last `seq` that a checkpoint may include. An entry whose operations are running stays in the journal. */
   get #checkpointableSeq(): number {
     return this.#open === undefined ? this.model.seq : this.#open.entry.seq - 1;
+  }
+
+  /** The plans that a leader may need: the applied one, the targets of a rollback or revert, and the worker's. */
+  get plansInUse(): string[] {
+    const { planId, runningPlanId, workerRecord: worker } = this.model;
+    return [planId, runningPlanId, this.tree.lkgPlanId, ...(worker ? [worker.base_plan_id, worker.plan_id] : [])];
   }
 
   get pendingEntries(): readonly EntryRecord[] {
@@ -202,6 +208,7 @@ export class StateStore {
     this.model.planId = "";
     this.model.runningPlanId = "";
     this.model.workerOpsPlanId = "";
+    this.model.workerRecord = undefined;
   }
 
   /**
@@ -258,10 +265,10 @@ export class StateStore {
 
   /**
    * Marks a reload as pending. If the journal write fails, recovery still sees that the last entry has no `done`
-   * record.
+   * record. Without `workerRecord`, the worker's state becomes unknown.
    */
-  requireReload(reason: string): void {
-    const record = { type: "owed", seq: this.nextSeq(), reason } as const;
+  requireReload(reason: string, workerRecord?: WorkerRecord): void {
+    const record = { type: "owed", seq: this.nextSeq(), reason, worker_record: workerRecord } as const;
     try {
       this.append(record);
     } catch {

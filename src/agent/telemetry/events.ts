@@ -22,6 +22,7 @@ export type AgentNote =
   /** The result of a reload. `lost` means that HAProxy reported none. */
   | { readonly what: "reload"; readonly result: "loaded" | "refused" | "lost" }
   | { readonly what: "rollback" }
+  | { readonly what: "plan not stored"; readonly error: unknown }
   | { readonly what: "operation refused"; readonly kind: OpKind }
   /**
    * The deletion of drained servers or backends: waiting (`deferred`), completed (`done`), made unnecessary by a reload

@@ -195,6 +195,8 @@ export class AgentMetrics {
     switch (note.what) {
       case "reload":
         return counters.reloads.inc({ result: note.result });
+      case "plan not stored":
+        return undefined;
       case "rollback":
         return counters.rollbacks.inc();
       case "operation refused":

@@ -36,6 +36,8 @@ export class AgentMonitor {
       this.broken = note.invariant;
       this.#log.error({ event: "agent.invariant_violated", invariant: note.invariant }, "Internal invariant violated");
     }
+    if (note.what === "plan not stored")
+      this.#log.warn({ event: "agent.plan_not_stored", err: note.error }, "Failed to store the plan");
     if (note.what === "divergence")
       this.#log.warn(
         { event: "agent.worker_diverged", object: note.object, difference: note.text },

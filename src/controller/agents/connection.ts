@@ -8,10 +8,11 @@ export function connectAgents(transport: AgentTransport): AgentConnect {
     // Callers limit each request with its signal.
     const client = createAgentClient({ ...transport, responseTimeoutMs: 0, url: `${scheme}://${address}` });
     return {
-      state: ({ verify, plan }, signal) => client.state({ verify, plan }, signal),
+      state: (options, signal) => client.state(options, signal),
       apply: (manifest, parts, signal, blob) =>
         client.apply(manifest, new Map(parts.map(({ path, bytes }) => [path, bytes])), blob, signal),
       storePlan: async (planId, blob, signal) => (await client.putPlan(planId, blob, signal)).kind === "stored",
+      readPlan: (planId, signal) => client.getPlan(planId, signal),
       failingServers: (signal) => client.failingServers(signal),
       close: () => client.close(),
     };

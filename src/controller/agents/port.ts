@@ -16,12 +16,17 @@ export interface ApplyPart {
 }
 
 export interface AgentPort {
-  /** `verify` re-hashes the pod's files; `plan` asks for the serialized plan that the pod stores. */
-  state(options: { readonly verify: boolean; readonly plan: boolean }, signal: AbortSignal): Promise<AgentState>;
+  /** `verify` re-hashes the pod's files; `plan` asks for its plan's snapshot, and `worker` for its worker's record. */
+  state(
+    options: { readonly verify: boolean; readonly plan: boolean; readonly worker?: boolean },
+    signal: AbortSignal,
+  ): Promise<AgentState>;
   /** The pod stores `blob`, the serialized plan, if it accepts the apply. */
   apply(manifest: Manifest, parts: readonly ApplyPart[], signal: AbortSignal, blob?: Uint8Array): Promise<ApplyAnswer>;
-  /** Resolves to false if the pod has another plan by now. The caller reuses the blob's memory afterwards. */
+  /** Resolves to false if the pod has no use for this plan any more. The caller reuses the blob's memory afterwards. */
   storePlan(planId: string, blob: Uint8Array, signal: AbortSignal): Promise<boolean>;
+  /** A snapshot and the deltas that lead from it to this plan. Empty if the pod does not have it. */
+  readPlan(planId: string, signal: AbortSignal): Promise<Buffer[]>;
   failingServers(signal: AbortSignal): Promise<readonly FailingServer[]>;
   close(): Promise<void>;
 }

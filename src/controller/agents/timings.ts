@@ -46,6 +46,7 @@ export function withTimings(
       },
       storePlan: (planId, blob, signal) =>
         limit("syncTimeout", signal, (limited) => port.storePlan(planId, blob, limited)),
+      readPlan: (planId, signal) => limit("syncTimeout", signal, (limited) => port.readPlan(planId, limited)),
       failingServers: (signal) => port.failingServers(signal),
       close: () => port.close(),
     };

@@ -10,7 +10,7 @@ import {
   PLAN_SCHEMA_VERSION,
   SMALL_SET_LIMITS,
 } from "../../agent/api.ts";
-import type { AgentState, ApplyResult, Manifest, ManifestFile, Token } from "../../agent/api.ts";
+import type { AgentState, ApplyResult, Manifest, ManifestFile, Token, WorkerRecord } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
 import { diffPlans, planChecksum, splices, WORKER_BEHIND } from "../../plan/index.ts";
 import type { DiffOptions } from "../../plan/index.ts";
@@ -45,7 +45,12 @@ export interface PodState {
   readonly token: Token;
   /** The reason for a pending reload that the agent itself needs; "" if there is none. */
   readonly pendingReload: string;
+  /** The pod has a snapshot of the applied plan. */
   readonly blobStored: boolean;
+  /** The pod can describe the applied plan, from a snapshot and any deltas. */
+  readonly isRecorded: boolean;
+  /** From the last state read. */
+  readonly worker: WorkerRecord | undefined;
   readonly haproxyVersion: string;
   readonly agentOps: AgentState["agent_ops"];
   readonly features: readonly string[];
@@ -61,6 +66,8 @@ export interface Delivery {
   readonly parts: readonly ApplyPart[];
   readonly verdict: PlanDiff["verdict"];
   readonly reasons: readonly string[];
+  /** The plan that the request is a difference from, if it is one. */
+  readonly baseline?: RenderPlan;
   /** The states that the worker may be in after this request, if the reload is deferred. */
   readonly workers?: readonly KnownWorker[];
 }
@@ -88,6 +95,8 @@ export function podStateOf(state: AgentState): PodState {
     token: state.applied_token,
     pendingReload: state.reload_owed ?? "",
     blobStored: state.applied_plan_stored,
+    isRecorded: state.applied_plan_recorded === true,
+    worker: state.worker_record,
     haproxyVersion: state.haproxy?.version ?? "",
     agentOps: state.agent_ops,
     features: state.features,
@@ -206,7 +215,7 @@ export function deltaDelivery(
   }
   // A worker that is behind the applied plan has a pending or rejected reload. Only a reload can bring it up to date.
   const behind = pod.pendingReload === "" ? WORKER_BEHIND : agentReload(pod.pendingReload);
-  const worker = pod.workerOps === pod.applied ? [] : [behind];
+  const worker = pod.workerOps === pod.applied && pod.worker === undefined ? [] : [behind];
   const reload = diff.verdict === "reload" || worker.length > 0;
   const inPlace = reload
     ? inPlaceChange({ plan, baseline, diff, options, workerOps: pod.workerOps, known })
@@ -237,6 +246,7 @@ export function deltaDelivery(
     parts,
     verdict: reload ? "reload" : diff.verdict,
     reasons: describeReasons([...diff.reloads, ...worker]),
+    baseline,
     workers: inPlace?.workers ?? [],
   };
 }

@@ -3,13 +3,12 @@
  * apply is the request that brings a pod to a plan. Agents reject requests with the epoch of an earlier leader.
  */
 import type { PodRef } from "../../../machines/controller/events.ts";
-import type { AgentState, AppliedMode, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
+import type { AppliedMode, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
 import { AgentClientError, ControllerError } from "../../common/errors.ts";
 import {
   agentVersion,
-  decodePlan,
-  encodePlan,
-  planChecksum,
+  encodeSnapshot,
+  missedOps,
   REFUSED_PLAN,
   UNKNOWN_BASELINE,
   WHOLE_SET,
@@ -30,7 +29,10 @@ import {
 } from "./apply-request.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
-import { blobForApply, type KnownWorker, restoredWorkers, storedWorker, workersAfterFailure } from "./in-place.ts";
+import type { KnownWorker } from "./in-place.ts";
+import { storedWorker } from "./older-releases.ts";
+import { viewAfterRuntimeUpdate } from "./partial-update.ts";
+import { PodRecord } from "./pod-record.ts";
 import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
 import { describeRejection } from "./apply-error.ts";
 import { agentReasons, agentReload, describeReasons } from "./reload-reasons.ts";
@@ -69,7 +71,10 @@ export interface PodSessionsDeps {
 interface Session {
   readonly pod: PodRef;
   readonly port: AgentPort;
+  readonly record: PodRecord;
   state: PodState | undefined;
+  /** The last apply left a reload pending. */
+  wasDeferred: boolean;
   /** The last known applied plan and the last one sent. The next change is a difference from one of them. */
   baseline: string;
   sent: string;
@@ -78,7 +83,7 @@ interface Session {
    * read.
    */
   lastSeenReloadAt: string | undefined;
-  /** The possible states of a worker that waits for a reload. */
+  /** The possible states of a worker that waits for a reload, in case its agent has no record of it. */
   workers: readonly KnownWorker[];
 }
 
@@ -119,9 +124,12 @@ export class PodSessions {
     }
     for (const pod of pods) {
       if (this.#sessions.has(pod.id)) continue;
+      const port = this.#deps.connect(pod.address);
       this.#sessions.set(pod.id, {
         pod,
-        port: this.#deps.connect(pod.address),
+        port,
+        record: new PodRecord(port, this.#deps.plans, this.#deps.pause),
+        wasDeferred: false,
         state: undefined,
         baseline: "",
         sent: "",
@@ -173,7 +181,7 @@ export class PodSessions {
     // Read the state again if a reload was deferred. It may have happened since, and stale state would request another
     // one.
     let { state } = session;
-    if (state === undefined || state.workerOps !== state.applied) {
+    if (state === undefined || session.wasDeferred || state.worker !== undefined || state.workerOps !== state.applied) {
       state = await this.#read(session, false, signal);
     }
     if (this.#isTaken(state.token)) return { kind: "deposed", epoch: state.token.leader_epoch + 1 };
@@ -182,8 +190,8 @@ export class PodSessions {
     let delivery = await this.#delivery(session, plan, token, form, signal);
     for (let attempt = 0; ; attempt += 1) {
       assertWithinLimits(delivery, state);
-      const { manifest, parts, reasons } = delivery;
-      const blob = await blobForApply(plan, delivery.workers ?? [], this.#deps.pause);
+      const { parts, reasons } = delivery;
+      const { manifest, blob } = await session.record.attachTo(delivery, plan, state);
       const reply = await this.#post(session, manifest, parts, reasons, signal, blob).catch(replyIfUnavailable);
       if (reply.kind !== "missing") return reply;
       if (attempt > 0 || form === "delta") return { kind: "baseline_unknown" };
@@ -242,8 +250,8 @@ export class PodSessions {
   }
 
   /**
-   * Uploads the serialized plan. A plan that is no longer cached or is too large is skipped, and the next controller
-   * then sends the pod the whole file set instead of a difference.
+   * Uploads a snapshot of the plan, which replaces the pod's deltas up to it. A plan that is no longer cached or is too
+   * large is skipped.
    */
   async storeBlob(podId: string, planId: string, signal: AbortSignal): Promise<BlobReport> {
     const started = this.#deps.now();
@@ -258,13 +266,15 @@ export class PodSessions {
     const buffer = this.#spareBuffer;
     this.#spareBuffer = undefined;
     const worker = storedWorker(session.workers, session.state?.workerOps ?? "", plan);
-    const blob = await encodePlan(plan, this.#deps.pause, buffer, worker);
+    const blob = await encodeSnapshot(plan, this.#deps.pause, buffer, worker);
+    session.record.isPlanTooLarge = blob === undefined;
     if (signal.aborted && blob !== undefined) this.#spareBuffer = Buffer.from(blob.buffer);
     signal.throwIfAborted();
     if (blob === undefined) return;
     const stored = await session.port.storePlan(planId, blob, signal);
     this.#spareBuffer = Buffer.from(blob.buffer);
-    if (stored && session.state?.applied === planId) session.state = { ...session.state, blobStored: true };
+    if (stored && session.state?.applied === planId)
+      session.state = { ...session.state, blobStored: true, isRecorded: true };
   }
 
   async close(): Promise<void> {
@@ -274,7 +284,7 @@ export class PodSessions {
   }
 
   async #read(session: Session, verify: boolean, signal: AbortSignal): Promise<PodState> {
-    const agentState = await session.port.state({ verify, plan: false }, signal);
+    const agentState = await session.port.state({ verify, plan: false, worker: true }, signal);
     const state = podStateOf(agentState);
     this.#storeState(session, state);
     this.#recordOwnReload(session, agentState.own_reload);
@@ -339,40 +349,21 @@ export class PodSessions {
     if (state === undefined) throw new ControllerError(`the state of pod ${session.pod.name} is unknown`);
     if (form === "full") return fullDelivery(plan, state, token, describeReasons([WHOLE_SET]));
     if (state.skew !== undefined) return fullDelivery(plan, state, token, describeReasons([agentVersion(state.skew)]));
-    const baseline = await this.#baseline(session, state, signal);
+    const baseline = await session.record.readBaseline(state, signal);
     if (baseline === undefined) return fullDelivery(plan, state, token, describeReasons([UNKNOWN_BASELINE]));
-    const delivery = deltaDelivery(plan, baseline, state, token, session.workers);
+    const workers = await session.record.readWorkers(state, baseline, session.workers, signal);
+    const delivery = deltaDelivery(plan, baseline, state, token, workers);
     session.workers = delivery.workers ?? [];
     return delivery;
   }
 
-  /**
-   * Returns the pod's applied plan, from the cache or else from the pod's stored blob. That also describes a worker which
-   * an earlier leader left waiting for a reload.
-   */
-  async #baseline(session: Session, state: PodState, signal: AbortSignal): Promise<RenderPlan | undefined> {
-    if (state.applied === "") return undefined;
-    const { applied: checksum } = state.checksums;
-    // The id alone is not enough: the pod's checksum must match too.
-    const isOf = (plan: RenderPlan): boolean => checksum === "" || planChecksum(plan) === checksum;
-    const held = this.#deps.plans.get(state.applied);
-    if (held !== undefined && !isOf(held)) return undefined;
-    const isWorkerUnknown = state.workerOps !== state.applied && session.workers.length === 0;
-    if (!state.blobStored || (held !== undefined && !isWorkerUnknown)) return held;
-    const full: AgentState = await session.port.state({ verify: false, plan: true }, signal);
-    this.#storeState(session, podStateOf(full));
-    if (full.applied_plan === undefined || full.applied_plan_id !== state.applied) return held;
-    try {
-      const blob = Buffer.from(full.applied_plan, "base64");
-      const plan = held ?? (await decodePlan(blob, this.#deps.pause));
-      if (plan.id !== state.applied || !isOf(plan)) return undefined;
-      if (held === undefined) this.#deps.plans.put(plan);
-      if (isWorkerUnknown) session.workers = restoredWorkers(blob, state.workerOps, plan);
-      return plan;
-    } catch {
-      // The stored plan is damaged or has another format version, so the pod gets all files.
-      return undefined;
-    }
+  /** The worker after a runtime update that ended in a deferred reload. */
+  #workersAfterFailure(manifest: Manifest, result: ApplyResult): KnownWorker[] {
+    const baseline = this.#deps.plans.get(manifest.expected_prev_plan_id);
+    const plan = this.#deps.plans.get(manifest.plan_id);
+    if (baseline === undefined || plan === undefined) return [];
+    const missed = missedOps(operationsOf(manifest), result.op_results);
+    return [{ id: result.worker_ops_plan_id, view: viewAfterRuntimeUpdate(baseline, plan, missed) }];
   }
 
   #filesOf(planId: string): PlanFile[] {
@@ -404,10 +395,8 @@ export class PodSessions {
     const { result } = response;
     const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);
     this.#served = this.#deps.epoch();
-    if (manifest.mode === "auto" && result.mode === "scheduled") {
-      const baseline = this.#deps.plans.get(session.baseline);
-      if (baseline !== undefined) session.workers = workersAfterFailure(baseline, result);
-    }
+    session.wasDeferred = result.mode === "scheduled";
+    if (manifest.mode === "auto" && session.wasDeferred) session.workers = this.#workersAfterFailure(manifest, result);
     this.#storeState(session, afterApply(session.state, result));
     const message = result.ok ? "" : describeRejection(result, this.#filesOf(manifest.plan_id));
     this.#deps.onApply({
@@ -469,6 +458,8 @@ function afterApply(before: PodState | undefined, result: ApplyResult): PodState
     token: result.applied_token,
     pendingReload: result.reload_owed ?? "",
     blobStored: before.blobStored && !moved,
+    isRecorded: result.applied_plan_recorded === true,
+    worker: undefined,
     haproxyVersion: result.haproxy?.version ?? before.haproxyVersion,
     files: moved ? undefined : before.files,
     loaded: loadedAfter(before, result),

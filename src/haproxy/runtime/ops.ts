@@ -135,7 +135,8 @@ function addBackend(op: Op, context: OpsContext): Step {
     lines: [words.join(" ")],
     check: ([reply]) => {
       const text = reply?.text.trimEnd() ?? "";
-      const mayExist = context.redo || context.revived?.has(op.backend ?? "") === true;
+      // In-place operations add a backend again if an earlier update stopped before publishing it.
+      const mayExist = context.redo || context.isInPlace === true || context.revived?.has(op.backend ?? "") === true;
       if (mayExist && text.includes(`name is already used by other proxy 'backend ${op.backend}'`)) return done;
       // A backend that cannot take servers is registered too, but its reply ends with a note in brackets.
       return outcome(text.endsWith("New backend registered."), reply);

@@ -2,4 +2,4 @@
 export { diffInPlace, type InPlaceDiff } from "./diff.ts";
 export { compileFieldPattern } from "./map-format.ts";
 export { decodeView, encodeView } from "./stored-view.ts";
-export { type WorkerView, workerView } from "./worker-view.ts";
+export { backendOf, type WorkerView, workerView } from "./worker-view.ts";

@@ -2,6 +2,7 @@
  * Serializes the view of a waiting worker as its differences from the applied plan. It is stored on the pod with that
  * plan, so that a new leader knows what is loaded and which backends stand in.
  */
+import { keepsContent } from "../blob.ts";
 import { assemblePlan, fileDigest, type PlanTrees, profileDigest, structureDigest } from "../plan.ts";
 import { blockOf } from "../tree/chunks.ts";
 import { treeDifferences, type ValueDigest } from "../tree/keyed-tree.ts";
@@ -11,8 +12,8 @@ import type { EntryOverride, WorkerView } from "./worker-view.ts";
 /** JSON has no undefined, so null stands for an absent value. */
 type Entries<V> = readonly (readonly [key: string, value: V | null])[];
 
-/** `blocks` holds the content in base64, and is empty if it is not needed. */
-type StoredFile = Omit<PlanFile, "blocks"> & { readonly blocks: readonly string[] };
+/** `blocks` is empty if it is not needed. A block is its content in base64, or its index in the base's file. */
+type StoredFile = Omit<PlanFile, "blocks"> & { readonly blocks: readonly (string | number)[] };
 
 interface StoredView {
   /** The agent's `worker_ops_plan_id` that this view describes. */
@@ -47,18 +48,23 @@ const same = <V>(value: V): V => value;
 const withoutContent = (file: PlanFile): StoredFile => ({ ...file, blocks: [] });
 
 /** As in a stored plan, only maps and crt-lists keep their content, because they are compared entry by entry. */
-const storeFile = (file: PlanFile): StoredFile =>
-  file.kind === "map" || file.kind === "crtlist"
-    ? { ...file, blocks: file.blocks.map(({ bytes }) => Buffer.from(bytes).toString("base64")) }
-    : withoutContent(file);
+function storeFile(file: PlanFile, shared: PlanFile | undefined): StoredFile {
+  if (!keepsContent(file)) return withoutContent(file);
+  const indexes = new Map(shared?.kind === file.kind ? shared.blocks.map(({ digest }, index) => [digest, index]) : []);
+  const blocks = file.blocks.map(({ digest, bytes }) => indexes.get(digest) ?? Buffer.from(bytes).toString("base64"));
+  return { ...file, blocks };
+}
 
-function restoreFile(file: StoredFile): PlanFile {
-  const blocks = file.blocks.map((text) => blockOf(Buffer.from(text, "base64")));
+function restoreFile(file: StoredFile, base: RenderPlan): PlanFile {
+  const blocks = file.blocks.map((block) =>
+    typeof block === "number" ? base.files.get(file.path)!.blocks[block]! : blockOf(Buffer.from(block, "base64")),
+  );
   const unknown = { digest: file.digest, size: file.size, bytes: new Uint8Array(0) };
   return { ...file, blocks: blocks.length === 0 && file.size > 0 ? [unknown] : blocks };
 }
 
-export function encodeView(worker: string, view: WorkerView): Buffer {
+/** `sharesBlocks` leaves out the content that the base has too. Older controllers cannot read that form. */
+export function encodeView(worker: string, view: WorkerView, { sharesBlocks = false } = {}): Buffer {
   const { base, running, configuration, isAssumed } = view;
   const stored: StoredView = {
     worker,
@@ -71,7 +77,7 @@ export function encodeView(worker: string, view: WorkerView): Buffer {
       files: pack(differences(base.files, running.files, fileDigest), withoutContent),
     },
     backends: pack(view.backends, same),
-    files: pack(view.files, storeFile),
+    files: pack(view.files, (file) => storeFile(file, sharesBlocks ? base.files.get(file.path) : undefined)),
     entries: Array.from(view.entries, ([path, entries]) => [path, [...entries]]),
   };
   return Buffer.from(JSON.stringify(stored));
@@ -89,7 +95,7 @@ export function decodeView(bytes: Buffer, worker: string, base: RenderPlan): Wor
     running: assemblePlan({
       structure: trees.structure.update(unpack(stored.running.structure, same)),
       profiles: trees.profiles.update(unpack(stored.running.profiles, same)),
-      files: trees.files.update(unpack(stored.running.files, restoreFile)),
+      files: trees.files.update(unpack(stored.running.files, (file) => restoreFile(file, base))),
       backends: trees.backends,
       maps: trees.maps,
     }),
@@ -97,7 +103,7 @@ export function decodeView(bytes: Buffer, worker: string, base: RenderPlan): Wor
     base,
     isAssumed: stored.isAssumed,
     backends: unpack(stored.backends, same),
-    files: unpack(stored.files, restoreFile),
+    files: unpack(stored.files, (file) => restoreFile(file, base)),
     entries: new Map(stored.entries.map(([path, entries]) => [path, new Map(entries)])),
   };
 }

@@ -32,7 +32,7 @@ export interface WorkerView {
 
 /** A worker that runs exactly this plan, or is assumed to. */
 export function workerView(plan: RenderPlan, isAssumed = false): WorkerView {
-  const configuration = plan.origins?.configuration.id;
+  const configuration = plan.origins?.configuration.id ?? plan.renderedBy;
   return {
     running: plan,
     configuration,

@@ -50,7 +50,8 @@ export interface Pod {
   /** A one-shot runtime command on a connection of its own. */
   runtime(line: string): Promise<string>;
   startHaproxy(): Promise<void>;
-  startAgent(): Promise<void>;
+  /** `run` is the entry point of another release's agent. */
+  startAgent(run?: typeof runAgent): Promise<void>;
   /** Kills master and worker. */
   killHaproxy(): Promise<void>;
   close(): Promise<void>;
@@ -125,8 +126,8 @@ export async function startPod(options: PodOptions): Promise<Pod> {
       master.stdout!.pipe(log, { end: false });
       master.stderr!.pipe(log, { end: false });
     },
-    async startAgent() {
-      agent = await runAgent({
+    async startAgent(run = runAgent) {
+      agent = await run({
         baseDir,
         listen,
         ...(basic === undefined ? { tlsDir: options.identities.agentDir, tlsClientName: CLIENT_NAME } : { basic }),

@@ -113,7 +113,6 @@ podSuite("a pending reload", { agent }, (test) => {
   test("after a controller failover during a pending reload, the new leader applies endpoint and allow list changes immediately", async (pod) => {
     const outcomes = (...hosts: string[]) => Promise.all(hosts.map((host) => pod.outcome(host, { from: "127.0.0.9" })));
     await pod.failOver();
-    pod.actLarge();
     await defer(pod, sticky("e", allow("127.0.0.8/29")), serving("sticky", [one]), httpRoute("new", "web"));
     assert.equal(await outcomes("sticky.test", "new.gateway.test", "moved.test"), ["app-1", "app-2", 503]);
     await pod.uploadPlan();
@@ -122,7 +121,7 @@ podSuite("a pending reload", { agent }, (test) => {
     assert.equal(await outcomes("sticky.test", "newer.gateway.test", "moved.test"), ["app-2", "app-2", 503]);
   });
 
-  test("a new controller leader updates allow lists and endpoints without knowing HAProxy's last configuration", async (pod) => {
+  test("a new controller leader updates allow lists and endpoints although the pod's snapshot is outdated", async (pod) => {
     await pod.failOver({ hasPlans: true });
     await defer(pod, annotated("guarded", "web", allow("127.0.0.1/32")), serving("web", [three]));
     assert.equal(

@@ -7,7 +7,6 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
 import { connectAgents } from "../../../src/controller/agents/connection.ts";
-import type { AgentConnect } from "../../../src/controller/agents/port.ts";
 import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
 import { PlanCache } from "../../../src/controller/reconcile/plan-cache.ts";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
@@ -44,17 +43,9 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
   let [seq, epoch] = [0, 1];
   let rendered: Rendered;
   let last: ApplyRecord;
-  let isLarge = false;
-  const connectAgent: AgentConnect = (to) => {
-    const port = connectAgents({ tls: { dir: identities.controllerDir, serverName: SERVER_NAME } })(to);
-    return {
-      ...port,
-      apply: (manifest, parts, signal, blob) => port.apply(manifest, parts, signal, isLarge ? undefined : blob),
-    };
-  };
-  const connect = () => {
-    const made = new PodSessions({
-      connect: connectAgent,
+  const connect = (release = { PodSessions, connectAgents }) => {
+    const made = new release.PodSessions({
+      connect: release.connectAgents({ tls: { dir: identities.controllerDir, serverName: SERVER_NAME } }),
       plans,
       epoch: () => epoch,
       seq: () => seq,
@@ -94,15 +85,16 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
       return reply.mode;
     },
     reasons: () => last.reasons.join("\n"),
-    /** From now on the pod stores a plan only on `uploadPlan`, as for a large configuration. */
-    actLarge: () => void (isLarge = true),
+    /** Marks the applied plan as the last good one. */
+    promote: () => sessions.promote("pod", rendered.result.plan.id, AbortSignal.timeout(60_000)),
+    revert: () => sessions.revert("pod", rendered.result.plan.id, AbortSignal.timeout(60_000)),
     uploadPlan: () => sessions.storeBlob("pod", rendered.result.plan.id, AbortSignal.timeout(60_000)),
     /** Another leader takes over. It knows only what the pod stores, unless it has rendered the plans itself. */
-    async failOver({ hasPlans = false } = {}) {
+    async failOver({ hasPlans = false, release } = {}) {
       if (!hasPlans) plans = new PlanCache();
       await sessions.close();
       epoch += 1;
-      sessions = connect();
+      sessions = connect(release);
     },
     /** Starts a request whose body the backend echoes while it is being sent. */
     async openStream(host: string) {

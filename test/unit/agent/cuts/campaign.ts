@@ -129,7 +129,7 @@ class Campaign {
       workerSocket: join(this.#base, "worker.sock"),
       now: () => this.#clock(),
     });
-    this.#plans = new PlanStore(this.#store.tree);
+    this.#plans = new PlanStore(this.#store.tree, () => this.#store.plansInUse);
     await this.#plans.load();
     return this.#store.recover();
   }
@@ -226,9 +226,15 @@ class Campaign {
       changes.commitEntry(store, entry, outcome.set);
     } catch {
       // As in the agent's state machine: the journal entry is already written, so complete the change with a reload.
-      await changes.requireReload(store, entry, outcome.set, "the operations cannot be noted as done");
+      await changes.requireReload(
+        store,
+        entry,
+        outcome.set,
+        "the operations cannot be noted as done",
+        entry.ops.map(() => ({ ok: true, output: "" })),
+      );
     }
-    if (this.#random() < 0.2) await this.#plans.store(next.planId, [Buffer.from(`plan ${next.planId}`)]);
+    if (this.#random() < 0.2) await this.#plans.store(next.planId, [Buffer.from(`plan ${next.planId}`)], () => true);
   }
 
   /** Applies a file set with a reload. With `refused`, HAProxy rejects it and the previous set is restored. */
@@ -389,7 +395,7 @@ class Campaign {
     if (folded.current !== claim) this.#violation(`${what}: claims ${claim}, the files are ${folded.current}`);
     for (const remark of folded.remarks) this.#violation(`${what}: ${remark}`);
     if (!(await this.#store.tree.verify())) this.#violation(`${what}: the agent's own check fails`);
-    const plan = await this.#plans.read(claim);
+    const plan = await this.#plans.readPublished(claim);
     if (plan !== undefined && plan.toString() !== `plan ${claim}`) this.#violation(`${what}: the plan is another one`);
     const files = this.#sets.get(claim);
     if (files === undefined) return this.newTree();

@@ -1,0 +1,86 @@
+/** Works out what a worker has after an update of which some operations did not run. It does no I/O. */
+import {
+  backendOf,
+  type BackendRecord,
+  changedEntries,
+  fileDigest,
+  type MissedOp,
+  type PlanFile,
+  type RenderPlan,
+  treeDifferences,
+  type WorkerView,
+  workerView,
+} from "../../plan/index.ts";
+
+/** The worker without any operation of an update, and with all of them. */
+export interface WorkerChange {
+  readonly before: WorkerView;
+  readonly after: WorkerView;
+}
+
+const isTls = ({ kind }: MissedOp): boolean => /^(cert|ca|crtlist|jwt)_/.test(kind);
+const isPattern = ({ kind }: MissedOp): boolean => /^(map|acl)_/.test(kind);
+const loadsCertificate = ({ kind }: MissedOp): boolean => /^(cert_(new|set)|crtlist_add)$/.test(kind);
+
+const fileOf = ({ files, base }: WorkerView, path: string): PlanFile | undefined =>
+  files.has(path) ? files.get(path) : base.files.get(path);
+
+/** The worker after an update from `base` to `plan` that was meant to need no reload. */
+export function viewAfterRuntimeUpdate(base: RenderPlan, plan: RenderPlan, missed: readonly MissedOp[]): WorkerView {
+  const before = workerView(base);
+  const [first] = missed;
+  if (first === undefined || !loadsCertificate(first))
+    return viewWithout(missed, { before, after: { ...before, base: plan, isAssumed: missed.some(isTls) } });
+  // Certificates and CA files come first, and the agent stops at a rejected certificate.
+  const missedPaths = new Set(missed.map(({ path }) => path));
+  const files = new Map<string, PlanFile>();
+  for (const { key, after } of treeDifferences(base.files, plan.files, fileDigest))
+    if (after !== undefined && ["cert", "ca", "crtlist"].includes(after.kind) && !missedPaths.has(key))
+      files.set(key, after);
+  return { ...before, files };
+}
+
+/** `after`, but every server, backend, map entry and file with a missed operation is as it was `before`. */
+export function viewWithout(missed: readonly MissedOp[], change: WorkerChange): WorkerView {
+  const { before, after } = change;
+  if (missed.length === 0) return after;
+  const backends = new Map(after.backends);
+  for (const [name, ops] of Map.groupBy(missed, ({ backend }) => backend))
+    if (name !== undefined) backends.set(name, backendWithout(ops, backendOf(before, name), backendOf(after, name)));
+  const files = new Map(after.files);
+  const entries = new Map(after.entries);
+  for (const [path, ops] of Map.groupBy(missed, (op) => op.path)) {
+    // The other operations on such a crt-list have run, and repeating them would duplicate its entries.
+    if (path === undefined || ops.every(({ kind, skipped }) => kind.startsWith("crtlist_") && !skipped)) continue;
+    const isByKey = ops.every(({ key }) => key !== undefined);
+    if (!isByKey) files.set(path, fileOf(before, path));
+    const overrides = isByKey ? entriesWithout(ops, path, change) : before.entries.get(path);
+    if (overrides === undefined) entries.delete(path);
+    else entries.set(path, overrides);
+  }
+  // A rejected entry may be the guard of a route that is added later, and HAProxy may reject it again.
+  const isAssumed = after.isAssumed || missed.some((op) => isPattern(op) && !op.skipped);
+  return { ...after, backends, files, entries, isAssumed };
+}
+
+function backendWithout(
+  ops: readonly MissedOp[],
+  before: BackendRecord | undefined,
+  after: BackendRecord | undefined,
+): BackendRecord | undefined {
+  const names = new Set(ops.map(({ server }) => server));
+  if (after === undefined || names.has(undefined)) return before;
+  const unchanged = before?.servers.filter(({ name }) => names.has(name)) ?? [];
+  return { ...after, servers: [...after.servers.filter(({ name }) => !names.has(name)), ...unchanged] };
+}
+
+function entriesWithout(ops: readonly MissedOp[], path: string, { before, after }: WorkerChange) {
+  const changes = changedEntries(fileOf(before, path)!, fileOf(after, path)!);
+  const overrides = new Map(after.entries.get(path));
+  for (const { key = "" } of ops) {
+    const earlier = before.entries.get(path)?.get(key);
+    const { was, is } = changes.get(key) ?? { was: earlier?.planned, is: earlier?.planned };
+    overrides.set(key, { original: was, actual: was, ...earlier, planned: is, hasRelatedChange: true });
+  }
+  return overrides;
+}

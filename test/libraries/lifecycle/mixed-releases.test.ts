@@ -1,0 +1,127 @@
+// runner: tier full
+/** The deployment code and the agent of the last release without `worker_record`, together with today's. */
+import { execFileSync } from "node:child_process";
+import { readFileSync, statSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import * as assert from "uvu/assert";
+import { removeScratch, scratch } from "../../e2e/agent/harness.ts";
+import { ROOT } from "../../e2e/harness/configuration.ts";
+import { until } from "../../support/poll.ts";
+import { apps, outcomesOf, passwordChange, site, weakCertificate, withKey } from "./failover.ts";
+import { agent, annotated, basicAuth } from "./pending.ts";
+import { type LivePod, podSuite } from "./pod.ts";
+
+const RELEASE = "812e85f8";
+const folder = scratch("release");
+process.once("exit", () => removeScratch(folder));
+execFileSync("git", ["-C", ROOT, "archive", `--output=${folder}/all.tar`, RELEASE, "src", "machines", "package.json"]);
+execFileSync("tar", ["-xf", "all.tar"], { cwd: folder });
+symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
+
+async function load(root: string) {
+  const files = [
+    "agent/run",
+    "agent/state/state-store",
+    "controller/deploy/pod-sessions",
+    "controller/agents/connection",
+  ];
+  return Object.assign({}, ...(await Promise.all(files.map((file) => import(`${root}/src/${file}.ts`)))));
+}
+const releases = { old: await load(folder), new: await load(ROOT) };
+
+// These agents write no checkpoint while they stop, so they leave their journal behind as after a crash.
+let isCrashing = false;
+for (const { StateStore } of Object.values(releases)) {
+  const { checkpoint } = StateStore.prototype;
+  StateStore.prototype.checkpoint = function () {
+    return isCrashing ? Promise.resolve() : checkpoint.call(this);
+  };
+}
+
+async function replaceAgent(pod: LivePod, name: string): Promise<void> {
+  await pod.agent().close();
+  isCrashing = false;
+  await pod.startAgent(releases[name].runAgent);
+  assert.is((await pod.client.state()).features.includes("worker_record"), name === "new");
+}
+
+let changes = 0;
+
+/** Replaces the key and the endpoint, and asserts that both take effect on the same worker. */
+async function change(pod: LivePod, mode: string, ...more: object[]): Promise<void> {
+  changes += 1;
+  const app = apps[changes % apps.length];
+  const pid = await pod.workerPid();
+  assert.is(await pod.deploy(withKey(`key-${changes}`, app), ...more), mode, pod.reasons());
+  assert.equal(await outcomesOf(pod, `key-${changes}`, `key-${changes - 1}`), [app.name, 401]);
+  assert.is(await pod.workerPid(), pid);
+}
+
+podSuite("an upgrade and a rollback", { agent }, (test) => {
+  test("each controller takes over from each other one, on each agent's files and journal, without a reload", async (pod) => {
+    await replaceAgent(pod, "old");
+    await pod.failOver({ release: releases.old });
+    await pod.deploy(site, withKey("first", apps[0]));
+    for (const [index, name] of ["new", "old", "new", "old", "new"].entries()) {
+      isCrashing = index >= 2;
+      await change(pod, "runtime");
+      await pod.uploadPlan();
+      if (isCrashing) assert.ok(statSync(join(pod.baseDir, ".haptic/journal")).size > 0);
+      await replaceAgent(pod, name);
+      for (const controller of ["new", "old", "new"]) {
+        await pod.failOver({ release: releases[controller] });
+        await change(pod, "runtime");
+        await pod.uploadPlan();
+      }
+    }
+  });
+
+  test("a new controller goes on when its agent is replaced by an old one and back", async (pod) => {
+    for (const name of ["old", "new"]) {
+      await replaceAgent(pod, name);
+      await change(pod, "runtime");
+      await change(pod, "runtime");
+      await pod.uploadPlan();
+      await pod.failOver();
+      await change(pod, "runtime");
+    }
+  });
+});
+
+for (const [first, second] of [
+  ["old", "new"],
+  ["new", "old"],
+]) {
+  podSuite(`a pending reload on the ${first} agent`, { agent }, (test) => {
+    test(`old and new controllers take turns on the ${first} agent, and serve new routes at once`, async (pod) => {
+      await replaceAgent(pod, first);
+      await pod.deploy(site, withKey("first", apps[0]));
+      await change(pod, "scheduled", passwordChange(2));
+      for (const [index, controller] of ["old", "new", "old", "new"].entries()) {
+        await pod.uploadPlan();
+        await pod.failOver({ release: releases[controller] });
+        await change(pod, "scheduled", annotated(`added-${index}`, "web", {}));
+        assert.is(await pod.outcome(`added-${index}.test`), apps[changes % apps.length].name);
+      }
+    });
+
+    test(`the ${second} agent finishes that reload from the state file and the journal`, async (pod) => {
+      await pod.client.state({ verify: true });
+      const state = JSON.parse(readFileSync(join(pod.baseDir, "current/.haptic-agent.json"), "utf8"));
+      assert.equal([state.format, "worker_record" in state], [1, first === "new"]);
+      isCrashing = true;
+      await change(pod, "scheduled");
+      const { applied_plan_id: applied } = await pod.client.state();
+      await replaceAgent(pod, second);
+      await until("the reload", async () => (await pod.client.state()).running_plan_id === applied);
+      await until("the new password", async () => (await pod.get("login.test", basicAuth)).status === 200);
+      await change(pod, "runtime");
+    });
+
+    test(`a new controller repeats what the ${second} agent skipped after a rejected certificate`, async (pod) => {
+      assert.is(await pod.deploy(weakCertificate, withKey("last", apps[0])), "scheduled");
+      await pod.deploy(annotated("unrelated", "web", {}));
+      assert.equal(await outcomesOf(pod, "last", `key-${changes}`), ["app-1", 401]);
+    });
+  });
+}
