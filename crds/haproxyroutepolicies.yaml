@@ -140,6 +140,9 @@ spec:
                             - ES256
                             - ES384
                             - ES512
+                        allowAllTokens:
+                          type: boolean
+                          description: Confirms that every valid token may pass, although sign-in admits only some users.
                         allowedGroups:
                           type: array
                           description: Tokens with none of them get 403.
@@ -179,6 +182,12 @@ spec:
                         leeway:
                           type: string
                           description: Tolerance for the issuer's clock in exp and nbf. Without it, nbf has 60s and exp none.
+                        listFormat:
+                          type: string
+                          description: How pods get a forwarded claim that is a list. The default is json, and sign-in uses commas.
+                          enum:
+                            - json
+                            - commas
                         requiredClaims:
                           type: array
                           description: Claims that must be present. An item with spaces or commas needs the claim of that name, or else a claim for each of its words.
@@ -238,6 +247,24 @@ spec:
                       required:
                         - secretRef
                       properties:
+                        allowedDomains:
+                          type: array
+                          description: Domains whose verified addresses are allowed. Subdomains are not included.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                        allowedEmails:
+                          type: array
+                          description: Signed-in users get 403 unless their verified address is one of these, or is in an allowed domain.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
                         allowedGroups:
                           type: array
                           description: Signed-in users with none of them get 403.

@@ -4,11 +4,13 @@ import type { Settings } from "./request.ts";
 
 export type Claims = Readonly<Record<string, unknown>> & { readonly sub: string };
 
+const EMAIL_HEADER = "x-auth-request-email";
+const GROUPS_HEADER = "x-auth-request-groups";
 /** HAProxy replaces a longer list by those of the route's allowed groups that the user has. */
 const MAX_GROUPS_HEADER_BYTES = 1_024;
 
 /** A name with dots selects a nested claim, unless a claim has that very name. */
-function readClaim(claims: unknown, name: string): unknown {
+export function readClaim(claims: unknown, name: string): unknown {
   if (!isRecord(claims)) return undefined;
   if (Object.hasOwn(claims, name)) return claims[name] ?? undefined;
   const parent = Object.keys(claims).find((key) => name.startsWith(`${key}.`));
@@ -16,14 +18,38 @@ function readClaim(claims: unknown, name: string): unknown {
 }
 
 function formatClaim(value: unknown): string {
-  if (Array.isArray(value)) return value.map(formatClaim).join(",");
+  // The application would read an item with a comma as two.
+  const isOneItem = (item: unknown): boolean => typeof item !== "string" || !item.includes(",");
+  if (Array.isArray(value)) return value.filter(isOneItem).map(formatClaim).join(",");
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-export const lacksClaims = (claims: Claims, settings: Settings): boolean =>
-  ["email", settings.groupsClaim, ...settings.claims.map(({ claim }) => claim)].some(
-    (name) => readClaim(claims, name) === undefined,
-  );
+/** The claims that routes decide by, or that the client's settings name. */
+export const namedClaims = ({ groupsClaim, claims }: Settings): string[] => [
+  "email",
+  groupsClaim,
+  ...claims.map(({ claim }) => claim),
+];
+
+/** Some providers send the flag as a string. */
+export const hasVerifiedEmail = (claims: Claims): boolean => String(claims["email_verified"]) === "true";
+
+/** The ID token takes precedence. Anyone can register an unverified address, so it is dropped for all uses. */
+export function mergeClaims(subject: string, idToken: Claims | undefined, userInfo: Claims | undefined): Claims {
+  const { email, ...claims }: Claims = { ...userInfo, ...idToken, sub: subject };
+  // A flag says nothing about another address.
+  const flag = [idToken, userInfo]
+    .filter((source) => (source?.["email"] ?? email) === email)
+    .map((source) => source?.["email_verified"])
+    .find((each) => each !== undefined);
+  return { ...claims, email: flag === false || flag === "false" ? undefined : email, email_verified: flag };
+}
+
+/** The headers that carry these named claims. */
+export const headersFor = (names: readonly string[], { groupsClaim, claims }: Settings): string[] =>
+  [{ claim: "email", header: EMAIL_HEADER }, { claim: groupsClaim, header: GROUPS_HEADER }, ...claims]
+    .filter(({ claim }) => names.includes(claim))
+    .map(({ header }) => header.toLowerCase());
 
 export const groupsOf = (claims: Claims, { groupsClaim }: Settings): string[] => [
   ...new Set([readClaim(claims, groupsClaim) ?? []].flat().map(formatClaim)),
@@ -33,13 +59,11 @@ export function headersOf(claims: Claims, accessToken: string, settings: Setting
   // The application would read a name with a comma as two groups.
   const groups = groupsOf(claims, settings).filter((group) => !group.includes(","));
   const hasShortGroups = groups.length > 0 && Buffer.byteLength(groups.join(",")) <= MAX_GROUPS_HEADER_BYTES;
-  // Some providers send the flag as a string.
-  const isUnverified = claims["email_verified"] === false || claims["email_verified"] === "false";
   const headers: (readonly [string, unknown])[] = [
     ["x-auth-request-user", claims.sub],
-    ["x-auth-request-email", isUnverified ? undefined : readClaim(claims, "email")],
+    [EMAIL_HEADER, readClaim(claims, "email")],
     ["x-auth-request-preferred-username", readClaim(claims, "preferred_username")],
-    ["x-auth-request-groups", hasShortGroups ? groups : undefined],
+    [GROUPS_HEADER, hasShortGroups ? groups : undefined],
     ...settings.claims.map(({ claim, header }) => [header.toLowerCase(), readClaim(claims, claim)] as const),
     ["x-auth-request-access-token", settings.passToken ? accessToken : undefined],
   ];

@@ -2,11 +2,12 @@
 import * as oidc from "openid-client";
 import { PolicyCookies } from "./cookies.ts";
 import { describeFailure, ProviderUnavailableError } from "./failures.ts";
-import { collectClaims, createGrant, grantCookies, SessionTooLargeError } from "./grant.ts";
+import { createGrant, grantCookies, SessionTooLargeError } from "./grant.ts";
 import type { Providers } from "./providers.ts";
 import { formatPage, type Reply, unavailable } from "./reply.ts";
 import type { ClientRequest, Settings } from "./request.ts";
 import { Sealer } from "./sealing.ts";
+import { collectUser } from "./user.ts";
 
 const FLOW_SECONDS = 600;
 /** Each tab has its own flow cookie. Together they stay within these limits. */
@@ -102,12 +103,7 @@ export async function finishFlow(providers: Providers, request: ClientRequest, s
     const grant = await providers.use(settings, async (config) => {
       const checks = { expectedState: flow.state, expectedNonce: flow.nonce, pkceCodeVerifier: flow.verifier };
       const tokens = await oidc.authorizationCodeGrant(config, url, checks);
-      return createGrant(
-        settings,
-        request,
-        tokens,
-        await collectClaims(config, tokens, tokens.claims()!.sub, settings),
-      );
+      return createGrant(settings, request, tokens, await collectUser(config, tokens, tokens.claims()!.sub, settings));
     });
     return {
       status: 302,

@@ -1,11 +1,11 @@
 /** Turns the tokens of a sign-in or refresh into cookies. */
 import * as oidc from "openid-client";
-import { type Claims, groupsOf, headersOf, lacksClaims } from "./claims.ts";
+import { groupsOf, hasVerifiedEmail, headersFor, headersOf, readClaim } from "./claims.ts";
 import { type PolicyCookies, SUFFIXES } from "./cookies.ts";
-import { findOutage } from "./failures.ts";
 import type { ClientRequest, Settings } from "./request.ts";
 import { Sealer } from "./sealing.ts";
-import { sealSession } from "./session.ts";
+import { digestGroups, openSession, sealSession, type Identity } from "./session.ts";
+import type { ClaimSources, Tokens, User } from "./user.ts";
 
 /** With the flow cookies, this leaves a third of HAProxy's 24 kB buffer for the rest of a request. */
 const MAX_COOKIE_BYTES = 11_000;
@@ -14,12 +14,13 @@ const MAX_HINT_BYTES = 2_800;
 const MIN_SESSION_SECONDS = 10;
 const DEFAULT_SESSION_SECONDS = 3_600;
 
-type Tokens = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers;
-
 export interface RefreshState {
   readonly token: string;
   readonly subject: string;
   readonly signedInAt: number;
+  /** Identifies the session that was issued with this token. Cookies of version 0.3 have neither field. */
+  readonly salt?: string;
+  readonly sources?: ClaimSources;
 }
 
 /** Sealed cookie values, which are empty if unused, and Unix times in seconds. */
@@ -36,44 +37,65 @@ export const refreshSealer = ({ keys }: Settings, host: string): Sealer<RefreshS
   new Sealer(keys, "refresh", host);
 export const hintSealer = ({ keys }: Settings, host: string): Sealer<string> => new Sealer(keys, "hint", host);
 
-/** Many providers keep claims out of the ID token, and a refresh need not return one. UserInfo supplies the rest. */
-export async function collectClaims(
-  config: oidc.Configuration,
-  tokens: Tokens,
-  subject: string,
+interface PreviousGrant extends RefreshState {
+  readonly hint: string | undefined;
+  readonly sealedSession: string;
+}
+
+/**
+ * After a refresh without an ID token, the claims that only ID tokens have keep their values. Any other claim that is
+ * now missing may have been withdrawn, which only a new sign-in can tell.
+ */
+function describeUser(
   settings: Settings,
-): Promise<Claims> {
-  const claims = tokens.claims();
-  if (claims !== undefined && claims.sub !== subject) throw new oidc.ClientError("the ID token is for another user");
-  if (claims !== undefined && !lacksClaims(claims, settings)) return claims;
-  try {
-    return { ...(await oidc.fetchUserInfo(config, tokens.access_token, subject)), ...claims };
-  } catch (error) {
-    // A provider may lack the endpoint, or reject access tokens for other APIs. But a session from an outage would lack
-    // groups that the user has.
-    if (claims === undefined || findOutage(error) !== undefined) throw error;
-    return claims;
-  }
+  tokens: Tokens,
+  { claims, sources }: User,
+  previous: PreviousGrant | undefined,
+): Identity {
+  const headers = headersOf(claims, tokens.access_token, settings);
+  const fresh = {
+    groups: digestGroups(groupsOf(claims, settings)),
+    hasVerifiedEmail: hasVerifiedEmail(claims),
+    headers,
+  };
+  const missing = sources.idToken.filter((name) => readClaim(claims, name) === undefined);
+  if (previous === undefined || missing.length === 0) return fresh;
+
+  const session = openSession(settings.keys, previous.sealedSession);
+  const isCurrent = session !== undefined && session.groups.salt === previous.salt;
+  if (!isCurrent || !missing.every((name) => sources.idTokenOnly.includes(name)))
+    throw new oidc.ClientError("the refresh returned no ID token, and UserInfo lacks claims of the session");
+  const kept = headersFor(missing, settings);
+  for (const [name, value] of session.headers) if (kept.includes(name)) headers.set(name, value);
+  const sourceOf = (claim: string): Identity => (missing.includes(claim) ? session : fresh);
+  return {
+    groups: sourceOf(settings.groupsClaim).groups,
+    hasVerifiedEmail: sourceOf("email").hasVerifiedEmail,
+    headers,
+  };
 }
 
 export function createGrant(
   settings: Settings,
   { host, now }: ClientRequest,
   tokens: Tokens,
-  claims: Claims,
-  previous?: RefreshState & { readonly hint: string | undefined },
+  user: User,
+  previous?: PreviousGrant,
 ): Grant {
+  const { claims, sources } = user;
   const subject = claims.sub;
   const signedInAt = previous?.signedInAt ?? now;
   const ends = signedInAt + settings.lifetimeSeconds;
   const validity = Math.max(MIN_SESSION_SECONDS, Math.floor(tokens.expires_in ?? DEFAULT_SESSION_SECONDS));
   const expires = Math.min(now + validity, ends);
-  const headers = headersOf(claims, tokens.access_token, settings);
-  const groups = groupsOf(claims, settings);
-  const session = sealSession(settings.keys[0]!, { host, expires, subject, groups, headers });
+  const identity = describeUser(settings, tokens, user, previous);
+  const session = sealSession(settings.keys[0]!, { host, expires, subject, ...identity });
 
   const token = tokens.refresh_token ?? previous?.token;
-  const refresh = token === undefined ? "" : refreshSealer(settings, host).seal({ token, subject, signedInAt });
+  const refresh =
+    token === undefined
+      ? ""
+      : refreshSealer(settings, host).seal({ token, subject, signedInAt, salt: identity.groups.salt, sources });
   const room = MAX_COOKIE_BYTES - session.length - refresh.length;
   if (room < 0)
     throw new SessionTooLargeError(

@@ -4,10 +4,11 @@ import { LRUCache } from "lru-cache";
 import * as oidc from "openid-client";
 import { PolicyCookies, SUFFIXES } from "./cookies.ts";
 import { describeFailure, ProviderUnavailableError } from "./failures.ts";
-import { collectClaims, createGrant, type Grant, grantCookies, hintSealer, refreshSealer } from "./grant.ts";
+import { createGrant, type Grant, grantCookies, hintSealer, refreshSealer } from "./grant.ts";
 import type { Providers } from "./providers.ts";
 import { type Reply, unavailable } from "./reply.ts";
 import type { ClientRequest, Settings } from "./request.ts";
+import { collectUser } from "./user.ts";
 
 /**
  * A provider that rotates refresh tokens accepts each only once, but all requests that a page has already sent carry
@@ -40,9 +41,13 @@ export class Refresher {
 
     const renew = async (config: oidc.Configuration): Promise<Grant> => {
       const tokens = await oidc.refreshTokenGrant(config, state.token);
-      const claims = await collectClaims(config, tokens, state.subject, settings);
+      const user = await collectUser(config, tokens, state.subject, settings, state.sources);
       const hint = hintSealer(settings, host).open(cookies.read(SUFFIXES.hint));
-      return createGrant(settings, request, tokens, claims, { ...state, hint });
+      return createGrant(settings, request, tokens, user, {
+        ...state,
+        hint,
+        sealedSession: cookies.read(SUFFIXES.session),
+      });
     };
     const key = hash("sha256", `${settings.keys[0]} ${sealed}`);
     try {

@@ -11,7 +11,7 @@ export function seal(key: Uint8Array, text: string): string {
   return Buffer.concat([nonce, cipher.getAuthTag(), data]).toString("base64url");
 }
 
-function open(key: Uint8Array, sealed: string): string | undefined {
+export function open(key: Uint8Array, sealed: string): string | undefined {
   const bytes = Buffer.from(sealed, "base64url");
   try {
     const decipher = createDecipheriv("aes-256-gcm", key, bytes.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });

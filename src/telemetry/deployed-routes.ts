@@ -1,9 +1,10 @@
-/** Finds the deployed routes in HAProxy's map files. base/route/model.yaml has the format of a route. */
+/** Finds the deployed routes in HAProxy's map files. */
 import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { findRoutes } from "../common/route-format.ts";
 
-const ROUTE = /BACKEND:[^:\s]*:([\w.-]+\/[\w.-]*\/[\w.-]+)/g;
+const OWNER = /^[\w.-]+\/[\w.-]*\/[\w.-]+/;
 
 /**
  * Returns KIND/NAMESPACE/NAME of each route. Files are read in chunks, so that the process keeps receiving HAProxy's
@@ -12,7 +13,10 @@ const ROUTE = /BACKEND:[^:\s]*:([\w.-]+\/[\w.-]*\/[\w.-]+)/g;
 export async function readDeployedRoutes(mapsDir: string): Promise<Set<string>> {
   const routes = new Set<string>();
   const scan = (text: string): void => {
-    for (const match of text.matchAll(ROUTE)) routes.add(match[1]!);
+    for (const { id } of findRoutes(text)) {
+      const owner = OWNER.exec(id)?.[0];
+      if (owner !== undefined) routes.add(owner);
+    }
   };
   for (const name of await readdir(mapsDir)) {
     if (!name.endsWith(".map")) continue;

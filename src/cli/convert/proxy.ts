@@ -1,5 +1,6 @@
 /** Runs one form in a private HAProxy, and reports what the client and the pods see of a request. */
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { parseStepFields } from "../../common/route-format.ts";
 import type { RenderPlan } from "../../plan/index.ts";
 import { BACKEND_HEADER, type Bind, findListeners, type Sandbox, startSandbox } from "../../diagnosis/explain/index.ts";
 import type { Installation, Rendered } from "./installation.ts";
@@ -17,11 +18,13 @@ export interface ProxyOptions {
 
 const CREDENTIALS_HEADER = "haptic-check-credentials";
 const GUARD_HEADER = "haptic-check-guard";
-/** The probes exercise these guards, so the steps that implement them may differ. */
-const EXERCISED = /^(allow|deny|authorize|https_redirect|respond|nginx_\w+)$/;
+/** The requests exercise these flags, so they may differ between the forms. */
 const EXERCISED_FLAG = /^(https-redirect|hsts|implicit|nginx-snippet|)$/;
 /** These differ between any two requests or HAProxy processes. */
 const VARYING_TEXT = /\b[\da-f]{8}(-?[\da-f]{4}){3}-?[\da-f]{12}\b|(?<==)[\da-f]{16,}/gi;
+/** Fields that hold generated ids, which differ between the forms. */
+const ID_FIELD = /^(name|table|scope|exempt|keys|backend|client)$/;
+const ID_TYPE = /^(addresses|credentials|backend|rest)$/;
 const IGNORED_HEADERS = new Set(["date", "alt-svc", GUARD_HEADER, BACKEND_HEADER, CREDENTIALS_HEADER]);
 
 /**
@@ -29,25 +32,23 @@ const IGNORED_HEADERS = new Set(["date", "alt-svc", GUARD_HEADER, BACKEND_HEADER
  * still there. Limits never reject, and credentials are valid for a request that says so.
  */
 function instrumentation({ routeSteps }: ConversionContext): string {
-  const guards = Object.entries(routeSteps).filter(([name, { guard }]) => guard === true && !EXERCISED.test(name));
-  const fieldsOf = (fields = ""): string[] =>
-    fields
-      .split(" ")
-      .filter(
-        (field) => !/^(name|table|scope|exempt|keys|backend|client)?$|:(addresses|credentials|rest)$/.test(field),
-      );
-  const table = guards.map(([name, { fields }]) => `${name} = "${fieldsOf(fields).join(" ").replaceAll(/:\w+/g, "")}"`);
+  const guards = Object.entries(routeSteps).filter(([, { guard, comparedByResult }]) => guard && !comparedByResult);
+  const table = guards.map(([step, { fields, limit = false, credential }]) => {
+    const names = parseStepFields(fields)
+      .filter(({ name, type = "" }) => !ID_FIELD.test(name) && !ID_TYPE.test(type))
+      .map(({ name }) => name);
+    return `${step} = { fields = "${names.join(" ")}", is_limit = ${limit}, has_credential = ${Boolean(credential)} }`;
+  });
   return `
 core.register_init(function()
-  for name, fields in pairs({ ${table.join(", ")} }) do
+  for name, guard in pairs({ ${table.join(", ")} }) do
     local handlers = Routes.check[name] and Routes.check or Routes.request
     local handler = handlers[name]
     handlers[name] = handler and function(context, step, ...)
       local words = { name }
-      for field in fields:gmatch("%S+") do words[#words + 1] = tostring(step[field]) end
+      for field in guard.fields:gmatch("%S+") do words[#words + 1] = tostring(step[field]) end
       Routes.on_response(context.txn, "add", "${GUARD_HEADER}", (table.concat(words, " "):gsub("%c", " ")))
-      local isCredential = name == "basic_auth" or name == "api_key" or name == "jwt" or name == "sign_in"
-      if name:find("_limit$") or isCredential and context.txn.f:req_fhdr("${CREDENTIALS_HEADER}") then return end
+      if guard.is_limit or guard.has_credential and context.txn.f:req_fhdr("${CREDENTIALS_HEADER}") then return end
       return handler(context, step, ...)
     end
   end

@@ -1,4 +1,5 @@
 /** Converts one path of an Ingress to the rules of an HTTPRoute. */
+import { decodeChain } from "../../common/route-format.ts";
 import type { Json, JsonMap } from "../../config/index.ts";
 import { take, takeCORS, takeHeaderFilters, takeHostRewrite } from "./filters.ts";
 import type { Installation } from "./installation.ts";
@@ -28,9 +29,6 @@ export interface Draft {
 }
 
 const ROOT: PathMatch = { type: "PathPrefix", value: "/" };
-/** Steps that matter only to a request that goes on to a pod. */
-const FOR_PODS =
-  /^(body_size|count_body|rewrite|replace_prefix|groups|service|hash_key|header|\w+_request_header|cookie_\w+|location|forwarded_for|request_id)$/;
 const NO_ACTION = { filters: [], backendRefs: [], policy: {} };
 
 function redirectDraft(
@@ -60,7 +58,7 @@ export function redirectingHosts(route: IngressRoute): string[] {
 }
 
 export const redirectsToHTTPS = ({ flags, steps }: IngressRoute): boolean =>
-  flags.includes("https-redirect") || /(^|!)https_redirect,/.test(steps);
+  flags.includes("https-redirect") || decodeChain(steps).some(({ name }) => name === "https_redirect");
 
 export class RuleConverter {
   readonly #installation: Installation;
@@ -82,7 +80,12 @@ export class RuleConverter {
     const scheme = this.#convertHTTPSRedirect(route, settings, style) ? "https" : "any";
     if (scheme === "https") drafts.push(...this.#httpsRedirect(route, path, settings, steps));
     // Without a rule, a path gets 404 anyway.
-    if (!route.backend && style === "standard" && steps.every(({ name }) => FOR_PODS.test(name))) return drafts;
+    if (
+      !route.backend &&
+      style === "standard" &&
+      steps.every(({ name }) => this.#installation.context.routeSteps[name]?.forPods)
+    )
+      return drafts;
     this.#writeOutDialect(route, settings, steps);
     const rewrite = convertRewrite(settings, steps, path.type === "PathPrefix");
     const filters =

@@ -1,5 +1,5 @@
 /** Converts what depends on a route's path or on a snippet. Only the route's finished steps have it. */
-import { unescape } from "node:querystring";
+import { decodeChain, parseStepFields } from "../../common/route-format.ts";
 import type { Json } from "../../config/index.ts";
 import { hasAlternatives } from "./matches.ts";
 import type { Settings } from "./placement.ts";
@@ -13,11 +13,10 @@ export interface Step {
 }
 
 export function decodeSteps({ steps }: IngressRoute, { routeSteps }: ConversionContext): Step[] {
-  return (steps.match(/[^!]+/g) ?? []).map((text) => {
-    const [name = "", ...values] = text.split(",").map((word) => unescape(word));
-    const names = (routeSteps[name]?.fields ?? "").split(" ").filter((field) => !field.endsWith(":rest"));
-    const fields = Object.fromEntries(names.map((field, index) => [field.split(":")[0]!, values[index] ?? ""]));
-    return { name, fields, rest: values.slice(names.length) };
+  return decodeChain(steps).map(({ name, values }) => {
+    const declared = parseStepFields(routeSteps[name]?.fields).filter(({ type }) => type !== "rest");
+    const fields = Object.fromEntries(declared.map((field, index) => [field.name, values[index] ?? ""]));
+    return { name, fields, rest: values.slice(declared.length) };
   });
 }
 

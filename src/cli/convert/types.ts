@@ -1,4 +1,5 @@
 import type { Json } from "../../config/index.ts";
+import type { StepEntry } from "../../diagnosis/explain/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 
 export interface Reference {
@@ -82,7 +83,7 @@ export interface ConversionContext {
     readonly advice: Readonly<Record<string, string>>;
   };
   readonly routeDefaults?: Readonly<Record<string, unknown>>;
-  readonly routeSteps: Readonly<Record<string, { readonly fields?: string; readonly guard?: boolean }>>;
+  readonly routeSteps: Readonly<Record<string, StepEntry>>;
   readonly annotationTypes: Readonly<Record<string, { readonly separator?: string }>>;
   readonly defaultCertificate: Reference;
   readonly gatewayClass: { readonly name: string; readonly controllerName: string };

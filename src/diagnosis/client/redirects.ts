@@ -1,5 +1,6 @@
 /** Follows HAProxy's own redirects as a browser would, and finds loops. */
 import { type Cause, type Explanation, parseRequest, type Probe } from "../explain/index.ts";
+import { hasStepTrait } from "../route-maps/step-descriptions.ts";
 import { describeIgnored, isOffloaded, TRUSTED_PROXIES } from "./forwarding.ts";
 
 export type Request = Probe & { readonly port: number; readonly gateway?: string | undefined };
@@ -27,8 +28,6 @@ export interface RedirectChain {
 
 /** As in browsers. */
 const MAX_REDIRECTS = 20;
-/** These steps redirect whatever the request's scheme is. */
-const UNCONDITIONAL = new Set(["redirect", "redirect_url", "root_redirect"]);
 
 /** A redirect that runs as native rules does not report itself. */
 const redirectStepOf = ({ steps }: Explanation): Explanation["steps"][number] | undefined =>
@@ -83,7 +82,7 @@ function describeLoop(hops: readonly Hop[], isEndless: boolean): Omit<Cause, "lo
     : `Redirect loop: ${sources} ${hops.length > 1 ? "lead back to the same URL" : "redirects the request to itself"}.`;
   if (hops.length > 1 || !isOffloaded(request))
     return { ...loop, message, fix: "Remove the redirect, or give it a target that it does not match again." };
-  if (explanation.client.isProxyTrusted || UNCONDITIONAL.has(step ?? ""))
+  if (explanation.client.isProxyTrusted || hasStepTrait(step ?? "", "redirects"))
     return {
       ...loop,
       message: `${message} It also applies to requests whose TLS the load balancer has ended.`,

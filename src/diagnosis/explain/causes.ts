@@ -1,8 +1,8 @@
 /** Describes why HAProxy answered a request itself, and how to fix that. */
 import type { BackendSection } from "./isolate.ts";
 import type { Observation, Probe } from "./sandbox.ts";
-import { isImplicitRoute } from "../route-maps/route-data.ts";
-import { stepDescription } from "../route-maps/step-descriptions.ts";
+import { decodeStep, isImplicitRoute } from "../../common/route-format.ts";
+import { hasStepTrait, stepDescription } from "../route-maps/step-descriptions.ts";
 
 export interface Cause {
   /** A stable identifier. It equals the access log's `reason`, if the request has one. */
@@ -37,6 +37,11 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
     "To follow a signed-in request, send the browser's haptic-sso- cookies with -H.",
   ],
   group_denied: ["The signed-in user has none of the route's groups.", "Change the allowed groups, or the user's."],
+  email_denied: [
+    "The signed-in user has no verified address that the route allows.",
+    "Change the allowed addresses or domains, or verify the address at the provider.",
+  ],
+  missing_handler: ["A step of the route has no Lua handler.", "Run haptic validate, which names the step."],
   no_token_keys: [
     "The route requires a token, but there are no keys from its JWKS URL.",
     "Pass --fetch to download them. In a cluster, see the Events of the route and of the HAProxyTemplateConfig.",
@@ -140,19 +145,28 @@ export function findCause(
   ]);
 }
 
-const CONDITIONS: readonly (readonly [RegExp, string])[] = [
-  [/^(external|strict|body|grpc)_auth$/, "The auth service was not asked. The result holds if it allows the request."],
-  [/_limit$/, "The result holds while the client is within the route's limits."],
-  [/^shared_rate_limit$/, "The store of the shared limit was not asked. The result holds while it is available."],
-  [/^cache$/, "The shared cache was not asked. It may answer in place of the pod."],
-  [/^session$/, "Without a session, the route may choose another of its backends."],
-  [/^(split|canary)/, "The route divides its traffic, so another request may get another backend."],
+const CONDITIONS: readonly (readonly [appliesTo: (step: string) => boolean, text: string])[] = [
+  [
+    (step) => hasStepTrait(step, "callsService"),
+    "The auth service was not asked. The result holds if it allows the request.",
+  ],
+  [(step) => hasStepTrait(step, "limit"), "The result holds while the client is within the route's limits."],
+  [
+    (step) => step === "shared_rate_limit",
+    "The store of the shared limit was not asked. The result holds while it is available.",
+  ],
+  [(step) => step === "cache", "The shared cache was not asked. It may answer in place of the pod."],
+  [(step) => step === "session", "Without a session, the route may choose another of its backends."],
+  [
+    (step) => hasStepTrait(step, "splitsTraffic"),
+    "The route divides its traffic, so another request may get another backend.",
+  ],
 ];
 
 /** Lists the assumptions on which the result depends, such as a WAF that was not called. */
 export function listConditions({ steps, log, status }: Observation): string[] {
-  const names = [...steps.keys()].map((text) => text.split(",")[0]!);
-  const conditions = CONDITIONS.filter(([step]) => names.some((name) => step.test(name))).map(([, text]) => text);
+  const names = [...steps.keys()].map((text) => decodeStep(text).name);
+  const conditions = CONDITIONS.filter(([appliesTo]) => names.some(appliesTo)).map(([, text]) => text);
   if (log.reason === "sign_in" && status === 302)
     conditions.push("The sign-in sidecar was not asked. The result holds if it can reach the identity provider.");
   if (log.explain_agent !== undefined)

@@ -3,7 +3,8 @@
  * not win.
  */
 import { blockingSource, hostOfScope, type MapRoute, readMapRoutes } from "../route-maps/map-routes.ts";
-import { decodeRoute, isImplicitRoute, patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
+import { decodeRoute, isImplicitRoute } from "../../common/route-format.ts";
+import { patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
 import type { Observation } from "./sandbox.ts";
 
 export interface Rule {

@@ -2,7 +2,7 @@
  * Reads the routes from the maps that the bundled template libraries render. base/route/model.yaml has the format. A
  * route has a chain of steps separated by "!"; a step is one action or condition, such as setting a header.
  */
-import { unescape } from "node:querystring";
+import { decodeChain, findRoutes, parseStepFields, type StepField } from "../../common/route-format.ts";
 import { joinBlocks, type RenderPlan } from "../../plan/index.ts";
 import { isPublicField } from "./step-descriptions.ts";
 
@@ -12,13 +12,6 @@ export interface Step {
   readonly name: string;
   /** The step's non-empty fields. Text that may be a credential is masked. */
   readonly fields: Readonly<Record<string, string>>;
-}
-
-export interface RouteValue {
-  readonly backend: string;
-  readonly id: string;
-  readonly flags: string;
-  readonly chain: string;
 }
 
 const URL_FIELDS = new Set(["path", "location", "target", "authority"]);
@@ -32,14 +25,6 @@ function maskField(step: string, name: string, type: string | undefined, value: 
 /** The pattern of a condition as its author wrote it, without the anchor that the library adds. */
 export const patternOf = ({ fields }: Step): string | undefined =>
   fields["pattern"]?.replace(/^\(\?:(.*)\\E\)\\z$/, "$1");
-
-export function decodeRoute(value: string): RouteValue {
-  const [, backend = "", id = "", flags = "", chain = ""] = value.split(":");
-  return { backend, id, flags, chain };
-}
-
-/** Whether a library added the encoded route for the paths that no rule has, as ingress-nginx does. */
-export const isImplicitRoute = (value: string): boolean => value.split(":", 4)[3]?.includes(",implicit,") === true;
 
 /** HAProxy rules run this step for a route's flag. Its text is no valid step, so it equals none in a chain. */
 const HTTPS_REDIRECT: Step = { text: ",https-redirect,", name: "https_redirect", fields: {} };
@@ -60,7 +45,7 @@ export class RouteData {
   readonly hasRouteModel: boolean;
   readonly #plan: RenderPlan;
   readonly #maps = new Map<string, ReadonlyMap<string, string>>();
-  readonly #fields = new Map<string, readonly string[]>();
+  readonly #fields = new Map<string, readonly StepField[]>();
   #relays: ReadonlyMap<string, string> | undefined;
 
   constructor(plan: RenderPlan) {
@@ -68,8 +53,8 @@ export class RouteData {
     const table = /step_table = \[\[([^]*?)\]\]/.exec(this.#read("route-settings.lua"))?.[1] ?? "";
     this.hasRouteModel = table !== "";
     for (const line of table.trim().split("\n")) {
-      const [name = "", , ...fields] = line.trim().split(/ +/);
-      this.#fields.set(name, fields);
+      const [name = "", , ...fields] = line.split("|")[0]!.trim().split(/ +/);
+      this.#fields.set(name, parseStepFields(fields.join(" ")));
     }
   }
 
@@ -107,12 +92,10 @@ export class RouteData {
     const [, id, count] = /^@(\w+)\/(\d+)$/.exec(chain) ?? [];
     const chunk = (_: unknown, index: number): string => this.readMap("annotation-data").get(`${id}/${index}`) ?? "";
     const whole = id === undefined ? chain : Array.from({ length: Number(count) }, chunk).join("");
-    return (whole.match(/[^!]+/g) ?? []).map((text) => {
-      const [name = "", ...values] = text.split(",").map((word) => unescape(word));
-      const fields = (this.#fields.get(name) ?? []).flatMap((definition, index): [string, string][] => {
-        const [field = "", type] = definition.split(":");
-        return values[index] ? [[field, maskField(name, field, type, values[index])]] : [];
-      });
+    return decodeChain(whole).map(({ text, name, values }) => {
+      const fields = (this.#fields.get(name) ?? []).flatMap((field, index): [string, string][] =>
+        values[index] ? [[field.name, maskField(name, field.name, field.type, values[index])]] : [],
+      );
       return { text, name, fields: Object.fromEntries(fields) };
     });
   }
@@ -121,7 +104,7 @@ export class RouteData {
   stepsOfRoute(id: string): Step[] {
     return ["path-exact", "path-prefix", "gateway-paths", "candidate-entries"]
       .flatMap((name) => [...this.readMap(name).values()].filter((value) => value.includes(`:${id}:`)))
-      .map((value) => decodeRoute(value.slice(value.indexOf("BACKEND:"))))
+      .flatMap(findRoutes)
       .flatMap(({ flags, chain }) => [...stepsOfFlags(flags), ...this.steps(chain)]);
   }
 }

@@ -3,8 +3,21 @@ import { readFileSync } from "node:fs";
 import { packagePath } from "../../common/package-path.ts";
 import { parseYaml } from "../../manifest/index.ts";
 
-interface StepEntry {
+type StepTrait =
+  | "guard"
+  | "limit"
+  | "callsService"
+  | "redirects"
+  | "alwaysAnswers"
+  | "splitsTraffic"
+  | "forPods"
+  | "comparedByResult";
+
+/** docs/reference/route-steps.md explains the properties. */
+export interface StepEntry extends Readonly<Partial<Record<StepTrait, boolean>>> {
   readonly doc: string;
+  readonly fields?: string;
+  readonly credential?: string;
   readonly label?: string;
   /** Field names, separated by spaces. */
   readonly public?: string;
@@ -25,6 +38,9 @@ function findStep(name: string): StepEntry | undefined {
   }
   return steps.get(name);
 }
+
+export const hasStepTrait = (name: string, trait: StepTrait | "credential"): boolean =>
+  Boolean(findStep(name)?.[trait]);
 
 export const stepDescription = (name: string): string | undefined => findStep(name)?.doc;
 

@@ -5,7 +5,7 @@
 import type { DeployedRender } from "../../controller/index.ts";
 import type { ClientExplanation as Explanation } from "../client/index.ts";
 import type { Cause } from "../explain/causes.ts";
-import { stepLabel } from "../route-maps/step-descriptions.ts";
+import { hasStepTrait, stepLabel } from "../route-maps/step-descriptions.ts";
 import { assessServers } from "./servers.ts";
 import { healthOf, ownerOf } from "./table.ts";
 import type { ObjectWarnings } from "./warnings.ts";
@@ -18,10 +18,6 @@ const NO_CREDENTIALS = "This page never checks credentials. Send them with hapti
 /** Suggested fixes for the web page, by failure reason. They replace those that name a flag of `haptic explain`. */
 const PAGE_FIXES: Readonly<Record<string, string>> = {
   address_denied: "This page always uses 192.0.2.1. Try another with haptic explain --client.",
-  basic_auth: NO_CREDENTIALS,
-  api_key: NO_CREDENTIALS,
-  jwt: NO_CREDENTIALS,
-  sign_in: NO_CREDENTIALS,
   sign_in_unavailable: NO_CREDENTIALS,
 };
 
@@ -30,6 +26,7 @@ function describeCause({ location, ...cause }: Cause): Cause {
   // Hide the redirect location. It can contain a token that the route's access control keeps from clients.
   if (location !== undefined && reason !== "redirect_loop")
     return { reason, message: "HAProxy redirects the client.", fix: "haptic explain shows the location." };
+  if (hasStepTrait(reason, "credential")) return { ...cause, fix: NO_CREDENTIALS };
   return { ...cause, fix: PAGE_FIXES[reason] ?? fix.replace("Events", "warnings") };
 }
 

@@ -1,4 +1,5 @@
 /** Lists the routes in the rendered map files, without blocking the controller. */
+import { isEncodedRoute } from "../../common/route-format.ts";
 import { baseName, type PlanFile, type RenderPlan } from "../../plan/index.ts";
 import { patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
 import { hostOfScope, readMapRoutes } from "../route-maps/map-routes.ts";
@@ -27,7 +28,7 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
       const [host = "", parent = ""] = key.split("|");
       const [, id, port] = /^([\da-f]{24}):(\d+):/.exec(value) ?? [];
       if (id !== undefined) listeners.set(id, { port: Number(port), podPort: Number(parent) });
-      else if (value.startsWith("BACKEND:")) streams.push([hostOfScope(host), parent, value]);
+      else if (isEncodedRoute(value)) streams.push([hostOfScope(host), parent, value]);
     });
   for (const [host, id, value] of streams)
     entries.push({ host, path: "", match: "stream", conditions: [], listener: listeners.get(id), value });

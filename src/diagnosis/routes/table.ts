@@ -4,7 +4,9 @@ import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
 import { declaredHosts, declaredTlsHosts } from "../explain/declared.ts";
 import { fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";
-import { decodeRoute, isImplicitRoute, RouteData, type Step } from "../route-maps/route-data.ts";
+import { decodeRoute, decodeStep, isEncodedRoute, isImplicitRoute } from "../../common/route-format.ts";
+import { hasStepTrait } from "../route-maps/step-descriptions.ts";
+import { RouteData, type Step } from "../route-maps/route-data.ts";
 import { type HostCertificate, indexCertificates } from "./certificates.ts";
 import { listEntries, type RouteEntry } from "./entries.ts";
 import { filtersFor, forEachSliced } from "./plan-text.ts";
@@ -69,9 +71,11 @@ function findDestination(
   backend: string,
   steps: readonly Step[],
 ): Pick<Row, "backends" | "answers"> {
-  const reply = steps.find(({ name }) => /^(respond|redirect|redirect_url)$/.test(name));
+  const reply = steps.find(({ name }) => hasStepTrait(name, "alwaysAnswers"));
   if (reply !== undefined) return { backends: [], answers: Number(reply.fields["status"]) };
-  const choices = steps.flatMap(({ name, text }) => (/^(split|canary|backend)/.test(name) ? text.split(",") : []));
+  const choices = steps.flatMap(({ name, text }) =>
+    name === "backend" || hasStepTrait(name, "splitsTraffic") ? decodeStep(text).values : [],
+  );
   const names = new Set([backend, ...choices].map((name) => data.podBackend(name)));
   const backends = [...names].flatMap((name) => healthOf(plan, name) ?? []);
   return { backends, answers: backends.length === 0 ? ERROR_BACKENDS.get(backend) : undefined };
@@ -120,7 +124,7 @@ export async function buildTable(
   };
 
   await forEachSliced(await listEntries(plan, data), ({ host, path, match, conditions, listener, value }) => {
-    const isEncoded = value.startsWith("BACKEND:");
+    const isEncoded = isEncodedRoute(value);
     const { backend, id, chain } = isEncoded ? decodeRoute(value) : { backend: value, id: "", chain: "" };
     const steps = data.steps(chain);
     const object = ownerOf(id, warnings) ?? plan.backends.get(backend)?.origin ?? "";

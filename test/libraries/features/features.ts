@@ -7,6 +7,8 @@
  * | `isIngressOnly` | HTTPRoutes and Gateways do not take the annotations |
  * | `request` | What every request needs to pass. `routes.ts` lists the fields |
  * | `rejects` | Requests that get `status`. `prepare` first sends others as the same client, and may return a cleanup |
+ * | `identityHeaders` | Headers that only this feature may set. No server may get a client's value |
+ * | `deniedPaths` | Paths that get 403 |
  * | `answers` | The status that the route returns without asking a pod |
  * | `effects` | Pairs of an observation and its value or pattern, for requests that reach a pod |
  * | `replyEffects` | The same, also for routes that answer themselves |

@@ -6,6 +6,13 @@ import { clientEntries } from "../routes/sessions.ts";
 import { basic } from "../routes/site.ts";
 import { clientCertificate, traffic } from "./pods.ts";
 
+export const spellingsOf = (word) => [
+  `/${word}`,
+  `//${word}`,
+  `/./${word}`,
+  `/%${word.charCodeAt(0).toString(16)}${word.slice(1)}`,
+];
+
 const header = (name, value) => ({ headers: { [name]: value } });
 const forwarded =
   (name) =>
@@ -25,6 +32,9 @@ const spendBudget = (request) => async (send) => {
     if (status >= 500) throw new Error(`a request within the limit got ${status}, so it may not have counted`);
   }
 };
+
+/** The auth services deny paths that start with /private. */
+const privatePaths = spellingsOf("private");
 
 export const guards = {
   "HTTPS redirect": {
@@ -78,6 +88,7 @@ export const guards = {
       "auth-tls-match-subject": "CN=ann",
       "auth-tls-cn-header": "X-Name",
     },
+    identityHeaders: ["x-name", "x-ssl-client-cn"],
     request: { tls: true, identity: clientCertificate },
     rejects: [{ request: { identity: undefined }, status: 403 }],
     effects: [
@@ -154,6 +165,7 @@ export const guards = {
     policy: {
       authentication: { apiKey: { secretRef: { name: "keys" }, header: "X-Key", consumerHeader: "X-Consumer" } },
     },
+    identityHeaders: ["x-consumer"],
     request: header("x-key", "key"),
     rejects: [{ request: header("x-key", "wrong"), status: 401 }],
     effects: [[forwarded("x-consumer"), "acme"]],
@@ -193,6 +205,7 @@ export const guards = {
         },
       },
     },
+    identityHeaders: ["x-user"],
     request: token(),
     rejects: [{ exp: 1 }, { iss: "other" }, { aud: "other" }, { sub: undefined }].map((claims) => ({
       request: token(claims),
@@ -231,6 +244,7 @@ export const guards = {
     objects: () => [immutable("client", clientEntries())],
     // With these, a session is only one of the ways to pass.
     excludes: [/JWT|consumer|allowed address/],
+    identityHeaders: ["x-auth-request-user", "x-auth-request-groups", "x-auth-request-email"],
     request: { session: { groups: ["staff"] } },
     rejects: [
       { request: { session: { expires: 1 } }, status: 401 },
@@ -249,8 +263,10 @@ export const guards = {
       backendRef: backendRef("auth"),
       http: { allowedHeaders: ["X-Session"], allowedResponseHeaders: ["X-Email", "Content-Language"] },
     }),
+    identityHeaders: ["x-email", "content-language"],
     request: header("x-session", "valid"),
     rejects: [{ request: header("x-session", "expired"), status: 401 }],
+    deniedPaths: privatePaths,
     effects: [
       [forwarded("x-email"), "ann@shop.test"],
       [forwarded("content-language"), "de"],
@@ -265,6 +281,7 @@ export const guards = {
       forwardBody: { maxSize: 16_384 },
     }),
     excludes: ["dot segments"],
+    deniedPaths: privatePaths,
     request: header("x-session", "valid"),
     rejects: [
       { request: { body: "forbidden" }, status: 401 },
@@ -280,6 +297,7 @@ export const guards = {
       forwardBody: { maxSize: 16_384 },
     }),
     excludes: ["dot segments"],
+    deniedPaths: privatePaths,
     rejects: [
       { request: header("x-session", "expired"), status: 403 },
       { request: { body: "forbidden", isChunked: true }, status: 403 },

@@ -6,6 +6,7 @@ import { generator, whole } from "../../support/random.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { features, pairsOf, placementsOf } from "./features.ts";
 import { collectFaults, faultsOf, featureSuite, sitesOf } from "./routes.ts";
+import { stageFaultsOf } from "./stages.ts";
 
 const seed = testSeed(1);
 const random = generator(seed);
@@ -20,10 +21,15 @@ const pairs = pairsOf(features).filter((pair) => pair.some(({ name }) => new Reg
 
 for (const kind of ["Ingress", "HTTPRoute"]) {
   const placements = pairs.flatMap((pair) => sample(placementsOf(pair, kind), wanted ? Infinity : 2));
-  const sites = sitesOf(wanted || isFullTier ? placements : sample(placements, 100));
+  const withIdentity = placements.filter(({ placed }) => placed.every((row) => row.identityHeaders ?? row.deniedPaths));
+  const sites = sitesOf(wanted || isFullTier ? placements : [...sample(placements, 90), ...sample(withIdentity, 10)]);
   featureSuite(`pairs of features on an ${kind}`, sites, (test) => {
     test(`two features on one route both take effect or report a conflict (${sites.length} pairs, seed ${seed})`, async (context) => {
       assert.is(await collectFaults(sites, (site) => faultsOf(context, site)), "");
+    });
+
+    test("no server gets a forged identity header, and no spelling of a path avoids a guard", async (context) => {
+      assert.is(await collectFaults(sites, (site) => stageFaultsOf(context, site)), "");
     });
   });
 }

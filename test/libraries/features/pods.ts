@@ -11,6 +11,13 @@ export const traffic = new EventEmitter();
 export const arrivals = new Map();
 export const copies = new Set();
 
+/** The names of the servers that got a forged header, by the request's X-Probe header. */
+export const forgeries = new Map();
+/** A forged value names its request, because an auth service may not get X-Probe. */
+function recordForgeries(name, text) {
+  for (const [, id] of text.matchAll(/forged-by-([-\w]+)\./g)) forgeries.set(id, [...(forgeries.get(id) ?? []), name]);
+}
+
 function handle({ headers }, response) {
   const [id, action] = [headers["x-probe"], headers["x-action"]];
   arrivals.set(id, (arrivals.get(id) ?? 0) + 1);
@@ -24,19 +31,29 @@ function handle({ headers }, response) {
   return released;
 }
 
-const pod = async (name, options = { handle }) => [await startBackend(name, options)];
+const pod = async (name, options = { handle }) => [
+  await startBackend(name, {
+    ...options,
+    handle(echo, response) {
+      recordForgeries(name, JSON.stringify(echo));
+      return options.handle?.(echo, response);
+    },
+  }),
+];
 
 const mirror = await pod("mirror", { handle: ({ headers }) => copies.add(headers["x-probe"]) });
 const auth = await pod("auth", {
   handle({ headers, body }, response) {
-    if (headers["x-session"] === "valid" && !body.includes("forbidden"))
+    if (headers["x-original-uri"].startsWith("/private")) response.writeHead(403).end();
+    else if (headers["x-session"] === "valid" && !body.includes("forbidden"))
       response.setHeader("x-email", "ann@shop.test").setHeader("content-language", "de");
     else response.writeHead(401, { "www-authenticate": "Session" }).end();
   },
 });
-const grpcAuth = await startGrpcAuth("grpc-auth", (request) =>
-  /expired|forbidden/.test(request) ? undefined : { "x-email": "ann@shop.test" },
-);
+const grpcAuth = await startGrpcAuth("grpc-auth", (request) => {
+  recordForgeries("grpc-auth", request);
+  return /expired|forbidden|(?<![./])\/private/.test(request) ? undefined : { "x-email": "ann@shop.test" };
+});
 
 const authority = await createAuthority("clients", new Date());
 const { certificate, key } = await authority.issue(["ann"], "client");

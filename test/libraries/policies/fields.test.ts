@@ -36,7 +36,12 @@ const SPECS = [
       satisfy: or("all", "any"),
       basic: { secretRef, realm: or("a", "b"), format: or("auth-file", "auth-map") },
       apiKey: { secretRef, header, consumerHeader: or("X-C", "X-D"), queryParameter: or("a", "b") },
-      oidc: { secretRef, allowedGroups: or(["a"], ["b"]) },
+      oidc: {
+        secretRef,
+        allowedGroups: or(["a"], ["b"]),
+        allowedEmails: or(["a@a.test"], ["b@a.test"]),
+        allowedDomains: or(["a.test"], ["b.test"]),
+      },
       jwt: {
         secretRef,
         algorithm: or("ES256", "ES384"),
@@ -47,6 +52,8 @@ const SPECS = [
         requiredClaims: or(["a"], ["b"]),
         forwardClaims: [{ claim: or("a", "b"), header: or("X-E", "X-F") }],
         allowedGroups: or(["a"], ["b"]),
+        listFormat: or("json", "commas"),
+        allowAllTokens: or(true, false),
         groupsClaim: or("a", "b"),
         resourceMetadata: { configMapRef: entry("metadata"), path: or("/a", "/b") },
       },
@@ -228,7 +235,8 @@ test("changing any single HAProxyRoutePolicy field changes the files rendered fo
     for (const field of varyingFields(spec)) if ((await render(spec, field)) === first) ignored.push(field);
     assert.ok((await render(spec)) === first, "the output depends on the history");
   }
-  assert.equal(ignored, []);
+  // This one only silences an Event.
+  assert.equal(ignored, [".authentication.jwt.allowAllTokens"]);
 });
 
 test.run();

@@ -58,9 +58,9 @@ export const withKeySet = {
   http: { [JWKS_URL]: JSON.stringify({ keys: [{ ...publicKey.export({ format: "jwk" }), kid: "one" }] }) },
 };
 
-export function bearer(claims) {
+export function bearer(claims, header) {
   const payload = { iss: "https://idp.test", aud: "shop", sub: "ann", ...claims };
-  const text = [{ alg: "ES256" }, payload]
+  const text = [{ alg: "ES256", ...header }, payload]
     .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
     .join(".");
   const signature = sign("sha256", Buffer.from(text), { key: privateKey, dsaEncoding: "ieee-p1363" });

@@ -13,8 +13,8 @@ import { explain } from "../../../src/diagnosis/explain/explanation.ts";
 import { startSandbox } from "../../../src/diagnosis/explain/sandbox.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { native, opaque } from "../annotations/fixtures.ts";
-import { gateway, listener, statusOf } from "../gateway/objects.ts";
-import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { filter, gateway, listener, statusOf } from "../gateway/objects.ts";
+import { ingress, reasons, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { podSuite } from "../lifecycle/pod.ts";
 import * as policies from "../policies/fixtures.ts";
 import {
@@ -64,6 +64,11 @@ const auth = await startBackend("auth", {
   handle: ({ headers }, response) => response.setHeader("x-saw", headers.cookie ?? "nothing"),
 });
 const sso = { "sso-auth": "client" };
+const staffAndTokens = { ...sso, "sso-auth-allowed-groups": "staff", "jwt-secret": "issuer", "jwt-algorithm": "ES256" };
+const PUBLIC = ["Cache-Control", "CDN-Cache-Control", "Surrogate-Control", "Set-Cookie"].map((name) => ({
+  name,
+  value: "public",
+}));
 const objects = [
   workload(web),
   workload(auth),
@@ -84,6 +89,20 @@ const objects = [
   ...["other", "rotated", "go"].map((name) => site(name, { "sso-auth": name })),
   site("staff", { ...sso, "sso-auth-allowed-groups": `admins\n${MANY_GROUPS[150]}` }),
   site("api", { ...sso, "jwt-secret": "issuer", "jwt-algorithm": "ES256", "jwt-forward-claims": "sub:X-User" }),
+  site("staff-api", staffAndTokens),
+  site("all-tokens", { ...staffAndTokens, "jwt-allow-all-tokens": true }),
+  site("staff-tokens", { ...staffAndTokens, "jwt-allowed-groups": "staff" }),
+  ...[false, true].map((allowAllTokens) =>
+    policies.guarded(`tokens-${allowAllTokens}`, {
+      authentication: {
+        oidc: { secretRef: { name: "client" }, allowedDomains: ["shop.test"] },
+        jwt: { secretRef: { name: "issuer" }, algorithm: "ES256", allowAllTokens },
+      },
+    }),
+  ),
+  opaque("cognito", clientEntries({ "extract-claims": "cognito:groups" })),
+  site("cognito", { "sso-auth": "cognito" }),
+  policies.site("assets", "web", { filters: [filter("ResponseHeaderModifier", { set: PUBLIC })] }, "platform"),
   site("either", { ...sso, "api-key-secret": "keys", satisfy: "any" }),
   site("limited", { ...sso, "rate-limit-requests": 1, "rate-limit-period": "1d", "rate-limit-key": "consumer" }),
   ...Object.entries(BROKEN).flatMap(([name, [changes]]) => [
@@ -304,6 +323,48 @@ function define(test) {
         assert.is((await get("either", request)).outcome, outcome);
     },
   );
+
+  both("beside JWT auth, only the Bearer scheme takes the place of an OIDC session", async (get) => {
+    const basic = { authorization: "Basic YTpi" };
+    assert.is((await get("api", signedIn("api", {}, basic))).echo.headers.authorization, basic.authorization);
+    assert.is((await get("api", { headers: basic })).outcome, 401);
+    for (const authorization of ["bearer", ["BEARER a.b.c", basic.authorization]])
+      assert.is((await get("api", signedIn("api", {}, { authorization }))).outcome, 401);
+  });
+
+  both(
+    "a route that limits sessions but not tokens gets an Event, until it limits or confirms them",
+    (_, { rendered, api }) => {
+      const of = (kind, ...names) => names.map((name) => reasons(rendered, `${kind} default/${name}`));
+      assert.equal(of(api, "staff-api", "all-tokens", "staff-tokens", "api"), [["TokensNotRestricted"], [], [], []]);
+      assert.equal(of(policies.KIND, "tokens-false", "tokens-true"), [["TokensNotRestricted"], []]);
+    },
+  );
+
+  test("admission warns of a route that limits sessions but not tokens", async ({ rendered }) => {
+    const admitted = await build(rendered.version).render({ alias: "ingresses", id: "default/staff-api" });
+    assert.equal(reasons(admitted, "Ingress default/staff-api"), ["TokensNotRestricted"]);
+  });
+
+  both("extract-claims gets an Event if the end of a claim's name is read as a header", (_, { rendered, api }) => {
+    assert.equal(
+      [reasons(rendered, `${api} default/cognito`), reasons(rendered, `${api} default/go`)],
+      [["AmbiguousClaim"], []],
+    );
+  });
+
+  test("a route's filter cannot change the cookies or the caching of a response that refreshes a session", async (context) => {
+    const name = cookieName("HAProxyRoutePolicy default/platform");
+    const { outcome, headers } = await policies.clientOf(context)("assets", {
+      via: "platform",
+      ...withCookie(`${name}-r=valid`),
+    });
+    assert.equal(
+      [outcome, headers["cache-control"], headers["cdn-cache-control"], headers["surrogate-control"]],
+      ["web", "no-store", undefined, undefined],
+    );
+    assert.match(headers["set-cookie"].at(-1), name);
+  });
 
   both("a per-consumer rate limit counts each signed-in OIDC user separately", async (get, { api }) => {
     for (const [user, outcome] of [

@@ -21,6 +21,7 @@ import { createVisitor } from "./visitor.ts";
 const test = needing(base, missingHaproxy("3.4"));
 const origins = ["app", "other", "wrong", "thin", "policy"].map((name) => `http://${name}.test`);
 const APP = "http://app.test/";
+const LARGE_PAGE = "x".repeat(300_000);
 const METRICS_PORT = 9_105;
 let folder, provider, thin, rendered;
 const [proxies, sidecars] = [[], []];
@@ -36,12 +37,26 @@ test.before(async () => {
   const extraContext = { ssoAuth: { enabled: true, allowedIssuers: [provider.issuer, thin.issuer] } };
   rendered = await withEdge({ extraContext })
     .put(
-      workload(await startBackend("web")),
+      workload(
+        await startBackend("web", { handle: ({ url }, response) => url === "/large" && response.end(LARGE_PAGE) }),
+      ),
       signInSecret("sso", provider.issuer, { "extract-claims": "name,org.unit:X-Unit" }),
       signInSecret("wrong", provider.issuer, { "client-secret": "a mistyped secret" }),
       signInSecret("thin", thin.issuer, { "pass-token": "true" }),
       ...site("app", { "sso-auth": "sso" }),
       ...site("admin", { "sso-auth": "sso", "sso-auth-allowed-groups": "admins" }, "app.test/admin"),
+      signInSecret("mail", provider.issuer, { "groups-claim": "email", "extract-claims": "email:X-Mail" }),
+      ...site("mail", { "sso-auth": "mail" }, "other.test/mail"),
+      ...site(
+        "named",
+        { "sso-auth": "mail", "sso-auth-allowed-groups": "alice@example.com\nbob@example.com" },
+        "other.test/named",
+      ),
+      ...site(
+        "listed",
+        { "sso-auth": "sso", "sso-auth-allowed-emails": "Guest@other.test", "sso-auth-allowed-domains": "example.com" },
+        "app.test/listed",
+      ),
       ...site("other", { "sso-auth": "sso" }),
       ...site("wrong", { "sso-auth": "wrong" }),
       ...site("thin", { "sso-auth": "thin" }),
@@ -65,6 +80,7 @@ test.before(async () => {
 });
 test.after.each(() => {
   [clockShiftMs, provider.fault] = [0, undefined];
+  provider.refreshesIdToken = true;
 });
 test.after(async () => {
   await Promise.all([...proxies, ...sidecars].map((each) => each.close()));
@@ -126,6 +142,77 @@ test("OIDC claim values cannot inject a header or a group, and an unverified ema
     [undefined, undefined, "guests"],
   );
   assert.is((await visitor.request(`${APP}admin`)).status, 403);
+});
+
+test("an unverified email address is neither a group nor an extracted claim", async () => {
+  for (const [user, expected] of Object.entries({ alice: ["alice@example.com", "web"], bob: [undefined, 403] })) {
+    const visitor = newVisitor();
+    const { echo } = await visitor.visit("http://other.test/mail", user);
+    assert.equal([echo.headers["x-mail"], (await visitor.script("http://other.test/named")).outcome], expected);
+  }
+});
+
+test("lists of addresses and domains admit only verified addresses, also after a refresh", async () => {
+  const verified = (email) => ({ email, email_verified: true });
+  for (const [claims, outcome] of [
+    [verified("Dan@Example.com"), "web"],
+    [verified("guest@other.test"), "web"],
+    [{ ...provider.users.alice, userinfo: { email_verified: "true" } }, "web"],
+    [verified("dan@other.test"), 403],
+    [verified("dan@sub.example.com"), 403],
+    [verified("dan@other.test@example.com"), 403],
+    [{ email: "dan@example.com", groups: ["email-verified", "@example.com"] }, 403],
+    [{ email: "dan@example.com", userinfo: verified("dan@other.test") }, 403],
+  ]) {
+    provider.users["dan"] = claims;
+    const visitor = newVisitor();
+    assert.is((await visitor.visit(`${APP}listed`, "dan")).outcome, outcome, JSON.stringify(claims));
+    visitor.dropSession("app.test");
+    assert.is((await visitor.script(`${APP}listed`)).outcome, outcome, JSON.stringify(claims));
+  }
+});
+
+/** The sidecar's clock is behind during the sign-in, so HAProxy finds the session expired. */
+async function withExpiredSession(user) {
+  const visitor = newVisitor();
+  clockShiftMs = -7_200_000;
+  await visitor.request((await visitor.visit(APP, user, "/oauth2/callback?")).next);
+  clockShiftMs = 0;
+  return visitor;
+}
+
+test("a refresh without an ID token keeps the claims that UserInfo never has", async () => {
+  provider.refreshesIdToken = false;
+  provider.users["eve"] = {
+    name: "Eve",
+    id_token: { groups: ["admins"], email: "eve@example.com", email_verified: true },
+  };
+  const visitor = await withExpiredSession("eve");
+  provider.users["eve"].name = "Eva";
+  const { headers } = (await visitor.script(`${APP}admin`)).echo;
+  assert.equal([headers["x-auth-request-groups"], headers["x-auth-request-name"]], ["admins", "Eva"]);
+  assert.is((await visitor.script(`${APP}listed`)).outcome, "web");
+  visitor.dropSession("app.test");
+  assert.is((await visitor.visit(`${APP}admin`)).outcome, "web");
+});
+
+test("a refresh without an ID token does not keep groups that UserInfo has withdrawn", async () => {
+  provider.refreshesIdToken = false;
+  provider.users["fay"] = { ...provider.users.alice };
+  const visitor = await withExpiredSession("fay");
+  delete provider.users["fay"].groups;
+  assert.is((await visitor.visit(`${APP}admin`)).outcome, 403);
+});
+
+test("a session of the largest size is refreshed by a request with a large response", async () => {
+  provider.users["gus"] = { name: "g".repeat(7_700) };
+  const visitor = await signedIn("gus");
+  for (let i = 0; i < 3; i++) {
+    visitor.dropSession("app.test");
+    const { body, headers } = await visitor.script(`${APP}large`);
+    assert.is(body.length, LARGE_PAGE.length);
+    assert.ok(headers["set-cookie"].join("").length > 11_000);
+  }
 });
 
 test("claims that are missing from the OIDC ID token are fetched from the provider's UserInfo endpoint", async () => {

@@ -11,7 +11,7 @@ const jwk = generateKeyPairSync("rsa", { modulusLength: 2_048 }).privateKey.expo
 export const groupIds = (count) =>
   Array.from({ length: count }, (_, i) => `${String(i).padStart(8, "0")}-7f3a-4c1e-9b52-6d0e8a41c7f9`);
 
-/** Tests may change the claims of a user. */
+/** Tests may change the claims of a user. Those below `id_token` or `userinfo` appear only there. */
 const createUsers = () => ({
   alice: { email: "alice@example.com", name: "Alice Ångström", groups: ["staff", "admins"], org: { unit: "ops" } },
   bob: { email: "bob@example.com", email_verified: false, name: "Bob\r\nx-admin: 1", groups: ["guests", "a,admins"] },
@@ -36,6 +36,7 @@ export async function startProvider(origins, { tls, configuration, issuerPath = 
     paths: [],
     /** Every code and token that the token endpoint has seen. */
     secrets: [],
+    refreshesIdToken: true,
     logins: 0,
     count: (path) => state.paths.filter((each) => each === path).length,
   };
@@ -62,7 +63,10 @@ export async function startProvider(origins, { tls, configuration, issuerPath = 
       ),
       AccessToken: () => state.tokenSeconds,
     },
-    findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, ...state.users[sub] }) }),
+    findAccount: (_, sub) => ({
+      accountId: sub,
+      claims: (use) => ({ sub, ...state.users[sub], ...state.users[sub]?.[use] }),
+    }),
     renderError: (context, { error }) => void (context.body = `<h1>Provider error ${error}</h1>`),
     features: {
       devInteractions: { enabled: false },
@@ -79,6 +83,11 @@ export async function startProvider(origins, { tls, configuration, issuerPath = 
   provider.on("grant.success", ({ body, oidc: { params } }) =>
     state.secrets.push(...[params.code, body.access_token, body.refresh_token, body.id_token].filter(Boolean)),
   );
+
+  provider.use(async (context, next) => {
+    await next();
+    if (!state.refreshesIdToken && context.oidc?.params?.grant_type === "refresh_token") delete context.body.id_token;
+  });
 
   async function interact(request, response, user) {
     const { params, session } = await provider.interactionDetails(request, response);

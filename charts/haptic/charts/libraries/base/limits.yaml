@@ -1,5 +1,23 @@
 # Connection limits and buffer sizes. The Helm chart derives maxconn from the memory limit and buffers.size.
 templateSnippets:
+  util-buffers:
+    template: |
+      {%%
+        // HAProxy reserves at most half of a buffer.
+        var cookieRoom = func() int {
+          buffers := extraContext.buffers
+          return min(toint(buffers.cookies), toint(buffers.size) - 2 * toint(buffers.reserve))
+        }
+
+        var BufferSize = func() int {
+          return toint(extraContext.buffers.size) + cookieRoom()
+        }
+
+        var BufferReserve = func() int {
+          return toint(extraContext.buffers.reserve) + cookieRoom()
+        }
+      %%}
+
   util-connection-limits:
     template: |
       {%%
@@ -15,6 +33,7 @@ templateSnippets:
   # Each internal-hops-* snippet prints how many further connections a client's connection can need.
   global-settings-200-limits:
     template: |
+      {% import "util-buffers" for BufferReserve, BufferSize %}
       {% import "util-connection-limits" %}
       {%%
         connections := 1
@@ -26,11 +45,11 @@ templateSnippets:
       %%}
           fd-hard-limit {{ 2 * (toint(extraContext.maxconn) * connections + internal) + listenersAndChecks }}
           no strict-limits
-          tune.bufsize {{ toint(extraContext.buffers.size) }}
-          tune.maxrewrite {{ toint(extraContext.buffers.reserve) }}
+          tune.bufsize {{ BufferSize() }}
+          tune.maxrewrite {{ BufferReserve() }}
           tune.http.maxhdr {{ toint(extraContext.buffers.headers) }}
           # Each thread keeps 32 free buffers, as it does at the default size.
-          tune.memory.hot-size {{ 32 * toint(extraContext.buffers.size) }}
+          tune.memory.hot-size {{ 32 * BufferSize() }}
           # Counters 0 to 2 stay free for users' own snippets.
           tune.stick-counters 8
           .if version_atleast(3.2)

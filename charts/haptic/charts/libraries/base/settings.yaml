@@ -13,7 +13,8 @@ templatingSettings:
     # Client connections per pod. A busy TLS connection needs two buffers and about 32 KiB more.
     maxconn: 8000
     # A message's headers must fit into `size` bytes, of which `reserve` are kept free for the headers that routes add.
-    buffers: {size: 32768, reserve: 8192, headers: 256}
+    # `cookies` is added to both, for a refreshed session.
+    buffers: {size: 32768, reserve: 8192, cookies: 6144, headers: 256}
     # What one tenant may use. docs/concepts/route-model.md explains each.
     budgets: {backendShare: 90, expressions: 500, hashing: 100, passwordCost: 1024, rateLimitClients: 1048576}
     # Annotation values for all routes, by the annotation's name without its prefix.
@@ -76,6 +77,7 @@ templateSnippets:
         buffers, budgets := extraContext.buffers, extraContext.budgets
         checkRange("buffers.size", buffers.size, 16384, 1 << 20)
         checkRange("buffers.reserve", buffers.reserve, 1024, toint(buffers.size) / 2)
+        checkRange("buffers.cookies", buffers.cookies, 0, 1 << 16)
         checkRange("buffers.headers", buffers.headers, 32, 32767)
         checkRange("budgets.backendShare", budgets.backendShare, 1, 100)
         checkRange("budgets.expressions", budgets.expressions, 1, 100000)

@@ -99,6 +99,8 @@ templatingSettings:
           jwt-required-scopes: {}
           jwt-required-claims: {}
           jwt-forward-claims: {}
+          jwt-list-format: {}
+          jwt-allow-all-tokens: {}
           jwt-allowed-groups: {}
           jwt-groups-claim: {}
           load-balance: {}
@@ -200,6 +202,8 @@ templatingSettings:
           cache-version: {}
           sso-auth: {}
           sso-auth-allowed-groups: {}
+          sso-auth-allowed-emails: {}
+          sso-auth-allowed-domains: {}
           config-backend: {}
           config-frontend: {}
           config-defaults: {}

@@ -152,15 +152,15 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-backends" for IsStreamRoute -%}
-      {%- import "util-route-filters" for GuardsOfStream -%}
+      {%- import "util-route-filters" for GuardsOfStream, ReadSteps -%}
       {%%-
         if not IsStreamRoute(object) or route.closed {
           return
         }
         guards := GuardsOfStream(tostring(route.firstSteps) + tostring(route.policy) + tostring(route.lastSteps))
-        if lost := guards | reject(step => regex_search(step, `^(allow|deny),`)); lost {
+        if lost := ReadSteps(join(guards, "")) | reject(step => step.Name == "allow" or step.Name == "deny"); lost {
           route["closed"] = true
-          problem := "The guard " + regexp(`\w+`).Find(lost[0]) + " cannot be enforced on a " + object.kind
+          problem := "The guard " + lost[0].Name + " cannot be enforced on a " + object.kind
           recordEvent(object, "UnsupportedGuard", problem + ", so it accepts no connections.")
         }
       -%%}

@@ -103,14 +103,15 @@ templateSnippets:
 
   route-authorization-conflict:
     template: |
+      {%- import "util-route-filters" for ReadSteps, StepDefinition -%}
       {%%-
         // An authorize step requires all the checks since the previous one, or with "any" one of them.
         required, checks := []string{}, []string{}
-        for step in split(route.policy, "!") {
-          if name := split(step, ",")[0]; regex_search(name, `^(allow|api_key|jwt|sign_in|\w+_auth|nginx_allow)$`) {
-            checks = append(checks, name)
-          } else if name == "authorize" {
-            if step != "authorize,any" or len(checks) == 1 {
+        for step in ReadSteps(route.policy) {
+          if StepDefinition(step.Name).check {
+            checks = append(checks, step.Name)
+          } else if step.Name == "authorize" {
+            if step.Values not contains "any" or len(checks) == 1 {
               required = append(required, checks...)
             }
             checks = []string{}

@@ -64,18 +64,19 @@ templateSnippets:
   ingress-lists:
     template: |
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-route" for ReadRoute -%}
       {%- import "util-route-candidates" for ListCandidates -%}
       {%- import "util-route-userlist" for ListPasswords -%}
       {%%-
         // Whether an older route of another namespace has the prefix that the expression starts with.
         yields := func(expression any) bool {
           line, _ := shared.Select("routes", "path-prefix.map", expression.prefix)
-          id := regexp(`^\S+ BACKEND:[^:]+:(\w+)/([^/]+)/([^/]+)/(\w+)`).FindSubmatch(tostring(line))
-          if not id or id[2] == expression.namespace or id[4] == "default" {
+          route := ReadRoute(tostring(line))
+          if route.Kind == "" or route.Namespace == expression.namespace or route.Suffix == "default" {
             return false
           }
-          other := resources.ingresses.GetSingle(id[2], id[3])
-          return id[1] != "ingress" or isNil(other) or AgeRank(other) < tostring(expression.age)
+          other := resources.ingresses.GetSingle(route.Namespace, route.Name)
+          return route.Kind != "ingress" or isNil(other) or AgeRank(other) < tostring(expression.age)
         }
 
         // One group for each namespace, oldest first. "+" marks an expression that wins a tie with a prefix.

@@ -30,12 +30,8 @@ templateSnippets:
 
   ingress-conflicts:
     template: |
+      {%- import "util-route" for ReadRoute -%}
       {%%
-        // The parts of the route id in a path map's line: kind, namespace, name and suffix.
-        var routeOf = func(line string) []string {
-          return regexp(` BACKEND:[^:]+:(\w+)/([^/]+)/([^/]+)/(\w+)`).FindSubmatch(line)
-        }
-
         var ReportConflict = func(ingress resources.ingresses.T, claim any, winner string) {
           if claim.cell == "certificates.list" {
             message := "An older TLS entry already provides the certificate for %s. Remove one of the two."
@@ -43,14 +39,14 @@ templateSnippets:
             return
           }
           owner := "Another route"
-          if route := routeOf(winner); route {
+          if route := ReadRoute(winner); route.Kind != "" {
             // A default backend is expected to yield to a rule.
-            if routeOf(claim.line)[4] == "default" and route[4] != "default" {
+            if ReadRoute(claim.line).Suffix == "default" and route.Suffix != "default" {
               return
             }
             // A dry run must not reveal the objects of other namespaces.
-            if renderMode != "admission" or route[2] == ingress.metadata.namespace {
-              owner = "The " + route[1] + " " + route[2] + "/" + route[3]
+            if renderMode != "admission" or route.Namespace == ingress.metadata.namespace {
+              owner = "The " + route.Kind + " " + route.Namespace + "/" + route.Name
             }
           }
           message := "%s already serves %s, and the oldest rule wins. Remove one of the two."

@@ -1,4 +1,4 @@
--- Guards on the client's address, the request's shape and the client certificate, and the combination of access checks.
+-- Guards on the client's address, the request's shape and the client certificate.
 
 local R = Routes
 local prepare, request, check = R.prepare, R.request, R.check
@@ -47,57 +47,6 @@ function request.require_content_type(context, step)
     or txn.f:req_fhdr("transfer-encoding")
   local media_type = txn.sf:req_fhdr("content-type"):lower():match("^[^;%s]*")
   return has_body and not R.has_word(step.types, media_type) and { status = 415 }
-end
-
--- route-sign-in.lua replaces this. A route can get the step before the reload that loads that file.
-function check.sign_in() return { status = 503, reason = "reload_pending" } end
-
--- The checks since the previous authorize step, with `reserved`: the patterns of their identity headers. A lone "*"
--- would remove every header, so it only overwrites.
-local function checks_before(chain, authorize)
-  local checks = {}
-  for _, step in ipairs(chain) do
-    if step == authorize then break end
-    if step.step == "authorize" then checks = {} elseif check[step.step] then checks[#checks + 1] = step end
-  end
-  local reserved, positions = "", {}
-  for i, step in ipairs(checks) do
-    reserved, positions[step.step] = reserved .. (" " .. (step.identity or "") .. " "):gsub(" %* ", " "), i
-  end
-  -- A client needs either a session or a token, so the sign-in check runs the JWT check.
-  if positions.sign_in and positions.jwt then
-    local sign_in = checks[positions.sign_in]
-    sign_in.jwt = table.remove(checks, positions.jwt)
-  end
-  checks.reserved = reserved
-  return checks
-end
-
--- Only an access check may set its identity headers.
-local function set_identity(txn, reserved, identity)
-  local added = {}
-  for _, header in ipairs(identity) do
-    reserved = reserved .. " " .. header[1]
-    if not R.is_framing(header[1]) then added[#added + 1] = header end
-  end
-  if reserved:find("%S") then R.remove_request_headers(txn, reserved) end
-  if added[1] then R.add_request_headers(txn, added) end
-end
-
--- Runs the checks since the previous authorize step. Those that pass add headers to context.identity.
-function request.authorize(context, step)
-  step.checks = step.checks or checks_before(context.running, step)
-  local rejection
-  context.identity = {}
-  for _, each in ipairs(step.checks) do
-    local reply = check[each.step](context, each) or nil
-    if reply then reply.reason = reply.reason or each.step end
-    if reply and step.satisfy ~= "any" then return reply end
-    -- Prefer the reply that lets the client sign in.
-    if not reply or not rejection or rejection.status == 403 or reply.is_preferred then rejection = reply end
-    if not reply and step.satisfy == "any" then break end
-  end
-  return rejection or set_identity(context.txn, step.checks.reserved, context.identity)
 end
 
 -- The X-SSL-Client-* headers describe only a verified certificate.
@@ -150,6 +99,13 @@ function request.client_certificate(context, step)
   elseif step.mode == "required" or step.subject ~= "" or (txn.f:ssl_c_verify() or 0) ~= 0 then
     return step.error_page ~= "" and R.redirect(302, R.expand(context, step.error_page)) or { status = 403 }
   end
+end
+
+-- Only the certificate check can have set X-SSL-Client-CN.
+function request.common_name(context, step)
+  local name = context.txn.sf:req_fhdr("x-ssl-client-cn")
+  if name ~= "" then return R.set_request_header(context.txn, step.identity, name) end
+  context.txn.http:req_del_header(step.identity)
 end
 
 -- The client reused a connection to another host. 421 makes it open a new one.

@@ -38,7 +38,7 @@ local protection_of = R.memoize(function(value)
   end
   local checks = ""
   for _, step in ipairs(route.chain) do
-    if R.check[step.step] then
+    if step.is_check then
       checks = checks .. step.text .. "!"
     elseif step.step == "authorize" then
       if checks ~= "" then route.guards[checks .. step.text] = step end
@@ -109,7 +109,7 @@ local function admit_with_guards(txn, route_of, value)
         counts_connections = counts_connections or other.chain.named.connection_limit ~= nil
         if needs_steps then R.append_line(txn, "txn.other_routes", path .. " " .. other_value) end
         flags = (own.flags ~= "" and own.flags or ",") .. flags
-        value = ("BACKEND:%s:%s:%s:%s:paf"):format(own.backend, own.id, flags, own.steps ~= "" and own.steps or "!")
+        value = R.encode_route(own.backend, own.id, flags, own.steps)
         R.set_var(txn, "txn.path_match", value)
       end
     end
@@ -151,6 +151,14 @@ end
 local function enter(txn, path, id)
   R.set_var(txn, "txn.path", path)
   R.set_var(txn, "txn.route_id", id)
+end
+
+function R.other_chains(txn)
+  local chains = {}
+  for value in (txn:get_var("txn.other_routes") or ""):gmatch("%S+ ([^\n]+)") do
+    chains[#chains + 1] = protection_of(value).chain
+  end
+  return chains
 end
 
 -- Runs a phase of the guards in txn.other_routes, each as part of its own route. They come before the request's own

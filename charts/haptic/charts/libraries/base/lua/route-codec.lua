@@ -2,18 +2,13 @@
 
 local R = Routes
 
-local definitions = {}
-for name, traits, fields in R.step_table:gmatch("(%S+) +(%S+)([^\n]*)") do
-  local definition = { guard = traits:find("g") ~= nil, fields = {} }
-  for field, type in fields:gmatch("([%w_]+):?(%a*)") do table.insert(definition.fields, { field, type }) end
-  definitions[name] = definition
-end
-
 local function decode_step(text)
   local words = {}
   for word in (text .. ","):gmatch("([^,]*),") do words[#words + 1] = R.decode(word) end
-  local definition = definitions[words[1]] or R.fail("unknown_step")
-  local step = { step = words[1], text = text, guard = definition.guard }
+  local definition = R.catalog[words[1]] or R.fail("unknown_step")
+  if R.find_step_problem(words[1]) then R.fail("missing_handler") end
+  local step = { step = words[1], text = text, guard = definition.guard, is_check = R.is_check(words[1]) }
+  step.is_pending = step.guard and R.awaits_feature(words[1])
   for i, field in ipairs(definition.fields) do
     local name, type, value = field[1], field[2], words[i + 1] or ""
     if type == "int" then
@@ -42,7 +37,7 @@ end
 local function authorize_remaining_checks(chain)
   for i = #chain, 1, -1 do
     if chain[i].step == "authorize" then return end
-    if R.check[chain[i].step] then return table.insert(chain, i + 1, decode_step("authorize,all")) end
+    if chain[i].is_check then return table.insert(chain, i + 1, decode_step("authorize,all")) end
   end
 end
 
@@ -55,10 +50,25 @@ R.decode_chain = R.memoize(function(text)
     chain.named[step.step] = step
     if step.guard then chain.last_guard = i end
   end
+  R.plan_identity(chain)
   return chain
 end)
+
+-- The chains of a step that chooses among backends with steps of their own.
+function R.choice_chains(step)
+  local layout, chains = R.catalog[step.step].choice, {}
+  for i, value in ipairs(layout[1] and step.choices or {}) do
+    if layout[(i - 1) % #layout + 1][2] == "steps" then chains[#chains + 1] = R.decode_chain(value) end
+  end
+  return chains
+end
 
 function R.decode_route(value)
   local backend, id, flags, steps = value:match("^[^:]*:?([^:]*):?([^:]*):?([^:]*):?([^:]*)")
   return { backend = backend, id = id, flags = flags, steps = steps }
+end
+
+-- The route then runs all its phases in Lua.
+function R.encode_route(backend, id, flags, steps)
+  return ("BACKEND:%s:%s:%s:%s:paf"):format(backend, id, flags, steps ~= "" and steps or "!")
 end

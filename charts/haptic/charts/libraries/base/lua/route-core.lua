@@ -25,6 +25,8 @@ end
 -- Ends the phase and fails the request. The reason goes to the access log.
 function R.fail(reason, status) error({ status = status or 500, reason = reason }) end
 
+function R.reload_pending() return { status = 503, reason = "reload_pending" } end
+
 function R.encode(text, class)
   return (text:gsub(class or "[^%w._~-]", function(byte) return ("%%%02X"):format(byte:byte()) end))
 end

@@ -30,7 +30,7 @@ local function headers_to_send(context, step, request, has_body)
     for name, value in pairs(request) do headers[":" .. name] = value end
   end
   for name, value in pairs(client_headers(context.txn)) do
-    if not own[name:gsub("_", "-")] and R.matches_header(step.forwarded, name) then headers[name] = value end
+    if not own[name:gsub("_", "-")] and R.forwards_header(step, name) then headers[name] = value end
   end
   for name, value in pairs(own) do headers[name] = value ~= "" and value or nil end
   return headers
@@ -137,24 +137,37 @@ local function rejection(context, step, response)
   return { status = status, headers = header_edits(denied, 2), body = has_body and denied:string(3) or nil }
 end
 
+-- Returns a reply that rejects the request, or else nil and the ok_response.
+local function ask(context, step, body)
+  local answer, http_response = R.call_grpc(step.backend, step.authority, CHECK, check_request(context, step, body))
+  local response = answer and decode(answer)
+  -- Field 5 is error_response.
+  if not response or response:has(5) then return R.auth_failure(context.txn, http_response) end
+  -- The call itself also succeeds for a denial, which is in status.code.
+  if response:message(1):integer(1) ~= 0 or response:has(2) then return rejection(context, step, response) end
+  return nil, response:message(3)
+end
+
+local function edit_response(txn, name, value, operation)
+  if name == "set-cookie" and operation == "add" then return R.add_session_cookie(txn, value) end
+  R.on_response(txn, operation, name, value)
+  -- This cookie depends on those of the pod, but its response must be private too.
+  if name == "set-cookie" then R.restrict_caching(txn, "private") end
+end
+
 R.prepare.grpc_auth = R.invite_body
 
 function R.check.grpc_auth(context, step)
   local txn = context.txn
   local body, reply = R.begin_auth(txn, step)
   if reply then return reply end
-  local answer, http_response = R.call_grpc(step.backend, step.authority, CHECK, check_request(context, step, body))
-  local response = answer and decode(answer)
-  -- Field 5 is error_response.
-  if not response or response:has(5) then return R.auth_failure(txn, http_response) end
-  -- The call itself also succeeds for a denial, which is in status.code.
-  if response:message(1):integer(1) ~= 0 or response:has(2) then return rejection(context, step, response) end
-
-  local allowed = response:message(3)
+  local denial, allowed = R.ask_about_paths(context, function() return ask(context, step, body) end)
+  if denial then return denial end
   local response_edits = header_edits(allowed, 6, "add")
   edit_request_headers(context, step, allowed)
   edit_query(txn, allowed)
-  for _, edit in ipairs(response_edits) do R.on_response(txn, edit[3], edit[1], edit[2]) end
+  for _, edit in ipairs(response_edits) do edit_response(txn, table.unpack(edit)) end
+  R.require_cookie_room(txn)
 end
 
 function R.response_edits.set_if_absent(txn, name, value)

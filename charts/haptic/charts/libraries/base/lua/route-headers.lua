@@ -50,10 +50,11 @@ function R.set_request_header(txn, name, value)
   R.add_request_header(txn, name, value)
 end
 
-local function matching_names(_, patterns, names)
+local function matching_names(_, patterns, kept, names)
   local matching = {}
   for name in names:gmatch("[^,]+") do
-    if not R.is_framing(name) and R.matches_header(patterns, name) then matching[#matching + 1] = name end
+    local is_kept = R.is_framing(name) or R.has_word(kept:lower(), name:lower())
+    if not is_kept and R.matches_header(patterns, name) then matching[#matching + 1] = name end
   end
   return matching
 end
@@ -61,11 +62,13 @@ end
 -- Most requests have one of a few lists of header names.
 local cached_matching_names = R.memoize(matching_names)
 
-function R.remove_request_headers(txn, patterns)
+-- `kept` lists exact names that stay.
+function R.remove_request_headers(txn, patterns, kept)
+  kept = kept or ""
   local names = txn.f:req_hdr_names() or R.fail("request_headers_too_large")
-  local key = patterns .. "\n" .. names
+  local key = patterns .. "\n" .. kept .. "\n" .. names
   local find = #key <= MAX_CACHED_LENGTH and cached_matching_names or matching_names
-  for _, name in ipairs(find(key, patterns, names)) do txn.http:req_del_header(name) end
+  for _, name in ipairs(find(key, patterns, kept, names)) do txn.http:req_del_header(name) end
 end
 
 -- Returns whether the header fit.

@@ -1,5 +1,5 @@
 -- Runs a route's steps (txn.policy) and a snippet's own (txn.filters). txn.route_state lists the phases that remain:
---   p  prepare: sets variables for native rules
+--   p  prepare: removes the client's identity headers, and sets variables for native rules
 --   a  access: the steps up to the last guard
 --   f  filters: the remaining steps
 --   u  the steps in txn.filters
@@ -7,7 +7,7 @@
 -- error fails the request. A rejection replaces the letters with its status.
 --
 -- A handler gets the context and its step. It ends the request by returning a reply: a table with status, and
--- optionally body, reason and a list of headers.
+-- optionally body, reason, no_store and a list of headers.
 
 local R = Routes
 
@@ -16,7 +16,8 @@ function R.run(handlers, context, chain, first, last)
   context.running = chain
   for i = first or 1, last or #chain do
     local step = chain[i]
-    local handler = handlers[step.step]
+    -- route-codec.lua has made sure that a step without a handler has nothing to do in this phase.
+    local handler = handlers[step.step] or step.is_pending and not step.is_check and R.reload_pending
     local reply = handler and handler(context, step)
     if reply then
       reply.reason = reply.reason or step.step
@@ -43,8 +44,13 @@ local function send(txn, reply)
     status, body = status < 300 and 500 or status, nil
   end
   for _, header in ipairs(reply.headers or {}) do
-    R.on_response(txn, header[1] == "content-type" and "set" or "add", header[1], header[2])
+    if header[1] == "set-cookie" then
+      R.add_session_cookie(txn, header[2])
+    else
+      R.on_response(txn, header[1] == "content-type" and "set" or "add", header[1], header[2])
+    end
   end
+  if reply.no_store then R.restrict_caching(txn, "no-store") end
   if body and not R.fits_buffer(body) then
     txn:set_priv(body)
     body = ""
@@ -69,9 +75,26 @@ local function new_context(txn)
   return { txn = txn, counts = {}, chain = R.decode_chain(txn:get_var("txn.policy") or "") }
 end
 
+-- Runs in the first phase, because a value from a user's map may lack the prepare phase.
+local function remove_identity_once(txn, chain)
+  if txn:get_var("txn.identity_removed") then return end
+  if R.remove_identity(txn, { chain, table.unpack(R.other_chains(txn)) }) then
+    R.set_var(txn, "txn.identity_removed", 1)
+  end
+end
+
+local function run_snippet_steps(context)
+  local chain = R.decode_chain(context.txn:get_var("txn.filters") or "")
+  if not chain[1] then return nil end
+  -- The route's own identity headers are verified by now.
+  R.remove_identity(context.txn, { chain }, context.chain.identity)
+  return R.run(R.request, context, chain)
+end
+
 local function register(name, letters, run)
   local function run_with_page(txn)
     local context = new_context(txn)
+    if context.chain.identity ~= "" or name == "route_prepare" then remove_identity_once(txn, context.chain) end
     local reply = run(context, context.chain)
     return reply and (R.error_page(context, reply) or reply)
   end
@@ -93,8 +116,7 @@ end)
 
 register("route_filters", "^f?u?", function(context, chain)
   local is_pending = (context.txn:get_var("txn.route_state") or ""):find("^f")
-  return is_pending and R.run(R.request, context, chain, chain.last_guard + 1)
-    or R.run(R.request, context, R.decode_chain(context.txn:get_var("txn.filters") or ""))
+  return is_pending and R.run(R.request, context, chain, chain.last_guard + 1) or run_snippet_steps(context)
 end)
 
 -- Native rules replace the response if there is a reply, or if txn.route_response is still set.

@@ -2,13 +2,15 @@
 -- route/sign-in.yaml describes the map, and moves the cookies from the request to txn.sign_in_cookies.
 --
 -- A session is sealed with AES-256-GCM. Its lines are the host, the expiry in Unix seconds, the subject, a salt, the
--- salted digests of the user's groups, and then headers for the pod.
+-- salted digests of the user's groups, and then headers for the pod. A word among the digests marks a verified address.
 
 local R = Routes
 local clients_file, sidecar = ...
 local clients = Map.new(clients_file, Map._str)
 local MAX_PARTS, MAX_CACHED_LENGTH, MAX_SIGN_OUTS, MAX_PAGE_BYTES = 3, 3800, 4, 8192
 local DIGEST_LENGTH, GROUPS_HEADER = 8, "x-auth-request-groups"
+local VERIFIED_EMAIL, EMAIL_HEADER = "email-verified", "x-auth-request-email"
+R.features["sign-in"] = true
 
 -- The native rules read only one Cookie header.
 core.register_action("join_cookies", { "http-req" }, function(txn)
@@ -44,6 +46,7 @@ local function open_session(_, txn, keys, sealed)
       for name, value in ("\n" .. lines):gmatch("\n([%w._-]+): ([^\n]*)") do
         table.insert(session.headers, { name, value })
         session.names_groups = session.names_groups or name == GROUPS_HEADER
+        if name == EMAIL_HEADER and R.has_word(digests, VERIFIED_EMAIL) then session.email = value:lower() end
       end
       session.consumer, session.groups_by_step = R.sha256(txn, "subject " .. subject), {}
       return session
@@ -61,11 +64,31 @@ local function valid_session(txn, keys, cookies, name)
   return session and session.host == txn:get_var("txn.host") and core.now().sec < session.expires and session or nil
 end
 
+-- The last fields of the step are groups, and after an empty one, addresses and @domains.
+local allow_lists = R.memoize(function(_, step)
+  local lists = { groups = {} }
+  for _, entry in ipairs(step.groups) do
+    if entry == "" then
+      lists.emails = lists.emails or {}
+    elseif lists.emails then
+      lists.emails[entry] = true
+    else
+      table.insert(lists.groups, entry)
+    end
+  end
+  return lists
+end)
+
+local function has_allowed_email(session, emails)
+  local domain = session.email and session.email:match("^[^@]+(@[^@]+)$")
+  return domain and (emails[session.email] or emails[domain])
+end
+
 -- Those of the step's groups that the user has.
 local function shared_groups(txn, session, step)
   if not session.groups_by_step[step.text] then
     local shared = {}
-    for _, group in ipairs(step.groups) do
+    for _, group in ipairs(allow_lists(step.text, step).groups) do
       local digest = txn.c:ub64enc(txn.c:sha2(session.salt .. group, 256)):sub(1, DIGEST_LENGTH)
       if R.has_word(session.digests, digest) then shared[#shared + 1] = group end
     end
@@ -91,9 +114,10 @@ local function ask_sidecar(context, path, settings)
   local page = body and body:read_up_to(MAX_PAGE_BYTES)
   if body then body:close() end
   local headers = R.select_headers(response, "location set-cookie content-type")
-  table.insert(headers, { "cache-control", "no-store" })
-  local reason = response.fields["x-haptic-reason"]
-  return { status = response.status, headers = headers, body = page ~= "" and page or nil, reason = reason }
+  return {
+    status = response.status, headers = headers, body = page ~= "" and page or nil,
+    reason = response.fields["x-haptic-reason"], no_store = true,
+  }
 end
 
 -- Returns the cookies that the sidecar has set, or else a reply if it cannot tell whether the user is still signed in.
@@ -104,11 +128,11 @@ local function refresh(context, settings)
   for _, header in ipairs(reply.headers) do
     if header[1] == "set-cookie" then
       cookies = cookies .. "; " .. header[2]:match("^[^;]*")
-      R.on_response(context.txn, "add", "set-cookie", header[2])
+      R.add_session_cookie(context.txn, header[2])
     end
   end
-  -- A CDN must not give these cookies to other clients.
-  R.on_response(context.txn, "set", "cache-control", "no-store")
+  R.restrict_caching(context.txn, "no-store")
+  R.require_cookie_room(context.txn)
   return cookies
 end
 
@@ -127,10 +151,17 @@ local function reject(context, step)
   return reply
 end
 
+local function has_bearer_token(txn)
+  for i = 1, txn.f:req_fhdr_cnt("authorization") do
+    if txn.sf:req_fhdr("authorization", i):lower():find("^bearer%f[%W]") then return true end
+  end
+  return false
+end
+
 -- step.jwt is the JWT check of the same authorize step, if there is one. It decides about requests with a token.
 function R.check.sign_in(context, step)
   local txn = context.txn
-  if step.jwt and txn.f:req_fhdr("authorization") then return R.check.jwt(context, step.jwt) end
+  if step.jwt and has_bearer_token(txn) then return R.check.jwt(context, step.jwt) end
   local cookies = request_cookies(txn)
   if cookies == "; " then return reject(context, step) end
   local keys = (clients:lookup(step.client) or R.fail("route_changed", 503)):match("^[^,]*")
@@ -144,7 +175,11 @@ function R.check.sign_in(context, step)
     session = valid_session(txn, keys, renewed, name)
   end
   if not session then return reject(context, step) end
-  if step.groups[1] then
+  local lists = allow_lists(step.text, step)
+  if lists.emails and not has_allowed_email(session, lists.emails) then
+    return { status = 403, reason = "email_denied" }
+  end
+  if lists.groups[1] then
     local groups = shared_groups(txn, session, step)
     if not groups[1] then return { status = 403, reason = "group_denied" } end
     if not session.names_groups then table.insert(context.identity, { GROUPS_HEADER, table.concat(groups, ",") }) end

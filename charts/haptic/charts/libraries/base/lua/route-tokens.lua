@@ -14,6 +14,13 @@ local function decode_object(txn, part)
   return node and node.type == "object" and node or nil
 end
 
+-- Anyone can register an address that the provider has not verified. Some providers send the flag as a string.
+local function decode_claims(txn, payload)
+  local claims = decode_object(txn, payload)
+  if claims and (claims.members.email_verified or {}).text == "false" then claims.members.email = nil end
+  return claims
+end
+
 -- The keys that may have signed a token: all, unless both the token and the key have a kid and those differ.
 local function candidates(txn, keys, kid)
   local wanted, found = kid and kid.type == "string" and kid.text ~= "" and R.sha256(txn, kid.text):sub(1, 8), {}
@@ -45,10 +52,12 @@ local verified_claims = R.memoize(function(_, txn, step, token)
   local header, payload = token:match("^([%w_-]+)%.([%w_-]+)%.[%w_-]+$")
   header = header and decode_object(txn, header)
   if not header or (header.members.alg or {}).text ~= step.algorithm then return nil end
+  -- No extension is understood, so a critical one makes the token invalid (RFC 7515, section 4.1.11).
+  if header.members.crit then return nil end
   local keys, delay = candidates(txn, step.keys, header.members.kid), 1
   while true do
     local result = verify(keys, token)
-    if result == VALID then return decode_object(txn, payload) end
+    if result == VALID then return decode_claims(txn, payload) end
     if result == WRONG_SIGNATURE then return nil end
     -- A 401 would tell the client to discard a token that may be valid.
     if result == "" or delay > MAX_RETRY_DELAY_MS then R.fail("key_not_loaded", 503) end
@@ -136,6 +145,15 @@ local function challenge(context, step, code)
   return R.challenge(#parameters == 0 and "Bearer" or "Bearer " .. table.concat(parameters, ", "))
 end
 
+-- As sign-in sends a list. The application would read an item with a comma as two.
+local function join_items(node)
+  local items = {}
+  for _, item in ipairs(node.members) do
+    if item.type ~= "string" or not item.text:find(",", 1, true) then items[#items + 1] = item.text end
+  end
+  return table.concat(items, ",")
+end
+
 function R.check.jwt(context, step)
   if step.keys == "" then return { status = 503, reason = "no_token_keys" } end
   local txn = context.txn
@@ -148,8 +166,9 @@ function R.check.jwt(context, step)
   end
   local subject = claim(claims, "sub")
   R.identify(txn, subject and "subject " .. subject.text or "token " .. token, not subject)
-  for name, header in step.forwarded:gmatch("(%S+):(%S+)") do
+  for name, header, comma in step.forwarded:gmatch("(%S+):([^%s,]+)(,?)") do
     local node = claim(claims, R.decode_query(name))
-    if node then table.insert(context.identity, { header, node.text }) end
+    local value = node and (comma ~= "" and node.type == "array" and join_items(node) or node.text)
+    if value then table.insert(context.identity, { header, value }) end
   end
 end

@@ -7,14 +7,17 @@ local function service_field(field)
   return function(_, context) return (context.chain.named.service or {})[field] end
 end
 
+-- The path and query as the client sent them.
+function R.request_uri(txn) return txn:get_var("txn.request_uri") or txn.sf:pathq() end
+
 function variables.host(txn) return txn:get_var("txn.host") end
 function variables.best_http_host(txn) return txn.sf:req_fhdr("host") end
 function variables.host_port(txn) return txn.sf:req_fhdr("host"):match(":%d+$") end
 function variables.server_port(txn) return txn:get_var("txn.listener_port") end
 function variables.scheme(txn) return txn:get_var("txn.scheme") end
 function variables.uri(txn) return txn:get_var("txn.path") end
-function variables.request_uri(txn) return txn:get_var("txn.request_uri") or txn.sf:pathq() end
-function variables.escaped_request_uri(txn) return R.encode(variables.request_uri(txn)) end
+function variables.request_uri(txn, context) return context.request_uri or R.request_uri(txn) end
+function variables.escaped_request_uri(txn, context) return R.encode(variables.request_uri(txn, context)) end
 function variables.args(txn) return txn.sf:query() end
 function variables.is_args(txn) return txn.sf:query() ~= "" and "?" end
 function variables.request_method(txn) return txn.sf:method() end
@@ -34,7 +37,7 @@ variables.pass_access_scheme = variables.scheme
 
 -- The path as the client spelled it, without "." segments.
 function R.original_path(txn)
-  local path = variables.request_uri(txn):match("^[^?]*"):gsub("/%.$", "/")
+  local path = R.request_uri(txn):match("^[^?]*"):gsub("/%.$", "/")
   return (path:gsub("/%.%f[/]", ""))
 end
 

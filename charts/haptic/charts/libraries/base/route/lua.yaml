@@ -1,3 +1,8 @@
+templatingSettings:
+  extraContext:
+    # Makes HAProxy reject the configuration if a step has no handler. A bundled validation test sets it.
+    verifyStepHandlers: false
+
 templateSnippets:
   util-lua:
     template: |
@@ -18,7 +23,7 @@ templateSnippets:
       {% import "util-optional-maps" for HasSnippets, MapPath %}
       {% import "util-register-map" for RegisterMap %}
       {% import "util-acme" for AcmeChallengePath %}
-      {% import "util-route-filters" for StepTable %}
+      {% import "util-buffers" for BufferReserve, BufferSize %}
       {% import "util-route-sessions" for PodCookie %}
       {%%
         register := func(group string, name string) string {
@@ -48,15 +53,15 @@ templateSnippets:
           prefix_exact = "{{ MapPath("path-prefix-exact") }}",
           {% end %}
         },
-        buffer_size = {{ toint(extraContext.buffers.size) }},
-        buffer_reserve = {{ toint(extraContext.buffers.reserve) }},
+        buffer_size = {{ BufferSize() }},
+        buffer_reserve = {{ BufferReserve() }},
         budgets = {
           expressions = {{ toint(extraContext.budgets.expressions) }},
           hashing = {{ toint(extraContext.budgets.hashing) }},
         },
         acme_path = "{{ AcmeChallengePath }}",
         pod_cookie = "{{ PodCookie }}",
-        step_table = [[{{ StepTable() }}]],
+        step_table = [[{{ render "route-step-table" }}]],
       }
 
   # A file may use the ones before it while it loads.
@@ -71,6 +76,7 @@ templateSnippets:
         sockets := []string{InternalSocket("subrequest"), InternalSocket("check"), InternalSocket("mirror")}
         show LoadLua("route-settings.lua", render "route-settings.lua", sockets...)
         show LoadLua("route-core.lua", render "route-core.lua")
+        show LoadLua("route-catalog.lua", render "route-catalog.lua")
         show LoadLua("route-codec.lua", render "route-codec.lua")
         show LoadLua("route-policy.lua", render "route-policy.lua")
         show LoadLua("route-regex.lua", render "route-regex.lua")
@@ -81,6 +87,8 @@ templateSnippets:
         show LoadLua("route-readings.lua", render "route-readings.lua")
         show LoadLua("route-ambiguity.lua", render "route-ambiguity.lua")
         show LoadLua("route-headers.lua", render "route-headers.lua")
+        show LoadLua("route-identity.lua", render "route-identity.lua")
+        show LoadLua("route-session-cookies.lua", render "route-session-cookies.lua")
         show LoadLua("route-paths.lua", render "route-paths.lua")
         show LoadLua("route-redirects.lua", render "route-redirects.lua")
         show LoadLua("route-cors.lua", render "route-cors.lua")
@@ -95,7 +103,18 @@ templateSnippets:
         show LoadLua("route-json.lua", render "route-json.lua")
         show LoadLua("route-tokens.lua", render "route-tokens.lua")
         show LoadLua("route-request-body.lua", render "route-request-body.lua")
+        show LoadLua("route-auth-services.lua", render "route-auth-services.lua")
         show LoadLua("route-external-auth.lua", render "route-external-auth.lua")
         show LoadLua("route-grpc.lua", render "route-grpc.lua")
         show LoadLua("route-grpc-auth.lua", render "route-grpc-auth.lua")
+      -%%}
+
+  # After the scripts of all libraries and users.
+  global-settings-zzz-verify-steps:
+    template: |
+      {%- import "util-lua" for LoadLua -%}
+      {%%-
+        if extraContext.verifyStepHandlers {
+          show LoadLua("verify-steps.lua", render "verify-steps.lua")
+        }
       -%%}

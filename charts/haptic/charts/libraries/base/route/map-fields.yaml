@@ -4,32 +4,52 @@ templateSnippets:
   util-route-fields:
     template: |
       {%%
-        // The names of the steps whose entry passes the test, as alternatives of a regular expression.
-        var stepsWith = func(test func(any) bool) string {
-          return keys(extraContext.routeSteps) | filter(name => test(extraContext.routeSteps[name])) | join("|")
+        const route = `(?:^|:)BACKEND:`
+        const steps = route + `[^:]*:[^:]*:[^:]*:([^:]*)`
+
+        var anyFields = func(count int) string {
+          return sprintf(`(?:,[^,!]*){%d}`, count)
+        }
+
+        // The patterns of all fields that the step catalog declares as a backend.
+        var backendPatterns = func() []any {
+          patterns, namesByPosition := []any{}, map[int][]string{}
+          for name, step := range extraContext.routeSteps {
+            fields, choice := split(tostring(step.fields), " "), split(tostring(step.choice), " ")
+            for i, field := range fields {
+              if hasSuffix(field, ":backend") or i == 0 and field == "backend" {
+                namesByPosition[i] = append(namesByPosition[i], name)
+              }
+            }
+            rest := `(?:^|!)` + name + anyFields(len(fields) - 1) + `(,[^!]*)`
+            for i, field := range choice {
+              if hasSuffix(field, ":backend") {
+                each := anyFields(i) + `,([^,]*)` + anyFields(len(choice) - i - 1)
+                patterns = append(patterns, []string{steps, rest, each})
+              }
+            }
+            if step.backendPattern {
+              patterns = append(patterns, []string{steps, rest, step.backendPattern})
+            }
+          }
+          for position, names := range namesByPosition {
+            field := sprintf(`(?:^|!)(?:%s)%s,([^,!]*)`, join(names, "|"), anyFields(position))
+            patterns = append(patterns, []string{steps, field})
+          }
+          return patterns
         }
 
         // The argument of planRegistry.MapFields for a map whose values contain a route. See model.yaml.
         var RouteFields = func(otherBackends ...any) map[string]any {
-          const route = `(?:^|:)BACKEND:`
-          const steps = route + `[^:]*:[^:]*:[^:]*:([^:]*)`
-          withBackend := stepsWith(func(step any) bool { return split(tostring(step.fields), " ")[0] == "backend" })
-          guardSteps := stepsWith(func(step any) bool { return step.guard == true })
-          backends := []any{
-            route + `([^:]*)`,
-            []string{steps, `(?:^|!)(?:backend|` + withBackend + `),([^,!]*)`},
-            []string{steps, `(?:^|!)split_backends,\d+([^!]*)`, `,\d+,([^,]*),[^,]*`},
-            // A choice of a session has two backends.
-            []string{steps, `(?:^|!)session(?:,[^,!]*){7}([^!]*)`, `,\d+,([^,]*),[^,]*,[^,]*,[^,]*`},
-            []string{steps, `(?:^|!)session(?:,[^,!]*){7}([^!]*)`, `,\d+,[^,]*,[^,]*,[^,]*,([^,]*)`},
-            []string{steps, `(?:^|!)nginx_(?:server|location)(,[^!]*)`, `,proxy_pass,3,([^,]*)`},
-          }
+          catalog := extraContext.routeSteps
+          guardSteps := keys(catalog) | filter(name => catalog[name].guard or catalog[name].affectsGuards) | join("|")
+          backends := append([]any{route + `([^:]*)`}, backendPatterns()...)
           guards := []any{
             // The owner's kind and namespace, and the flags.
             route + `[^:]*:([^:/]*/?[^:/]*)`,
             route + `[^:]*:[^:]*:,([^:]+),`,
             // The steps of a choice are encoded twice. Stored steps may contain any guard.
-            []string{steps, `(?:^|!|,|%21)((?:client_header|` + guardSteps + `)\b[^!]*)`},
+            []string{steps, `(?:^|!|,|%21)((?:` + guardSteps + `)\b[^!]*)`},
             []string{steps, `^(@.*)`},
           }
           revocationList := []string{steps, `(?:^|!)client_certificate,\w+-([^,!]+)`}

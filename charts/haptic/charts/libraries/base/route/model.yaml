@@ -26,11 +26,28 @@ templateSnippets:
           return value
         }
 
+        // The parts of an encoded route. All are empty if the text has none.
+        type RouteParts struct { Backend, Kind, Namespace, Name, Suffix, Flags, Phases string }
+
+        // Takes a map's value or its whole line.
+        var ReadRoute = func(text string) RouteParts {
+          fields := split(regexp(`(^| )BACKEND:\S*`).Find(text) + ":::::", ":")
+          id := split(fields[2], "/")
+          if len(id) < 4 {
+            id = []string{"", "", "", ""}
+          }
+          return RouteParts{fields[1], id[0], id[1], id[2], id[3], fields[3], fields[5]}
+        }
+
+        var isGuarded = func(route RouteParts) bool {
+          isClosed := route.Backend == "service_unavailable" or route.Backend == "internal_error"
+          return isClosed or route.Flags contains ",waf=" or route.Phases contains "a"
+        }
+
         // An application takes /%40team and /@team for the same path, so a guarded route must have both. Returns the
         // decoded form of a normalized path, or "" if the encoded route needs none.
         var GuardedSpelling = func(path string, route string) string {
-          const guarded = `^BACKEND:(service_unavailable|internal_error)|,waf=|:p?af?(:|$)`
-          if path not contains "%" or not regex_search(route, guarded) {
+          if path not contains "%" or not isGuarded(ReadRoute(route)) {
             return ""
           }
           decoded := regexp(`%(2[1-9A-F]|[3-6][\dA-F]|7[\dA-E])`).ReplaceAllFunc(path, func(escape string) string {
@@ -47,7 +64,7 @@ templateSnippets:
   # A separate snippet, so that routes without steps do not pay for its imports.
   route-encode-steps:
     template: |
-      {%- import "util-route-filters" for StepDefinition -%}
+      {%- import "util-route-filters" for NamesIdentity, ReadSteps, StepDefinition -%}
       {%- import "util-route-native" for NativeForm -%}
       {%- import "util-stored-text" for StoreText -%}
       {%%-
@@ -56,10 +73,10 @@ templateSnippets:
         }
         // route-policy.lua describes the phases.
         prepare, access, filters := "", "", ""
-        for step in split(trimSuffix(steps, "!"), "!") {
-          definition := StepDefinition(splitN(step, ",", 2)[0])
+        for step in ReadSteps(steps) {
+          definition := StepDefinition(step.Name)
           filters = "f"
-          if definition.prepares {
+          if definition.prepares or NamesIdentity(step) {
             prepare = "p"
           }
           if definition.guard {

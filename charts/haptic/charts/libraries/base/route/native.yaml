@@ -5,6 +5,7 @@
 templateSnippets:
   util-route-native:
     template: |
+      {%- import "util-route-filters" for ReadSteps, Step -%}
       {%%
         type nativeForm struct {
           Deny, Allow, Status, Parts, BeforeHost, AfterHost string
@@ -60,8 +61,8 @@ templateSnippets:
         // Host also changes the URI's authority, and set-headers-bin does not set Connection.
         const needsLua = `^(?i)(host|connection)$`
 
-        var addStep = func(form *nativeForm, words []string) bool {
-          name, fields := words[0], append(words[1:], "", "", "", "")
+        var addStep = func(form *nativeForm, step Step) bool {
+          name, fields := step.Name, append(step.Values, "", "", "", "")
           switch {
           case form.Status != "":
             return false
@@ -89,8 +90,8 @@ templateSnippets:
             return ""
           }
           form := &nativeForm{}
-          for step in split(trimSuffix(steps, "!"), "!") {
-            if not addStep(form, split(step, ",")) {
+          for step in ReadSteps(steps) {
+            if not addStep(form, step) {
               return ""
             }
           }

@@ -83,6 +83,11 @@ templateSnippets:
           http-after-response add-header X-Overflow %[var(txn.filters_response),base64] if has_response_filters
       {% end %}
 
+  frontend-filters-zzz-session-cookies:
+    template: |
+      {# Last, so that no filter can make a response with these cookies public. #}
+          http-after-response lua.route_session_cookies if { var(txn.session_caching) -m found }
+
   frontend-switching-000-routes:
     template: |
       {# HAProxy continues after a Lua error, so a request must have finished all its phases. #}

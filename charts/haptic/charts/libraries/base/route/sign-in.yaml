@@ -26,8 +26,8 @@ templateSnippets:
           LifetimeSeconds int
         }
 
-        // If there are groups, the user must have one of them.
-        var SignInStep = func(client OIDCClient, groups []string) string {
+        // If there are groups, the user must have one of them. The same holds for `emails`: addresses or @domains.
+        var SignInStep = func(client OIDCClient, groups []string, emails ...string) string {
           id := sha256(client.Name)[:16]
           // A session ends when a setting changes that has decided its content.
           scope := toJSON([]any{
@@ -43,7 +43,11 @@ templateSnippets:
           MapEntry("annotation-sign-in.map", id, join(sessionKeys, " ") + "," + base64(settings), id)
           MapEntry("annotation-sign-in.map", id + client.CallbackPath, "1", id)
           headers := append(toStringSlice(map_extract(client.Claims, "header")), "x-auth-request-*")
-          return Filter("sign_in", append([]any{id, join(headers, " ")}, toSlice(groups)...)...)
+          fields := append([]any{id, join(headers, " ")}, toSlice(groups)...)
+          if emails {
+            fields = append(append(fields, ""), toSlice(emails | map(each => toLower(each)))...)
+          }
+          return Filter("sign_in", fields...)
         }
       %%}
 

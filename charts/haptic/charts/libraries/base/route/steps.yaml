@@ -4,9 +4,6 @@ templateSnippets:
   util-route-filters:
     template: |
       {%%
-        // HAProxy's runtime API takes map entries below 12 KiB. The rest is left for the key.
-        const MaxChainLength = 10000
-
         // The step's entry in step-catalog.yaml. An unknown step fails the render.
         var StepDefinition = func(name string) any {
           definition := extraContext.routeSteps[name]
@@ -17,22 +14,30 @@ templateSnippets:
           return definition
         }
 
-        // For route-codec.lua and `haptic explain`: a line for each step with its name, its traits and its fields.
-        var StepTable = func() string {
-          lines := "\n"
-          for name, step := range extraContext.routeSteps {
-            traits := ""
-            for letter, property := range map[string]string{"c": "condition", "g": "guard", "p": "prepares"} {
-              if step[property] {
-                traits += letter
-              }
-            }
-            if traits == "" {
-              traits = "-"
-            }
-            lines += strip(join([]string{name, traits, tostring(step.fields)}, " ")) + "\n"
+        type Step struct {
+          // Text is the encoded step, with its "!".
+          Name, Text string
+          // The fields in the catalog's order, still percent-encoded.
+          Values []string
+        }
+
+        var ReadSteps = func(chain string) []Step {
+          steps := []Step{}
+          for text in regexp(`\w[^!]*!`).FindAll(chain, -1) {
+            words := split(trimSuffix(text, "!"), ",")
+            steps = append(steps, Step{words[0], text, words[1:]})
           }
-          return lines
+          return steps
+        }
+
+        // A lone "*" removes no header.
+        var NamesIdentity = func(step Step) bool {
+          for i, field := range split(tostring(StepDefinition(step.Name).fields), " ") {
+            if field == "identity" and i < len(step.Values) {
+              return step.Values[i] != "" and step.Values[i] != queryEscape("*")
+            }
+          }
+          return false
         }
 
         // For join_tokens, around the output of snippets that print steps.
@@ -47,7 +52,7 @@ templateSnippets:
 
         // The encoded guards of a chain that must also protect a connection that HAProxy does not read as HTTP.
         var GuardsOfStream = func(chain string) []string {
-          return regexp(`\w[^!]*!`).FindAll(chain, -1) | filter(step => isStreamGuard(regexp(`\w+`).Find(step)))
+          return ReadSteps(chain) | filter(step => isStreamGuard(step.Name)) | map(step => step.Text)
         }
 
         // Changing the headers that frame a message would allow request smuggling.
@@ -108,3 +113,21 @@ templateSnippets:
           return name + "!"
         }
       %%}
+
+  # For route-catalog.lua and `haptic explain`. A line is NAME TRAITS FIELDS |CHOICE|CREDENTIAL|FEATURE.
+  route-step-table:
+    template: |
+      {%%-
+        letters := map[string]string{
+          "c": "condition", "d": "dataOnly", "e": "enforcedByRules", "g": "guard", "k": "check", "p": "prepares",
+          "r": "editsResponse", "s": "callsService",
+        }
+        for name, step := range extraContext.routeSteps {
+          traits := keys(letters) | filter(letter => step[letters[letter]]) | join("")
+          if traits == "" {
+            traits = "-"
+          }
+          details := []string{tostring(step.choice), tostring(step.credential), tostring(step.feature)}
+          show sprintf("\n%s %s %s |%s", name, traits, tostring(step.fields), join(details, "|"))
+        }
+      -%%}

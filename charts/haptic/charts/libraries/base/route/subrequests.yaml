@@ -58,6 +58,7 @@ templateSnippets:
           http-request lua.route_filters if { var(txn.route_state) -m beg f }
           http-request set-header Host %[var(txn.filters_host)] if { var(txn.filters_host) -m found }
           http-after-response lua.route_response_filters if { var(txn.filters_response) -m found }
+      {{ render "frontend-filters-zzz-session-cookies" -}}
           # During a reload, the sender can be another worker, whose backend this one does not have.
           acl has_no_backend be_name -m str annotation-subrequests
           http-after-response set-header x-haptic-no-backend 1 if has_no_backend { var(txn.backend_name) -m found }

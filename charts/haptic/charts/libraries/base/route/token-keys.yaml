@@ -40,6 +40,8 @@ templateSnippets:
           GroupsClaim string
           // The challenge names the OAuth resource metadata at this path.
           MetadataPath string
+          // Forwards a list with commas between its items, instead of as JSON.
+          JoinsLists bool
         }
 
         var JWTStep = func(jwt JWT) string {
@@ -54,7 +56,11 @@ templateSnippets:
           }
           for pair in jwt.ForwardedClaims {
             parts := regexp(`^(.+):(.+)$`).FindSubmatch(pair)
-            forwarded, headers = append(forwarded, queryEscape(parts[1]) + ":" + parts[2]), append(headers, parts[2])
+            entry := queryEscape(parts[1]) + ":" + parts[2]
+            if jwt.JoinsLists {
+              entry += ","
+            }
+            forwarded, headers = append(forwarded, entry), append(headers, parts[2])
           }
           required := jwt.RequiredClaims | map(name => queryEscape(name))
           fields := []any{

@@ -9,3 +9,10 @@ validationTests:
       - type: haproxy_valid
       - {type: contains, pattern: "expect-proxy layer4 .* src 10.0.0.1 "}
       - {type: contains, pattern: "acl trusted_source src 2001:db8::/32"}
+  base-step-handlers:
+    description: Every step in extraContext.routeSteps has its Lua handlers
+    extraContext:
+      verifyStepHandlers: true
+    fixtures: {}
+    assertions:
+      - type: haproxy_valid

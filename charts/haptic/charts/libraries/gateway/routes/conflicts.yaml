@@ -8,12 +8,13 @@ templateSnippets:
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-matches" for Match -%}
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-route-filters" for ReadSteps -%}
       {%%
         // Claims the matches of a route's rule for each hostname, on all listeners that serve it.
         var ClaimMatches = func(route any, attachments []Attachment, position int, matches []*Match) {
           claims := map[string][]string{}
           for _, match := range matches {
-            conditions := join(sort_strings(split(match.Conditions, "!")), "!")
+            conditions := join(sort_strings(ReadSteps(match.Conditions) | map(step => step.Text)), "")
             for _, attachment := range attachments {
               for _, hostname := range attachment.Hostnames {
                 subject := join([]string{route.kind, hostname, match.Marker + match.Path, conditions}, " ")

@@ -257,6 +257,7 @@ validationTests:
               haproxy-haptic.org/jwt-forward-claims: 'sub:X-U'
               haproxy-haptic.org/jwt-allowed-groups: staff
               haproxy-haptic.org/jwt-groups-claim: roles
+              haproxy-haptic.org/jwt-list-format: json
           spec: {tls: [{secretName: credentials}], rules: [{host: access.test, http: *root}]}
         - metadata:
             namespace: haptic-test
@@ -264,6 +265,9 @@ validationTests:
             annotations:
               haproxy-haptic.org/sso-auth: credentials
               haproxy-haptic.org/sso-auth-allowed-groups: crew
+              haproxy-haptic.org/sso-auth-allowed-emails: a@a.test
+              haproxy-haptic.org/sso-auth-allowed-domains: b.test
+              haproxy-haptic.org/jwt-allow-all-tokens: 'true'
               haproxy-haptic.org/jwt-jwks-url: https://id.test/keys
               haproxy-haptic.org/jwt-leeway: 7s
               haproxy-haptic.org/jwt-required-scopes: read

@@ -9,16 +9,18 @@ templateSnippets:
   # The large buffer holds a body of unknown length until it ends.
   cache-origin-settings:
     template: |
+      {% import "util-buffers" for BufferSize %}
       {% import "util-lua" for LoadLua %}
       {{ LoadLua("cache-origin.lua", render "cache-origin.lua") }}
           .if version_atleast(3.4)
-          tune.bufsize.large {{ max(1048576, 2 * toint(extraContext.buffers.size)) }}
+          tune.bufsize.large {{ max(1048576, 2 * BufferSize()) }}
           .endif
 
   # Varnish fails on interim responses, which HTTP rules cannot remove. So a TCP proxy comes first.
   cache-origin:
     template: |
       {% import "util-bind" for Bind %}
+      {% import "util-buffers" for BufferSize %}
       {% import "util-internal-socket" for InternalSocket %}
       frontend cache-origin from haptic-tcp
           {{ Bind(toint(extraContext.sharedCache.originPort)) }}
@@ -45,7 +47,7 @@ templateSnippets:
           acl overflows var(txn.cache_deadline) -m found
           # The first rule clears the timer of Lua's last sleep, which the second would take for its own and answer 504.
           http-response wait-for-body time 24d at-least 1 if overflows
-          http-response wait-for-body time 24d at-least {{ extraContext.buffers.size }} use-large-buffer if overflows
+          http-response wait-for-body time 24d at-least {{ BufferSize() }} use-large-buffer if overflows
           http-response lua.cache_measure if overflows
           .endif
           # Varnish fails on trailers too.

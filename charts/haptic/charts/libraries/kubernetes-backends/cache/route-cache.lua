@@ -11,11 +11,11 @@ local VOLATILE_HEADERS = "x-request-id traceparent tracestate if-none-match if-m
   .. "referer connection date"
 -- Only the pod can evaluate these.
 local BYPASS_HEADERS = { "range", "if-match", "if-unmodified-since" }
--- For steps that choose among backends: the position of the first choice's own steps, and the fields of each choice.
-local CHOICE_STEPS = { split = { 2, 2 }, split_backends = { 3, 3 }, session = { 3, 5 } }
 local PURGE_TIMEOUT_MS = 1000
 -- The hops add headers, for which the request must leave room.
 local MAX_HEADER_BYTES, MAX_HEADERS = (R.buffer_size - R.buffer_reserve) // 2, max_headers - 16
+
+R.features["cache"] = true
 
 function R.request.cache(context, step) R.set_var(context.txn, "txn.cache_step", step.text) end
 
@@ -71,8 +71,8 @@ end
 local function add_step_headers(names, chain, is_choice)
   local checked = ""
   for _, step in ipairs(chain) do
-    if R.check[step.step] then
-      names[#names + 1] = (" " .. (step.identity or "") .. " "):gsub(" %* ", " ")
+    if step.is_check then
+      names[#names + 1] = R.identity_headers(step)
       names[#names + 1] = step.header
       if step.authority then checked = checked .. " " .. step.forwarded .. " " .. step.identity end
     elseif step.step == "header" and step.operation:find("request") and not step.value:find("%${?req%a*_id") then
@@ -80,12 +80,8 @@ local function add_step_headers(names, chain, is_choice)
     elseif is_choice and step.step:find("_request_header$") then
       -- The route's steps are part of the key, but do not tell which choice was taken.
       names[#names + 1] = step.name
-    elseif CHOICE_STEPS[step.step] then
-      local first, width = table.unpack(CHOICE_STEPS[step.step])
-      for i = first, #step.choices, width do
-        checked = checked .. add_step_headers(names, R.decode_chain(step.choices[i]), true)
-      end
     end
+    for _, choice in ipairs(R.choice_chains(step)) do checked = checked .. add_step_headers(names, choice, true) end
   end
   return checked
 end

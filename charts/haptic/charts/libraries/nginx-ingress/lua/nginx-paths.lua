@@ -14,13 +14,23 @@ local function takes_over(decoded, sent)
     and R.namespace_of(sent.id) == R.namespace_of(decoded.id)
 end
 
+-- Whether a rewrite or a snippet of the route may send the decoded path to the pod.
+local function forwards_decoded(route)
+  return has_flag(route.flags, "nginx-snippet")
+    or has_flag(route.flags, "nginx") and R.decode_chain(route.steps).named.rewrite ~= nil
+end
+
 local function route_decoded_path(txn)
   local query, sent = R.new_query(txn), txn:get_var("txn.path_match") or ""
-  query.path = R.encode(N.decode_path(query.path), "[^!-~]")
+  local path = N.decode_path(query.path)
+  query.path = R.encode(path, "[^!-~]")
   local decoded = R.match_path(query) or ""
   if decoded ~= sent and takes_over(R.decode_route(decoded), R.decode_route(sent)) and not R.has_dot_segments(txn) then
     R.set_var(txn, "txn.routed_decoded", 1)
     R.set_var(txn, "txn.path_match", decoded)
+    R.add_routed_path(txn, N.encode_path(path))
+  elseif forwards_decoded(R.decode_route(sent)) then
+    R.add_routed_path(txn, N.encode_path(path))
   end
 end
 

@@ -14,7 +14,7 @@ function N.decode_path(path)
 end
 
 function N.new_state(txn)
-  local request_uri = txn:get_var("txn.request_uri") or txn.sf:pathq()
+  local request_uri = R.request_uri(txn)
   return {
     request_uri = request_uri, uri = N.decode_path(txn:get_var("txn.path")), args = txn.sf:query(),
     is_encoded = request_uri:find("^[^?]*[%%+]") ~= nil, variables = {}, groups = {}, blocks = {}, expanded = 0,
@@ -91,6 +91,7 @@ end
 local function route_again(context, state)
   local txn = context.txn
   N.set_target(txn, state)
+  R.add_routed_path(txn, txn:get_var("txn.path"))
   R.set_var(txn, "txn.path", N.encode_path(N.decode_path(N.target(state):match("^[^?]*"))))
   txn:set_var("txn.ambiguous_path", 1)
   enter(context, state, R.match_path(R.new_query(txn)))
@@ -137,6 +138,8 @@ local function run_phases(context, state)
   for _ = 1, MAX_ROUNDS do
     state.location, state.needs_routing, state.matched_uri = nil, false, state.uri
     if not context.chain.named.nginx_server then return end
+    -- A snippet can read and copy headers before the route's first phase.
+    R.remove_identity(context.txn, { context.chain })
     local reply = run_round(context, state, context.chain.named)
     if reply or not state.needs_routing then return reply end
     route_again(context, state)
@@ -150,8 +153,8 @@ local function own_route(context, state)
   for _, step in ipairs(context.chain) do
     if SERVER_GUARDS[step.step] or step.step == "service" then steps = steps .. step.text .. "!" end
   end
-  local fields = { "BACKEND", state.backend or "default_backend", state.route.id, state.route.flags }
-  return table.concat(fields, ":") .. ":" .. steps .. "nginx_access!nginx_proxy!:af"
+  steps = steps .. "nginx_access!nginx_proxy!"
+  return R.encode_route(state.backend or "default_backend", state.route.id, state.route.flags, steps)
 end
 
 -- After a Lua error there is no private data, and nginx_access fails the request.

@@ -3,6 +3,7 @@
 local R = Routes
 local N, request = R.nginx, R.request
 local SUCCESSES = "200 201 204 206 301 302 303 304 307 308"
+R.features["nginx"] = true
 
 local function state_of(txn) return txn:get_priv() or R.fail("step_failed") end
 

@@ -35,14 +35,13 @@ templatingSettings:
         doc: Sends the common name of a verified certificate to pods in this header, in place of the client's.
 
 templateSnippets:
-  # Only the certificate check can have set X-SSL-Client-CN. Without that header, the step removes the client's own.
-  annotation-policy-580-common-name:
+  # Right after the certificate check, so that auth services get the name.
+  annotation-policy-211-common-name:
     template: |
-      {%- import "util-route-headers" for Header, HeaderStep -%}
+      {%- import "util-route-filters" for Filter -%}
       {%%-
         if name := tostring(s["auth-tls-cn-header"]); name != "" {
-          const commonName = "$http_x_ssl_client_cn"
-          show HeaderStep(Header{Operation: "set", Side: "request", Name: name, Value: commonName, IsTemplate: true})
+          show Filter("common_name", name)
         }
       -%%}
 

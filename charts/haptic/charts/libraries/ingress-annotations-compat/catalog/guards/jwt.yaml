@@ -84,6 +84,19 @@ templatingSettings:
         field: authentication.jwt.forwardClaims
         doc: "Sends claims to pods as headers. In an annotation, the header follows the last colon, as in
           `cognito:username:X-User`."
+      jwt-list-format:
+        feature: jwt
+        values: [json, commas]
+        security: true
+        needs: jwt-forward-claims
+        field: authentication.jwt.listFormat
+        doc: How pods get a forwarded claim that is a list. The default is `json`, and sign-in uses `commas`.
+      jwt-allow-all-tokens:
+        feature: jwt
+        type: bool
+        needs: jwt-secret
+        field: authentication.jwt.allowAllTokens
+        doc: Confirms that every valid token may pass, although sign-in admits only some users.
       jwt-allowed-groups:
         feature: jwt
         type: groups
@@ -272,6 +285,7 @@ templateSnippets:
           Groups: toStringSlice(s["jwt-allowed-groups"]),
           GroupsClaim: s["jwt-groups-claim"] | fallback("groups"),
           MetadataPath: guard.MetadataPath,
+          JoinsLists: s["jwt-list-format"] == "commas",
         })
       -%%}
 

@@ -1,5 +1,8 @@
 templatingSettings:
   extraContext:
+    annotationTypes:
+      emails: {pattern: '[!-)+\--?A-~]+@[-.\w]+', separator: '[,\s]+', expected: a list of email addresses}
+      domains: {pattern: '\w[-.\w]*', separator: '[,\s]+', expected: a list of domains such as example.com}
     routeFeatures:
       sign-in:
         title: Sign-in with OpenID Connect
@@ -23,6 +26,20 @@ templatingSettings:
         needs: sso-auth
         field: authentication.oidc.allowedGroups
         doc: Signed-in users with none of them get 403.
+      sso-auth-allowed-emails:
+        feature: sign-in
+        type: emails
+        security: true
+        needs: sso-auth
+        field: authentication.oidc.allowedEmails
+        doc: Signed-in users get 403 unless their verified address is one of these, or is in an allowed domain.
+      sso-auth-allowed-domains:
+        feature: sign-in
+        type: domains
+        security: true
+        needs: sso-auth
+        field: authentication.oidc.allowedDomains
+        doc: Domains whose verified addresses are allowed. Subdomains are not included.
 
 _policySchema:
   authentication.oidc: {description: Sign-in with OpenID Connect., required: [secretRef]}
@@ -124,6 +141,23 @@ templateSnippets:
           }
           return client, problem
         }
+
+        // Warns of settings that are valid, but probably do not do what their author expects.
+        var ReportSignInRisks = func(object any, s map[string]any, client OIDCClient) {
+          limitsUsers := s["sso-auth-allowed-groups"] or s["sso-auth-allowed-emails"] or s["sso-auth-allowed-domains"]
+          limitsTokens := s["jwt-allowed-groups"] or s["jwt-required-scopes"] or s["jwt-allow-all-tokens"]
+          if limitsUsers and not limitsTokens and (s["jwt-secret"] or s["jwt-jwks-url"]) {
+            problem := "Sign-in admits only some groups or addresses, but any user's valid bearer token passes."
+            advice := " Set jwt-allowed-groups or jwt-required-scopes, or confirm this with jwt-allow-all-tokens."
+            advice += " A policy's authentication.jwt has allowedGroups, requiredScopes and allowAllTokens."
+            recordEvent(object, "TokensNotRestricted", problem + advice)
+          }
+          if client.Claims | filter(each => regex_search(tostring(each.header), `^[a-z][^-]*$`)) {
+            problem := "Secret " + s["sso-auth"] + ": in extract-claims, the text after the last colon is a header."
+            advice := " Give a claim with a colon its own header, as in cognito:groups:X-Groups."
+            recordEvent(object, "AmbiguousClaim", problem + advice + " If you meant a header, capitalize it.")
+          }
+        }
       %%}
 
   # After the other checks, because it may ask the sidecar.
@@ -139,7 +173,7 @@ templateSnippets:
     template: |
       {%- import "util-annotation-references" for SecretData, UnusableSecret -%}
       {%- import "util-annotations" for Once, Report, Unresolved -%}
-      {%- import "util-oidc-client" for ReadOIDCClient, SignInDisabled -%}
+      {%- import "util-oidc-client" for ReadOIDCClient, ReportSignInRisks, SignInDisabled -%}
       {%- import "util-route-sign-in" for SignInStep -%}
       {%%-
         a := guard.Context
@@ -158,7 +192,10 @@ templateSnippets:
           case problem != "":
             Unresolved(a, "sso-auth", "Secret " + s["sso-auth"] + " " + problem)
           default:
-            return SignInStep(client, toStringSlice(s["sso-auth-allowed-groups"]))
+            ReportSignInRisks(a.object, s, client)
+            domains := toStringSlice(s["sso-auth-allowed-domains"]) | map(each => "@" + each)
+            emails := append(domains, toStringSlice(s["sso-auth-allowed-emails"])...)
+            return SignInStep(client, toStringSlice(s["sso-auth-allowed-groups"]), emails...)
           }
           return ""
         })
@@ -169,7 +206,7 @@ templateSnippets:
     template: |
       {%- import "util-annotation-references" for SecretData -%}
       {%- import "util-gateway" for Problem -%}
-      {%- import "util-oidc-client" for ReadOIDCClient, SignInDisabled -%}
+      {%- import "util-oidc-client" for ReadOIDCClient, ReportSignInRisks, SignInDisabled -%}
       {%%-
         name := tostring(object.spec.authentication.oidc.secretRef.name)
         if name == "" or policy.unresolved {
@@ -180,7 +217,7 @@ templateSnippets:
           return
         }
         var secret any = resources.secrets.GetSingle(object.metadata.namespace, name)
-        _, problem := ReadOIDCClient("", SecretData(map[string]any{"settings": policy.guards}, "sso-auth"))
+        client, problem := ReadOIDCClient("", SecretData(map[string]any{"settings": policy.guards}, "sso-auth"))
         if isNil(secret) {
           problem = "does not exist. Create it first"
         } else if secret.immutable != true {
@@ -189,5 +226,7 @@ templateSnippets:
         if problem != "" {
           subject := "spec.authentication.oidc: the Secret " + toJSON(name)
           policy["unresolved"] = Problem("InvalidCredentialRef", subject + " " + problem)
+          return
         }
+        ReportSignInRisks(object, merge(policy.guards, nil), client)
       -%%}

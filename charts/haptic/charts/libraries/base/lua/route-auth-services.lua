@@ -1,0 +1,49 @@
+-- What the checks for HTTP and gRPC auth services have in common.
+
+local R = Routes
+-- The controller names this backend in place of one that is not loaded yet.
+local RELOAD_PENDING = "haptic-reload-pending"
+
+-- Returns the body to send to the auth service, if any, or else nil and the reply that ends the check.
+function R.begin_auth(txn, step)
+  if step.backend == RELOAD_PENDING then return nil, R.reload_pending() end
+  if (step.max_body or 0) > 0 then return R.request_body(txn, step.max_body) end
+end
+
+-- The reply when the auth service gave no verdict. A replaced worker can no longer accept its own subrequests, and its
+-- successor may not have the backend. The client's next connection reaches that successor.
+function R.auth_failure(txn, response)
+  if not R.lacks_backend(response) then return { status = 500, reason = "auth_service_unavailable" } end
+  if not R.is_true(txn.f:stopping()) then return R.reload_pending() end
+  return { status = 503, reason = "worker_replaced", headers = { { "retry-after", "0" } } }
+end
+
+-- A service that was written for Envoy trusts the headers that Envoy sets, so a wildcard does not select those.
+function R.forwards_header(step, name)
+  if name:find("^x[-_]envoy[-_]") or name:find("^x.forwarded.client.cert$") then
+    return R.has_word(step.forwarded:lower(), name)
+  end
+  return R.matches_header(step.forwarded, name)
+end
+
+-- For a library that routes or forwards another path than txn.path. Auth services must allow that one too.
+function R.add_routed_path(txn, path) R.append_line(txn, "txn.routed_paths", path) end
+
+-- Asks about the URI as the client sent it, and then about each other spelling that routing has used. `ask` returns a
+-- reply that rejects the request, or else nil and the service's response. The first response is the one that applies.
+function R.ask_about_paths(context, ask)
+  local rejection, response = ask()
+  if rejection then return rejection end
+  local txn = context.txn
+  local sent, query = R.request_uri(txn):match("^([^?]*)(.*)")
+  local asked = { [sent] = true }
+  for path in ((txn:get_var("txn.routed_paths") or "") .. (txn:get_var("txn.path") or "")):gmatch("[^\n]+") do
+    if not asked[path] then
+      asked[path], context.request_uri = true, R.encode(path, "[?#]") .. query
+      rejection = ask()
+      context.request_uri = nil
+      if rejection then return rejection end
+    end
+  end
+  return nil, response
+end

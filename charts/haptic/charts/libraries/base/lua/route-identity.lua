@@ -1,0 +1,137 @@
+-- The verified identity of a request. A step's field `identity` names the headers that only this step may set.
+--   1. Before any step runs, the client's values of all these headers are removed, except for credentials.
+--   2. After each access check, its headers are set, so that later checks and auth services see them.
+--   3. A credential that is also an identity header is removed after the last check that reads it.
+-- All lists of headers are patterns for R.matches_header.
+
+local R = Routes
+local STANDARD_CREDENTIALS = "authorization proxy-authorization cookie"
+
+local function select_words(words, test)
+  local selected = ""
+  for word in words:gmatch("%S+") do
+    if test(word) then selected = selected .. " " .. word end
+  end
+  return selected
+end
+
+local function within(names, patterns)
+  return select_words(names, function(name) return R.matches_header(patterns, name) end)
+end
+
+local function without(names, patterns)
+  return select_words(names, function(name) return not R.matches_header(patterns, name) end)
+end
+
+-- A lone "*" would remove every header, so it only overwrites.
+function R.identity_headers(step) return select_words(step.identity or "", function(word) return word ~= "*" end) end
+
+-- An auth service can exchange a header of its own choice, if the route lists it by name in both directions.
+local function credentials_of(step, earlier_identity)
+  local entry = R.catalog[step.step]
+  if not entry.calls_service then return " " .. entry.credential:gsub("%$([%w_]+)", step) end
+  local listed = select_words(step.forwarded or "", function(word) return not word:find("*", 1, true) end)
+  local exchanged = without(within(listed, R.identity_headers(step)), earlier_identity)
+  return within(STANDARD_CREDENTIALS, step.forwarded or "") .. exchanged
+end
+
+-- A client needs either a session or a token, so the sign-in check runs the JWT check.
+local function merge_token_check(checks)
+  local positions = {}
+  for i, step in ipairs(checks) do positions[step.step] = i end
+  if not positions.sign_in or not positions.jwt then return end
+  local step = checks[positions.sign_in]
+  step.jwt = table.remove(checks, positions.jwt)
+  step.credentials, step.jwt.credentials = step.credentials .. step.jwt.credentials, ""
+end
+
+-- Gives each check `spent`, the credentials to remove after it, and `awaited`, those that later checks read.
+local function plan_credentials(chain)
+  local awaited = ""
+  for i = #chain, 1, -1 do
+    local step = chain[i]
+    for position = step.checks and #step.checks or 0, 1, -1 do
+      local check = step.checks[position]
+      check.awaited, check.spent = awaited, without(within(check.credentials, chain.identity), awaited)
+      step.reserved, awaited = step.reserved .. check.spent, awaited .. check.credentials
+    end
+    if not step.is_check then awaited = awaited .. step.credentials end
+  end
+  chain.credentials = awaited
+end
+
+-- Gives a chain its `identity` and `credentials`. Each authorize step gets `checks`, those since the previous one, and
+-- `reserved`, the headers that afterwards hold only what these checks have verified.
+function R.plan_identity(chain)
+  local checks, reserved, settled = {}, "", ""
+  chain.identity = ""
+  for _, step in ipairs(chain) do
+    local identity, credentials = R.identity_headers(step), credentials_of(step, chain.identity)
+    for _, choice in ipairs(R.choice_chains(step)) do
+      identity, credentials = identity .. choice.identity, credentials .. choice.credentials
+    end
+    -- What an earlier authorize step has settled no longer comes from the client.
+    chain.identity, step.credentials = chain.identity .. identity, without(credentials, settled)
+    if step.is_check then
+      checks[#checks + 1], reserved = step, reserved .. identity
+    elseif step.step == "authorize" then
+      merge_token_check(checks)
+      step.checks, step.reserved = checks, reserved
+      checks, reserved, settled = {}, "", chain.identity
+    end
+  end
+  plan_credentials(chain)
+end
+
+-- Removes the client's values of the chains' identity headers. Returns whether they have any.
+function R.remove_identity(txn, chains, kept)
+  local identity = ""
+  for _, chain in ipairs(chains) do identity, kept = identity .. chain.identity, (kept or "") .. chain.credentials end
+  if identity ~= "" then R.remove_request_headers(txn, identity, kept) end
+  return identity ~= ""
+end
+
+-- A later check's header replaces an earlier one's.
+local function merge_identity(earlier, later)
+  if not earlier[1] then return later end
+  local names, merged = "", {}
+  for _, header in ipairs(later) do names = names .. " " .. header[1] end
+  for _, header in ipairs(earlier) do
+    if not R.matches_header(names, header[1]) then merged[#merged + 1] = header end
+  end
+  return table.move(later, 1, #later, #merged + 1, merged)
+end
+
+local function write_identity(txn, identity, removed, awaited)
+  local added = {}
+  for _, header in ipairs(identity) do
+    if not R.is_framing(header[1]) and not (awaited and R.matches_header(awaited, header[1])) then
+      added[#added + 1], removed = header, removed .. " " .. header[1]
+    end
+  end
+  if removed ~= "" then R.remove_request_headers(txn, removed) end
+  if added[1] then R.add_request_headers(txn, added) end
+end
+
+-- A check returns a reply to reject the request, or else may add headers to context.identity.
+local function run_check(context, step)
+  if step.is_pending then return R.reload_pending() end
+  context.identity = {}
+  local reply = R.check[step.step](context, step)
+  if reply then reply.reason = reply.reason or step.step end
+  return reply or nil
+end
+
+function R.request.authorize(context, step)
+  local identity, rejection = {}, nil
+  for i, check in ipairs(step.checks) do
+    local reply = run_check(context, check)
+    if reply and step.satisfy ~= "any" then return reply end
+    -- Prefer the reply that lets the client sign in.
+    if not reply or not rejection or rejection.status == 403 or reply.is_preferred then rejection = reply end
+    if not reply then identity = merge_identity(identity, context.identity) end
+    if i == #step.checks or not reply and step.satisfy == "any" then break end
+    write_identity(context.txn, identity, check.spent, check.awaited)
+  end
+  return rejection or write_identity(context.txn, identity, step.reserved)
+end

@@ -1,0 +1,50 @@
+/** The one reader of the routes that the base library encodes. Its route/model.yaml and route/steps.yaml write them. */
+import { unescape } from "node:querystring";
+
+const PREFIX = "BACKEND:";
+const ROUTE = new RegExp(String.raw`${PREFIX}\S*`, "g");
+
+export interface RouteValue {
+  readonly backend: string;
+  readonly id: string;
+  readonly flags: string;
+  readonly chain: string;
+}
+
+export interface DecodedStep {
+  /** The encoded form. Like the values, it may hold credentials. */
+  readonly text: string;
+  readonly name: string;
+  /** In the order of the step catalog's `fields`. */
+  readonly values: readonly string[];
+}
+
+export interface StepField {
+  readonly name: string;
+  /** Undefined for text. */
+  readonly type: string | undefined;
+}
+
+export const isEncodedRoute = (value: string): boolean => value.startsWith(PREFIX);
+
+export function decodeRoute(value: string): RouteValue {
+  const [, backend = "", id = "", flags = "", chain = ""] = value.split(":", 5);
+  return { backend, id, flags, chain };
+}
+
+/** The routes in any text, such as a map file. */
+export const findRoutes = (text: string): RouteValue[] => (text.match(ROUTE) ?? []).map(decodeRoute);
+
+/** Whether a library added the encoded route for the paths that no rule has, as ingress-nginx does. */
+export const isImplicitRoute = (value: string): boolean => decodeRoute(value).flags.includes(",implicit,");
+
+export function decodeStep(text: string): DecodedStep {
+  const [name = "", ...values] = text.split(",").map((word) => unescape(word));
+  return { text, name, values };
+}
+
+export const decodeChain = (chain: string): DecodedStep[] => (chain.match(/[^!]+/g) ?? []).map(decodeStep);
+
+/** Parses `fields` or `choice` of an entry in the step catalog. */
+export const parseStepFields = (declaration = ""): StepField[] =>
+  Array.from(declaration.matchAll(/(\w+)(?::(\w+))?/g), ([, name, type]) => ({ name: name!, type }));
