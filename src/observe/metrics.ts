@@ -5,6 +5,7 @@
  */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "@prometheus-io/client";
 import type { BusEvent } from "../../machines/controller/events.ts";
+import { DeploymentOutcome } from "./deployment-outcome.ts";
 import type { ApplyNote, RenderTrace } from "./tracing/render-traces.ts";
 
 const VALIDATOR_LABELS = {
@@ -228,6 +229,7 @@ export class ControllerMetrics {
   readonly #wallClock: () => number;
   #leadingSince: number | undefined;
   #ledMs = 0;
+  readonly #deployment = new DeploymentOutcome();
   #accepted = 0;
   /** The number of HAProxy pods whose agents were discovered, tracked on standby replicas too. */
   #fleet = 0;
@@ -246,6 +248,15 @@ export class ControllerMetrics {
       this.#eventsByType.set(event.type, ofType);
     }
     ofType.inc();
+    const outcome = this.#deployment.note(event);
+    if (outcome === "failed") {
+      counters.deploymentErrors.inc();
+      counters.consecutiveFailures.inc();
+    } else if (outcome === "succeeded") {
+      counters.consecutiveFailures.set(0);
+      counters.converged.set(this.#fleet);
+      counters.lastSync.set(this.#wallClock() / 1_000);
+    }
     switch (event.type) {
       case "TERM.BEGAN":
         counters.transitions.inc();
@@ -268,13 +279,7 @@ export class ControllerMetrics {
         return counters.renderErrors.inc();
       case "DEPLOYMENT.COMPLETED":
         counters.deployments.inc();
-        counters.converged.set(event.succeeded);
-        if (event.succeeded === event.total) {
-          counters.consecutiveFailures.set(0);
-          return counters.lastSync.set(this.#wallClock() / 1_000);
-        }
-        counters.deploymentErrors.inc();
-        return counters.consecutiveFailures.inc();
+        return counters.converged.set(event.succeeded);
       case "PODS.CHANGED": {
         this.#fleet = event.pods.length;
         if (this.#leadingSince !== undefined) counters.fleet.set(this.#fleet);
