@@ -12,6 +12,7 @@ import type { Feature } from "./runtime/feature.ts";
 import { serverMonitorFeature } from "./servers/feature.ts";
 import type { ControllerServices } from "./services.ts";
 import { eventRecorderFeature } from "./status/event-recorder.ts";
+import { planFaultsFeature } from "./status/plan-faults.ts";
 import { publisherFeature } from "./status/publisher.ts";
 import { statusWriterFeature } from "./status/status-writer.ts";
 import { writeBackFeature } from "./writeback/feature.ts";
@@ -26,6 +27,7 @@ export const features: readonly ((services: ControllerServices) => Feature)[] = 
   httpContentFeature,
   admissionFeature,
   validatorMonitorFeature,
+  planFaultsFeature,
   retainedConfigFeature,
   statusWriterFeature,
   eventRecorderFeature,

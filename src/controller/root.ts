@@ -22,12 +22,20 @@ import { supervise } from "./runtime/feature.ts";
 import type { Component, Lifetime } from "./runtime/feature.ts";
 import type { ControllerServices } from "./services.ts";
 
+/** The actors that run only on the leader. After its term, no restart would resolve their crash. */
+const TERM_ACTORS: ReadonlySet<string> = new Set(
+  controllerMachine.getStateNodeById("controller.term.leading").invoke.map(({ id }) => id),
+);
+
 export function createRootActor(services: ControllerServices, components: readonly Component[]): AnyActorRef {
-  const { ports, bus, actors, faults, source, iterations } = services;
+  const { ports, bus, actors, faults, faultReporter, source, iterations } = services;
   const { plans, planChecker, term, lease, sessions, listPods } = services;
   const { clock, log } = ports;
   const reportFailure = (component: string, message: string): void => {
-    faults.state(`component:${component}`, [{ object: component, reason: "ComponentFailed", message }]);
+    const isOfTerm =
+      TERM_ACTORS.has(component) || components.some(({ name, lifetime }) => name === component && lifetime === "term");
+    const registry = isOfTerm ? faultReporter.term.faults : faults;
+    registry.state(`component:${component}`, [{ object: component, reason: "ComponentFailed", message }]);
     log.error({ event: "component.failed", component, message }, "Component failed; restarting it");
   };
   const featureComponents = (lifetime: Lifetime): AnyActorLogic =>

@@ -67,24 +67,7 @@ export interface ControllerServices {
 
 export function createServices(ports: ControllerPorts): ControllerServices {
   const { kube, namespace, configName, clock, log } = ports;
-  // One render can change thousands of faults, so they are announced together.
-  let isAnnouncing = false;
-  const announceFaults = (): void => {
-    if (isAnnouncing) return;
-    isAnnouncing = true;
-    queueMicrotask(() => {
-      isAnnouncing = false;
-      bus.publish({ type: "FAULTS.CHANGED" });
-    });
-  };
-  const faults = new FaultRegistry(
-    () => new Date(ports.wallClock()),
-    ({ object, reason, message }, state, source) => {
-      if (isPublished({ object, reason, message }, source)) announceFaults();
-      if (state === "began") log.warn({ event: "fault.raised", object, reason, message }, "Fault");
-      else log.info({ event: "fault.resolved", object, reason }, "Fault resolved");
-    },
-  );
+  const faults = createFaultRegistry(ports, () => bus.publish({ type: "FAULTS.CHANGED" }));
   // Resolve a component's crash fault once it runs again.
   const actors = new RunningActors((name) => {
     faults.state(`component:${name}`, []);
@@ -95,20 +78,10 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       log.error({ subscriber, event: event.type, err: error }, "A bus subscriber failed");
     },
   });
-  const source = new ConfigSource({
-    kube,
-    namespace,
-    name: configName,
-    onWarnings: (warnings) => {
-      for (const { object, field, message } of warnings)
-        log.warn({ event: "config.warning", object, field, message }, "Configuration warning");
-    },
-    onWatch: (resource, message) => {
-      const found = message === undefined ? [] : [{ object: resource, reason: "WatchFailed", message }];
-      faults.state(`configWatch:${resource}`, found);
-    },
-  });
+  const source = createConfigSource(ports, faults);
+  const planState = (): PlanState => (actors.context("planStore") as PlanState | undefined) ?? EMPTY_PLAN_STATE;
   const faultReporter = new FaultReporter({
+    planState,
     faults,
     configName: `HAProxyTemplateConfig ${namespace}/${configName}`,
     subject: () => ({
@@ -123,7 +96,6 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   });
   const configWarnings = new ConfigWarnings(log);
   const http = new HttpSources(() => clock.now(), ports.httpAllowList, ports.wallClock);
-  const planState = (): PlanState => (actors.context("planStore") as PlanState | undefined) ?? EMPTY_PLAN_STATE;
   const plans = new PlanCache();
   const planChecker = new PlanChecker(ports, (planId, { passed, tookMs }) => {
     faultReporter.noteCheck(passed);
@@ -268,6 +240,44 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     listPods,
     backoffMs,
   };
+}
+
+/** Logs each change of a fault, and calls `announce` after a change of those that the HAProxyCfg lists. */
+function createFaultRegistry({ log, wallClock }: ControllerPorts, announce: () => void): FaultRegistry {
+  let isAnnouncing = false;
+  return new FaultRegistry(
+    () => new Date(wallClock()),
+    ({ object, reason, message }, state, source) => {
+      if (state === "began") log.warn({ event: "fault.raised", object, reason, message }, "Fault");
+      else log.info({ event: "fault.resolved", object, reason }, "Fault resolved");
+      if (isAnnouncing || !isPublished({ object, reason, message }, source)) return;
+      // One render can change thousands of faults, so they are announced together.
+      isAnnouncing = true;
+      queueMicrotask(() => {
+        isAnnouncing = false;
+        announce();
+      });
+    },
+  );
+}
+
+function createConfigSource(
+  { kube, namespace, configName, log }: ControllerPorts,
+  faults: FaultRegistry,
+): ConfigSource {
+  return new ConfigSource({
+    kube,
+    namespace,
+    name: configName,
+    onWarnings: (warnings) => {
+      for (const { object, field, message } of warnings)
+        log.warn({ event: "config.warning", object, field, message }, "Configuration warning");
+    },
+    onWatch: (resource, message) => {
+      const found = message === undefined ? [] : [{ object: resource, reason: "WatchFailed", message }];
+      faults.state(`configWatch:${resource}`, found);
+    },
+  });
 }
 
 function logApply(log: Log, { pod, planId, mode, ok, isOwn, reasons, message, tookMs }: ApplyRecord): void {

@@ -5,10 +5,11 @@
  */
 import type { DeployerEmitted, DiscoveryEmitted } from "../../machines/controller/events.ts";
 import type { DiscoveryEvent } from "../../machines/controller/discovery.ts";
+import type { PodError } from "../../machines/controller/plans/state.ts";
 import type { DeployedToPod } from "../config/index.ts";
 
 export type PodUpdate =
-  | Extract<DeployerEmitted, { type: `POD.${string}` }>
+  | Extract<DeployerEmitted, { type: "POD.APPLIED" }>
   | Extract<DiscoveryEmitted, { type: "PODS.CHANGED" }>
   | Extract<DiscoveryEvent, { type: "PODS.LISTED" }>;
 
@@ -33,6 +34,7 @@ export interface PodApply {
 export interface PodPlans {
   readonly applied: string;
   readonly running: string;
+  readonly error?: PodError | undefined;
 }
 
 interface Outcome {
@@ -41,9 +43,6 @@ interface Outcome {
   reasons: readonly string[];
   deployedAt: string | undefined;
   lastReloadAt: string | undefined;
-  lastError: string | undefined;
-  lastErrorAt: string | undefined;
-  consecutiveErrors: number;
   /** The pod applied a change or reloaded in this term, so its published entry is out of date. */
   hasApplied: boolean;
 }
@@ -77,9 +76,6 @@ const fresh = (): Outcome => ({
   reasons: [],
   deployedAt: undefined,
   lastReloadAt: undefined,
-  lastError: undefined,
-  lastErrorAt: undefined,
-  consecutiveErrors: 0,
   hasApplied: false,
 });
 
@@ -136,9 +132,6 @@ export class PodTracker {
       outcome.hasApplied = true;
     }
     outcome.appliedPlanID = planId;
-    outcome.lastError = undefined;
-    outcome.lastErrorAt = undefined;
-    outcome.consecutiveErrors = 0;
   }
 
   /** Records a reload that the agent started. The pod's plan is unchanged. */
@@ -149,14 +142,6 @@ export class PodTracker {
     outcome.reasons = reasons;
     outcome.lastReloadAt = this.#now();
     outcome.hasApplied = true;
-  }
-
-  failed(pod: string, message: string): void {
-    const outcome = this.#of(pod);
-    if (outcome === undefined) return;
-    if (outcome.consecutiveErrors === 0) outcome.lastErrorAt = this.#now();
-    outcome.lastError = cut(message, MAX_ERROR);
-    outcome.consecutiveErrors += 1;
   }
 
   #of(pod: string): Outcome | undefined {
@@ -207,6 +192,23 @@ export class PodTracker {
   }
 }
 
+/** `silent` is the published entry of a pod that has applied nothing in this term. */
+function errorFields(
+  error: PodError | undefined,
+  silent: DeployedToPod | undefined,
+): Pick<DeployedToPod, "lastError" | "lastErrorAt" | "consecutiveErrors"> {
+  if (error !== undefined) {
+    const { message, since, count } = error;
+    return { lastError: cut(message, MAX_ERROR), lastErrorAt: new Date(since).toISOString(), consecutiveErrors: count };
+  }
+  const { lastError, lastErrorAt, consecutiveErrors = 0 } = silent ?? {};
+  return {
+    ...(lastError !== undefined && { lastError }),
+    ...(lastErrorAt !== undefined && { lastErrorAt }),
+    consecutiveErrors,
+  };
+}
+
 function entryOf(
   pod: PodIdentity,
   outcome: Outcome | undefined,
@@ -225,9 +227,6 @@ function entryOf(
   const mode = kept?.mode ?? (outcome?.mode || (reportedPlanId === "" ? "" : "noop"));
   const deployedAt = kept?.deployedAt ?? outcome?.deployedAt ?? (isFormer ? former?.deployedAt : undefined);
   const lastReloadAt = outcome?.lastReloadAt ?? former?.lastReloadAt;
-  const silent = outcome === undefined ? former : undefined;
-  const lastError = outcome === undefined ? silent?.lastError : outcome.lastError;
-  const lastErrorAt = outcome === undefined ? silent?.lastErrorAt : outcome.lastErrorAt;
   return {
     podName: pod.name,
     podUID: uidOf(pod.id),
@@ -239,8 +238,6 @@ function entryOf(
     reasons: kept?.reasons ?? fewReasons(outcome?.reasons ?? []),
     ...(deployedAt !== undefined && { deployedAt }),
     ...(lastReloadAt !== undefined && { lastReloadAt }),
-    ...(lastError !== undefined && { lastError }),
-    ...(lastErrorAt !== undefined && { lastErrorAt }),
-    consecutiveErrors: outcome === undefined ? (silent?.consecutiveErrors ?? 0) : outcome.consecutiveErrors,
+    ...errorFields(plans.error, outcome === undefined ? former : undefined),
   };
 }

@@ -39,7 +39,7 @@ export interface PublisherOptions {
   readonly threshold: () => number;
   readonly plan: (planId: string) => RenderPlan | undefined;
   readonly validation: () => Validation;
-  /** Returns the plan ids that the pod last reported. */
+  /** Returns the plan ids that the pod last reported, and its error. */
   readonly podPlans: (pod: string) => PodPlans;
   /** Returns undefined while they are unknown. */
   readonly failingBackends?: () => HAProxyCfgStatus["failingBackends"];
@@ -88,8 +88,6 @@ export class Publisher {
         return this.#pods.list(event.candidates);
       case "POD.APPLIED":
         return this.#pods.applied(event.pod, event.planId, event.mode);
-      case "POD.FAILED":
-        return this.#pods.failed(event.pod, event.message);
       default:
     }
   }

@@ -31,6 +31,7 @@ modelTests({
     isCached: () => true,
     listPods: () => [{ name: "n/a", isReady: true }],
     now: () => 0,
+    wallClock: () => 0,
   },
   key: ({ renders, rejection, rejections, desired, pods }) => [
     renders.at(-1)?.planId,
@@ -39,7 +40,7 @@ modelTests({
     rejection?.planId,
     Math.min(rejections, 3),
     desired?.planId,
-    [...pods.values()],
+    [...pods.values()].map(({ applied, serving, error }) => [applied, serving, error?.message]),
   ],
   // A plan is checked once, and only after it was rendered.
   skip: ({ context }, { type, planId }) =>

@@ -54,10 +54,13 @@ test("a failed write of a Kubernetes resource's status is not retried if the sta
   const actor = createActor(machine, { clock, input: { differs: () => differs, backoffMs: () => 100 } }).start();
   await new Promise((resolve) => setImmediate(resolve));
   assert.is(actor.getSnapshot().value, "backingOff");
+  const emitted: string[] = [];
+  actor.on("*", ({ type }) => emitted.push(type));
   differs = false;
   clock.increment(100);
   assert.is(actor.getSnapshot().value, "idle");
   assert.is(attempts, 1);
+  assert.equal(emitted, ["STATUS.WRITTEN"], "the fault is resolved");
 });
 test("each controller event that the status writer subscribes to makes it update an outdated Kubernetes resource status", () => {
   for (const event of statusWriterReads.map((type) => ({ type }))) {

@@ -43,6 +43,7 @@ export interface PlanStorePorts {
   readonly listPods: () => readonly ListedPod[];
   /** Monotonic milliseconds. */
   readonly now: () => number;
+  readonly wallClock: () => number;
 }
 
 interface PlanRef {
@@ -67,8 +68,8 @@ export const planStoreMachine = setup({
     }),
     markRenderFailed: assign(({ context }) => ({ renderFailure: { inputs: context.attemptedInputs() } })),
     markChecking: assign((_, { planId }: PlanRef) => ({ checking: planId })),
-    markCheckError: assign(({ context }, { planId }: PlanRef) => ({
-      hasCheckError: planId === candidateOf(context)?.planId,
+    markCheckError: assign((_, { planId, message }: BusEventOf<"CHECK.ERRORED">) => ({
+      checkError: { planId, message },
     })),
     addVerdict: assign(({ context }, check: PlanRef & Verdict) => updates.addVerdict(context, check.planId, check)),
     closeGate: assign({ isOpen: false }),
@@ -106,7 +107,9 @@ export const planStoreMachine = setup({
     markServingIfLoaded: assign(({ context }, event: BusEventOf<"POD.APPLIED" | "POD.PROBED">) =>
       event.type === "POD.PROBED" || event.isLoaded ? updates.markServing(context, event.pod, event.planId) : {},
     ),
-    markFailed: assign(({ context }, event: BusEventOf<"POD.FAILED">) => updates.markFailed(context, event)),
+    markFailed: assign(({ context }, event: BusEventOf<"POD.FAILED">) =>
+      updates.markFailed(context, event, context.wallClock()),
+    ),
     markReverted: assign(({ context }, { pod }: BusEventOf<"POD.REVERTED">) => updates.markReverted(context, pod)),
     setPods: assign(({ context }, { pods }: BusEventOf<"PODS.CHANGED">) => updates.setPods(context, pods)),
     listPods: assign(({ context }) => ({ listed: context.listPods() })),

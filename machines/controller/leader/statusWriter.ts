@@ -6,7 +6,7 @@
  * Reads: every event that may change the condition (`statusWriterReads`).
  * Emits: STATUS.WRITTEN, STATUS.FAILED.
  */
-import { assign, emit, fromPromise, setup } from "xstate";
+import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
 import type { BusEventOf, StatusWriterEmitted } from "../events.ts";
 
 export const statusWriterReads = [
@@ -41,6 +41,12 @@ export const statusWriterMachine = setup({
   actions: {
     announceWritten: emit({ type: "STATUS.WRITTEN" }),
     announceFailed: emit((_, params: { message: string }) => ({ type: "STATUS.FAILED", message: params.message })),
+    /** A failed write needs no retry if only its response was lost, or if the condition has changed back. */
+    resolveFailureIfAny: enqueueActions(({ context, enqueue }) => {
+      if (context.attempt === 0) return;
+      enqueue.assign({ attempt: 0 });
+      enqueue.emit({ type: "STATUS.WRITTEN" });
+    }),
     resetAttempts: assign({ attempt: 0 }),
     countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
   },
@@ -51,7 +57,12 @@ export const statusWriterMachine = setup({
   context: ({ input }) => ({ ...input, attempt: 0 }),
   initial: "looking",
   states: {
-    looking: { always: [{ guard: "isValidatedConditionOutdated", target: "writing" }, { target: "idle" }] },
+    looking: {
+      always: [
+        { guard: "isValidatedConditionOutdated", target: "writing" },
+        { target: "idle", actions: "resolveFailureIfAny" },
+      ],
+    },
     idle: {
       on: {
         "CONFIG.LOADED": "looking",

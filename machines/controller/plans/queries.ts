@@ -11,6 +11,9 @@ export const candidateOf = (state: PlanState): Render | undefined => state.rende
 export const findRender = (state: PlanState, planId: string): Render | undefined =>
   state.renders.findLast((render) => render.planId === planId);
 
+export const findPod = (state: PlanState, id: string): PodPlans | undefined =>
+  state.pods.values().find((pod) => pod.id === id);
+
 export const isRejected = (render: Render | undefined): boolean => render?.verdict?.passed === false;
 
 export const newer = (current: Render | undefined, other: Render | undefined): Render | undefined =>

@@ -22,6 +22,17 @@ export interface Render extends Release, RenderDetails {
   readonly isReleased: boolean;
 }
 
+/** A pod's failed applies in a row. */
+export interface PodError {
+  /** Why the last one failed. */
+  readonly message: string;
+  readonly count: number;
+  /** How many of them are no fault, because the pod's HAProxy was still starting. */
+  readonly excused: number;
+  /** The time of the first, in wall-clock milliseconds. */
+  readonly since: number;
+}
+
 export interface PodPlans {
   readonly id: string;
   readonly address: string;
@@ -29,8 +40,9 @@ export interface PodPlans {
   readonly applied: string;
   /** The plan that the worker serves in full; "" if unknown. It is older than `applied` while a reload is pending. */
   readonly serving: string;
-  /** Why the last apply failed. */
-  readonly error: string | undefined;
+  /** An apply has succeeded in this term, so HAProxy has started. */
+  readonly hasStarted: boolean;
+  readonly error: PodError | undefined;
 }
 
 /** An HAProxy pod, whether or not its agent responds. */
@@ -51,10 +63,10 @@ export interface PlanState {
   readonly isOpen: boolean;
   /** The plan of the running or last check. */
   readonly checking: string;
-  /** The candidate's check could not run. */
-  readonly hasCheckError: boolean;
+  /** The last check that could not run, until one gives a verdict or a plan is validated. */
+  readonly checkError: { readonly planId: string; readonly message: string } | undefined;
   /** The last rejection, until a plan is validated. */
-  readonly rejection: { readonly planId: string; readonly message: string } | undefined;
+  readonly rejection: { readonly planId: string; readonly iteration: number; readonly message: string } | undefined;
   /** The number of different plans in a row that HAProxy rejected. */
   readonly rejections: number;
   /** The newest released render that passed its check, and when its plan took this place. */
@@ -97,7 +109,7 @@ export const EMPTY_PLAN_STATE: PlanState = {
   renderFailure: undefined,
   isOpen: false,
   checking: "",
-  hasCheckError: false,
+  checkError: undefined,
   rejection: undefined,
   rejections: 0,
   validated: undefined,

@@ -1,6 +1,6 @@
 /** How each event changes the plan state. Every function is pure and returns the changed fields. */
 import type { BusEventOf, PodRef, Verdict } from "../events.ts";
-import { fastLaneBase, findRender, isRejected, newer } from "./queries.ts";
+import { candidateOf, fastLaneBase, findPod, findRender, isRejected, newer } from "./queries.ts";
 import type { PlanState, PodPlans, Render } from "./state.ts";
 
 type Update = Partial<PlanState>;
@@ -9,6 +9,8 @@ type Update = Partial<PlanState>;
 const MAX_RENDERS = 4_096;
 const MAX_EXPEDITED = 16;
 const MAX_SCHEDULED = 4;
+/** An agent can be up before its HAProxy. With the backoff, this many failed applies take about ten seconds. */
+const MAX_EXCUSED_FAILURES = 6;
 
 function updateRender({ renders }: PlanState, planId: string, change: Partial<Render>): readonly Render[] {
   const index = renders.findLastIndex((render) => render.planId === planId);
@@ -35,35 +37,34 @@ export function addRender(
   const verdict = rendered.verdict ?? previous?.verdict;
   const render = { ...rendered, verdict, isReleased: previous?.isReleased === true };
   const oldestSeq = Math.min(state.validated?.seq ?? 0, state.deployed?.seq ?? 0, state.enforced?.seq ?? 0);
-  const [{ checking }, firstIndex] = [state, state.renders.length + 1 - MAX_RENDERS];
+  const firstIndex = state.renders.length + 1 - MAX_RENDERS;
+  const isStillNeeded = (each: Render, index: number): boolean =>
+    each.planId === state.checking || (each.seq >= oldestSeq && index >= firstIndex);
   const older = state.renders
-    .filter(
-      (each, index) =>
-        each !== previous && ((each.seq >= oldestSeq && index >= firstIndex) || each.planId === checking),
-    )
+    .filter((each, index) => each !== previous && isStillNeeded(each, index))
     .map((each) => (each.inputs === undefined || isCached(each.planId) ? each : { ...each, inputs: undefined }));
   return {
     renders: [...older, render],
     renderFailure: undefined,
-    hasCheckError: false,
     deployed: state.deployed?.planId === planId ? render : state.deployed,
   };
 }
 
 export const addVerdict = (state: PlanState, planId: string, { passed, message }: Verdict): Update => ({
   renders: updateRender(state, planId, { verdict: { passed, message } }),
+  checkError: undefined,
 });
 
 export function validate({ validated }: PlanState, render: Render, now: number): Update {
   const validatedAt = validated?.planId === render.planId ? validated.validatedAt : now;
-  return { validated: { ...render, validatedAt }, rejection: undefined };
+  return { validated: { ...render, validatedAt }, rejection: undefined, checkError: undefined };
 }
 
 /** Withdraws a rejected plan. Its check can run concurrently with its deployment, so pods may have it already. */
 export function reject(state: PlanState, planId: string, message: string): Update {
   const { desired, deployment, deployed, enforced, validated } = state;
   return {
-    rejection: { planId, message },
+    rejection: { planId, iteration: candidateOf(state)?.iteration ?? 0, message },
     rejections: state.rejections + 1,
     released: undefined,
     desired: desired?.planId === planId ? undefined : desired,
@@ -108,7 +109,7 @@ export function markApplied(state: PlanState, { pod, planId }: BusEventOf<"POD.A
   // A running deployment counts when it completes. A slow pod reports after that.
   const isLate = state.deployment.progress !== "running" || state.deployment.planId !== planId;
   return {
-    pods: updatePod(state, pod, { applied: planId, error: undefined }),
+    pods: updatePod(state, pod, { applied: planId, hasStarted: true, error: undefined }),
     expediteFailures: state.expediteFailures.filter((id) => id !== pod),
     deployed: isLate ? newer(state.deployed, findUnlessRejected(state, planId)) : state.deployed,
   };
@@ -127,8 +128,17 @@ export function markServing(state: PlanState, id: string, planId: string): Updat
   };
 }
 
-export function markFailed(state: PlanState, { pod, planId, cause, message }: BusEventOf<"POD.FAILED">): Update {
-  const pods = updatePod(state, pod, { error: message });
+export function markFailed(
+  state: PlanState,
+  { pod, planId, cause, message }: BusEventOf<"POD.FAILED">,
+  wallTime: number,
+): Update {
+  const { error, hasStarted = false } = findPod(state, pod) ?? {};
+  const { count = 0, excused = 0, since = wallTime } = error ?? {};
+  const isExcused = cause === "unavailable" && !hasStarted && excused < MAX_EXCUSED_FAILURES;
+  const pods = updatePod(state, pod, {
+    error: { message, count: count + 1, excused: excused + Number(isExcused), since },
+  });
   if (cause !== "configRejected") return { pods };
   if (!state.expedited.includes(planId)) return { pods, released: undefined };
   // A pod reports a failure under its newest requested plan, so its first one may concern the plan before.
@@ -138,7 +148,7 @@ export function markFailed(state: PlanState, { pod, planId, cause, message }: Bu
 }
 
 export const markReverted = (state: PlanState, pod: string): Update => ({
-  pods: updatePod(state, pod, { applied: "", serving: "" }),
+  pods: updatePod(state, pod, { applied: "", serving: "", hasStarted: true, error: undefined }),
   loaded: undefined,
 });
 
@@ -146,7 +156,8 @@ export const markReverted = (state: PlanState, pod: string): Update => ({
 export function setPods({ pods, deployment }: PlanState, current: readonly PodRef[]): Update {
   const entries = current.map(({ id, namespace, name, address }): [string, PodPlans] => {
     const known = pods.get(`${namespace}/${name}`);
-    const pod = known?.id === id ? known : { id, address, applied: "", serving: "", error: undefined };
+    const pod =
+      known?.id === id ? known : { id, address, applied: "", serving: "", hasStarted: false, error: undefined };
     return [`${namespace}/${name}`, pod];
   });
   return {

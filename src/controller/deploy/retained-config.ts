@@ -70,8 +70,8 @@ async function restorePod(
 
 function report({ faultReporter }: ControllerServices, { state, message }: Omit<RetainedConfigEmitted, "type">): void {
   const active = "new pods get the last accepted configuration until the error in the Validated condition is fixed";
-  faultReporter.warnOnConfig("retained", "RetainedConfigActive", state === "active" ? active : undefined);
-  faultReporter.warnOnConfig(
+  faultReporter.term.warnOnConfig("retained", "RetainedConfigActive", state === "active" ? active : undefined);
+  faultReporter.term.warnOnConfig(
     "retainedError",
     "RetainedConfigUnavailable",
     state === "unavailable" ? `new pods cannot be configured: ${message}` : undefined,
@@ -85,7 +85,6 @@ export function retainedConfigFeature(services: ControllerServices): Feature {
   bus.subscribe("retained", ["TERM.ENDED"], () => {
     // The next leader may publish newer plans.
     published = undefined;
-    report(services, { state: "inactive", message: "" });
   });
   const restore = async (signal: AbortSignal): Promise<number> => {
     let loading: Promise<RenderPlan> | undefined;

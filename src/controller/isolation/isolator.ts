@@ -91,7 +91,7 @@ export function isolatorFeature(services: ControllerServices): Feature {
         run(async (inputs) => {
           // A standby replica does not validate its renders. Validate at each periodic retry instead, so that it knows
           // recent valid revisions at a failover.
-          if (input.all && actors.state("coordinator") === undefined) await inputs.isolate(signal);
+          if (input.all && !actors.isLeader()) await inputs.isolate(signal);
           await inputs.retry(input.all, signal);
         }),
       ),

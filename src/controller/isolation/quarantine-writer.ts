@@ -15,7 +15,7 @@ import { toRecord } from "./records.ts";
 export function quarantineWriterFeature(services: ControllerServices): Feature {
   const { bus, actors, iterations, source, faultReporter, quarantineStore: store, term, backoffMs } = services;
   const warn = (message?: string): void =>
-    faultReporter.warnOnConfig("quarantineStore", "QuarantineNotStored", message);
+    faultReporter.term.warnOnConfig("quarantineStore", "QuarantineNotStored", message);
   const currentState = (): string => {
     const quarantine = iterations.serving?.inputs.quarantine;
     const keySets = iterations.serving?.http.keySets.map(({ source, body }) => source + body.digest).join();
@@ -42,7 +42,6 @@ export function quarantineWriterFeature(services: ControllerServices): Feature {
         warn(`quarantined objects and key sets would lose their earlier revisions at a restart: ${String(error)}`),
     },
   });
-  bus.subscribe("quarantineWarning", ["TERM.ENDED"], () => warn());
   const input = { hasUnsavedChanges: () => currentState() !== savedState, backoffMs };
   return { components: [component("term", onBus(machine, quarantineWriterReads, bus, actors), () => input)] };
 }

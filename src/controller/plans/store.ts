@@ -24,5 +24,6 @@ export function planStorePorts({ ports, iterations, term, plans, planChecker }: 
     isCached: (planId) => plans.has(planId),
     listPods: () => iterations.serving?.pods()?.list().map(toListedPod) ?? [],
     now: () => ports.clock.now(),
+    wallClock: ports.wallClock,
   };
 }

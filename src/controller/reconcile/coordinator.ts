@@ -75,13 +75,17 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
     if (verdict instanceof ValidatorError) return { ...failure, cause: "validatorUnavailable" };
     if (!verdict.passed) return { ...failure, cause: "validatorRejected" };
     const { warnings = [] } = verdict;
-    faultReporter.warnOnConfig("validatorWarnings", "ValidatorWarning", warnings.slice(0, 10).join("\n") || undefined);
+    faultReporter.term.warnOnConfig(
+      "validatorWarnings",
+      "ValidatorWarning",
+      warnings.slice(0, 10).join("\n") || undefined,
+    );
   }
   signal.throwIfAborted();
   const isComplete = serving.inputs.quarantine.list().every(({ input }) => isRetained(input));
   const seq = term.addRender({ inputs, effects: result.effects, isComplete });
   plans.put(plan);
-  faultReporter.objects.setEvents(result.effects.events);
+  faultReporter.objects?.setEvents(result.effects.events);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });
   log.debug({ event: "render.completed", plan: plan.id.slice(0, 12), seq, cacheState, ...stats }, "Rendered");
   return { type: "PLAN.RENDERED", planId: plan.id, seq, iteration: count };

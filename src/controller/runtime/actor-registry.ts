@@ -3,6 +3,7 @@
  * the watches of the active configuration and of one being tested. The newer one is then listed until it stops.
  */
 import type { AnyActorRef } from "xstate";
+import { coordinatorMachine } from "../../../machines/controller/leader/coordinator.ts";
 import type { ActorRegistry } from "./component.ts";
 
 export class RunningActors implements ActorRegistry {
@@ -37,9 +38,9 @@ export class RunningActors implements ActorRegistry {
     return this.#actors;
   }
 
-  /** Returns the state value of a running actor. */
-  state(name: string): unknown {
-    return (this.#actors.get(name)?.getSnapshot() as { value?: unknown } | undefined)?.value;
+  /** Whether this replica runs the components of a leadership term. */
+  isLeader(): boolean {
+    return this.#actors.has(coordinatorMachine.id);
   }
 
   /** Returns the context of a running state machine. */

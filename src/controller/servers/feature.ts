@@ -21,14 +21,14 @@ function findSubject(snapshot: StoreSnapshot, object: string): EventSubject | un
 
 export function serverMonitorFeature(services: ControllerServices): Feature {
   const { bus, actors, sessions, iterations, serverStates, faultReporter } = services;
-  bus.subscribe("unavailableBackends", ["SERVERS.CHANGED", "TERM.ENDED"], (event) => {
-    if (event.type === "TERM.ENDED") void serverStates.reset();
+  bus.subscribe("serverStates", ["TERM.ENDED"], () => void serverStates.reset());
+  bus.subscribe("unavailableBackends", ["SERVERS.CHANGED"], () => {
     const snapshot = iterations.serving?.snapshot();
     const warnings = [...(serverStates.failing?.values() ?? [])].flatMap(({ object: name, reason, message }) => {
       const object = snapshot && reason === "BackendUnavailable" ? findSubject(snapshot, name) : undefined;
       return object === undefined ? [] : { object, reason, message };
     });
-    faultReporter.eventQueue.state("servers", warnings);
+    faultReporter.term.events.state("servers", warnings);
   });
   const machine = serverMonitorMachine.provide({
     actors: {

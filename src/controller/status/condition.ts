@@ -1,7 +1,8 @@
 /**
- * Derives the configuration's conditions from bus events, and builds the status to write. It does no I/O.
+ * Derives the configuration's conditions from bus events and the plan store, and builds the status to write.
  */
 import type { BusEvent, BusEventOf } from "../../../machines/controller/events.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import type { Condition, HAProxyTemplateConfig } from "../../config/index.ts";
 import { isInconclusive } from "../isolation/first-render.ts";
 
@@ -21,7 +22,9 @@ export interface Verdict {
 }
 
 /** The validation result of the newest configuration, and the render errors of the active one. */
-export interface ConditionState {
+export interface ConfigState {
+  /** The number of the active configuration. */
+  readonly iteration: number;
   /** The generation that `config` refers to; 0 if there is no result yet. */
   readonly generation: number;
   readonly config: Verdict | undefined;
@@ -31,11 +34,16 @@ export interface ConditionState {
   readonly render: string;
   /** Set while a validator caused the render error, and the configuration has not been blamed for it. */
   readonly renderCause?: BusEventOf<"RENDER.FAILED">["cause"];
+}
+
+export interface ConditionState extends ConfigState {
+  /** This leader's first render has neither failed nor been checked yet. */
+  readonly isPending: boolean;
   /** HAProxy's error if it rejected the newest render; otherwise "". */
   readonly rejection: string;
 }
 
-export const INITIAL_CONDITION_STATE: ConditionState = { generation: 0, config: undefined, render: "", rejection: "" };
+export const INITIAL_CONFIG_STATE: ConfigState = { iteration: 0, generation: 0, config: undefined, render: "" };
 
 /** CRD limit of `validationMessage` and of a condition's message, in characters. */
 const MAX_MESSAGE = 32_768;
@@ -45,8 +53,8 @@ const PASSED: Verdict = {
   message: "The configuration is valid",
 };
 
-export function noteEvent(state: ConditionState, event: BusEvent): ConditionState {
-  const failed = (generation: number, reason: Reason, message: string): ConditionState => ({
+export function noteEvent(state: ConfigState, event: BusEvent): ConfigState {
+  const failed = (generation: number, reason: Reason, message: string): ConfigState => ({
     ...state,
     isFinal: event.type !== "CONFIG.HELD" && !isInconclusive(message),
     generation: generation === 0 ? state.generation : generation,
@@ -60,7 +68,7 @@ export function noteEvent(state: ConditionState, event: BusEvent): ConditionStat
     case "ITERATION.REJECTED":
       return failed(event.generation, event.reason === "TestsFailed" ? "ConfigInvalid" : event.reason, event.message);
     case "ITERATION.ACCEPTED":
-      return { generation: event.generation, config: PASSED, render: "", rejection: "" };
+      return { iteration: event.iteration, generation: event.generation, config: PASSED, render: "" };
     case "RENDER.FAILED": {
       // Keep blaming the configuration if a validator's rejection was already attributed to it. Every later render
       // repeats that rejection.
@@ -70,16 +78,19 @@ export function noteEvent(state: ConditionState, event: BusEvent): ConditionStat
     }
     case "ISOLATION.FAILED":
       return state.renderCause === "validatorRejected" ? { ...state, renderCause: undefined } : state;
+    case "TERM.ENDED":
     case "PLAN.RENDERED":
       return state.render === "" ? state : { ...state, render: "" };
-    case "PLAN.REJECTED":
-      return { ...state, rejection: event.message };
-    case "PLAN.PASSED":
-      return state.rejection === "" ? state : { ...state, rejection: "" };
     default:
       return state;
   }
 }
+
+export const withPlans = (state: ConfigState, { rejection, validated, renderFailure }: PlanState): ConditionState => ({
+  ...state,
+  isPending: (validated ?? rejection ?? renderFailure) === undefined,
+  rejection: rejection !== undefined && rejection.iteration >= state.iteration ? rejection.message : "",
+});
 
 /** Returns the condition's value, or undefined if there is no result yet. */
 export function verdictOf(state: ConditionState): Verdict | undefined {
@@ -120,6 +131,9 @@ export function conditionDiffers(
   const verdict = verdictOf(state);
   if (verdict === undefined || config === undefined || state.generation === 0) return false;
   const live = liveCondition(config);
+  // The previous leader's error stands until this one has a result of its own.
+  const isInherited = live?.status === "False" && live.observedGeneration === state.generation;
+  if (state.isPending && isInherited && verdict.status === "True") return false;
   return (
     live === undefined ||
     PROGRESS_TYPES.find((type) => liveCondition(config, type) !== undefined) !== progressOf(state, config, revision) ||

@@ -1,25 +1,23 @@
 /**
  * Derives faults, the Validated condition, Events and counters from the events on the bus. A fault is an unresolved
- * problem, listed at `/debug/vars/faults`. An apply is a request that updates one HAProxy pod.
+ * problem, listed at `/debug/vars/faults`. An apply is a request that updates one HAProxy pod. The faults of pods and
+ * checks are in plan-faults.ts.
  */
 import type { BusEvent } from "../../../machines/controller/events.ts";
-import { INITIAL_CONDITION_STATE, noteEvent } from "./condition.ts";
-import type { ConditionState } from "./condition.ts";
+import { INITIAL_CONFIG_STATE, noteEvent, withPlans } from "./condition.ts";
+import type { ConditionState, ConfigState } from "./condition.ts";
 import type { PublishFailure } from "../../common/errors.ts";
 import { EventQueue } from "./event-queue.ts";
 import type { EventSubject } from "../../kube/index.ts";
 import type { Warning } from "./event-queue.ts";
 import type { ApplyRecord } from "../deploy/pod-sessions.ts";
 import { joinedReasons } from "../deploy/reload-reasons.ts";
-import type { FaultRegistry } from "../../observe/index.ts";
+import type { PlanState } from "../../../machines/controller/plans/state.ts";
+import { FaultScope, type FaultScopeDeps } from "./fault-scope.ts";
 import { ObjectWarnings } from "./object-warnings.ts";
 
-export interface FaultReporterDeps {
-  readonly faults: FaultRegistry;
-  /** The live configuration object, as an Event's subject. */
-  readonly subject: () => EventSubject;
-  /** `Kind namespace/name` of the configuration object. */
-  readonly configName: string;
+export interface FaultReporterDeps extends FaultScopeDeps {
+  readonly planState: () => PlanState;
   /** The `observedGeneration` in the configuration's status. */
   readonly observedGeneration: () => number | undefined;
   /** Whether the watch with this id is still in use. */
@@ -47,15 +45,6 @@ const PERSISTENT_FAILURES: ReadonlySet<string> = new Set<PublishFailure>([
   "TooLarge",
 ]);
 
-/** The number of failed applies in a row that causes an Event. Fewer are normal while a pod starts or stops. */
-const PERSISTENT_APPLY_FAILURES = 3;
-
-/**
- * The number of failed applies that are ignored because an agent can be up before its HAProxy. With the backoff, they
- * take about ten seconds.
- */
-const STARTUP_APPLY_FAILURES = 6;
-
 const MISSING =
   "the configuration object does not exist; kubectl apply of it (with haptic dev: saving its file again) brings it back";
 
@@ -73,15 +62,32 @@ export class FaultReporter {
     deployments: 0,
   };
   readonly #deps: FaultReporterDeps;
-  #conditionState: ConditionState = INITIAL_CONDITION_STATE;
+  #configState: ConfigState = INITIAL_CONFIG_STATE;
   #reportedReload = "";
-  #podNames = new Map<string, string>();
   readonly #faultedWatches = new Set<string>();
-  readonly objects: ObjectWarnings;
+  readonly #process: FaultScope;
+  #term: FaultScope;
+  #objects: ObjectWarnings | undefined;
 
   constructor(deps: FaultReporterDeps) {
     this.#deps = deps;
-    this.objects = new ObjectWarnings(deps.faults, this.eventQueue);
+    this.#process = new FaultScope(deps, this.eventQueue);
+    this.#term = new FaultScope(deps, this.eventQueue);
+    this.#term.close();
+  }
+
+  /** For problems that only a leader can see resolved. They end with its term, and a standby replica has none. */
+  get term(): FaultScope {
+    return this.#term;
+  }
+
+  /** Undefined on a standby replica. */
+  get objects(): ObjectWarnings | undefined {
+    return this.#objects;
+  }
+
+  get configName(): string {
+    return this.#deps.configName;
   }
 
   get configSubject(): EventSubject {
@@ -89,7 +95,7 @@ export class FaultReporter {
   }
 
   get conditionState(): ConditionState {
-    return this.#conditionState;
+    return withPlans(this.#configState, this.#deps.planState());
   }
 
   #watchIsWell(watch: string): void {
@@ -100,7 +106,7 @@ export class FaultReporter {
 
   /** Updates faults and Events from a bus event. Runs before the state machines receive it. */
   note(event: BusEvent): void {
-    this.#conditionState = noteEvent(this.#conditionState, event);
+    this.#configState = noteEvent(this.#configState, event);
     const { faults } = this.#deps;
     const config = this.#deps.configName;
     switch (event.type) {
@@ -114,8 +120,6 @@ export class FaultReporter {
         return this.#config(event.reason, "ValidationFailed", event.message);
       case "ITERATION.ACCEPTED": {
         faults.state("config", []);
-        faults.state("render", []);
-        faults.state("gate", []);
         for (const watch of this.#faultedWatches) if (!this.#deps.isWatched(watch)) this.#watchIsWell(watch);
         if (this.eventQueue.hasActiveWarning("config")) this.eventQueue.state("config", [], "Validated");
         else if (this.#deps.observedGeneration() !== event.generation) {
@@ -125,8 +129,7 @@ export class FaultReporter {
             message: `generation ${event.generation} is valid`,
           });
         }
-        this.eventQueue.state("render", []);
-        return this.eventQueue.state("gate", [], "RenderAcceptedByHAProxy");
+        return this.#term.warnOnConfig("render", "RenderFailed", undefined);
       }
       case "RENDER.FAILED":
         this.counters.renderFailures += 1;
@@ -135,17 +138,7 @@ export class FaultReporter {
         return this.#reportRenderFailure();
       case "PLAN.RENDERED":
         this.counters.renders += 1;
-        faults.state("render", []);
-        return this.eventQueue.state("render", []);
-      case "PLAN.REJECTED":
-        faults.state("gate", [{ object: config, reason: "HAProxyValidationFailed", message: event.message }]);
-        return this.eventQueue.state("gate", [this.#warning("RenderRefusedByHAProxy", event.message)]);
-      case "PLAN.PASSED":
-        faults.state("checkError", []);
-        faults.state("gate", []);
-        return this.eventQueue.state("gate", [], "RenderAcceptedByHAProxy");
-      case "CHECK.ERRORED":
-        return faults.state("checkError", [{ object: "renderGate", reason: "Unproven", message: event.message }]);
+        return this.#term.warnOnConfig("render", "RenderFailed", undefined);
       case "WATCH.FAULTED":
         this.#faultedWatches.add(event.watch);
         if (event.isRejected) {
@@ -170,28 +163,24 @@ export class FaultReporter {
         faults.state("contested", []);
         return this.eventQueue.state("contested", [], "LeadershipUndisputed");
       case "TERM.BEGAN":
-        this.eventQueue.beginTerm(this.#deps.observedGeneration() !== this.#conditionState.generation);
-        // Resolve the write failures from when this replica last led. Those writers have stopped.
-        faults.state("publication", []);
-        faults.state("unpublishable", []);
-        faults.state("status", []);
-        return faults.state("events", []);
+        this.#term.close();
+        this.#term = new FaultScope(this.#deps, this.eventQueue);
+        this.#objects = new ObjectWarnings(this.#term.faults, this.#term.events);
+        // Only a standby replica runs the warmer, so no restart would resolve its crash.
+        faults.state("component:warmer", []);
+        return this.eventQueue.beginTerm(this.#deps.observedGeneration() !== this.#configState.generation);
+      case "TERM.ENDED":
+        this.#objects = undefined;
+        return this.#term.close();
       case "PODS.CHANGED": {
-        const names = new Map(event.pods.map((pod) => [pod.id, `Pod ${pod.namespace}/${pod.name}`]));
-        for (const id of this.#podNames.keys()) {
-          if (names.has(id)) continue;
-          faults.state(`pod:${id}`, []);
-          this.#applyRecovered(id);
-          this.#putOff.delete(id);
-          this.#startupFailures.delete(id);
-        }
-        for (const id of names.keys()) faults.state(`probe:${id}`, []);
-        this.#podNames = names;
+        const ids = new Set(event.pods.map((pod) => pod.id));
+        for (const id of this.#putOff.keys()) if (!ids.has(id)) this.#putOff.delete(id);
+        for (const id of ids) this.#resolveProbe(id);
         return;
       }
       case "PODS.LISTED": {
         const known = new Set(event.candidates.map((pod) => pod.id));
-        for (const id of this.#probed) if (!known.has(id)) faults.state(`probe:${id}`, []);
+        for (const id of this.#probed) if (!known.has(id)) this.#resolveProbe(id);
         return;
       }
       case "POD.UNREACHABLE":
@@ -199,24 +188,19 @@ export class FaultReporter {
         return faults.state(`probe:${event.pod}`, [
           { object: `Pod ${event.name}`, reason: "AgentUnreachable", message: event.message },
         ]);
-      case "POD.FAILED":
-        if (event.cause === "unavailable" && this.#tolerateStartupFailure(event.pod)) return;
-        this.#applyFailed(event.pod, event.message);
-        return faults.state(`pod:${event.pod}`, [
-          {
-            object: this.#podNames.get(event.pod) ?? `Pod ${event.pod}`,
-            reason: "ApplyFailed",
-            message: event.message,
-          },
-        ]);
-      case "POD.APPLIED":
-      case "POD.REVERTED":
-        this.#startupFailures.set(event.pod, STARTUP_APPLY_FAILURES);
-        this.#applyRecovered(event.pod);
-        return faults.state(`pod:${event.pod}`, []);
       case "DEPLOYMENT.COMPLETED":
         this.counters.deployments += 1;
         return;
+      default:
+        return this.#noteWrite(event);
+    }
+  }
+
+  /** Reports the results of the leader's writes to the API server. */
+  #noteWrite(event: BusEvent): void {
+    const { faults, events } = this.#term;
+    const config = this.#deps.configName;
+    switch (event.type) {
       case "STATUS.FAILED":
         return faults.state("status", [{ object: config, reason: "StatusWriteFailed", message: event.message }]);
       case "STATUS.WRITTEN":
@@ -225,21 +209,21 @@ export class FaultReporter {
         faults.state("publication", [{ object: "publisher", reason: "PublishFailed", message: event.message }]);
         // Transient failures get no Event.
         if (PERSISTENT_FAILURES.has(event.reason))
-          this.eventQueue.state("publication", [this.#warning("PublishFailed", event.message)], "Published");
+          events.state("publication", [this.#warning("PublishFailed", event.message)], "Published");
         return;
       case "PUBLICATION.REJECTED":
         faults.state("publication", []);
         faults.state("unpublishable", [{ object: config, reason: "Unpublishable", message: event.message }]);
-        this.eventQueue.state("publication", [], "Published");
-        return this.eventQueue.state("unpublishable", [this.#warning("Unpublishable", event.message)], "Published");
+        events.state("publication", [], "Published");
+        return events.state("unpublishable", [this.#warning("Unpublishable", event.message)], "Published");
       case "PUBLICATION.WRITTEN":
         faults.state("unpublishable", []);
         faults.state("publication", []);
-        this.eventQueue.state("unpublishable", [], "Published");
-        return this.eventQueue.state("publication", [], "Published");
+        events.state("unpublishable", [], "Published");
+        return events.state("publication", [], "Published");
       case "PUBLICATION.RECOVERED":
         faults.state("publication", []);
-        return this.eventQueue.state("publication", [], "Published");
+        return events.state("publication", [], "Published");
       case "EVENTS.FAILED":
         return faults.state("events", [
           { object: "eventRecorder", reason: "EventWriteFailed", message: event.message },
@@ -250,35 +234,8 @@ export class FaultReporter {
     }
   }
 
-  /**
-   * The number of applies that failed because HAProxy had not started yet, by pod. After a pod's first success, no
-   * further failure is excused.
-   */
-  readonly #startupFailures = new Map<string, number>();
-
-  /** Whether a failed apply is excused because the pod's HAProxy is still starting. Only a limited number are. */
-  #tolerateStartupFailure(pod: string): boolean {
-    const failures = this.#startupFailures.get(pod) ?? 0;
-    if (failures >= STARTUP_APPLY_FAILURES) return false;
-    this.#startupFailures.set(pod, failures + 1);
-    return true;
-  }
-
-  /** Consecutive failed applies, by pod. */
-  readonly #applyFailures = new Map<string, number>();
-
-  #applyFailed(pod: string, message: string): void {
-    const failures = (this.#applyFailures.get(pod) ?? 0) + 1;
-    this.#applyFailures.set(pod, failures);
-    if (failures !== PERSISTENT_APPLY_FAILURES) return;
-    const name = this.#podNames.get(pod) ?? `Pod ${pod}`;
-    this.eventQueue.state(`pod:${pod}`, [
-      this.#warning("ApplyFailed", `${name} does not run the latest configuration: ${message}`),
-    ]);
-  }
-
-  #applyRecovered(pod: string): void {
-    if (this.#applyFailures.delete(pod)) this.eventQueue.state(`pod:${pod}`, []);
+  #resolveProbe(pod: string): void {
+    if (this.#probed.delete(pod)) this.#deps.faults.state(`probe:${pod}`, []);
   }
 
   readonly #probed = new Set<string>();
@@ -312,10 +269,9 @@ export class FaultReporter {
     this.eventQueue.note({ object: this.#deps.subject(), reason: "HAProxyReloaded", message });
   }
 
-  /** Raises a fault and a Warning Event on the configuration; without a message, resolves those of `source`. */
+  /** Like `term.warnOnConfig`, for a problem that every replica tracks. */
   warnOnConfig(source: string, reason: string, message: string | undefined): void {
-    this.#deps.faults.state(source, message === undefined ? [] : [{ object: this.#deps.configName, reason, message }]);
-    this.eventQueue.state(source, message === undefined ? [] : [this.#warning(reason, message)]);
+    this.#process.warnOnConfig(source, reason, message);
   }
 
   noteCheck(passed: boolean): void {
@@ -328,9 +284,9 @@ export class FaultReporter {
    * object is to blame.
    */
   #reportRenderFailure(): void {
-    const { render, renderCause } = this.#conditionState;
+    const { render, renderCause } = this.#configState;
     const isReported = render !== "" && renderCause === undefined;
-    if (isReported) this.warnOnConfig("render", "RenderFailed", render);
+    if (isReported) this.#term.warnOnConfig("render", "RenderFailed", render);
   }
 
   #config(faultReason: string, eventReason: string, message: string): void {

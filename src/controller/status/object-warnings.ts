@@ -3,20 +3,19 @@
  * the last render are processed.
  */
 import type { EventSubject } from "../../kube/index.ts";
-import type { FaultRegistry } from "../../observe/index.ts";
 import type { EffectTable, TemplateEvent } from "../../render/types.ts";
-import type { EventQueue } from "./event-queue.ts";
+import type { FaultScope } from "./fault-scope.ts";
 
 const describe = ({ kind, namespace, name }: EventSubject): string => `${kind} ${namespace}/${name}`;
 
 export class ObjectWarnings {
-  readonly #faults: FaultRegistry;
-  readonly #queue: EventQueue;
+  readonly #faults: FaultScope["faults"];
+  readonly #queue: FaultScope["events"];
   #table: EffectTable<TemplateEvent> | undefined;
   /** The warnings that templates raised with `recordEvent` in the latest render, by object. */
   readonly #byObject = new Map<string, Map<string, TemplateEvent>>();
 
-  constructor(faults: FaultRegistry, queue: EventQueue) {
+  constructor(faults: FaultScope["faults"], queue: FaultScope["events"]) {
     this.#faults = faults;
     this.#queue = queue;
   }

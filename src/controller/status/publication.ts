@@ -1,5 +1,5 @@
 /** Tells the publisher which plan to publish as a HAProxyCfg, and what to report about checks and pods. */
-import { candidateOf, gateOf } from "../../../machines/controller/plans/queries.ts";
+import { candidateOf, findPod, gateOf } from "../../../machines/controller/plans/queries.ts";
 import type { PlanState } from "../../../machines/controller/plans/state.ts";
 import { compressionThresholdOf } from "../../config/index.ts";
 import { Publisher, type PublishUpdate, type Validation } from "../../publish/index.ts";
@@ -27,12 +27,12 @@ export interface PublisherDeps {
 }
 
 export function validationOf(state: PlanState): Validation {
-  const { validated, rejection, hasCheckError } = state;
+  const { validated, rejection, checkError } = state;
   const candidate = candidateOf(state);
   const hasResult = validated !== undefined || rejection !== undefined;
   return {
     validated,
-    isChecking: candidate !== undefined && candidate.verdict === undefined && !hasCheckError,
+    isChecking: candidate !== undefined && candidate.verdict === undefined && checkError?.planId !== candidate.planId,
     gate: hasResult ? { rejection: rejection?.message ?? "", isPinned: gateOf(state) === "pinned" } : undefined,
   };
 }
@@ -48,7 +48,7 @@ export function createPublisher(deps: PublisherDeps, bus: Bus): Publisher {
     threshold: () => compressionThresholdOf(iterations.serving?.config.assembled.spec ?? {}),
     plan: (planId) => plans.get(planId),
     validation: () => validationOf(planState()),
-    podPlans: (pod) => sessions.plansOf(pod),
+    podPlans: (pod) => ({ ...sessions.plansOf(pod), error: findPod(planState(), pod)?.error }),
     failingBackends: () => (serverStates.hasPolled ? limitForStatus(serverStates.failing ?? new Map()) : undefined),
     faults: createFaultSummary(deps.faults),
     wallClock: ports.wallClock,

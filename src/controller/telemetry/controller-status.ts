@@ -13,7 +13,7 @@ export interface ControllerStatus {
 
 export function readStatus({ actors, sessions, observation, faults }: ControllerServices): ControllerStatus {
   return {
-    isLeader: actors.state("coordinator") !== undefined,
+    isLeader: actors.isLeader(),
     pods: sessions.view().map((pod) => ({ ...pod, last: observation.lastApplies.get(pod.id) })),
     faults: faults.list(),
   };

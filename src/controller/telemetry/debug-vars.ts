@@ -70,7 +70,7 @@ export function debugVariables(services: ControllerServices): Readonly<Record<st
     bus: () => bus.metrics(),
     events: () => history.last(100),
     term: () => ({
-      leading: actors.state("coordinator") !== undefined,
+      leading: actors.isLeader(),
       epoch: term.epoch,
       renderSeq: term.seq,
       highestSeen: term.highestSeen,

@@ -31,7 +31,7 @@ export interface DeployedRender {
 
 /** The plan that most pods have. Only the leader knows it. */
 export function findDeployedPlan({ actors, sessions, plans }: ControllerServices): RenderPlan | undefined {
-  if (actors.state("coordinator") === undefined) return undefined;
+  if (!actors.isLeader()) return undefined;
   return [...Map.groupBy(sessions.view(), ({ applied }) => applied)]
     .sort(([, a], [, b]) => b.length - a.length)
     .values()

@@ -47,7 +47,7 @@ export function livePanels({
   planState,
   lastApplies,
 }: PanelSources): Panels {
-  const gate = (): string => (actors.state("planStore") === undefined ? "" : gateOf(planState()));
+  const gate = (): string => (actors.isLeader() ? gateOf(planState()) : "");
   const stores = (): readonly { readonly alias: string; readonly objects: number; readonly revision: number }[] => {
     const snapshot = iterations.serving?.snapshot();
     return (snapshot?.aliases() ?? []).map((alias) => {
@@ -58,7 +58,7 @@ export function livePanels({
   return {
     panels: () => ({
       term: {
-        leading: actors.state("coordinator") !== undefined,
+        leading: actors.isLeader(),
         epoch: term.epoch,
         render: term.seq,
         leader: lease.observedLease().holder,
@@ -73,7 +73,7 @@ export function livePanels({
     }),
     metrics: {
       resources: () => Object.fromEntries(stores().map(({ alias, objects }) => [alias, objects])),
-      rejectedInputs: () => faults.count("quarantine") + faultReporter.objects.size,
+      rejectedInputs: () => faults.count("quarantine") + (faultReporter.objects?.size ?? 0),
       retained: () => faults.count("retained") > 0 || (iterations.serving !== undefined && faults.count("config") > 0),
       validated: () => verdictOf(faultReporter.conditionState),
       published: () => ({ objects: publishing.objects, lagMs: publishing.lagMs }),

@@ -92,7 +92,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
     const patcher = new StatusPatcher({
       kube,
       planState,
-      events: faultReporter.eventQueue,
+      events: faultReporter.term.events,
       ownerConditions,
       isQuarantined: (object) => iterations.serving?.inputs.quarantine.holds(object) === true,
       now,
@@ -152,7 +152,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
   }
 
   function createInput({ name, topic, faultReason, create }: WriterDefinition): WriteBackInput {
-    const failures = new WriteFailures(services, ownerConditions, name, faultReason);
+    const failures = new WriteFailures(faultReporter, ownerConditions, name, faultReason);
     const counts = { applied: 0, removed: 0 };
     const onError: WriterContext["onError"] = (key, error) => failures.set(key, error, writer.objectOf?.(key));
     // Resources and endpoints carry traffic, so only statuses wait for changes.

@@ -14,7 +14,7 @@ const MAX_PROBE_DELAY_MS = 5_000;
 /** For operators only: an error may quote other tenants' configuration. */
 function causeOfLag(pod: PodPlans | undefined): string {
   if (pod === undefined) return "its agent is unreachable";
-  return pod.error ?? (pod.applied === pod.serving ? "its agent has not responded" : "its reload is pending");
+  return pod.error?.message ?? (pod.applied === pod.serving ? "its agent has not responded" : "its reload is pending");
 }
 
 export function rolloutMonitorFeature({ ports, bus, actors, planState, faultReporter }: ControllerServices): Feature {
@@ -22,11 +22,10 @@ export function rolloutMonitorFeature({ ports, bus, actors, planState, faultRepo
   /** The earliest time of the next probe, for the pods that have to wait for it. */
   const probeAt = new Map<string, number>();
 
-  bus.subscribe("podLagging", ["ROLLOUT.CHANGED", "TERM.ENDED"], (event) => {
-    const lagging = event.type === "TERM.ENDED" ? [] : event.lagging;
+  bus.subscribe("podLagging", ["ROLLOUT.CHANGED"], ({ lagging }) => {
     const pods = lagging.map((name) => `${name} (${causeOfLag(planState().pods.get(name))})`);
     const message = `Ready HAProxy pods do not enforce the latest configuration: ${pods.join(", ")}`;
-    faultReporter.warnOnConfig("rollout", "PodLagging", pods.length === 0 ? undefined : message);
+    faultReporter.term.warnOnConfig("rollout", "PodLagging", pods.length === 0 ? undefined : message);
   });
 
   /** Asks which plan the worker serves, because an agent does not report the end of a pending reload by itself. */

@@ -49,7 +49,7 @@ export interface StatusPatcherDeps {
    * fields.
    */
   readonly fieldManager: string;
-  readonly events: EventQueue;
+  readonly events: Pick<EventQueue, "state">;
   readonly ownerConditions: OwnerConditions;
   /** Whether this generation of the object is quarantined, so that an earlier one is rendered on purpose. */
   readonly isQuarantined: (object: KubeObject) => boolean;

@@ -5,7 +5,8 @@
 import { ControllerError, KubeError } from "../../common/errors.ts";
 import type { EventSubject } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
-import type { ControllerServices } from "../services.ts";
+import type { FaultReporter } from "../status/fault-reporter.ts";
+import type { FaultScope } from "../status/fault-scope.ts";
 import { asList, getPath } from "./fields.ts";
 import { OWNER_CONDITION, type OwnerConditions } from "./owner-conditions.ts";
 
@@ -35,7 +36,8 @@ function ownerOf(object: KubeObject | undefined): EventSubject | undefined {
 }
 
 export class WriteFailures {
-  readonly #services: Pick<ControllerServices, "faults" | "faultReporter">;
+  readonly #reporter: FaultReporter;
+  readonly #term: FaultScope;
   readonly #conditions: OwnerConditions;
   readonly #source: string;
   readonly #reason: string;
@@ -43,13 +45,9 @@ export class WriteFailures {
   /** Keys that are reported on the configuration, for lack of another owner. */
   readonly #unowned = new Set<string>();
 
-  constructor(
-    services: Pick<ControllerServices, "faults" | "faultReporter">,
-    conditions: OwnerConditions,
-    source: string,
-    reason: string,
-  ) {
-    this.#services = services;
+  constructor(reporter: FaultReporter, conditions: OwnerConditions, source: string, reason: string) {
+    this.#reporter = reporter;
+    this.#term = reporter.term;
     this.#conditions = conditions;
     this.#source = source;
     this.#reason = reason;
@@ -61,14 +59,14 @@ export class WriteFailures {
 
   /** Without an error, resolves the key's failure. */
   set(key: string, error: Error | undefined, written?: KubeObject): void {
-    const { faults, faultReporter } = this.#services;
+    const { faults, events } = this.#term;
     const reason = this.#reason;
     const source = `${this.#source}:${key}`;
     if (error === undefined) {
       this.#errors.delete(key);
       this.#unowned.delete(key);
       this.#conditions.resolve(source);
-      faultReporter.eventQueue.state(source, []);
+      events.state(source, []);
     } else {
       const owner = ownerOf(written);
       const message = `${key}: ${error.message}`;
@@ -78,9 +76,8 @@ export class WriteFailures {
         this.#conditions.set(source, owner, { type, reason, message });
       this.#errors.set(key, error.message);
       if (isPersistent(error) && owner === undefined && this.#unowned.size < MAX_EXAMPLES) this.#unowned.add(key);
-      const object = owner ?? (this.#unowned.has(key) ? faultReporter.configSubject : undefined);
-      if (isPersistent(error) && object !== undefined)
-        faultReporter.eventQueue.state(source, [{ object, reason, message }]);
+      const object = owner ?? (this.#unowned.has(key) ? this.#reporter.configSubject : undefined);
+      if (isPersistent(error) && object !== undefined) events.state(source, [{ object, reason, message }]);
     }
     const examples = this.#errors.entries().take(MAX_EXAMPLES);
     faults.state(this.#source, examples.map(([object, message]) => ({ object, reason, message })).toArray());
@@ -88,11 +85,11 @@ export class WriteFailures {
 
   clear(): void {
     for (const key of this.#errors.keys()) {
-      this.#services.faultReporter.eventQueue.state(`${this.#source}:${key}`, []);
+      this.#term.events.state(`${this.#source}:${key}`, []);
       this.#conditions.resolve(`${this.#source}:${key}`);
     }
     this.#errors.clear();
     this.#unowned.clear();
-    this.#services.faults.state(this.#source, []);
+    this.#term.faults.state(this.#source, []);
   }
 }

@@ -102,10 +102,6 @@ export class ObjectsApi {
     return this.#state.registry.findKind(apiVersion, kind) !== undefined;
   }
 
-  isNamespaced(apiVersion: string, kind: string): boolean {
-    return this.#view(apiVersion, kind).definition.namespaced;
-  }
-
   #resolveObject(object: object): { view: View; namespace: string; name: string; body: InputObject } {
     const body = object as InputObject;
     const view = this.#view(body.apiVersion, body.kind);

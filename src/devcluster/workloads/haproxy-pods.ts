@@ -58,7 +58,6 @@ export class DevPod {
   readonly spec: PodSpec;
   readonly #deps: PodDeps;
   readonly #processes = new Map<ContainerName, { running: RunningProcess; startedAt: string }>();
-  #uid = "";
   #readySince = "";
   #wasReady: boolean | undefined;
 
@@ -129,13 +128,7 @@ export class DevPod {
         ],
       },
     };
-    const created = await this.#deps.client.create({ apiVersion: "v1", resource: "pods", namespace }, object);
-    this.#uid = created.metadata.uid ?? "";
-  }
-
-  async deleteObject(): Promise<void> {
-    const { name, namespace } = this.spec;
-    await this.#deps.client.delete({ apiVersion: "v1", resource: "pods", namespace }, name, { uid: this.#uid });
+    await this.#deps.client.create({ apiVersion: "v1", resource: "pods", namespace }, object);
   }
 
   /** Writes the object's status as a kubelet would. */

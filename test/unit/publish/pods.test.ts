@@ -2,6 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { DeployedToPod } from "../../../src/config/index.ts";
 import { fewReasons, PodTracker } from "../../../src/publish/pods.ts";
+import { startPlanStore } from "../controller/plans/store.ts";
 
 const NOW = "2026-01-02T03:04:05.000Z";
 const pod = (name: string, id = `uid-${name}@c-${name}`): { id: string; name: string } => ({ id, name });
@@ -13,6 +14,7 @@ const book = (...names: string[]): PodTracker => {
 };
 const nothing = (): undefined => undefined;
 const silent = (): { applied: string; running: string } => ({ applied: "", running: "" });
+const failing = (message: string) => () => ({ ...silent(), error: { message, count: 1, excused: 0, since: 0 } });
 const entries = (from: PodTracker, published: readonly DeployedToPod[] = []): readonly DeployedToPod[] =>
   from.entries(published, silent, (planId) => (planId === "" ? undefined : `sum of ${planId}`));
 
@@ -83,14 +85,19 @@ test("a new leader reports the same status for an up-to-date pod as the previous
 
 test("the HAProxyCfg status counts an HAProxy pod's consecutive failed updates, and resets the count after a successful update", () => {
   const made = book("a");
-  made.failed(pod("a").id, "connection refused");
-  made.failed(pod("a").id, "x".repeat(5_000));
-  const [failed] = entries(made);
+  const store = startPlanStore(["a"]);
+  const plans = () => ({ ...silent(), error: store.state().pods.get("n/a").error });
+  store.clock.now = Date.parse(NOW);
+  store.send("POD.FAILED", { pod: "a", message: "connection refused" });
+  store.clock.now += 5_000;
+  store.send("POD.FAILED", { pod: "a", message: "x".repeat(5_000) });
+  const [failed] = made.entries([], plans, nothing);
   assert.is(failed?.consecutiveErrors, 2);
   assert.is(failed?.lastErrorAt, NOW);
   assert.is(failed?.lastError?.length, 1_024);
   made.applied(pod("a").id, "p1", "noop");
-  const [well] = entries(made);
+  store.send("POD.APPLIED", { pod: "a", planId: "p1" });
+  const [well] = made.entries([failed], plans, nothing);
   assert.equal([well?.consecutiveErrors, well?.lastError, well?.lastErrorAt], [0, undefined, undefined]);
 });
 
@@ -112,8 +119,7 @@ test("the HAProxyCfg status keeps listing an unreachable HAProxy pod until the p
 
 test("an HAProxy pod recreated under its old name does not inherit the old pod's errors in the HAProxyCfg status", () => {
   const former = book("a");
-  former.failed(pod("a").id, "refused");
-  const published = entries(former);
+  const published = former.entries([], failing("refused"), nothing);
   for (const id of ["uid-2@c-a", "uid-a@c-2"]) {
     const next = new PodTracker(() => NOW);
     next.admit([pod("a", id)]);
@@ -128,7 +134,6 @@ test("an HAProxy pod recreated under its old name does not inherit the old pod's
 test("an update result from a pod that the controller has not discovered adds no entry to the HAProxyCfg status", () => {
   const made = book("a");
   made.applied("stranger", "p", "runtime");
-  made.failed("stranger", "no");
   assert.is(entries(made).length, 1);
   made.applied(pod("a").id, "p", "runtime");
   made.admit([]);
@@ -152,9 +157,8 @@ test("the pod list in the HAProxyCfg status stays below 200 kB even if 200 HAPro
     const reasons = Array.from({ length: 8 }, () => "x".repeat(500));
     made.answered({ pod: pod(name).id, planId: "p", mode: "reload", ok: true, reasons });
     made.applied(pod(name).id, "p", "reload");
-    made.failed(pod(name).id, "y".repeat(1_000));
   }
-  const all = entries(made);
+  const all = made.entries([], failing("y".repeat(1_000)), () => "sum of p");
   assert.is(all.length, 200);
   assert.ok(Buffer.byteLength(JSON.stringify(all)) < 200_000);
 });

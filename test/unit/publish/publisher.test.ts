@@ -1,6 +1,7 @@
 /** Tests which objects the publisher writes, and when, against a fake API server. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { findPod } from "../../../machines/controller/plans/queries.ts";
 import { EMPTY_PLAN_STATE } from "../../../machines/controller/plans/state.ts";
 import { KubeError } from "../../../src/common/errors.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../../src/plan/index.ts";
@@ -67,7 +68,7 @@ async function scene(): Promise<Scene> {
       threshold: () => made.threshold,
       plan: (planId) => plans.get(planId),
       validation: () => validationOf(store.state()),
-      podPlans: () => ({ applied: runs, running: runs }),
+      podPlans: () => ({ applied: runs, running: runs, error: findPod(store.state(), "u1@c1")?.error }),
       wallClock: () => (time += 1_000),
       now: () => time,
       pause: () => Promise.resolve(),
@@ -76,6 +77,7 @@ async function scene(): Promise<Scene> {
     desk.note({ type: "TERM.BEGAN" });
     desk.note({ type: "PODS.LISTED", candidates: [pod] });
     desk.note({ type: "PODS.CHANGED", pods: [pod] });
+    store.send("PODS.CHANGED", { pods: [pod] });
     return desk;
   };
   const made: Scene = {
@@ -89,6 +91,7 @@ async function scene(): Promise<Scene> {
       plans.set(planId, accepted);
       runs = planId;
       made.desk.note({ type: "POD.APPLIED", pod: "u1@c1", planId, mode: "noop" });
+      made.store.send("POD.APPLIED", { pod: "u1@c1", planId });
       made.store.accept(planId);
     },
     pass: async () => (made.desk.differs() ? (await made.desk.publish(signal)).writes : 0),
@@ -400,7 +403,7 @@ test("rendering the same invalid configuration again does not block HAProxyCfg s
   it.store.check("bad", false);
   await it.pass();
   it.store.render("bad");
-  it.desk.note({ type: "POD.FAILED", pod: "u1@c1", planId: "bad", message: "connection refused" });
+  it.store.send("POD.FAILED", { pod: "u1@c1", planId: "bad", message: "connection refused" });
   assert.is(it.desk.differs(), true);
 });
 
@@ -457,7 +460,7 @@ test("an HAProxyMapFile's status shows the error of an HAProxy pod that failed t
   const second = plan("two\n", [file("maps/host.map", "map", "c d\n"), ...WHOLE.slice(1)]);
   it.plans.set(second.id, second);
   it.store.render(second.id);
-  it.desk.note({ type: "POD.FAILED", pod: "u1@c1", planId: second.id, message: "connection refused" });
+  it.store.send("POD.FAILED", { pod: "u1@c1", planId: second.id, message: "connection refused" });
   it.store.check(second.id);
   await it.pass();
   assert.equal(fileStatuses(it), [

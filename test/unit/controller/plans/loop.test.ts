@@ -23,7 +23,14 @@ function startLoop() {
   const runCheck = ({ input: { planId }, signal }) =>
     new Promise((resolve, reject) => (check = { planId, resolve, reject, signal }));
   const describeRender = (planId) => ({ mayCrashHAProxy: planId.endsWith("risky"), verdict: verdicts.get(planId) });
-  const ports = { describeRender, isCached: () => true, listPods: () => [], now: () => 0, pods: [podRef("a")] };
+  const ports = {
+    describeRender,
+    isCached: () => true,
+    listPods: () => [],
+    now: () => 0,
+    wallClock: () => 0,
+    pods: [podRef("a")],
+  };
   start(planStoreMachine.provide({}), planStoreReads, ports);
   start(renderGateMachine.provide({ actors: { check: fromPromise(runCheck) } }), renderGateReads, { maxCancelled: 2 });
   start(schedulerMachine.provide({}), schedulerReads, { planState });

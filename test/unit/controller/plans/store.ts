@@ -16,6 +16,7 @@ export function startPlanStore(pods: readonly string[] = [], ports: Partial<Plan
       isCached: () => true,
       listPods: () => pods.map((name) => ({ name: `n/${name}`, isReady: true })),
       now: () => clock.now,
+      wallClock: () => clock.now,
       ...ports,
     },
   }).start();

@@ -12,13 +12,13 @@ test("looking up a name shared by several state machines returns the newest one 
   actors.add("watcher:things", serving);
   actors.add("watcher:things", tried);
   actors.add("watcher:things", triedAgain);
-  assert.is(actors.state("watcher:things"), "tried again");
+  assert.is(actors.states()["watcher:things"], "tried again");
   actors.remove("watcher:things", tried);
-  assert.is(actors.state("watcher:things"), "tried again");
+  assert.is(actors.states()["watcher:things"], "tried again");
   actors.remove("watcher:things", triedAgain);
-  assert.is(actors.state("watcher:things"), "serving");
+  assert.is(actors.states()["watcher:things"], "serving");
   actors.remove("watcher:things", triedAgain);
-  assert.is(actors.state("watcher:things"), "serving", "who is gone already takes nobody else along");
+  assert.is(actors.states()["watcher:things"], "serving", "who is gone already takes nobody else along");
   actors.remove("watcher:things", serving);
   assert.equal([...actors.list()], []);
   assert.is(added.length, 3);

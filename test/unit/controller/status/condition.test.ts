@@ -4,12 +4,14 @@ import type { BusEvent } from "../../../../machines/controller/events.ts";
 import {
   conditionDiffers,
   conditionStatus,
-  INITIAL_CONDITION_STATE,
+  INITIAL_CONFIG_STATE,
   noteEvent,
   verdictOf,
+  withPlans,
 } from "../../../../src/controller/status/condition.ts";
 import type { ConditionState } from "../../../../src/controller/status/condition.ts";
 import type { HAProxyTemplateConfig } from "../../../../src/config/index.ts";
+import { startPlanStore } from "../plans/store.ts";
 
 const NOW = "2026-01-02T03:04:05.000Z";
 const accepted: BusEvent = {
@@ -20,7 +22,8 @@ const accepted: BusEvent = {
   planId: "p",
   driftIntervalMs: 1,
 };
-const conditionState = (...events: BusEvent[]): ConditionState => events.reduce(noteEvent, INITIAL_CONDITION_STATE);
+const conditionState = (...events: BusEvent[]): ConditionState =>
+  withPlans(events.reduce(noteEvent, INITIAL_CONFIG_STATE), startPlanStore().state());
 const config = (status?: unknown): HAProxyTemplateConfig =>
   ({
     apiVersion: "haproxy-haptic.org/v1alpha1",
@@ -31,8 +34,8 @@ const config = (status?: unknown): HAProxyTemplateConfig =>
   }) as unknown as HAProxyTemplateConfig;
 
 test("an HAProxyTemplateConfig gets no status condition before its first validation has finished", () => {
-  assert.is(verdictOf(INITIAL_CONDITION_STATE), undefined);
-  assert.is(conditionDiffers(INITIAL_CONDITION_STATE, config()), false);
+  assert.is(verdictOf(conditionState()), undefined);
+  assert.is(conditionDiffers(conditionState(), config()), false);
 });
 
 test("a valid HAProxyTemplateConfig gets a status condition with the reason ValidationSucceeded", () => {
@@ -70,17 +73,26 @@ test("an HAProxyTemplateConfig whose output HAProxy rejects lists the [ALERT] li
 test("after a template error, an HAProxyTemplateConfig's status condition is False until a rendered haproxy.cfg passes validation", () => {
   const failed = conditionState(accepted, { type: "RENDER.FAILED", iteration: 1, message: "bad object" });
   assert.equal(verdictOf(failed), { status: "False", reason: "ConfigInvalid", message: "bad object" });
-  const refused = noteEvent(
-    noteEvent(failed, { type: "PLAN.RENDERED", planId: "q", seq: 2, iteration: 1, reasons: [] }),
-    {
-      type: "PLAN.REJECTED",
-      planId: "q",
-      iteration: 1,
-      message: "[ALERT] q",
-    },
-  );
-  assert.equal(verdictOf(refused), { status: "False", reason: "HAProxyValidationFailed", message: "[ALERT] q" });
-  assert.is(verdictOf(noteEvent(refused, { type: "PLAN.PASSED", planId: "r" }))?.status, "True");
+  const store = startPlanStore();
+  store.render("q");
+  store.check("q", false);
+  const rendered = noteEvent(failed, { type: "PLAN.RENDERED", planId: "q", seq: 2, iteration: 1, reasons: [] });
+  const refused = withPlans(rendered, store.state());
+  assert.equal(verdictOf(refused), { status: "False", reason: "HAProxyValidationFailed", message: "[ALERT] no" });
+  const edited = noteEvent(rendered, { ...accepted, iteration: 2 });
+  assert.is(verdictOf(withPlans(edited, store.state()))?.status, "True", "the rejection is of the previous templates");
+  store.accept("r");
+  assert.is(verdictOf(withPlans(rendered, store.state()))?.status, "True");
+});
+
+test("a new leader keeps its predecessor's error in the status until its own first render has passed", () => {
+  const failed = conditionState(accepted, { type: "RENDER.FAILED", iteration: 1, message: "bad object" });
+  const live = config(conditionStatus(failed, config(), NOW));
+  const next = noteEvent(failed, { type: "TERM.ENDED" });
+  const store = startPlanStore();
+  assert.is(conditionDiffers(withPlans(next, store.state()), live), false);
+  store.accept("p");
+  assert.is(conditionDiffers(withPlans(next, store.state()), live), true);
 });
 
 test("while an HAProxyTemplateConfig waits for a template library, its status says that the last good configuration is in use", () => {

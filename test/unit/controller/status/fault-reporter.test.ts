@@ -1,7 +1,33 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { FaultReporter } from "../../../../src/controller/status/fault-reporter.ts";
+import { PlanFaults } from "../../../../src/controller/status/plan-faults.ts";
 import { FaultRegistry } from "../../../../src/observe/index.ts";
+import { startPlanStore } from "../plans/store.ts";
+
+function startLeader(...pods: string[]) {
+  const store = startPlanStore(pods);
+  const faults = new FaultRegistry(
+    () => new Date(0),
+    () => {},
+  );
+  const reporter = new FaultReporter({
+    faults,
+    planState: store.state,
+    configName: "HAProxyTemplateConfig default/main",
+    subject: () => ({ apiVersion: "v1", kind: "HAProxyTemplateConfig", name: "main", namespace: "default", uid: "u" }),
+    observedGeneration: () => 1,
+    isWatched: () => false,
+  });
+  const planFaults = new PlanFaults(reporter);
+  const send = (type: string, fields = {}) => {
+    reporter.note({ type, ...fields });
+    store.send(type, fields);
+    planFaults.update(store.state());
+  };
+  send("TERM.BEGAN");
+  return { store, faults, queue: reporter.eventQueue, send, reasons: () => faults.list().map(({ reason }) => reason) };
+}
 
 test("after the HAProxyTemplateConfig is deleted, the controller reports ConfigMissing with advice on how to recreate it", () => {
   const ended: string[] = [];
@@ -30,61 +56,68 @@ test("after the HAProxyTemplateConfig is deleted, the controller reports ConfigM
 });
 
 test("repeated failures to update a pod emit one Warning Event, which a successful update resolves", () => {
-  const records = new FaultReporter({
-    faults: new FaultRegistry(
-      () => new Date(0),
-      () => {},
-    ),
-    configName: "HAProxyTemplateConfig default/main",
-    subject: () => ({ apiVersion: "v1", kind: "HAProxyTemplateConfig", name: "main", namespace: "default", uid: "u" }),
-    observedGeneration: () => 1,
-    isWatched: () => false,
-  });
-  const fail = () => records.note({ type: "POD.FAILED", pod: "a", planId: "p", message: "cannot bind" });
+  const { queue, send } = startLeader("a");
+  const fail = () => send("POD.FAILED", { pod: "a", planId: "p", message: "cannot bind" });
   fail();
-  assert.is(records.eventQueue.hasWork, false);
+  assert.is(queue.hasWork, false);
   for (let attempt = 0; attempt < 5; attempt++) fail();
-  const warning = records.eventQueue.next()!;
+  const warning = queue.next()!;
   assert.equal([warning.type, warning.reason, warning.object.name], ["Warning", "ApplyFailed", "main"]);
   assert.match(warning.message, "cannot bind");
-  records.eventQueue.done(warning);
-  records.note({ type: "POD.APPLIED", pod: "a", planId: "p", mode: "reload" });
-  assert.is(records.eventQueue.next()?.reason, "Resolved");
+  queue.done(warning);
+  send("POD.APPLIED", { pod: "a", planId: "p", mode: "reload" });
+  assert.is(queue.next()?.reason, "Resolved");
 });
 
 test("a newly started pod whose HAProxy is unavailable is reported as faulty only after seven failed configuration updates", () => {
-  const faults = new FaultRegistry(
-    () => new Date(0),
-    () => {},
-  );
-  const subject = () => ({
-    apiVersion: "v1",
-    kind: "HAProxyTemplateConfig",
-    name: "main",
-    namespace: "default",
-    uid: "u",
-  });
-  const reporter = new FaultReporter({
-    faults,
-    configName: "main",
-    subject,
-    observedGeneration: () => 1,
-    isWatched: () => false,
-  });
-  const fail = (pod, cause = "unavailable") =>
-    reporter.note({ type: "POD.FAILED", pod, planId: "p", cause, message: "failed" });
+  const { faults, queue, send } = startLeader("slow", "crashed", "full");
+  const fail = (pod, cause = "unavailable") => send("POD.FAILED", { pod, planId: "p", cause, message: "failed" });
   const faulty = () =>
     faults
       .list()
       .map(({ object }) => object)
       .sort();
   for (let attempt = 0; attempt < 6; attempt++) fail("slow");
-  assert.equal([faulty(), reporter.eventQueue.hasWork], [[], false]);
+  assert.equal([faulty(), queue.hasWork], [[], false]);
   fail("slow");
-  reporter.note({ type: "POD.APPLIED", pod: "crashed", planId: "p", mode: "reload" });
+  send("POD.APPLIED", { pod: "crashed", planId: "p", mode: "reload" });
   fail("crashed");
   fail("full", "other");
-  assert.equal(faulty(), ["Pod crashed", "Pod full", "Pod slow"]);
+  assert.equal(faulty(), ["Pod n/crashed", "Pod n/full", "Pod n/slow"]);
+  send("PODS.CHANGED", { pods: [] });
+  assert.equal(faulty(), []);
+});
+
+test("a check that could not run is a fault until a check gives a verdict", () => {
+  const { store, send, reasons } = startLeader();
+  store.render("p");
+  send("CHECK.ERRORED", { planId: "p", message: "killed" });
+  assert.equal(reasons(), ["Unproven"]);
+  send("CHECK.COMPLETED", { planId: "p", passed: false, message: "[ALERT] no" });
+  assert.equal(reasons(), ["HAProxyValidationFailed"]);
+});
+
+test("the leader's faults and warnings end with its term, and those of the process stay", () => {
+  const { store, queue, send, reasons } = startLeader("a");
+  store.render("p");
+  store.check("p", false);
+  const failures = [
+    "RENDER.FAILED",
+    "CHECK.ERRORED",
+    "POD.FAILED",
+    "STATUS.FAILED",
+    "EVENTS.FAILED",
+    "PUBLICATION.REJECTED",
+    "PUBLICATION.FAILED",
+    "LEASE.UNREACHABLE",
+  ];
+  for (const type of failures) send(type, { pod: "a", planId: "p", reason: "Forbidden", message: "failed" });
+  assert.is(reasons().length, failures.length + 1);
+  send("TERM.ENDED");
+  send("STATUS.FAILED", { message: "a late response" });
+  assert.equal(reasons(), ["LeaseUnreachable"]);
+  send("TERM.BEGAN");
+  assert.is(queue.hasWork, false);
 });
 
 test.run();
