@@ -233,7 +233,9 @@ export class ApplyHandler {
     const startedAt = this.#options.monotonic();
     const verdict = await changes.reloadMaster(this.#store, this.#options.reloadTimeoutMs);
     const { knownBad, model } = this.#store;
-    if (!verdict.ok && this.#verdict === undefined)
+    if (verdict.ok && verdict.hasAlert)
+      this.#store.note({ what: "reload alert", text: summarizeRejection(verdict.output).message });
+    if (verdict.hasConfigAlert && this.#verdict === undefined)
       knownBad.remember(checksumOf(model, model.planId), verdict.output, this.#options.now());
     // A rejection may be followed by a reload of the restored set. Report the first result.
     this.#verdict ??= { ...verdict, tookMs: this.#options.monotonic() - startedAt };
@@ -251,7 +253,7 @@ export class ApplyHandler {
   }
 
   async restore(id: number | undefined): Promise<boolean> {
-    const touched = await changes.rollBack(this.#store);
+    const touched = await changes.rollBack(this.#store, this.#verdict?.hasNewWorker);
     const context = id === undefined ? undefined : this.#contexts.get(id);
     if (context !== undefined) context.rolledBack = { reloaded: false };
     return touched;

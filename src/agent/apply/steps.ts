@@ -314,14 +314,14 @@ export function noteLoaded(store: StateStore): void {
 
 /**
  * Restores the previous file set after HAProxy rejected a reload. Returns true if the worker has run operations since,
- * so that the restored set must be reloaded too.
+ * or if HAProxy has started one with the rejected set, so that the restored set must be reloaded too.
  */
-export async function rollBack(store: StateStore): Promise<boolean> {
+export async function rollBack(store: StateStore, hasNewWorker = false): Promise<boolean> {
   await store.checkpoint();
   const { rollbackSet: former } = store.model;
   if (former === null) throw new AgentTreeError("there is no file set to roll back to");
   const { model: restored } = store.tree.readSet(former);
-  const touched = store.model.workerOpsPlanId !== restored.workerOpsPlanId;
+  const touched = hasNewWorker || store.model.workerOpsPlanId !== restored.workerOpsPlanId;
   await store.replace({
     ...store.model,
     files: store.tree.filesOf(former),
@@ -329,7 +329,7 @@ export async function rollBack(store: StateStore): Promise<boolean> {
     token: restored.token,
     runningPlanId: restored.runningPlanId,
     workerOpsPlanId: touched ? "" : restored.workerOpsPlanId,
-    workerRecord: touched ? store.model.workerRecord : undefined,
+    workerRecord: touched && !hasNewWorker ? store.model.workerRecord : undefined,
     checksums: restored.checksums,
     pendingReload: touched ? "the previous configuration must be reloaded" : null,
     rollbackSet: null,

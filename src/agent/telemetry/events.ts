@@ -21,6 +21,8 @@ export type Invariant =
 export type AgentNote =
   /** The result of a reload. `lost` means that HAProxy reported none. */
   | { readonly what: "reload"; readonly result: "loaded" | "refused" | "lost" }
+  /** A reload succeeded despite an alert that is not about the configuration. */
+  | { readonly what: "reload alert"; readonly text: string }
   | { readonly what: "rollback" }
   | { readonly what: "plan not stored"; readonly error: unknown }
   | { readonly what: "operation refused"; readonly kind: OpKind }

@@ -69,6 +69,7 @@ export class AgentMetrics {
       refusals: counter("haptic_agent_apply_rejected_total", "Rejected applies by stage", ["stage"]),
       broken: counter("haptic_agent_invariant_violations_total", "Invariant violations", ["name"]),
       reloads: counter("haptic_agent_reloads_total", "Reload attempts", ["result"]),
+      reloadAlerts: counter("haptic_agent_reload_alerts_total", "Reloads that succeeded despite an alert"),
       rollbacks: counter("haptic_agent_rollbacks_total", "Rollbacks to the previous file set"),
       removals: counter("haptic_agent_deferred_deletes_total", "Deferred server and backend deletions", [
         "kind",
@@ -197,6 +198,8 @@ export class AgentMetrics {
         return counters.reloads.inc({ result: note.result });
       case "plan not stored":
         return undefined;
+      case "reload alert":
+        return counters.reloadAlerts.inc();
       case "rollback":
         return counters.rollbacks.inc();
       case "operation refused":

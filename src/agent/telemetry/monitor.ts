@@ -36,6 +36,8 @@ export class AgentMonitor {
       this.broken = note.invariant;
       this.#log.error({ event: "agent.invariant_violated", invariant: note.invariant }, "Internal invariant violated");
     }
+    if (note.what === "reload alert")
+      this.#log.warn({ event: "agent.reload_alert", alert: note.text }, "HAProxy reloaded, but printed an alert");
     if (note.what === "plan not stored")
       this.#log.warn({ event: "agent.plan_not_stored", err: note.error }, "Failed to store the plan");
     if (note.what === "divergence")

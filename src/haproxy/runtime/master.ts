@@ -3,7 +3,13 @@ import { connect } from "node:net";
 import { MasterError } from "../../common/errors.ts";
 
 export interface ReloadVerdict {
+  /** A new worker serves, and HAProxy has no alert about its configuration. */
   readonly ok: boolean;
+  /** A new worker serves. HAProxy 3.4 starts one despite some errors, such as an invalid character in a name. */
+  readonly hasNewWorker: boolean;
+  /** An alert is about the configuration, unlike one about sockets or resources. */
+  readonly hasConfigAlert: boolean;
+  readonly hasAlert: boolean;
   /** HAProxy's output, without the status line. */
   readonly output: string;
 }
@@ -51,13 +57,23 @@ export async function masterReload(path: string, timeoutMs: number): Promise<Rel
   return parseReloadVerdict(text);
 }
 
-/** Success requires `Success=1` and no `[ALERT]`, because HAProxy 3.4 loads some configurations despite alerts. */
+/** HAProxy prefixes the messages of its parser with `config :`. Later ones name their `[file:line]`. */
+const CONFIG_ALERT = /^\[ALERT\].*(?: config ?: |\[[^\]]+:\d+\])/m;
+
 export function parseReloadVerdict(text: string): ReloadVerdict {
   const match = /^Success=([01])\n(?:--\n)?/.exec(text);
   if (match === null)
     throw new MasterError(`the master's answer to \`reload\` could not be read: ${text.slice(0, 200)}`);
   const output = text.slice(match[0].length).trim();
-  return { ok: match[1] === "1" && !/^\[ALERT\]/m.test(output), output };
+  const hasNewWorker = match[1] === "1";
+  const hasConfigAlert = CONFIG_ALERT.test(output);
+  return {
+    ok: hasNewWorker && !hasConfigAlert,
+    hasNewWorker,
+    hasConfigAlert,
+    hasAlert: /^\[ALERT\]/m.test(output),
+    output,
+  };
 }
 
 /** `show proc`. After a failed reload the worker that still serves is listed as an old one. */
