@@ -5,11 +5,5 @@ export type { Prepared, PrepareOptions } from "./lifecycle/prepare.ts";
 export { agentOpsForVersion } from "./capabilities.ts";
 export { requestAgent } from "./http/control-socket.ts";
 export { drain, type Drained } from "./lifecycle/drain.ts";
-export {
-  type AgentOptions,
-  type AgentSettings,
-  type DrainTiming,
-  prepareStart,
-  runAgent,
-  type RunningAgent,
-} from "./run.ts";
+export { prepareStart, runAgent, type RunningAgent } from "./run.ts";
+export type { AgentOptions, AgentSettings, DrainTiming } from "./settings.ts";

@@ -26,7 +26,7 @@ import { resultOf, type AgentResponse, type ApplyContext } from "./context.ts";
 export interface ApplyHandlerOptions {
   readonly store: StateStore;
   readonly plans: PlanStore;
-  readonly reloadTimeoutMs: number;
+  readonly reloadTimeoutMs: () => number;
   /** Milliseconds: wall clock and monotonic. */
   readonly now: () => number;
   readonly monotonic: () => number;
@@ -231,7 +231,7 @@ export class ApplyHandler {
 
   async load(id: number | undefined): Promise<boolean> {
     const startedAt = this.#options.monotonic();
-    const verdict = await changes.reloadMaster(this.#store, this.#options.reloadTimeoutMs);
+    const verdict = await changes.reloadMaster(this.#store, this.#options.reloadTimeoutMs());
     const { knownBad, model } = this.#store;
     if (verdict.ok && verdict.hasAlert)
       this.#store.note({ what: "reload alert", text: summarizeRejection(verdict.output).message });
