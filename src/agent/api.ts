@@ -125,6 +125,8 @@ export interface Manifest {
   /** Delta form: files that changed against expected_prev_plan_id, and paths to remove. */
   changed?: ManifestFile[];
   removed?: string[];
+  /** Removed `general` files without `reload_on_change` stay on disk until a minute after the worker is up to date. */
+  keep_removed?: boolean;
   ops: Op[];
   /** The in-place operations: those that also run while a reload is pending, because they do not depend on it. */
   in_place_ops: Op[];

@@ -11,6 +11,7 @@ import { rootDigest, sha256 } from "../state/digests.ts";
 import { mayCollide } from "../state/file-index.ts";
 import type { JournalFile } from "../state/journal.ts";
 import { spliceBlocks, type StoredBlock, type StoredFile } from "../state/model.ts";
+import { isSidecarFile } from "../state/retired-files.ts";
 import { checkPathSet } from "../manifest/validate-paths.ts";
 
 /** A body part: in memory when small, else a staged file. */
@@ -24,8 +25,8 @@ export interface StagedSet {
   readonly blocks: Uint8Array[];
   readonly removed: string[];
   /**
-   * True if content is in temporary files or too large for the journal. The complete file set must then be written to
-   * disk before the runtime operations run.
+   * True if content is in temporary files or too large for the journal, or if another process may need a new file. The
+   * complete file set must then be written to disk before the runtime operations run.
    */
   readonly large: boolean;
 }
@@ -67,7 +68,7 @@ export async function stage(
     if (changes.size % SLICE === 0) await yieldToEventLoop();
     journal.push(staged.journal);
     blocks.push(...staged.blocks);
-    large ||= staged.file.staged !== undefined;
+    large ||= staged.file.staged !== undefined || (held === undefined && isSidecarFile(wanted));
   }
   if (missing.length > 0) return { ok: false, missing };
   const removed = removals(files, manifest);

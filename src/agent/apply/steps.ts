@@ -154,6 +154,7 @@ function entryOf(store: StateStore, manifest: Manifest, set: StagedSet, mode: En
     staged: set.large,
     files: set.large ? [] : set.journal,
     removed: set.removed,
+    keep_removed: manifest.keep_removed,
   };
 }
 

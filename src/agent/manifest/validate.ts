@@ -52,6 +52,7 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   checkBatches(manifest.op_batches);
   checkChecksums(manifest);
   checkRecordFields(manifest);
+  need(typeof (manifest.keep_removed ?? false) === "boolean", "keep_removed is not a boolean");
   const { definitions = {}, linger_ms: lingerMs = 0 } = manifest;
   need(
     isCount(lingerMs) && lingerMs <= LIMITS.waitBudgetMs,

@@ -32,6 +32,7 @@ import { decodeState, type StateDocument, StateEncoder } from "./state-file.ts";
 import { discard, linkTarget, readLink, replaceLink } from "./symlinks.ts";
 import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "../manifest/validate-paths.ts";
 import { readSized, SLICE, writeAll, writeAllSync, writePieces, yieldToEventLoop } from "./file-io.ts";
+import { carryOver } from "./retired-files.ts";
 import { checksumOfFiles, diffFiles } from "./file-index.ts";
 
 /** From this many files on, updating an obsolete directory is much cheaper than linking every file into a new one. */
@@ -64,7 +65,7 @@ export class Tree {
   /** The sets that HAProxy may be reading, which must not be pruned; undefined outside a reload. */
   #read: Set<string | undefined> | undefined;
   /** Contents of the large sets that this process wrote, by name. */
-  readonly #reusable = new Map<string, ReadonlyMap<string, StoredFile>>();
+  readonly #reusable = new Map<string, { files: ReadonlyMap<string, StoredFile>; retired: readonly string[] }>();
   /** Obsolete sets whose directories later checkpoints reuse. */
   #obsolete: string[] = [];
   readonly #encoder = new StateEncoder();
@@ -202,8 +203,11 @@ export class Tree {
     const { added, removed } = diffFiles(this.#lastCheckpoint?.files ?? NO_FILES, snapshot.files);
     const hasSamePaths = added.length === removed.length && removed.every(({ path }) => snapshot.files.has(path));
     const topNames = (hasSamePaths ? this.#lastCheckpoint?.topNames : undefined) ?? topLevel(snapshot.files.keys());
+    let retired: string[] = [];
     try {
       await this.#writeSet(name, snapshot, createdAt);
+      if (this.#lastCheckpoint !== undefined)
+        retired = carryOver(snapshot.retired.keys(), this.#setDir(this.#lastCheckpoint.name), this.#setDir(name));
       this.#linkTopLevel(topNames);
       replaceLink(this.currentDir, join(PRIVATE_DIR, "sets", name));
     } catch (error) {
@@ -220,7 +224,7 @@ export class Tree {
       topNames,
     };
     this.#read?.add(name);
-    if (snapshot.files.size >= REUSE_FROM) this.#reusable.set(name, snapshot.files);
+    if (snapshot.files.size >= REUSE_FROM) this.#reusable.set(name, { files: snapshot.files, retired });
     for (const file of added) {
       for (const block of file.blocks) if (block.bytes !== undefined) delete block.bytes;
       if (file.staged !== undefined) {
@@ -230,7 +234,7 @@ export class Tree {
     }
     // The set is already active. If this cleanup fails, the next checkpoint repeats it.
     try {
-      this.#unlinkTopLevel(topNames);
+      this.#unlinkTopLevel(new Set([...topNames, ...topLevel(retired)]));
       this.#prune(snapshot.rollbackSet);
     } catch {
       // Ignore file system errors.
@@ -253,14 +257,14 @@ export class Tree {
     wanted: ReadonlyMap<string, StoredFile>,
   ): Promise<readonly StoredFile[] | undefined> {
     const name = this.#obsolete.shift();
-    const files = name === undefined ? undefined : this.#reusable.get(name);
-    if (name === undefined || files === undefined) return undefined;
+    const set = name === undefined ? undefined : this.#reusable.get(name);
+    if (name === undefined || set === undefined) return undefined;
     this.#reusable.delete(name);
     renameSync(this.#setDir(name), dir);
     let deleted = 0;
-    const { added, removed } = diffFiles(files, wanted);
-    for (const file of removed) {
-      rmSync(join(dir, file.path), { force: true });
+    const { added, removed } = diffFiles(set.files, wanted);
+    for (const path of [...removed.map((file) => file.path), ...set.retired]) {
+      rmSync(join(dir, path), { force: true });
       if (++deleted % SLICE === 0) await yieldToEventLoop();
     }
     return added;

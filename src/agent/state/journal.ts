@@ -67,6 +67,8 @@ export interface EntryRecord {
   readonly staged: boolean;
   readonly files: readonly JournalFile[];
   readonly removed: readonly string[];
+  /** As in the manifest. */
+  readonly keep_removed?: boolean | undefined;
 }
 
 export type JournalRecord =

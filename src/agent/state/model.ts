@@ -9,6 +9,7 @@ import { type BlockRef, NO_TOKEN, type Token, type WorkerRecord } from "../api.t
 import type { EntryRecord, JournalFile, JournalRecord, ReadRecord } from "./journal.ts";
 import { notePending } from "../worker/removal-queue.ts";
 import { changeFiles, copyFiles } from "./file-index.ts";
+import { isSidecarFile, type RetiredFiles } from "./retired-files.ts";
 import { keepChecksums } from "./plan-checksums.ts";
 
 /** A run of whole lines of a stored file. `bytes` is kept in memory until a checkpoint has written it. */
@@ -49,6 +50,7 @@ export interface Model {
   /** File set checksums of `runningPlanId` and `workerOpsPlanId`, where they differ from the applied plan. */
   checksums: Map<string, string>;
   files: Map<string, StoredFile>;
+  retired: RetiredFiles;
   /** Why a reload is pending; null if none is. */
   pendingReload: string | null;
   /** The name of the set to restore if HAProxy rejects the pending reload. */
@@ -71,6 +73,7 @@ export function emptyModel(): Model {
     workerRecord: undefined,
     checksums: new Map(),
     files: new Map(),
+    retired: new Map(),
     pendingReload: null,
     rollbackSet: null,
     pendingServers: new Set(),
@@ -161,6 +164,10 @@ export function applyEntry(
 ): void {
   if (entry.scheduled) keepChecksums(model);
   model.workerRecord = entry.scheduled ? workerRecordAfter(model, entry) : undefined;
+  for (const [path, file] of changes) {
+    if (file !== null) model.retired.delete(path);
+    else if (entry.keep_removed === true && isSidecarFile(model.files.get(path))) model.retired.set(path, null);
+  }
   changeFiles(model.files, changes);
   model.seq = Math.max(model.seq, entry.seq);
   model.generation += 1;
@@ -254,6 +261,7 @@ export function snapshotOf(model: Model): Model {
   return {
     ...model,
     files: copyFiles(model.files),
+    retired: new Map(model.retired),
     checksums: new Map(model.checksums),
     pendingServers: new Set(model.pendingServers),
     pendingBackends: new Set(model.pendingBackends),

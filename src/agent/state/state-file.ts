@@ -23,6 +23,8 @@ export interface StateDocument {
   readonly worker_record?: WorkerRecord | undefined;
   /** Pairs of plan ID and file set checksum. */
   readonly proofs?: readonly (readonly [string, string])[];
+  /** Removed files that are still in the directory, and until when. */
+  readonly retired?: readonly (readonly [string, number | null])[];
   readonly owed: string | null;
   readonly former: string | null;
   readonly pending_servers: readonly string[];
@@ -83,6 +85,7 @@ function headOf(model: Model, createdAt: number, folder: number): Omit<StateDocu
     worker: model.worker,
     worker_record: model.workerRecord,
     ...(model.checksums.size > 0 && { proofs: [...model.checksums] }),
+    ...(model.retired.size > 0 && { retired: [...model.retired] }),
     owed: model.pendingReload,
     former: model.rollbackSet,
     pending_servers: [...model.pendingServers],
@@ -111,6 +114,7 @@ export function decodeState(document: StateDocument): Model {
     workerRecord: document.worker_record,
     checksums: new Map(document.proofs ?? []),
     files,
+    retired: new Map(document.retired ?? []),
     pendingReload: document.owed,
     rollbackSet: document.former,
     pendingServers: new Set(document.pending_servers),

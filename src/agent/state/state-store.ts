@@ -29,6 +29,7 @@ import { emptyModel, replay, applyEntry, applyRecord, type StoredFile, type Mode
 import type { AgentNote, Note } from "../telemetry/events.ts";
 import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
 import { changeFiles } from "./file-index.ts";
+import { expire, hasExpired } from "./retired-files.ts";
 import { Tree } from "./file-tree.ts";
 
 export interface StateStoreOptions {
@@ -321,7 +322,11 @@ export class StateStore {
   /** Writes the current model to disk if it has changed. Waits for a checkpoint in progress first. */
   async checkpoint(): Promise<void> {
     while (this.#checkpointing !== undefined) await this.#checkpointing;
-    if (this.dirty) await this.#writeCheckpoint({ ...this.model, seq: this.#checkpointableSeq });
+    const { retired, pendingReload } = this.model;
+    const now = this.options.now();
+    if (!this.dirty && !hasExpired(retired, now)) return;
+    expire(retired, now, pendingReload === null);
+    await this.#writeCheckpoint({ ...this.model, seq: this.#checkpointableSeq });
   }
 
   /** Replaces the whole model, writing it to disk first. No apply may be in progress. */

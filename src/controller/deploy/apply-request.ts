@@ -132,6 +132,7 @@ const common = (plan: RenderPlan, pod: PodState, token: Token) => ({
   expected_prev_token: pod.token,
   ...(pod.loaded !== undefined && { inventory_generation: pod.loaded.generation }),
   in_place_ops: [],
+  keep_removed: true,
 });
 
 /**
@@ -304,6 +305,7 @@ export function reversion(pod: PodState, token: Token): Manifest {
     removed: [],
     ops: [],
     in_place_ops: [],
+    keep_removed: true,
     mode: "revert_lkg",
   };
 }

@@ -65,6 +65,8 @@ export interface PodOptions {
   readonly reloadIntervalMs?: number;
   /** The agent's clock for intervals. */
   readonly monotonic?: () => number;
+  /** The agent's wall clock. */
+  readonly now?: () => number;
   readonly removalGraceMs?: number;
   readonly allowsPreload?: boolean;
   readonly pacing?: AgentOptions["pacing"];
@@ -139,7 +141,7 @@ export async function startPod(options: PodOptions): Promise<Pod> {
         ...(options.pacing !== undefined && { pacing: options.pacing }),
         ...(options.metricsPort !== undefined && { metricsListen: `${options.address}:${options.metricsPort}` }),
         log: pino({ level: "debug" }, log),
-        now: () => performance.timeOrigin + performance.now(),
+        now: options.now ?? (() => performance.timeOrigin + performance.now()),
         monotonic: options.monotonic ?? (() => performance.now()),
       });
       await until("the agent is ready", () => agent!.isReady());

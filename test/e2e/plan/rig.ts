@@ -310,6 +310,9 @@ export class Rig {
       else if (!readFileSync(join(folder, path)).equals(joinBlocks(file.blocks)))
         wrong.push(`file ${path} is another one`);
     }
+    // Removed files of sidecars stay for a minute.
+    const { retired = [] } = JSON.parse(readFileSync(join(folder, ".haptic-agent.json"), "utf8"));
+    for (const [path] of retired) held.delete(path);
     return [...wrong, ...[...held].map((path) => `file ${path} should be gone`)];
   }
 

@@ -131,9 +131,13 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
 type Define = (name: string, run: (pod: LivePod, version: HaproxyVersion) => Promise<void>) => void;
 
 /** Runs a group of tests in order against one pod, for each HAProxy version of the test tier. */
-export function podSuite(name: string, options: Options, define: (test: Define) => void): void {
+export function podSuite(
+  name: string,
+  { missing, ...options }: Options & { readonly missing?: string },
+  define: (test: Define) => void,
+): void {
   for (const version of haproxyVersions) {
-    const test = needing(suite(`${name} on HAProxy ${version}`), missingHaproxy(version));
+    const test = needing(suite(`${name} on HAProxy ${version}`), missing ?? missingHaproxy(version));
     let pod: LivePod | undefined;
     define((title, run) =>
       test(`${title} (${version})`, async () => run((pod ??= await startLivePod(version, options)), version)));

@@ -1,6 +1,7 @@
 """An SPOP agent for tests. It denies requests that contain a word from the file in argv[1], and prints its port.
 
 The words for a policy of a catalog come from that catalog, in the same folder. It reads only `NAME: {words: [A, B]}`.
+An optional argv[2] is the port.
 """
 import asyncio
 import re
@@ -33,7 +34,7 @@ async def inspect(**request):
 
 
 async def main():
-    server = await asyncio.start_server(agent.handle_connection, "127.0.0.1", 0)
+    server = await asyncio.start_server(agent.handle_connection, "127.0.0.1", int(sys.argv[2]) if sys.argv[2:] else 0)
     print(server.sockets[0].getsockname()[1], flush=True)
     await server.serve_forever()
 

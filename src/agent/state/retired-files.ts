@@ -1,0 +1,43 @@
+/**
+ * Files that another process reads, such as a WAF's rules. A map entry can name one, so it must be on disk before the
+ * operations run. After its removal it is retired: no longer part of the set, but still in the set's directory.
+ */
+import { linkSync, mkdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { ManifestFile } from "../api.ts";
+
+/** When each path may go, in Unix milliseconds. Null while the worker may still name it. */
+export type RetiredFiles = Map<string, number | null>;
+
+/** For requests that were routed before the last entry with the file's name went away. */
+const KEPT_MS = 60_000;
+
+/** HAProxy does not read such a file, or else a change would need a reload. */
+export const isSidecarFile = (file: Pick<ManifestFile, "kind" | "reload_on_change"> | null | undefined): boolean =>
+  file?.kind === "general" && !file.reload_on_change;
+
+export const hasExpired = (retired: RetiredFiles, now: number): boolean =>
+  retired.values().some((until) => until !== null && until <= now);
+
+/** Drops the files whose time is over, and starts the time of the others once the worker is up to date. */
+export function expire(retired: RetiredFiles, now: number, isWorkerUpToDate: boolean): void {
+  for (const [path, until] of retired) {
+    if (until === null && isWorkerUpToDate) retired.set(path, now + KEPT_MS);
+    else if (until !== null && until <= now) retired.delete(path);
+  }
+}
+
+/** Links these paths from one set's directory into another. Returns those that were linked. */
+export function carryOver(paths: Iterable<string>, from: string, to: string): string[] {
+  return [...paths].filter((path) => {
+    try {
+      mkdirSync(dirname(join(to, path)), { recursive: true, mode: 0o755 });
+      linkSync(join(from, path), join(to, path));
+      return true;
+    } catch (error) {
+      // The file is gone, or a file of the new set has taken its place.
+      if (["ENOENT", "EEXIST", "ENOTDIR", "EPERM"].includes((error as NodeJS.ErrnoException).code ?? "")) return false;
+      throw error;
+    }
+  });
+}
