@@ -2,7 +2,7 @@
  * Files that another process reads, such as a WAF's rules. A map entry can name one, so it must be on disk before the
  * operations run. After its removal it is retired: no longer part of the set, but still in the set's directory.
  */
-import { linkSync, mkdirSync } from "node:fs";
+import { linkSync, lstatSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ManifestFile } from "../api.ts";
 
@@ -11,6 +11,8 @@ export type RetiredFiles = Map<string, number | null>;
 
 /** For requests that were routed before the last entry with the file's name went away. */
 const KEPT_MS = 60_000;
+/** One tenant's edits must not fill the volume, so the largest files go early. */
+const KEPT_BYTES = 16 * 1024 * 1024;
 
 /** HAProxy does not read such a file, or else a change would need a reload. */
 export const isSidecarFile = (file: Pick<ManifestFile, "kind" | "reload_on_change"> | null | undefined): boolean =>
@@ -27,17 +29,30 @@ export function expire(retired: RetiredFiles, now: number, isWorkerUpToDate: boo
   }
 }
 
-/** Links these paths from one set's directory into another. Returns those that were linked. */
+/** Links these paths from one set's directory into another, as far as the limit allows. Returns the linked ones. */
 export function carryOver(paths: Iterable<string>, from: string, to: string): string[] {
-  return [...paths].filter((path) => {
-    try {
+  const files: { path: string; bytes: number }[] = [];
+  for (const path of paths) unlessReplaced(() => files.push({ path, bytes: lstatSync(join(from, path)).blocks * 512 }));
+  const linked: string[] = [];
+  let total = 0;
+  // Among files of one size, the newest come first.
+  for (const { path, bytes } of files.toReversed().toSorted((a, b) => a.bytes - b.bytes)) {
+    total += bytes;
+    if (total > KEPT_BYTES) break;
+    unlessReplaced(() => {
       mkdirSync(dirname(join(to, path)), { recursive: true, mode: 0o755 });
       linkSync(join(from, path), join(to, path));
-      return true;
-    } catch (error) {
-      // The file is gone, or a file of the new set has taken its place.
-      if (["ENOENT", "EEXIST", "ENOTDIR", "EPERM"].includes((error as NodeJS.ErrnoException).code ?? "")) return false;
-      throw error;
-    }
-  });
+      linked.push(path);
+    });
+  }
+  return linked;
+}
+
+/** Ignores the errors for a file that is gone, or whose place a file of the set has taken. */
+function unlessReplaced(work: () => void): void {
+  try {
+    work();
+  } catch (error) {
+    if (!["ENOENT", "EEXIST", "ENOTDIR", "EPERM"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+  }
 }

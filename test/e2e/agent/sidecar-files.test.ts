@@ -74,6 +74,11 @@ check("a removed file stays while a reload is pending, and across a restart of t
   assert.equal([await filesAfter(0), await filesAfter(61)], [["d", "e"], ["e"]]);
 });
 
+check("removed files take at most 16 MiB, and large ones do not displace a small one", async () => {
+  for (const name of "wxyz") await controller.change({ ...base, [`rules/${name}`]: name.repeat(6 << 20) }, [], keep);
+  assert.equal(await filesAfter(0), ["e", "x", "y", "z"]);
+});
+
 check("a file of the new set takes the place of a removed file's directory", async () => {
   await controller.change({ ...base, rules: "a file" }, [], keep);
   assert.is(readFileSync(join(pod.baseDir, "rules"), "utf8"), "a file");
