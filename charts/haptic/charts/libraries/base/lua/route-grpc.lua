@@ -44,11 +44,18 @@ local function read_varint(text, at)
   malformed()
 end
 
+-- A tag or a length.
+local function read_varint32(text, at)
+  local number, stop = read_varint(text, at)
+  if stop - at > 5 or number >> 32 ~= 0 then malformed() end
+  return number, stop
+end
+
 local function read_value(text, at, wire_type)
   if wire_type == VARINT then return read_varint(text, at) end
   local size = wire_type == FIXED64 and 8 or wire_type == FIXED32 and 4
-  if wire_type == BYTES then size, at = read_varint(text, at) end
-  if not size or size < 0 or size > #text - at + 1 then malformed() end
+  if wire_type == BYTES then size, at = read_varint32(text, at) end
+  if not size or size > #text - at + 1 then malformed() end
   return text:sub(at, at + size - 1), at + size
 end
 
@@ -59,7 +66,7 @@ Message.__index = Message
 function protobuf.decode(text)
   local message, at = setmetatable({}, Message), 1
   while at <= #text do
-    local tag, start = read_varint(text, at)
+    local tag, start = read_varint32(text, at)
     local field, entry = tag >> 3, { wire_type = tag & 7 }
     if field == 0 then malformed() end
     entry.value, at = read_value(text, start, entry.wire_type)
@@ -92,7 +99,7 @@ function R.call_grpc(backend, authority, method, message)
   if not body then return nil end
   -- A call that fails at once has its grpc-status in the headers, and no message.
   local frame, is_whole = body:read_up_to(MAX_MESSAGE_BYTES)
-  local succeeded = response.status == 200 and is_whole and body:read_trailers()["grpc-status"] == "0"
+  local succeeded = response.status == 200 and is_whole and body.trailers["grpc-status"] == "0"
   body:close()
   local is_one_message = succeeded and #frame >= 5 and frame:sub(1, 5) == string.pack(">BI4", 0, #frame - 5)
   return is_one_message and frame:sub(6) or nil, response

@@ -32,6 +32,11 @@ local function read_string(text, at)
   end
 end
 
+local function is_number(word)
+  local rest = word:match("^%-?0(.*)") or word:match("^%-?[1-9]%d*(.*)")
+  return rest ~= nil and rest:gsub("^%.%d+", ""):gsub("^[eE][-+]?%d+", "") == ""
+end
+
 local read_value
 
 local function read_container(text, at, depth)
@@ -65,7 +70,7 @@ function read_value(text, at, depth)
   local content, stop = read_string(text, at)
   if content then return { type = "string", text = content }, stop end
   local word = text:match("^[-+.%w]+", at) or ""
-  local type = LITERALS[word] or word:find("^%-?%d[-+.%deE]*$") and tonumber(word) and "number"
+  local type = LITERALS[word] or is_number(word) and "number"
   if not type then return nil end
   return { type = type, text = word }, at + #word
 end
@@ -73,6 +78,8 @@ end
 -- Returns nil, or a node with `type` and `text`: a string's content, or else the JSON source. Objects and arrays also
 -- have `members`.
 function R.parse_json(text)
+  -- Lua 5.3 would accept surrogates.
+  if not utf8.len(text) or text:find("\237[\160-\191]") then return nil end
   local node, stop = read_value(text, 1, 1)
   return node and skip_space(text, stop) > #text and node or nil
 end

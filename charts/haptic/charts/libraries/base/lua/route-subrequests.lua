@@ -7,16 +7,54 @@ local MAX_BODY_BYTES = 1 << 20
 -- With larger pieces, HAProxy 3.0.11 stalls despite the timer in Body:read.
 local PIECE_BYTES = 1000
 local MAX_RETRY_DELAY_MS = 256
+local FIELD_LINE = "^([%w!#$%%&'*+.^_`|~-]+):[ \t]*(.*)"
+-- Longer sizes could overflow an integer.
+local MAX_SIZE_DIGITS = 15
 
--- A response body, read in pieces. Without a length or chunks, it lasts until the close.
+-- Reads headers or trailers. Returns them as a list and by name, or nil if they are malformed or incomplete.
+local function read_fields(socket)
+  local list, by_name = {}, {}
+  while true do
+    local line = socket:receive("*l")
+    if line == "" then return list, by_name end
+    local name, value = (line or ""):match(FIELD_LINE)
+    if not name then return nil end
+    name, value = name:lower(), value:match("^.*[^ \t]") or ""
+    list[#list + 1], by_name[name] = { name, value }, value
+  end
+end
+
+local function parse_size(digits, base)
+  return digits and #digits <= MAX_SIZE_DIGITS and tonumber(digits, base) or nil
+end
+
+-- A response body, read in pieces. Without a length or chunks, it lasts until the close. At its end, `trailers` has
+-- the trailers by name.
 local Body = {}
 Body.__index = Body
 
+-- Returns nil if the framing is invalid.
 local function new_body(socket, fields)
-  local is_chunked = fields["transfer-encoding"] ~= nil
-  local length = not is_chunked and tonumber(fields["content-length"] or "") or nil
-  local remaining = is_chunked and 0 or length
-  return setmetatable({ socket = socket, is_chunked = is_chunked, length = length, remaining = remaining }, Body)
+  local body = setmetatable({ socket = socket, trailers = {} }, Body)
+  local encoding, length = fields["transfer-encoding"], fields["content-length"]
+  if encoding then
+    body.is_chunked, body.remaining = true, 0
+    return ("," .. encoding:lower()):find(",[ \t]*chunked$") and body or nil
+  end
+  if not length then return body end
+  body.length = parse_size(length:match("^%d+$"), 10)
+  body.remaining = body.length
+  return body.length and body
+end
+
+-- Reads up to the data of the next chunk, or to the end of the trailers. Returns whether that text was valid.
+function Body:start_chunk()
+  if self.has_chunk and self.socket:receive("*l") ~= "" then return false end
+  local size = parse_size(((self.socket:receive("*l") or "") .. ";"):match("^(%x+);"), 16)
+  if not size then return false end
+  self.has_chunk, self.is_chunked, self.remaining = true, size > 0, size
+  if size == 0 then self.trailers = select(2, read_fields(self.socket)) end
+  return self.trailers ~= nil
 end
 
 -- Returns the next piece, "" at the end, or nil if the body is incomplete.
@@ -26,13 +64,7 @@ function Body:read()
   socket:settimeout(0.001)
   socket:settimeout(TIMEOUT_SECONDS)
   if not self.remaining then return socket:receive(PIECE_BYTES) or "" end
-  if self.remaining == 0 and self.is_chunked then
-    local line = socket:receive("*l")
-    if line == "" then line = socket:receive("*l") end
-    self.remaining = tonumber((line or ""):match("^%x*"), 16)
-    if not self.remaining then return nil end
-    self.is_chunked = self.remaining > 0
-  end
+  if self.remaining == 0 and self.is_chunked and not self:start_chunk() then return nil end
   local size = math.min(self.remaining, PIECE_BYTES)
   local piece = size == 0 and "" or socket:receive(size)
   self.remaining = self.remaining - size
@@ -50,30 +82,15 @@ function Body:read_up_to(limit)
   return table.concat(pieces), size <= limit
 end
 
--- The trailers by name, once a chunked body has been read to its end.
-function Body:read_trailers()
-  local fields = {}
-  while not self.length do
-    local name, value = (self.socket:receive("*l") or ""):match("^([^:]+):%s*(.*)")
-    if not name then break end
-    fields[name:lower()] = value
-  end
-  return fields
-end
-
 function Body:close() self.socket:close() end
 
 local function read_head(socket)
-  local status = tonumber((socket:receive("*l") or ""):match("^HTTP/%S+ (%d+)") or "")
-  local response = { status = status, headers = {}, fields = {} }
-  while true do
-    local line = status and socket:receive("*l")
-    if not line then return nil end
-    local name, value = line:match("^([^:]+):%s*(.*)")
-    if not name then return status >= 200 and response or read_head(socket) end
-    table.insert(response.headers, { name:lower(), value })
-    response.fields[name:lower()] = value
-  end
+  local status = tonumber(((socket:receive("*l") or "") .. " "):match("^HTTP/1%.%d ([1-9]%d%d) ") or "")
+  if not status then return nil end
+  local headers, fields = read_fields(socket)
+  if not headers then return nil end
+  if status < 200 then return read_head(socket) end
+  return { status = status, headers = headers, fields = fields }
 end
 
 -- Returns the response's head, and its body if it has one. The caller must close that.
@@ -85,7 +102,9 @@ function R.open_request(address, method, target, header_lines, content)
   local request = head .. "\r\n" .. content
   local response = socket:connect(address) and socket:send(request) == #request and read_head(socket) or nil
   if response and method ~= "HEAD" and response.status ~= 204 and response.status ~= 304 then
-    return response, new_body(socket, response.fields)
+    local body = new_body(socket, response.fields)
+    if body then return response, body end
+    response = nil
   end
   socket:close()
   return response
