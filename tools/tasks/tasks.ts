@@ -59,7 +59,7 @@ export const CHECKS: readonly Task[] = [
     commands: commands.map((command) => `${command} --check`),
   })),
   { name: "format", summary: "oxfmt", commands: ["oxfmt --check"] },
-  { name: "libraries", summary: "line width, setting names and Lua", commands: ["node tools/lint/libraries.ts"] },
+  { name: "libraries", summary: "line width, unknown names and Lua", commands: ["node tools/lint/libraries.ts"] },
   { name: "machines", summary: "the rules for state machines", commands: ["node tools/lint/machine-lint.ts"] },
   { name: "docs", summary: "links, commands and error codes", commands: ["node tools/lint/docs.ts"] },
 ];
@@ -89,6 +89,12 @@ export const STRESS_TESTS: readonly Task[] = [
     "mutate-machines",
     "mutants of the state machines",
     "node --disallow-code-generation-from-strings -C development tools/mutation/machines.ts",
+  ),
+  stress("misspell-fields", "misspelled fields against the libraries check", "node tools/mutation/library-names.ts"),
+  stress(
+    "fuzz-lua",
+    "Lua's JSON, protobuf and HTTP readers against reference libraries",
+    'HAPTIC_INPUTS="${HAPTIC_INPUTS:-20000}" node test/run.ts --tier full test/libraries/lua',
   ),
   stress("mutate-templates", "mutants of the template engine", "node tools/mutation/templating.ts"),
 ];

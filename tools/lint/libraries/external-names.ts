@@ -1,0 +1,50 @@
+/** The field names that the libraries use, but that come from elsewhere. Check a name at its source before you add it. */
+import { capabilitiesOf } from "../../../src/haproxy/index.ts";
+
+const words = (text: string): string[] => text.trim().split(/\s+/);
+
+/** From the experimental CRDs of version 1.6, of which the repository has no copy. */
+const GATEWAY_API = words(`
+  absoluteTimeout allowCredentials allowedHeaders allowedListeners allowedResponseHeaders allowedRoutes allowHeaders
+  allowMethods allowOrigins attachedListenerSets backendRef backendRefs backendRequest backoff caCertificateRefs
+  certificateRefs clientCertificateRef codes cookieConfig denominator exposeHeaders extensionRef externalAuth
+  forwardBody fraction frontend gatewayClassName infrastructure lifetimeType matches maxSize method
+  numerator parametersRef parentRefs percent perPort queryParams remove replaceFullPath replacePrefixMatch
+  requestHeaderModifier requestMirror requestRedirect responseHeaderModifier sessionName sessionPersistence set
+  subjectAltNames supportedFeatures uri urlRewrite validation wellKnownCACertificates
+`);
+
+export const EXTERNAL_FIELDS: readonly string[] = [
+  ...GATEWAY_API,
+  // Fields of sessionPersistence that the libraries accept, but that version 1.6 does not have.
+  ...words("cookie idleTimeout"),
+  ...Object.keys(capabilitiesOf("3.4")),
+  // Types of watched resources.
+  ...words("T EndpointsConditions"),
+  // Results of template functions.
+  ...words("bits block dnsNames hasIssuer keyAlgorithm mustStaple notAfter ocspURL pem valid"),
+  // Settings without a default, and options that only users' snippets pass.
+  ...words("allowed anyOf enforcement offload onViolation required satisfiedBy trace_id"),
+  ...words("defaultProtocol defaultServer ordered"),
+  // A key of a Secret, and NGINX's units of time.
+  ...words("auth M y"),
+];
+
+export const EXTERNAL_LUA_FIELDS: readonly string[] = [
+  "__index",
+  // HAProxy's Lua API.
+  ...words(`
+    _beg _reg _str backends channel code del_map ERROR FLT_CFG_FL_HTX get_info msleep register_action register_cli
+    register_data_filter register_fetches register_filter register_init register_service register_task sec servers
+    set_body_len set_map src srv_is_up Stopping table_gpc0 table_inc_gpc0 tcp unregister_data_filter usec wake_time
+    Warning
+  `),
+  // Variables that NGINX snippets read.
+  ...words("http_origin ssl_client_escaped_cert ssl_client_i_dn ssl_client_s_dn upstream_status"),
+  // Members of a JWT.
+  ...words("alg aud crit email_verified iss kid"),
+  // Keys that are computed: traits of steps, NGINX instructions, a route flag, a header and a backend.
+  ...words("calls_service data_only edits_response enforced_by_rules prepares"),
+  ...words("closed grpc internal limit_except proxy_pass"),
+  ...words("implicit upgrade cache_shards"),
+];
