@@ -42,7 +42,7 @@ local function merge_token_check(checks)
   if not positions.sign_in or not positions.jwt then return end
   local step = checks[positions.sign_in]
   step.jwt = table.remove(checks, positions.jwt)
-  step.credentials, step.jwt.credentials = step.credentials .. step.jwt.credentials, ""
+  step.credential_headers = step.credential_headers .. step.jwt.credential_headers
 end
 
 -- Gives each check `spent`, the credentials to remove after it, and `awaited`, those that later checks read.
@@ -52,10 +52,10 @@ local function plan_credentials(chain)
     local step = chain[i]
     for position = step.checks and #step.checks or 0, 1, -1 do
       local check = step.checks[position]
-      check.awaited, check.spent = awaited, without(within(check.credentials, chain.identity), awaited)
-      step.reserved, awaited = step.reserved .. check.spent, awaited .. check.credentials
+      check.awaited, check.spent = awaited, without(within(check.credential_headers, chain.identity), awaited)
+      step.reserved, awaited = step.reserved .. check.spent, awaited .. check.credential_headers
     end
-    if not step.is_check then awaited = awaited .. step.credentials end
+    if not step.is_check then awaited = awaited .. step.credential_headers end
   end
   chain.credentials = awaited
 end
@@ -71,7 +71,7 @@ function R.plan_identity(chain)
       identity, credentials = identity .. choice.identity, credentials .. choice.credentials
     end
     -- What an earlier authorize step has settled no longer comes from the client.
-    chain.identity, step.credentials = chain.identity .. identity, without(credentials, settled)
+    chain.identity, step.credential_headers = chain.identity .. identity, without(credentials, settled)
     if step.is_check then
       checks[#checks + 1], reserved = step, reserved .. identity
     elseif step.step == "authorize" then
