@@ -2,11 +2,18 @@
 import type { RenderContext, RenderEffects } from "../../../src/render/types.ts";
 import type { Release, Verdict } from "../events.ts";
 
+export interface ObjectName {
+  readonly kind: string;
+  /** "" for a cluster-scoped object. */
+  readonly namespace: string;
+  readonly name: string;
+}
+
 /** The part of a render that is too large or too sensitive for a bus event. */
 export interface RenderDetails {
   readonly effects: RenderEffects;
-  /** False if a quarantined object was closed or left out, so that its status patches and resources may be missing. */
-  readonly isComplete: boolean;
+  /** The quarantined objects that were closed or left out. Their status patches and resources may be missing. */
+  readonly withheld: readonly ObjectName[];
   /** Dropped when the plan leaves the cache. */
   readonly inputs: RenderContext | undefined;
   /** A line has an unclosed quote, which crashes a reloading HAProxy. */

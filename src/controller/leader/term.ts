@@ -1,7 +1,7 @@
 import type { RenderDetails } from "../../../machines/controller/plans/state.ts";
 import { ControllerError } from "../../common/errors.ts";
 
-type RenderOutput = Pick<RenderDetails, "inputs" | "effects" | "isComplete">;
+type RenderOutput = Pick<RenderDetails, "inputs" | "effects" | "withheld">;
 
 /**
  * The current leadership term: its epoch, the number of its newest render, and the highest epoch seen on any agent or

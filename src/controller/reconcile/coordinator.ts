@@ -82,8 +82,15 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
     );
   }
   signal.throwIfAborted();
-  const isComplete = serving.inputs.quarantine.list().every(({ input }) => isRetained(input));
-  const seq = term.addRender({ inputs, effects: result.effects, isComplete });
+  const withheld = serving.inputs.quarantine
+    .list()
+    .filter(({ input }) => !isRetained(input))
+    .map(({ input: { object } }) => ({
+      kind: object.kind,
+      namespace: object.metadata.namespace ?? "",
+      name: object.metadata.name,
+    }));
+  const seq = term.addRender({ inputs, effects: result.effects, withheld });
   plans.put(plan);
   faultReporter.objects?.setEvents(result.effects.events);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });

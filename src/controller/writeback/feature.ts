@@ -1,7 +1,7 @@
 /** Wires the three `writeBack` actors: `statusPatcher`, `resourceApplier` and `endpointUpdater`. */
 import { writeBackMachine, writeBackReads } from "../../../machines/controller/leader/writeBack.ts";
 import type { WriteBackInput } from "../../../machines/controller/leader/writeBack.ts";
-import { failureOf } from "../../../machines/controller/plans/queries.ts";
+import { candidateOf, failureOf } from "../../../machines/controller/plans/queries.ts";
 import { FIELD_MANAGER } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import { onBus } from "../runtime/component.ts";
@@ -59,7 +59,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
   function isComplete(): boolean {
     const failure = failureOf(planState());
     return (
-      planState().validated?.isComplete === true &&
+      planState().validated !== undefined &&
       failure !== "render" &&
       failure !== "validation" &&
       iterations.serving?.watchIds.every((id) => pool.isCurrent(id)) === true
@@ -83,6 +83,8 @@ export function writeBackFeature(services: ControllerServices): Feature {
         refresh();
         return isComplete();
       },
+      // Resources come from the validated render, and statuses from the newest.
+      withheld: () => [planState().validated, candidateOf(planState())].flatMap((render) => render?.withheld ?? []),
       pollIntervalMs: () => iterations.serving?.driftIntervalMs ?? 60_000,
     });
     return { objects, refresh, start: () => objects.start(), stop: () => objects.stop(), size: () => objects.size };

@@ -1,5 +1,5 @@
 /** Applies and prunes the objects that `k8sResources` templates render. */
-import type { PlanState } from "../../../machines/controller/plans/state.ts";
+import type { ObjectName, PlanState } from "../../../machines/controller/plans/state.ts";
 import { ControllerError } from "../../common/errors.ts";
 import { FIELD_MANAGER } from "../../kube/index.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
@@ -126,6 +126,15 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
       appliedBy(live, FIELD_MANAGER).length > 0 &&
       deletionTimestamp === undefined
     );
+  }
+
+  /** An object that names no owner besides the configuration may come from any source. */
+  mayComeFrom({ metadata }: KubeObject, { kind, namespace, name }: ObjectName): boolean {
+    const owners = asList(metadata["ownerReferences"]).filter(
+      (each) => getPath(each, "kind") !== "HAProxyTemplateConfig",
+    );
+    const isSource = (owner: unknown): boolean => getPath(owner, "kind") === kind && getPath(owner, "name") === name;
+    return owners.length === 0 || (metadata.namespace === namespace && owners.some(isSource));
   }
 
   remove(

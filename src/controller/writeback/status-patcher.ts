@@ -3,7 +3,7 @@
  * a rollout, such as `rendered`, `deployed` (to one pod) or `enforced` (by all ready pods).
  */
 import { candidateOf, failureOf, laggingPods } from "../../../machines/controller/plans/queries.ts";
-import type { PlanState } from "../../../machines/controller/plans/state.ts";
+import type { ObjectName, PlanState } from "../../../machines/controller/plans/state.ts";
 import { FIELD_MANAGER } from "../../kube/index.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import type { EffectTable, StatusPatch, StatusVariant } from "../../render/types.ts";
@@ -182,6 +182,10 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
       hasOwnedEntries(live["status"], ownership) ||
       (this.#ownedFields(live) !== undefined && this.#planStatus({}, live, ownership) !== undefined)
     );
+  }
+
+  mayComeFrom({ kind, metadata }: KubeObject, source: ObjectName): boolean {
+    return kind === source.kind && metadata.namespace === source.namespace && metadata.name === source.name;
   }
 
   /** A field stays while any manager owns it, so this also acts for configurations that no longer exist. */

@@ -4,6 +4,7 @@
  * configuration's status, so that a later leader can clean up.
  */
 import { hash } from "node:crypto";
+import type { ObjectName } from "../../../machines/controller/plans/state.ts";
 import { exponentialBackoff } from "../../common/backoff.ts";
 import { ControllerError, KubeError } from "../../common/errors.ts";
 import { ignoreNotFound } from "../../kube/index.ts";
@@ -21,8 +22,10 @@ export interface SynchronizerDeps<Desired> {
   readonly queue: WorkQueue;
   readonly inventory: Inventory;
   readonly now: () => number;
-  /** Whether the desired state is known in full, so that an object missing from it is an orphan. */
+  /** Whether the desired state is known, so that an object missing from it is an orphan. */
   readonly isComplete: () => boolean;
+  /** The quarantined objects whose part of the desired state is unknown. */
+  readonly withheld: () => readonly ObjectName[];
   readonly pollIntervalMs: () => number;
   readonly onError: (key: string, error: Error | undefined) => void;
   readonly onWrite: (key: string, action: "applied" | "removed") => void;
@@ -40,6 +43,8 @@ interface Group {
   isRecorded?: boolean;
   /** True once the objects that earlier leaders wrote, and that are no longer desired, have been queued for cleanup. */
   isSwept?: boolean;
+  /** The cache keys of the orphans that the last sweep kept for a quarantined object. */
+  spared?: readonly string[];
 }
 
 interface Entry<Desired> {
@@ -185,17 +190,30 @@ export class Synchronizer<Desired> {
     if (group === undefined) return;
     if (group.served === undefined) return this.#open(group, signal);
     const { objects, error } = group.cache ?? {};
-    if (group.isSwept !== true && objects !== undefined && error === undefined && this.#deps.isComplete()) {
-      for (const live of objects.values()) {
-        const address = addressIn(group, live);
-        if (!this.#entries.has(keyOf(address)) && this.#deps.strategy.owns(live, group.scope)) this.remove(address);
-      }
-      group.isSwept = true;
-    }
+    if (group.isSwept !== true && objects !== undefined && error === undefined && this.#deps.isComplete())
+      this.#sweep(group, objects);
     const isGone = error instanceof KubeError && error.status === 404;
     this.#reportWatch(group);
     if (group.members.size === 0 && (group.isSwept === true || isGone)) this.#close(group);
     else if (group.isSwept !== true) this.#queueGroup(group, SWEEP_DELAY_MS);
+  }
+
+  /** Queues the orphans for cleanup, except those that a quarantined object may own. Later sweeps visit only those. */
+  #sweep(group: Group, objects: ReadonlyMap<string, KubeObject>): void {
+    const { strategy } = this.#deps;
+    const withheld = this.#deps.withheld();
+    const spared: string[] = [];
+    for (const id of group.spared ?? objects.keys()) {
+      const live = objects.get(id);
+      if (live === undefined) continue;
+      const address = addressIn(group, live);
+      if (this.#entries.has(keyOf(address)) || !strategy.owns(live, group.scope)) continue;
+      // Any output may depend on a cluster-scoped object, such as a class.
+      if (withheld.some((source) => source.namespace === "" || strategy.mayComeFrom(live, source))) spared.push(id);
+      else this.remove(address);
+    }
+    group.spared = spared;
+    group.isSwept = spared.length === 0;
   }
 
   async #open(group: Group, signal: AbortSignal): Promise<void> {

@@ -1,4 +1,5 @@
 /** Types shared by the two kinds of write-back: status patches and `k8sResources`. */
+import type { ObjectName } from "../../../machines/controller/plans/state.ts";
 import type { ResourceTarget } from "../../kube/types.ts";
 import type { KubeObject } from "../../stores/types.ts";
 
@@ -42,5 +43,7 @@ export interface WriteStrategy<Desired> {
   apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject>;
   /** Whether this configuration has written something to the object that `remove` should undo. */
   owns(live: KubeObject, scope: Scope): boolean;
+  /** Whether what was written to the object may have been rendered for `source`, which is namespaced. */
+  mayComeFrom(live: KubeObject, source: ObjectName): boolean;
   remove(target: ResourceTarget, live: KubeObject, scope: Scope, signal: AbortSignal): Promise<unknown>;
 }

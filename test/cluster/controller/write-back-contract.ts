@@ -370,4 +370,41 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     await hasPorts("removed", undefined);
     await hasPorts("edited", "80");
   });
+
+  test("a quarantined route without an earlier revision delays only the cleanup of what it may own", async () => {
+    const template = `{% for _, route := range resources.routes.List() %}
+{% if dig(route, "spec", "port") == 13 %}{{ fail("bad port") }}{% end %}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ route.metadata.name }}
+  namespace: default
+{% if route.metadata.name != "unowned" %}
+  ownerReferences:
+    - {apiVersion: {{ route.apiVersion }}, kind: Route, name: {{ route.metadata.name }}, uid: "{{ route.metadata.uid }}"}
+{% end %}
+spec:
+  ports:
+    - port: 81
+{% end %}`;
+    await cluster.remove("Route", "edited");
+    await configure({ services: { template } });
+    for (const name of ["broken", "moved", "unowned"]) {
+      await putRoute(name, 81);
+      await Promise.all([hasPorts(name, "81"), isDeployed(name)]);
+    }
+    await replica.close();
+    await Promise.all([putRoute("broken", 13), putRoute("moved", 81, "theirs"), putRoute("unowned", 81, "theirs")]);
+    await Promise.all([putRoute("healthy", 81), putIngress("web-2", "theirs")]);
+    replica = await cluster.startReplica("five");
+    await Promise.all([hasAddress("web-2", undefined), hasPorts("moved", undefined)]);
+    await cluster.until("the moved route has no status", async () => (await parents("moved")).length === 0);
+    assert.not.equal(replica.variables["inputRejections"]()[0].serving, "last accepted revision");
+    await Promise.all([hasPorts("broken", "81"), hasPorts("unowned", "81"), isDeployed("broken")]);
+
+    await putRoute("broken", 13, "theirs");
+    await Promise.all([hasPorts("broken", undefined), hasPorts("unowned", undefined)]);
+    await cluster.until("the released route has no status", async () => (await parents("broken")).length === 0);
+  });
 }
