@@ -81,6 +81,7 @@ export function createController(ports: ControllerPorts): ControllerCore {
       if (root.getSnapshot().status === "active") await stopped;
       observation.close();
       root.stop();
+      services.pool.close();
       for (const feature of enabled) await feature.close?.();
       iterations.close();
       services.preloader.close();

@@ -1,4 +1,5 @@
 /** What a controller reports about failures, and for how long. */
+import { merge, Subject } from "rxjs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createController } from "../../src/controller/index.ts";
@@ -66,6 +67,26 @@ test("a deployment counts as an error if it fails on a pod, however late, but no
   agent.silent = 2;
   assert.equal(await deploy(7, 3_000), [2, 1]);
   await world.close();
+});
+
+test("a controller that stops while its templates compile leaves no watch that could fail", async () => {
+  const world = makeWorld(3);
+  const { compile } = world.ports({});
+  const compiled = Promise.withResolvers<void>();
+  const disconnected = new Subject();
+  const listWatch = world.api.listWatch.bind(world.api);
+  world.api.listWatch = (target) => merge(listWatch(target), disconnected);
+  world.controller = createController(
+    world.ports({ compile: (config) => compiled.promise.then(() => compile(config)) }),
+  );
+  await world.advance(100);
+  assert.ok("watcher:things" in world.controller.states());
+  await world.close();
+  disconnected.next({ type: "FAULT", error: new Error("the client is closed") });
+  compiled.resolve();
+  await world.advance(100);
+  assert.not.match(world.lines.join("\n"), "WatchFailed");
+  assert.is(disconnected.observed, false);
 });
 
 test.run();

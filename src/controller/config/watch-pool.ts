@@ -76,9 +76,16 @@ export class WatchPool {
   readonly #deps: WatchPoolDeps;
   /** The watches in use, by id. */
   readonly #open = new Map<string, OpenWatch>();
+  #isClosed = false;
 
   constructor(deps: WatchPoolDeps) {
     this.#deps = deps;
+  }
+
+  /** Stops every watch, including those of a configuration whose cancelled test has not ended yet. */
+  close(): void {
+    this.#isClosed = true;
+    for (const watch of this.#open.values()) watch.stop();
   }
 
   /** Whether the watch is in use. */
@@ -126,6 +133,7 @@ export class WatchPool {
     for (let number = 2; this.#open.has(id); number++) id = `${name} ${number}`;
     const watch = openWatch(id, stream, stores, this.#deps);
     this.#open.set(id, watch);
+    if (this.#isClosed) watch.stop();
     return watch;
   }
 
