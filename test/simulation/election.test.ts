@@ -357,4 +357,53 @@ for (const seed of [201, 202, 203, 204]) {
   });
 }
 
+const PAUSE_POINTS = [
+  "RECONCILE.TRIGGERED",
+  "PLAN.RENDERED",
+  "DEPLOYMENT.SCHEDULED",
+  "POD.APPLIED",
+  "CHECK.STARTED",
+  "PLAN.PASSED",
+  "PUBLICATION.WRITTEN",
+] as const;
+
+for (const point of PAUSE_POINTS)
+  test(`the only controller leads and deploys again after a pause beyond the Lease's duration at ${point}`, async () => {
+    const replicas = await begin(7, 1);
+    const { world } = replicas;
+    const leader = theLeader(replicas);
+    const { epoch } = lease(world);
+    const unsubscribe = leader.core.bus.subscribe("test", [point], () => leader.freeze());
+    world.setObject("a", 2);
+    await replicas.advance(45_000);
+    assert.ok(leader.frozen);
+    unsubscribe();
+    world.setObject("a", 3);
+    leader.thaw();
+    await replicas.advance(8_000);
+    assert.equal(
+      [lease(world).epoch, replicas.agent().applied, leader.core.faults()],
+      [epoch + 1, world.wanted().id, []],
+    );
+    await replicas.close();
+  });
+
+test("a leader keeps its term if the response to its first apply is lost", async () => {
+  const world = makeWorld(8);
+  const agent = world.addPod("one");
+  const replicas = await startReplicas(world, 1);
+  await replicas.advance(3_000);
+  const leader = theLeader(replicas);
+  await leader.stop();
+  const { epoch } = lease(world);
+  world.setObject("a", 1);
+  agent.loseAnswer = true;
+  leader.start();
+  await replicas.advance(3_000);
+  world.setObject("a", 2);
+  await replicas.advance(500);
+  assert.equal([lease(world).epoch, agent.applied], [epoch + 1, world.wanted().id]);
+  await replicas.close();
+});
+
 test.run();

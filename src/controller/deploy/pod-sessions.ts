@@ -379,7 +379,11 @@ export class PodSessions {
     blob?: Uint8Array,
   ): Promise<ApplyReply | { kind: "missing" }> {
     const started = this.#deps.now();
-    const response = await session.port.apply(manifest, parts, signal, blob);
+    const response = await session.port.apply(manifest, parts, signal, blob).catch((error: unknown) => {
+      // The agent may have applied it, and this epoch on the pod is then no sign of a second leader.
+      this.#served = Math.max(this.#served, manifest.token.leader_epoch);
+      throw error;
+    });
     if (response.kind === "missing") return { kind: "missing" };
     if (response.kind === "conflict") {
       const { conflict } = response;

@@ -3,6 +3,7 @@
  * takes over and no request fails.
  */
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import { createAgentClient } from "../../../src/agent/client.ts";
@@ -161,5 +162,20 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     assert.ok(await leader.leads());
     assert.is((await leaseOf(cluster)).holder, leader.name);
     assert.ok((await leaseOf(cluster)).epoch > old);
+  });
+
+  test(`${api.name}: the only controller leads and deploys again after pauses beyond its Lease's duration`, async () => {
+    await follower.stop();
+    // The delays spread the pauses over a change's render, deployment and check.
+    for (const delayMs of [0, 15, 250]) {
+      const { epoch } = await leaseOf(cluster);
+      await move();
+      await sleep(delayMs);
+      leader.freeze();
+      const [pod] = await Promise.all([move(), sleep(13_000)]).finally(() => leader.wake());
+      await eventually("a new term has begun", async () => (await leaseOf(cluster)).epoch > epoch);
+      await served(cluster, HOST, { by: pod, limitMs: 20_000 });
+      await served(cluster, HOST, { by: await move() });
+    }
   });
 }

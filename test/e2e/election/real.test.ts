@@ -1,5 +1,5 @@
 // runner: beside
-// runner: limit 240 s
+// runner: limit 320 s
 import { test } from "uvu";
 import { isolated } from "../harness/isolation.ts";
 import { apiServers } from "../harness/planes.ts";
