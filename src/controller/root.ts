@@ -4,6 +4,7 @@ import { createActor, fromPromise } from "xstate";
 import { jitteredBackoff } from "../common/backoff.ts";
 import { configLoaderMachine } from "../../machines/controller/configLoader.ts";
 import { controllerMachine, controllerReads } from "../../machines/controller/controller.ts";
+import type { CheckSelection } from "../../machines/controller/events.ts";
 import { deployerMachine, deployerReads } from "../../machines/controller/leader/deployer.ts";
 import { driftMonitorMachine, driftMonitorReads } from "../../machines/controller/leader/driftMonitor.ts";
 import { planStoreMachine, planStoreReads } from "../../machines/controller/leader/planStore.ts";
@@ -76,9 +77,12 @@ export function createRootActor(services: ControllerServices, components: readon
         renderGate: onBus(
           renderGateMachine.provide({
             actors: {
-              check: fromPromise<CheckVerdict, { planId: string }>(async ({ input, signal }) =>
-                planChecker.checkPlan(plans.require(input.planId), signal),
-              ),
+              check: fromPromise<CheckVerdict, CheckSelection>(async ({ input, signal }) => {
+                const plan = plans.require(input.planId);
+                return input.isBlocking
+                  ? planChecker.checkPlan(plan, signal)
+                  : planChecker.checkInBackground(plan, signal);
+              }),
             },
           }),
           renderGateReads,

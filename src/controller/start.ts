@@ -112,9 +112,8 @@ export async function startController(options: ControllerOptions): Promise<Contr
       spawner,
       ...(options.baseDir !== undefined && { baseDir: options.baseDir }),
     };
-    const checker = createChecker(checkerOptions);
-    // A deployment or an admission request waits for these checks, so they run at normal CPU priority.
-    const changeChecker = createChecker({ ...checkerOptions, nice: 0 });
+    const checker = createChecker({ ...checkerOptions, name: "full" });
+    const changeChecker = createChecker(checkerOptions);
     const admissionChecker = createChecker({ ...checkerOptions, prestart: true });
     closers.push(
       () => checker.close(),
@@ -136,7 +135,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
       ...(options.logLevel !== undefined && { logLevel: options.logLevel }),
       connect,
       compile: createCompiler(options, { path: options.haproxyBinary, version, features }),
-      check: (files, signal) => checker.check(files, signal),
+      check: (files, signal, priority) => checker.check(files, signal, priority),
       checkChange: (files, signal) => changeChecker.check(files, signal),
       ...(webhook && { webhook: { server: webhook, check: (files, signal) => admissionChecker.check(files, signal) } }),
       haproxyVersion: version,

@@ -9,6 +9,7 @@ export {
   type CheckVerdict,
   createChecker,
   parseCheckResult,
+  type CheckPriority,
 } from "./binary/check.ts";
 export {
   cacheFolder,

@@ -16,7 +16,7 @@ export class CheckPool {
 
   constructor(binary: string, size: number, signal: AbortSignal, masksInput: boolean) {
     this.#masksInput = masksInput;
-    const options = { binary, spawner: this.#spawner, nice: 0, limitMs: CHECK_TIMEOUT_MS };
+    const options = { binary, spawner: this.#spawner, limitMs: CHECK_TIMEOUT_MS };
     this.#idle = Array.from({ length: size }, () => createChecker(options));
     this.#limit = createLimiter(size);
     this.#signal = signal;

@@ -26,6 +26,10 @@ modelTests({
       "starts check",
       ({ after: { context } }) => context.checking !== "" && context.checking === context.selected,
     ),
+    "a check is blocking exactly while the gate is closed": exactlyWhen("starts check isBlocking=true", [
+      "starts check",
+      "in checkFirst",
+    ]),
     "every check is announced": exactlyWhen("starts check", "emits CHECK.STARTED"),
     "every verdict is announced": exactlyWhen("done check", "emits CHECK.COMPLETED passed=true"),
     "a background check runs to its end": whenever(["from open.checking", "on isBlocking=false"], not("stops check")),

@@ -2,7 +2,7 @@
  * Runs `haproxy -c` on the plan that the plan store selects. In `checkFirst` a deployment waits for the result, so the
  * check starts at once and a newer selection cancels it, but only a few times in a row. In `open` the plan is already
  * released: the check starts after `settle`, runs to its end, and is followed by a pause of eight times its CPU time.
- * Background checks therefore use about a ninth of one CPU.
+ * Background checks therefore use about a ninth of one CPU, and only they run at idle priority.
  *
  * Runs during a leadership term.
  * Reads: CHECK.SELECTED.
@@ -36,11 +36,12 @@ interface RenderGateContext {
 
 const selection = ({ event }: { event: CheckSelection }): CheckSelection => event;
 const select = { type: "storeSelection", params: selection } as const;
-const check = {
-  id: "check",
-  src: "check",
-  input: ({ context }: { context: RenderGateContext }) => ({ planId: context.checking }),
-} as const;
+const check = (isBlocking: boolean) =>
+  ({
+    id: "check",
+    src: "check",
+    input: ({ context }: { context: RenderGateContext }) => ({ planId: context.checking, isBlocking }),
+  }) as const;
 const verdict = ({ event }: { event: { output: CheckVerdict } }): CheckVerdict => event.output;
 const complete = [
   { type: "storeDuration", params: verdict },
@@ -59,7 +60,7 @@ export const renderGateMachine = setup({
     emitted: {} as RenderGateEmitted,
   },
   actors: {
-    check: fromPromise<CheckVerdict, { planId: string }>(() =>
+    check: fromPromise<CheckVerdict, CheckSelection>(() =>
       Promise.reject(new Error("the check actor is provided by the wiring")),
     ),
   },
@@ -114,7 +115,7 @@ export const renderGateMachine = setup({
         checking: {
           entry: ["takeSelection", "announceStarted"],
           invoke: {
-            ...check,
+            ...check(true),
             onDone: { target: "idle", actions: complete },
             onError: { target: "retrying", actions: announceError },
           },
@@ -143,7 +144,7 @@ export const renderGateMachine = setup({
         checking: {
           entry: ["takeSelection", "announceStarted"],
           invoke: {
-            ...check,
+            ...check(false),
             onDone: { target: "resting", actions: complete },
             onError: [
               { guard: "hasPlanToCheck", target: "settling", actions: [announceError, "postponeNextCheck"] },

@@ -53,7 +53,7 @@ export async function renderSubject(
     return `${shortenPath(origin.file)}:${origin.fileLine}`;
   };
   const spawner = createSpawner();
-  const checker = createChecker({ binary: haproxy.path, spawner, nice: 0 });
+  const checker = createChecker({ binary: haproxy.path, spawner });
   try {
     const subject = await createSubject(
       { spec: loaded.spec, service: program.createService(), context, checker, deployment, runLua, locate },

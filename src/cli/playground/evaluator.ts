@@ -113,7 +113,7 @@ export class Evaluator {
   constructor(options: EvaluatorOptions) {
     this.#options = options;
     this.#version = options.haproxy?.version ?? "3.4";
-    this.#checker = options.haproxy && createChecker({ binary: options.haproxy.path, spawner: this.#spawner, nice: 0 });
+    this.#checker = options.haproxy && createChecker({ binary: options.haproxy.path, spawner: this.#spawner });
   }
 
   async *evaluate({ files, baseline, withBundledTests }: EvaluateRequest, signal: AbortSignal): AsyncGenerator<Update> {

@@ -4,7 +4,7 @@ import type { PlanFile } from "../../plan/types.ts";
 
 export async function check(files: readonly PlanFile[], haproxy: LocatedHaproxy): Promise<CheckVerdict> {
   const spawner = createSpawner();
-  const checker = createChecker({ binary: haproxy.path, spawner, nice: 0 });
+  const checker = createChecker({ binary: haproxy.path, spawner });
   try {
     return await checker.check(files, new AbortController().signal);
   } finally {

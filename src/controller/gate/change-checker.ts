@@ -4,7 +4,7 @@
  */
 import { LRUCache } from "lru-cache";
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
-import { type Comparison, reducePlan } from "../../haproxy/index.ts";
+import { type CheckPriority, type Comparison, reducePlan } from "../../haproxy/index.ts";
 import { sha256 } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 
@@ -12,6 +12,7 @@ import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 export type CheckFiles = (
   files: Iterable<PlanFile>,
   signal: AbortSignal,
+  priority?: CheckPriority,
 ) => Promise<{
   readonly accepted: boolean;
   readonly message: string;

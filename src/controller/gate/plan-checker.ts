@@ -1,8 +1,8 @@
 /** Runs HAProxy's check at most once for each plan. A verdict depends only on the plan, so it outlives a term. */
-import { once } from "node:events";
 import { LRUCache } from "lru-cache";
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
-import { createLimiter } from "../../common/concurrency.ts";
+import { createLimiter, unlessAborted } from "../../common/concurrency.ts";
+import type { CheckPriority } from "../../haproxy/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import { ChangeChecker, type CheckFiles } from "./change-checker.ts";
 
@@ -19,6 +19,8 @@ export class PlanChecker {
   readonly #checkChange: CheckFiles;
   readonly #onCheck: (planId: string, verdict: CheckVerdict) => void;
   readonly #inTurn = createLimiter(1);
+  /** Interrupts the background check. Only the render gate runs one. */
+  #preemption: AbortController | undefined;
 
   constructor({ check, checkChange, pause }: CheckPorts, onCheck: (planId: string, verdict: CheckVerdict) => void) {
     this.changes = new ChangeChecker(pause);
@@ -39,19 +41,35 @@ export class PlanChecker {
     return this.#verdicts.get(plan.id) ?? this.changes.check(plan, this.#checkChange, signal);
   }
 
-  /** Checks the whole plan, one plan at a time. An aborted call does not wait for its turn. */
+  /** Checks the whole plan for a caller that waits: at normal priority, and ahead of any background check. */
   async checkPlan(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
     signal.throwIfAborted();
-    const known = this.of(plan.id);
-    if (known !== undefined) return known;
-    const aborted = once(signal, "abort").then(() => Promise.reject(signal.reason as Error));
-    return Promise.race([this.#inTurn(async () => this.of(plan.id) ?? this.#checkAndCache(plan, signal)), aborted]);
+    if (this.of(plan.id) === undefined) this.#preemption?.abort();
+    return this.#checkInTurn(plan, signal, "normal");
   }
 
-  async #checkAndCache(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
+  /** Checks the whole plan at idle priority. It starts again after each `checkPlan` that interrupts it. */
+  async checkInBackground(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
+    this.#preemption = new AbortController();
+    const preempted = this.#preemption.signal;
+    try {
+      return await this.#checkInTurn(plan, AbortSignal.any([signal, preempted]), "idle");
+    } catch (error) {
+      if (signal.aborted || !preempted.aborted) throw error;
+      return this.checkInBackground(plan, signal);
+    }
+  }
+
+  /** Full checks share one copy of the files, so they run one at a time. An aborted call does not wait for its turn. */
+  async #checkInTurn(plan: RenderPlan, signal: AbortSignal, priority: CheckPriority): Promise<CheckVerdict> {
+    const check = async (): Promise<CheckVerdict> => this.of(plan.id) ?? this.#checkAndCache(plan, signal, priority);
+    return this.of(plan.id) ?? unlessAborted(this.#inTurn(check), signal);
+  }
+
+  async #checkAndCache(plan: RenderPlan, signal: AbortSignal, priority: CheckPriority): Promise<CheckVerdict> {
     signal.throwIfAborted();
     const files = [...plan.files.values()];
-    const { accepted, message, ...times } = await this.#check(files, signal);
+    const { accepted, message, ...times } = await this.#check(files, signal, priority);
     const verdict: CheckVerdict = { passed: accepted, message: accepted ? "" : message, ...times };
     this.#verdicts.set(plan.id, verdict);
     this.changes.noteFullCheck(plan, accepted);

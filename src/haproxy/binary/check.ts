@@ -2,7 +2,7 @@
  * Validates a configuration with `haproxy -c` in a mirror, a temporary directory with the pod's file layout. Any
  * [ALERT] is a rejection, even with exit status 0, which 3.4 returns for an invalid character in a section name.
  */
-import { createLimiter } from "../../common/concurrency.ts";
+import { createLimiter, unlessAborted } from "../../common/concurrency.ts";
 import { HaproxyBinaryError } from "../../common/errors.ts";
 import type { PlanFile } from "../../plan/types.ts";
 import { type HaproxyMessage, summarizeRejection, summarizeWarnings } from "../messages/summary.ts";
@@ -23,8 +23,8 @@ export interface CheckerOptions {
   readonly spawner: Spawner;
   /** Where the files are on a pod; messages name paths below it. Default /etc/haproxy. */
   readonly baseDir?: string;
-  /** Niceness of the check; default 19, because it runs concurrently with a deployment. */
-  readonly nice?: number;
+  /** Becomes part of the mirror's path, which tells checkers apart in a process list. */
+  readonly name?: string;
   /**
    * Starts the next HAProxy in advance, at normal priority, so that a check takes less time. `costMs` then does not
    * include HAProxy's CPU time.
@@ -35,13 +35,16 @@ export interface CheckerOptions {
   /** Folder for the mirror; default /dev/shm or the system's temporary folder. */
   readonly parent?: string;
   readonly now?: () => number;
-  /** Timeout of a check. The default is five minutes, because a large niced check can be slow on a busy machine. */
+  /** Timeout of a check. The default is five minutes, because a large idle check can be slow on a busy machine. */
   readonly limitMs?: number;
 }
 
+/** An `idle` check gets only the CPU time that other processes leave, so nothing may wait for it. */
+export type CheckPriority = "normal" | "idle";
+
 export interface Checker {
   /** Validates these files. Calls are serialized. Aborting kills HAProxy and rejects the promise. */
-  check(files: Iterable<PlanFile>, signal: AbortSignal): Promise<CheckVerdict>;
+  check(files: Iterable<PlanFile>, signal: AbortSignal, priority?: CheckPriority): Promise<CheckVerdict>;
   close(): Promise<void>;
 }
 
@@ -55,20 +58,22 @@ export function createChecker(options: CheckerOptions): Checker {
   const serialize = createLimiter(1);
   const command = [options.binary, "-c", ...(options.ignoreResolution === false ? [] : ["-dr"])];
 
-  const run = (held: Mirror, signal: AbortSignal): Promise<SpawnResult> =>
-    options.prestart === true
-      ? (loop ??= new CheckLoop(command, held)).run(signal)
-      : options.spawner.run({
-          command: [...command, "-f", held.config],
-          cwd: held.directory,
-          signal,
-          nice: options.nice ?? 19,
-        });
+  const run = (held: Mirror, signal: AbortSignal, priority: CheckPriority): Promise<SpawnResult> => {
+    if (options.prestart === true) return (loop ??= new CheckLoop(command, held)).run(signal);
+    const request = { command: [...command, "-f", held.config], cwd: held.directory, signal };
+    if (priority === "normal") return options.spawner.run(request);
+    // A killed process needs CPU time to exit, so the next check does not wait for that.
+    return unlessAborted(options.spawner.run({ ...request, nice: 19 }), signal);
+  };
 
-  const checkNow = async (files: readonly PlanFile[], signal: AbortSignal): Promise<CheckVerdict> => {
+  const checkNow = async (
+    files: readonly PlanFile[],
+    signal: AbortSignal,
+    priority: CheckPriority,
+  ): Promise<CheckVerdict> => {
     signal.throwIfAborted();
     const started = now();
-    const held = await (mirror ??= createMirror(options.parent));
+    const held = await (mirror ??= createMirror(options.parent, options.name));
     try {
       await held.update(files);
     } catch (error) {
@@ -85,10 +90,12 @@ export function createChecker(options: CheckerOptions): Checker {
     const limitMs = options.limitMs ?? 300_000;
     const late = AbortSignal.timeout(limitMs);
     const prepareMs = now() - started;
-    const { code, output, cpuMs } = await run(held, AbortSignal.any([signal, late])).catch((error: unknown) => {
-      if (signal.aborted || !late.aborted) throw error;
-      throw new HaproxyBinaryError(`${options.binary} did not finish its check within ${limitMs / 1_000} s`);
-    });
+    const { code, output, cpuMs } = await run(held, AbortSignal.any([signal, late]), priority).catch(
+      (error: unknown) => {
+        if (signal.aborted || !late.aborted) throw error;
+        throw new HaproxyBinaryError(`${options.binary} did not finish its check within ${limitMs / 1_000} s`);
+      },
+    );
     return {
       ...parseCheckResult(code, output.replaceAll(held.directory, baseDir), options.binary, files),
       tookMs: now() - started,
@@ -97,7 +104,7 @@ export function createChecker(options: CheckerOptions): Checker {
   };
 
   return {
-    check: (files, signal) => serialize(() => checkNow([...files], signal)),
+    check: (files, signal, priority = "normal") => serialize(() => checkNow([...files], signal, priority)),
     close: () =>
       serialize(async () => {
         loop?.close();

@@ -26,8 +26,8 @@ export interface Mirror {
 }
 
 /** Creates an empty mirror in `parent`. The default is /dev/shm if writable, or else the temporary directory. */
-export async function createMirror(parent: string = defaultParent()): Promise<Mirror> {
-  const scratch = await claimScratch(parent, "haptic-check-");
+export async function createMirror(parent: string = defaultParent(), name?: string): Promise<Mirror> {
+  const scratch = await claimScratch(parent, name === undefined ? "haptic-check-" : `haptic-check-${name}-`);
   const { directory } = scratch;
   const held = new Map<string, string>();
 

@@ -5,6 +5,7 @@
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import { Agent, ProxyAgent, type Dispatcher } from "undici";
+import { unlessAborted } from "../../common/concurrency.ts";
 import { KubeError } from "../../common/errors.ts";
 import { parseJson } from "../../common/json.ts";
 import { brokenConnection, statusError, unreachable } from "./errors.ts";
@@ -137,7 +138,7 @@ export class KubeTransport {
   }
 
   async #send(request: KubeRequest, signal: AbortSignal, watch: boolean): Promise<Response> {
-    let session = await abortable(this.#current(false), signal);
+    let session = await unlessAborted(this.#current(false), signal);
     let response: Response;
     try {
       response = await this.#dispatch(session, request, signal, watch);
@@ -148,7 +149,7 @@ export class KubeTransport {
     }
     if (response.statusCode === 401) {
       await response.body.dump();
-      session = await abortable(this.#current(true), signal);
+      session = await unlessAborted(this.#current(true), signal);
       response = await this.#dispatch(session, request, signal, watch);
     }
     if (response.statusCode < 300) return response;
@@ -260,14 +261,4 @@ const decompress = promisify(gunzip);
 
 async function readText({ body, headers }: Response): Promise<string> {
   return headers["content-encoding"] === "gzip" ? (await decompress(await body.bytes())).toString() : body.text();
-}
-
-/** Stops waiting when the signal is aborted. The work continues for other requests that share it. */
-function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  const { promise, resolve, reject } = Promise.withResolvers<T>();
-  const abort = (): void => reject(signal.reason);
-  if (signal.aborted) abort();
-  signal.addEventListener("abort", abort);
-  work.then(resolve, reject);
-  return promise.finally(() => signal.removeEventListener("abort", abort));
 }

@@ -197,7 +197,7 @@ test("the live page's routes table shows how many of each route's backend pods a
   assert.equal(route.backends[0].servers.map(({ state }) => state).sort(), ["ejected", "up"]);
   const body = await askBox("http://refusing.test/");
   assert.equal([body.status, body.cause.reason, body.backend.up], [503, "backend_unavailable", 0]);
-  assert.not.match(JSON.stringify([rows, body]), "127.0.0.");
+  assert.not.match(JSON.stringify([rows, route, body]), "127.0.0.");
 });
 
 const named = (...namespaces: string[]) => INCIDENTS.filter(({ namespace }) => namespaces.includes(namespace));

@@ -253,12 +253,13 @@ export class System {
   }
 
   #writeCheckWrapper(): void {
-    // A check of the full configuration has a niceness of 19. Admission passes the configuration through a pipe.
-    const kind = `$([ "$(nice)" = 19 ] && echo full || echo reduced)`;
+    // A full check runs in a folder with that name. Admission passes the configuration through a pipe.
+    const kind = `$(pwd | grep -q haptic-check-full- && echo full || echo reduced)`;
     const isHeld = `[ -e ${this.root}/hold-all ] || [ -e "${this.root}/hold-${kind}" ]`;
     const hold = `timeout ${this.#options.holdSeconds ?? 120} sh -c 'while ${isHeld}; do sleep 0.1; done'`;
     const wait = `case "$*" in *.pipe) ;; *) ${hold} ;; esac`;
-    // In a session of its own, a check gets CPU time although the test's clients never rest.
+    // In a session of its own, a background check gets CPU time although the test's clients never rest.
+    // busy-cpu.test.ts runs without this.
     const interpreter = "#!/usr/bin/env -S setsid --wait sh";
     writeFileSync(join(this.root, "haproxy"), `${interpreter}\n${wait}\nexec ${this.#binary} "$@"\n`, { mode: 0o755 });
   }

@@ -33,7 +33,7 @@ const CHANGES = Number(process.env.HAPTIC_CHANGES ?? (isFullTier ? 2_000 : 40));
 
 const spawner = createSpawner();
 const [whole, reduced] = [false, true].map((prestart) =>
-  createChecker({ binary: testHaproxy("3.4"), spawner, nice: 0, prestart }),
+  createChecker({ binary: testHaproxy("3.4"), spawner, prestart }),
 );
 test.after(() => Promise.all([whole.close(), reduced.close()]).then(() => spawner.close()));
 const { signal } = new AbortController();

@@ -56,7 +56,7 @@ assert.equal(
   [],
 );
 const spawner = createSpawner();
-const checker = createChecker({ binary: testHaproxy("3.4"), spawner, nice: 0 });
+const checker = createChecker({ binary: testHaproxy("3.4"), spawner });
 test.after(() => checker.close().then(() => spawner.close()));
 
 const route = (name, data = {}, metadata = {}) => ({

@@ -151,7 +151,7 @@ const checkers = new Map<string, Checker>();
 export async function verdict(rendered: Rendered, version: HaproxyVersion): Promise<string> {
   const binary = testHaproxy(version);
   if (binary === undefined) throw new Error(`HAProxy ${version} is not installed`);
-  const checker = checkers.get(version) ?? createChecker({ binary, spawner, nice: 0 });
+  const checker = checkers.get(version) ?? createChecker({ binary, spawner });
   checkers.set(version, checker);
   const files = [...rendered.outcome.result!.plan.files.values()];
   const { accepted, message } = await checker.check(files, new AbortController().signal);

@@ -132,7 +132,7 @@ test("a haproxy -c check that hangs times out, and the next check succeeds", asy
       mode: 0o755,
     },
   );
-  const hanging = createChecker({ binary: slow, spawner, parent, limitMs: 2_000, nice: 0 });
+  const hanging = createChecker({ binary: slow, spawner, parent, limitMs: 2_000 });
   await hanging.check([config()], never).then(
     () => assert.unreachable(),
     (error: Error) => assert.match(error.message, `${slow} did not finish its check within 2 s`),

@@ -8,7 +8,7 @@ import { cutBlocks, planFile } from "../../../src/plan/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 
 const spawner = createSpawner();
-const checker = createChecker({ binary: testHaproxy(process.env["HAPTIC_TEST_HAPROXY"] ?? "3.4"), spawner, nice: 0 });
+const checker = createChecker({ binary: testHaproxy(process.env["HAPTIC_TEST_HAPROXY"] ?? "3.4"), spawner });
 const HEAD = `defaults
   mode http
   timeout client 1s

@@ -232,7 +232,7 @@ for (const name of names) {
   checked(`HAProxy accepts the rendered output of the sample configuration ${name}`, async () => {
     const set = new TemplateSet(name);
     const outcome = await render(set.service(), set.stores(set.objects));
-    const checker = createChecker({ binary: haproxy!, spawner, nice: 0 });
+    const checker = createChecker({ binary: haproxy!, spawner });
     try {
       const { accepted, message } = await checker.check(filesOf(outcome), new AbortController().signal);
       assert.ok(accepted, message);

@@ -14,7 +14,10 @@ const slow = await startBackend("slow", { handle: () => sleep(1000) });
 /** The blue pod listens on 127.0.0.1 only. */
 const podsAt = (namespace: string, ...addresses: string[]) => ({
   ...endpoints(namespace, "blue"),
-  endpoints: addresses.map((address) => ({ addresses: [address] })),
+  endpoints: addresses.map((address, index) => ({
+    addresses: [address],
+    targetRef: { kind: "Pod", namespace, name: `web-${index}` },
+  })),
 });
 const podsOn = (namespace: string, { port }) => ({ ...endpoints(namespace, "blue"), ports: [{ name: "http", port }] });
 const withPort = (namespace: string, fields: object) =>

@@ -48,4 +48,17 @@ test("configuration checks run one at a time, and a cancelled check is removed f
   assert.equal(told, [first.id, last.id]);
 });
 
+test("an awaited check interrupts a background check, which runs again afterwards", async () => {
+  const priorities: string[] = [];
+  const check = async (_files, aborted: AbortSignal, priority: string) => {
+    if (priorities.push(priority) === 1) await new Promise((_, reject) => aborted.addEventListener("abort", reject));
+    return { accepted: true, message: "", tookMs: 1 };
+  };
+  const checker = new PlanChecker({ check }, () => {});
+  const background = checker.checkInBackground(planOf("deployed\n"), signal);
+  assert.ok((await checker.checkPlan(planOf("awaited\n"), signal)).passed);
+  assert.ok((await background).passed);
+  assert.equal(priorities, ["idle", "normal", "idle"]);
+});
+
 test.run();

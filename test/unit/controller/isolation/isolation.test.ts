@@ -18,7 +18,7 @@ import { route, spec } from "./config.ts";
 const test = needing(base, missingHaproxy("3.4"));
 const { signal } = new AbortController();
 const spawner = createSpawner();
-const checker = createChecker({ binary: testHaproxy("3.4")!, spawner, nice: 0 });
+const checker = createChecker({ binary: testHaproxy("3.4")!, spawner });
 test.after(async () => {
   await checker.close();
   await spawner.close();
