@@ -94,7 +94,7 @@ podSuite("edits during a pending reload", { agent }, (test) => {
     await defer(pod, passwords("users", PASSWORD_HASHES[1]));
     const seed = testSeed(1);
     const sequences = fc.array(edit, { minLength: 12, maxLength: 16 });
-    for (const edits of fc.sample(sequences, { seed, numRuns: isFullTier ? 12 : 2 })) {
+    for (const edits of await fc.sample(sequences, { seed, numRuns: isFullTier ? 12 : 2 })) {
       let state = initial();
       for (const [index, change] of [...edits, undefined].entries()) {
         if (change === undefined) state = initial();

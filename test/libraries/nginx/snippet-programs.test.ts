@@ -15,7 +15,7 @@ const handle = (_, response) => response.setHeader("x-pod", "1");
 const workloads = await Promise.all(
   ["web", "app", "other"].map(async (name) => workload(await startBackend(name, { handle }))),
 );
-const programs = fc.sample(program, { numRuns: COUNT, seed });
+const programs = await fc.sample(program, { numRuns: COUNT, seed });
 
 const ingressesOf = ({ server, root, app, hasRoot }, i) => [
   ingress(

@@ -21,7 +21,7 @@ const routes = fc.uniqueArray(
   }),
   { minLength: 3, maxLength: 8, selector: ({ path }) => path },
 );
-const hosts = fc.sample(routes, { seed: testSeed(27), numRuns: isFullTier ? 60 : 12 });
+const hosts = await fc.sample(routes, { seed: testSeed(27), numRuns: isFullTier ? 60 : 12 });
 
 function objectsOf({ path, match, guard = {} }, host, id) {
   if (match !== "regex") return site(id, guard, `${match === "exact" ? "=" : ""}${host}${path}`);
