@@ -2,11 +2,9 @@
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import * as assert from "uvu/assert";
-import { keySecret } from "../../e2e/system/objects.ts";
 import { apps, outcomesOf, passwordChange, site, weakCertificate, withKey } from "./failover.ts";
 import { agent, annotated, defer } from "./pending.ts";
 import { podSuite } from "./pod.ts";
-import { serving } from "./services.ts";
 
 const [one, two, three] = apps;
 
@@ -75,15 +73,5 @@ podSuite("a new leader after a rejected certificate", { agent }, (test) => {
   test("gets the worker's record, which can contain secrets, only on request", async (pod) => {
     assert.is((await pod.client.state()).worker_record, undefined);
     assert.ok((await pod.client.state({ worker: true })).worker_record);
-  });
-});
-
-podSuite("a pending reload whose cause is undone", { agent }, (test) => {
-  test("delays no later revocation or endpoint change", async (pod) => {
-    await pod.deploy(site, withKey("revoked", one));
-    await defer(pod, passwordChange(1));
-    await defer(pod, passwordChange(0));
-    await defer(pod, keySecret("default", "new"), serving("web", [two]));
-    assert.equal(await outcomesOf(pod, "new", "revoked"), ["app-2", 401]);
   });
 });

@@ -21,6 +21,7 @@ import {
   rootDigest,
 } from "../../../../src/plan/index.ts";
 import type { RenderPlan } from "../../../../src/plan/types.ts";
+import { plan as worldPlan } from "../../plan/worlds.ts";
 
 const token = { leader_epoch: 3, render_seq: 9 };
 const planWith = (files: Readonly<Record<string, string>>): RenderPlan =>
@@ -104,6 +105,18 @@ test("a pod is reloaded if it is unknown which Runtime API changes its HAProxy w
   assert.equal(manifest.ops, []);
   assert.is(manifest.expected_worker_ops_plan_id, undefined);
   assert.is(reasons.length, 1);
+});
+
+test("a pod whose reload is still pending after its cause was undone gets a revocation as an in-place operation", () => {
+  const before = worldPlan({ maps: { "maps/keys.map": "kept 1\nrevoked 1\n" } });
+  const after = worldPlan({ maps: { "maps/keys.map": "kept 1\n" } });
+  const worker = { base_plan_id: before.id, plan_id: before.id, missed_ops: [] };
+  const pod = podAt(before, { worker, agentOps: ["map_del"], features: ["in_place_files"] });
+  const { manifest } = deltaDelivery(after, before, pod, token);
+  assert.equal(
+    [manifest.ops, manifest.in_place_ops],
+    [[], [{ kind: "map_del", path: "maps/keys.map", key: "revoked" }]],
+  );
 });
 
 test("a reload request to a pod carries the ID of the configuration that the controller expects HAProxy to be running", () => {
