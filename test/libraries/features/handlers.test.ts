@@ -85,6 +85,16 @@ test("haptic validate names a step that has no handler", () => {
   assert.is(status, 1);
 });
 
+test("validation rejects a step with a misspelled property or type", async () => {
+  for (const [own, message] of [
+    [{ gaurd: true }, "unknown property gaurd"],
+    [{ fields: "a:strng" }, "invalid field a:strng"],
+  ]) {
+    const extraContext = { verifyStepHandlers: true, routeSteps: { own } };
+    assert.match(await withEdge({ extraContext }).render().catch(String), message);
+  }
+});
+
 test("every bundled step has its handlers, and removing one of a guard opens no route", async () => {
   const guards = Object.keys(catalog).filter((name) => catalog[name].guard && !catalog[name].dataOnly);
   const script = `for name, entry in pairs(Routes.catalog) do assert(not Routes.awaits_feature(name), name) end

@@ -103,7 +103,7 @@ trafficSuite("request stages", build, (test) => {
           const headers = role && { "x-auth-request-groups": role };
           const cookie = sessionCookie("Secret default/client", `sso-${name}.test`, { headers });
           const requests = {
-            jwt: withToken({ role }, { x_role: "forged" }),
+            jwt: withToken({ role }, { x_role: "forged", "x.role": "forged" }),
             sso: { headers: { cookie, "x-auth-request-groups": "forged" } },
           };
           for (const [method, request] of Object.entries(requests)) {
@@ -164,6 +164,11 @@ trafficSuite("request stages", build, (test) => {
     assert.equal([headers.authorization, headers["x-token"]], ["internal", undefined]);
     const { echo } = await get("key", { headers: { "x-api-key": "key" } });
     assert.equal([auth.requests.at(-1).headers["x-api-key"], echo.headers["x-api-key"]], ["acme", "acme"]);
+  });
+
+  both("a client cannot mark a verified header as hop-by-hop", async (get) => {
+    const { headers } = (await get("two", withToken({ role: "guest" }, { connection: "X-Role, TE" }))).echo;
+    assert.equal([headers["x-role"], headers.connection?.toLowerCase()], ["guest", "te"]);
   });
 
   both("a lone * overwrites the headers that the auth service sends, and removes no other", async (get) => {

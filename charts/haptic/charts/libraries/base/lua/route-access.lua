@@ -52,6 +52,7 @@ end
 -- The X-SSL-Client-* headers describe only a verified certificate.
 local function forward_certificate(txn, step, is_verified)
   local function set(name, value) R.set_request_header(txn, name, value) end
+  R.clean_connection_header(txn)
   local encoded = step.forward and txn.c:base64(txn.f:ssl_c_der())
   set("ssl-client-subject-dn", txn.sf:ssl_c_s_dn("", 0, "rfc2253"))
   set("ssl-client-issuer-dn", txn.sf:ssl_c_i_dn("", 0, "rfc2253"))

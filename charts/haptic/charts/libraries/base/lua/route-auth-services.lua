@@ -20,7 +20,7 @@ end
 
 -- A service that was written for Envoy trusts the headers that Envoy sets, so a wildcard does not select those.
 function R.forwards_header(step, name)
-  if name:find("^x[-_]envoy[-_]") or name:find("^x.forwarded.client.cert$") then
+  if name:find("^x%penvoy%p") or name:find("^x.forwarded.client.cert$") then
     return R.has_word(step.forwarded:lower(), name)
   end
   return R.matches_header(step.forwarded, name)

@@ -20,7 +20,7 @@ local function request_headers(context, step)
   end
   for line, name in context.txn.sf:req_hdrs():gmatch("(([^:\r\n]+):[^\n]*\n)") do
     local is_forwarded = not R.is_framing(name) and R.forwards_header(step, name)
-    if is_forwarded and not own[name:gsub("_", "-")] then lines[#lines + 1] = line end
+    if is_forwarded and not (own[name] or own[name:gsub("[_.]", "-")]) then lines[#lines + 1] = line end
   end
   return table.concat(lines)
 end

@@ -30,7 +30,7 @@ local function headers_to_send(context, step, request, has_body)
     for name, value in pairs(request) do headers[":" .. name] = value end
   end
   for name, value in pairs(client_headers(context.txn)) do
-    if not own[name:gsub("_", "-")] and R.forwards_header(step, name) then headers[name] = value end
+    if not own[name:gsub("[_.]", "-")] and R.forwards_header(step, name) then headers[name] = value end
   end
   for name, value in pairs(own) do headers[name] = value ~= "" and value or nil end
   return headers

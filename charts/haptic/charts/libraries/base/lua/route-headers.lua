@@ -23,10 +23,10 @@ local function matches_wildcard(pattern, name)
   return #name - #last + 1 >= position and name:sub(#name - #last + 1) == last
 end
 
--- Whether a header name is in a list of names with * wildcards. Some applications read "_" as "-".
+-- Whether a header name is in a list of names with * wildcards. Some applications read "_" and "." as "-".
 function R.matches_header(patterns, name)
-  name = name:lower():gsub("_", "-")
-  for pattern in patterns:lower():gsub("_", "-"):gmatch("%S+") do
+  name = name:lower():gsub("[_.]", "-")
+  for pattern in patterns:lower():gsub("[_.]", "-"):gmatch("%S+") do
     if matches_wildcard(pattern, name) then return true end
   end
   return false

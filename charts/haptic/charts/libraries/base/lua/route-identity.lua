@@ -6,6 +6,7 @@
 
 local R = Routes
 local STANDARD_CREDENTIALS = "authorization proxy-authorization cookie"
+local CONNECTION_OPTIONS = "close keep-alive upgrade te http2-settings"
 
 local function select_words(words, test)
   local selected = ""
@@ -102,6 +103,18 @@ local function merge_identity(earlier, later)
   return table.move(later, 1, #later, #merged + 1, merged)
 end
 
+-- A proxy in the pod drops the headers that Connection names (RFC 9110, section 7.6.1).
+function R.clean_connection_header(txn)
+  local count, options = txn.f:req_hdr_cnt("connection"), {}
+  for i = 1, count do
+    local option = txn.sf:req_hdr("connection", i)
+    if R.has_word(CONNECTION_OPTIONS, option:lower()) then options[#options + 1] = option end
+  end
+  if #options == count then return end
+  txn.http:req_del_header("connection")
+  if options[1] then R.add_request_header(txn, "connection", table.concat(options, ", ")) end
+end
+
 local function write_identity(txn, identity, removed, awaited)
   local added = {}
   for _, header in ipairs(identity) do
@@ -110,7 +123,9 @@ local function write_identity(txn, identity, removed, awaited)
     end
   end
   if removed ~= "" then R.remove_request_headers(txn, removed) end
-  if added[1] then R.add_request_headers(txn, added) end
+  if not added[1] then return end
+  R.clean_connection_header(txn)
+  R.add_request_headers(txn, added)
 end
 
 -- A check returns a reply to reject the request, or else may add headers to context.identity.

@@ -115,6 +115,7 @@ templateSnippets:
       {%- import "util-lua" for LoadLua -%}
       {%%-
         if extraContext.verifyStepHandlers {
+          _ = render "route-verify-catalog"
           show LoadLua("verify-steps.lua", render "verify-steps.lua")
         }
       -%%}

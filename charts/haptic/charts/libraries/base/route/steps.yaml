@@ -131,3 +131,21 @@ templateSnippets:
           show sprintf("\n%s %s %s |%s", name, traits, tostring(step.fields), join(details, "|"))
         }
       -%%}
+
+  # A misspelled `guard` or `backend` would silently weaken a step.
+  route-verify-catalog:
+    template: |
+      {%%-
+        const field = `^\w+(:(int|bool|token|line|addresses|credentials|backend|steps|rest))?$`
+        const advice = " See docs/reference/route-steps.md."
+        properties := keys(extraContext.settingRules["routeSteps.*"].fields)
+        for name, step := range extraContext.routeSteps {
+          for property in keys(step) | reject(each => properties contains each) {
+            fail(sprintf("extraContext.routeSteps.%s has the unknown property %s.", name, property) + advice)
+          }
+          declared := regexp(`\S+`).FindAll(tostring(step.fields) + " " + tostring(step.choice), -1)
+          for invalid in declared | reject(each => regex_search(each, field)) {
+            fail(sprintf("extraContext.routeSteps.%s has the invalid field %s.", name, invalid) + advice)
+          }
+        }
+      -%%}

@@ -1,8 +1,8 @@
 templatingSettings:
   extraContext:
     annotationTypes:
-      emails: {pattern: '[!-)+\--?A-~]+@[-.\w]+', separator: '[,\s]+', expected: a list of email addresses}
-      domains: {pattern: '\w[-.\w]*', separator: '[,\s]+', expected: a list of domains such as example.com}
+      emails: {pattern: '[!#-''+\--9=?A-~]+@[-.\w]*\w', separator: '[,\s]+', expected: a list of email addresses}
+      domains: {pattern: '\w[-.\w]*\w', separator: '[,\s]+', expected: a list of domains such as example.com}
     routeFeatures:
       sign-in:
         title: Sign-in with OpenID Connect
