@@ -14,7 +14,7 @@ import { fileDigest } from "../plan.ts";
 import { isSettingsMap } from "../settings.ts";
 import type { PlanFile, RenderPlan } from "../types.ts";
 import { InPlaceBackends } from "./backends.ts";
-import { changesClientVerification, withLoadedCrls } from "./crt-lists.ts";
+import { changesClientVerification, waitingClientCas, withLoadedFiles } from "./crt-lists.ts";
 import { formatOf } from "./map-format.ts";
 import { countChangedKeys, InPlaceMap } from "./maps.ts";
 import { InPlaceRoutes } from "./routes.ts";
@@ -39,6 +39,9 @@ export function diffInPlace(next: RenderPlan, view: WorkerView, options: DiffOpt
   const routes = new InPlaceRoutes(next, view, backends, {
     mayGuardAll: view.isAssumed || pending.some(mayGuardAll) || hasChangedGuards(next, view.running),
     files: new Set(pending.map(({ after }) => baseName(after.path))),
+    clientCas: new Set(
+      pending.flatMap(({ before, after }) => (before?.kind === "crtlist" ? waitingClientCas(before, after) : [])),
+    ),
   });
 
   // A declared map has said what protects its routes. Only undeclared maps and files may hold further guards.
@@ -80,6 +83,7 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
   const holdsMaps = mayHaveNewEncoding(next, view);
   const hasCrl = (path: string): boolean =>
     builder.holds("crlFiles", path) ?? view.running.files.get(path) !== undefined;
+  const hasClientCa = (path: string): boolean => view.running.files.get(path) !== undefined;
   // Go through the files in path order. Templates may rely on maps changing in that order, whether or not a reload is
   // pending.
   for (const path of [...new Set([...changed, ...view.files.keys(), ...view.entries.keys()])].toSorted()) {
@@ -97,7 +101,7 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
       if (map.hasOversizedEntry || (view.files.has(path) && before.digest !== after.digest))
         pending.push({ before, after });
     } else {
-      const loadable = before?.kind === "crtlist" ? withLoadedCrls(before, after, hasCrl) : after;
+      const loadable = before?.kind === "crtlist" ? withLoadedFiles(before, after, { hasCrl, hasClientCa }) : after;
       const isLoaded = loadable !== undefined && builder.attempt(() => diffFile(before, loadable, context));
       if (isLoaded && loadable === after) continue;
       files.set(path, isLoaded ? loadable : before);

@@ -4,10 +4,11 @@
  * template has marked it, or its action is known not to be one.
  */
 import { valuesOf } from "../files/maps.ts";
+import { pemBlocks } from "../files/pem.ts";
 import { isServerLine } from "../plan.ts";
 import { parseSettingLookup } from "../settings.ts";
 import { isMarkedNoGuard } from "../structure.ts";
-import type { BackendRecord, RenderPlan, ServerRecord } from "../types.ts";
+import type { BackendRecord, PlanFile, RenderPlan, ServerRecord } from "../types.ts";
 import type { WorkerView } from "./worker-view.ts";
 
 /** A backend, preceded by the relays that lead to it. */
@@ -100,11 +101,17 @@ const modeIn = (lines: readonly string[]): string => lines.find((line) => line.s
 const mapValue = (plan: RenderPlan, path: string, key: string): string | undefined =>
   valuesOf(plan.files.get(path)?.blocks ?? [], key)[0];
 
+/** Empty for a file whose content a new leader does not have. */
+const certificatesOf = (file: PlanFile | undefined): string[] =>
+  pemBlocks(Buffer.concat((file?.blocks ?? []).map(({ bytes }) => bytes))).map(({ text }) => text);
+
 export class BackendGuards {
   readonly #loaded: Side;
   readonly #planned: Side;
+  readonly #fileAt: (path: string) => PlanFile | undefined;
 
-  constructor(next: RenderPlan, { running, base, entries }: WorkerView) {
+  constructor(next: RenderPlan, { running, base, files, entries }: WorkerView) {
+    this.#fileAt = (path) => files.get(path) ?? next.files.get(path) ?? base.files.get(path);
     this.#planned = new Side(next, (path, name) => mapValue(next, path, name));
     // A removed backend keeps its settings until the reload.
     this.#loaded = new Side(running, (path, name) => {
@@ -124,7 +131,7 @@ export class BackendGuards {
 
   hasTls(loaded: BackendRecord, server: ServerRecord, planned: BackendRecord, plannedServer: ServerRecord): boolean {
     const needed = this.#planned.keywords(TLS_KEYWORD, planned, [plannedServer]);
-    return includesAll(this.#loaded.keywords(TLS_KEYWORD, loaded, [server]), needed);
+    return this.#verifies(this.#loaded.keywords(TLS_KEYWORD, loaded, [server]), needed);
   }
 
   /** Whether `loaded` enforces everything that `planned` does. */
@@ -133,7 +140,7 @@ export class BackendGuards {
     const needed = this.#planned.keywords(TLS_KEYWORD, plannedLast, plannedLast.servers);
     return (
       this.hasRules(loaded, planned) &&
-      last.servers.every((server) => includesAll(this.#loaded.keywords(TLS_KEYWORD, last, [server]), needed))
+      last.servers.every((server) => this.#verifies(this.#loaded.keywords(TLS_KEYWORD, last, [server]), needed))
     );
   }
 
@@ -160,6 +167,17 @@ export class BackendGuards {
   distance(loaded: Chain, planned: Chain): number {
     const held = new Set(loaded.flatMap((record) => this.#loaded.lines(record)));
     return held.symmetricDifference(new Set(planned.flatMap((record) => this.#planned.lines(record)))).size;
+  }
+
+  /** Whether the TLS keywords `held` are as strict as `needed`. A CA file is, if the needed one only adds CAs to it. */
+  #verifies(held: readonly string[], needed: readonly string[]): boolean {
+    const casOf = (keyword: string): string[] =>
+      keyword.startsWith("ca-file ") ? certificatesOf(this.#fileAt(keyword.slice("ca-file ".length))) : [];
+    return needed.every((keyword) => {
+      if (held.includes(keyword)) return true;
+      const trusted = held.flatMap(casOf);
+      return trusted.length > 0 && includesAll(casOf(keyword), trusted);
+    });
   }
 }
 

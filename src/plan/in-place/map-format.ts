@@ -23,6 +23,8 @@ export interface MapFormat {
   files(value: string): string[];
   /** A text that is equal for two values only if they protect their route in the same way. */
   guards(value: string, isBackend: IsBackend): string;
+  /** The number of declared guards in a value. */
+  countGuards(value: string): number;
 }
 
 export function replaceFields(text: string, fields: readonly Field[], replace: (name: string) => string): string {
@@ -59,6 +61,7 @@ const INFERRED: MapFormat = {
   backends: findWords,
   owners: findWords,
   files: () => [],
+  countGuards: () => 0,
   guards: (value, isBackend) => replaceFields(value, findWords(value, isBackend), () => "\n"),
 };
 
@@ -95,6 +98,7 @@ function declaredFormat(fields: MapFields): MapFormat {
     isDeclared: true,
     backends,
     owners: (key, isBackend) => inKey(key).filter(({ text }) => isBackend(text)),
+    countGuards: (value) => findGuards?.(value).length ?? 0,
     files: (value) => findFiles(value).map(({ text }) => text),
     guards: (value, isBackend) =>
       findGuards === undefined

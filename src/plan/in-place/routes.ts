@@ -14,14 +14,16 @@ import type { EntryOverride, WorkerView } from "./worker-view.ts";
  * The backend for routes that must wait for the reload. The base template library makes it answer 503. If no backend
  * has this name, HAProxy uses the frontend's default.
  */
-const CLOSED = "haptic-reload-pending";
+export const CLOSED = "haptic-reload-pending";
 
-/** The guards that only the reload brings. A new route waits for those that may be its own. */
+/** The guards that only the reload brings. A route that is new or has lost a guard waits for those that may be its own. */
 export interface PendingGuards {
   /** One of them may be meant for any route. */
   readonly mayGuardAll: boolean;
   /** The names of the files that wait, without their directories. */
   readonly files: ReadonlySet<string>;
+  /** The client CA files that a crt-list does not use yet. An entry with such a name as its value waits too. */
+  readonly clientCas: ReadonlySet<string>;
 }
 
 export class InPlaceRoutes {
@@ -44,15 +46,17 @@ export class InPlaceRoutes {
     // A removed backend may serve until the reload, so keep its entries.
     if (planned === undefined)
       return format.owners(key, (name) => this.#backends.isRemoved(name)).length > 0 ? actual : undefined;
+    if (this.#pending.clientCas.has(planned)) return actual;
     const fields = format.backends(planned, this.#isPlanned);
     const hasPendingGuards = fields.length > 0 && this.#hasPendingGuards(format, planned);
     if (!hasPendingGuards && fields.every(({ text }) => this.#isLoaded(text))) return planned;
 
     const [own, current] = [this.#namesIn(format, original), this.#namesIn(format, actual)];
     const previous = [...own, ...current].filter((name) => name !== CLOSED);
+    const mayAwaitReplacement = hasPendingGuards && format.countGuards(planned) < format.countGuards(original ?? "");
     const unserved: string[] = [];
     const value = replaceFields(planned, fields, (name) => {
-      const mustWait = hasPendingGuards && this.#isNewRoute(name, previous);
+      const mustWait = mayAwaitReplacement || (hasPendingGuards && this.#isNewRoute(name, previous));
       if (!mustWait && this.#isLoaded(name)) return name;
       const standIn = mustWait ? undefined : this.#standIns.find(name, own, current);
       if (standIn === undefined) unserved.push(name);

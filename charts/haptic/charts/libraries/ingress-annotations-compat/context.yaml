@@ -77,7 +77,7 @@ templateSnippets:
   util-annotation-references:
     template: |
       {%- import "util-annotations" for Unresolved -%}
-      {%- import "util-ca-bundle" for CABundle, RegisterCABundle -%}
+      {%- import "util-ca-bundle" for CABundle -%}
       {%- import "util-pem" for PemBlocks -%}
       {%- import "util-route-credentials" for CredentialList -%}
       {%- import "util-route-owner" for OwnerID -%}
@@ -107,15 +107,15 @@ templateSnippets:
         }
 
         // The keywords that verify a peer against the Secret's CA, or "".
-        var CAOptions = func(a map[string]any, setting string, alternativeKey string) string {
+        var CAOptions = func(a map[string]any, setting string, otherKey string, register func(string) string) string {
           data := SecretData(a, setting)
-          bundle := CABundle(data["ca.crt"] + data[alternativeKey])
+          bundle := CABundle(data["ca.crt"] + data[otherKey])
           revoked := join(PemBlocks(data["ca.crl"], "X509 CRL"), "")
           if bundle == "" or data["ca.crl"] != "" and revoked == "" {
             UnusableSecret(a, setting, "ca.crt or ca.crl")
             return ""
           }
-          words := "ca-file " + RegisterCABundle(bundle)
+          words := "ca-file " + register(bundle)
           if revoked != "" {
             name := "crl-" + sha256(revoked)[:32] + ".pem"
             words += " crl-file " + fileRegistry.Register("sensitive-file", name, revoked)

@@ -22,4 +22,25 @@ templateSnippets:
           path := fileRegistry.Register("ca-file", "ca-" + sha256(bundle)[:32] + ".pem", bundle)
           return path
         }
+
+        // Lists a bundle's certificates as DIGEST.NAME_ each, for route-client-cas.lua. NAME is a digest of the common
+        // name. It is empty unless the certificate is a root with one plain common name. A large bundle is one member.
+        var CAMembers = func(bundle string) string {
+          blocks := PemBlocks(bundle, "CERTIFICATE")
+          if len(blocks) > 64 {
+            return sha256(bundle)[:32] + "._"
+          }
+          members := ""
+          for _, block := range blocks {
+            info := certificate_info(block, "")
+            subject := regexp(`\\.`).ReplaceAll(tostring(info.subject), "?")
+            commonName := regexp(`(?:^|, )CN=([-\w .]+)(?:,|$)`).FindSubmatch(subject)
+            name := ""
+            if info.selfSigned and commonName and len(split(subject, "CN=")) == 2 {
+              name = sha256(commonName[1])[:16]
+            }
+            members += sha256(block)[:32] + "." + name + "_"
+          }
+          return members
+        }
       %%}

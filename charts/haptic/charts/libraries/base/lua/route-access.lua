@@ -77,18 +77,15 @@ local UNKNOWN_ISSUER = {
 }
 
 -- The SNI name selects the CA, and the Host header the route. A certificate counts only if that CA is the route's.
--- The CA must be loaded too: its map entry can arrive before the reload that brings it.
 function request.client_certificate(context, step)
   local txn = context.txn
   -- An auth request has no handshake. The route of the client's own request checks the certificate.
   if R.is_subrequest(txn) then return end
   local sni = txn.sf:ssl_fc_sni():lower()
   if sni ~= "" and sni ~= txn:get_var("txn.host") then return { status = 421 } end
-  local verified_by = R.data:lookup("ca/" .. sni) or R.data:lookup("ca/" .. sni:gsub("^[^.]+", "*"))
-  local ca = step.ca:match("^[^-]*")
-  local is_loaded = txn:get_var("proc.client_ca_" .. ca) ~= nil
-  if verified_by == ca and not is_loaded and step.mode == "required" then R.fail("reload_pending", 503) end
-  local verified = verified_by == ca and is_loaded and R.is_true(txn.f:ssl_c_used()) and txn.f:ssl_c_verify() == 0
+  local counts, reply = R.handshake_counts(txn, sni, step)
+  if reply and step.mode == "required" then return reply end
+  local verified = counts and R.is_true(txn.f:ssl_c_used()) and txn.f:ssl_c_verify() == 0
   R.set_request_header(txn, "ssl-client-verify", verified and "SUCCESS" or "NONE")
   if verified then
     local subject = txn.sf:ssl_c_s_dn("", 0, "rfc2253")

@@ -97,6 +97,7 @@ templateSnippets:
         show LoadLua("route-mirror.lua", render "route-mirror.lua")
         show LoadLua("route-error-filter.lua", render "route-error-filter.lua")
         show LoadLua("route-errors.lua", render "route-errors.lua")
+        show LoadLua("route-client-cas.lua", render "route-client-cas.lua")
         show LoadLua("route-access.lua", render "route-access.lua")
         show LoadLua("route-limits.lua", render "route-limits.lua")
         show LoadLua("route-passwords.lua", render "route-passwords.lua")

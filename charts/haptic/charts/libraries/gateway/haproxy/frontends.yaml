@@ -10,7 +10,7 @@ templateSnippets:
       {% import "util-route-phases" for ClientKey %}
       {%%
         // The listener has changed to TLS, and its bind waits for the reload.
-        const AwaitsTLS = "!{ ssl_fc } { var(txn.gateway_listener) -m end :tls }"
+        const AwaitsTLS = "!{ ssl_fc } { var(txn.gateway_listener) -m sub :tls }"
 
         var tlsOptions = func(bind any, alpn string) string {
           if not bind.crtList {
@@ -35,10 +35,7 @@ templateSnippets:
       {# QUIC needs no relay on a port that HTTPS shares with TLS listeners, because those are TCP only. #}
       {% macro Binds(binds []any, alpn string, withQuic bool) %}
           {% for bind in binds %}
-          {% options := tlsOptions(bind, alpn) %}
-          {% if not bind.clientCA or bind.insecureFallback %}
-          {% options += " # haptic:no-guard" %}
-          {% end %}
+          {% options := tlsOptions(bind, alpn) + " # haptic:no-guard" %}
           {% if bind.relay %}
           bind {{ InternalSocket(bind.relay) }} name {{ bind.port }} accept-proxy{{ options }}
           {% else %}
@@ -62,6 +59,22 @@ templateSnippets:
       {% macro SelectListener(rule string) %}
       {{ LookUpHost(rule, "txn.gateway_listener", "var(txn.host,-)", "sess.gateway_port") }}
           {{ rule }} set-var(txn.gateway_listener_id) var(txn.gateway_listener),field(1,:)
+      {%- end %}
+
+      {# A bind gets other CAs only with a reload, but the listener's entry has them at once. So no bind is a guard. #}
+      {% macro RememberClientCAs(binds []any) %}
+          {% for bind in binds | filter(each => each.requiredCAs) %}
+          {% isPort := sprintf("{ var(sess.gateway_port) -m str %s }", bind.port) %}
+          tcp-request session set-var(sess.client_cas) str({{ bind.requiredCAs }}) if {{ isPort }} # haptic:no-guard
+          {% end %}
+      {% end %}
+
+      {% macro CheckClientCAs() %}
+          http-request set-var(txn.unchecked_client_cas,ifnotempty) var(txn.gateway_listener),field(5,:) if { ssl_fc }
+          acl has_unchecked_cas var(txn.unchecked_client_cas) -m found
+          acl has_loaded_cas var(sess.client_cas),strcmp(txn.unchecked_client_cas) eq 0
+          http-request lua.check_client_cas if has_unchecked_cas !has_loaded_cas
+          http-request deny deny_status 503 if has_unchecked_cas !has_loaded_cas
       {%- end %}
 
       {% macro RouteStream() %}
@@ -96,6 +109,7 @@ templateSnippets:
 
       frontend gateway-http from haptic-frontend
       {{ Binds(binds, "alpn h2,http/1.1", extraContext.http3.enabled == true) }}
+      {{ RememberClientCAs(binds) }}
           {% if extraContext.http3.enabled %}
           {% service := `'h3=":%[var(txn.gateway_listener),field(2,:)]"; ma=3600'` %}
           http-after-response set-header Alt-Svc {{ service }} if { ssl_fc } { var(txn.gateway_listener) -m found }
@@ -104,10 +118,11 @@ templateSnippets:
       {{ SelectListener("http-request") }}
           http-request set-var(txn.listener_port) var(txn.gateway_listener),field(2,:)
           http-request deny deny_status 503 if {{ AwaitsTLS }}
+      {{ CheckClientCAs() }}
           # A connection that was opened for one listener must not carry requests for another.
       {{ LookUpHost("http-request", "txn.gateway_sni_listener", "ssl_fc_sni,lower", "sess.gateway_port") }}
           acl has_listener var(txn.gateway_listener) -m found
-          acl same_listener var(txn.gateway_listener),strcmp(txn.gateway_sni_listener) eq 0
+          acl same_listener var(txn.gateway_sni_listener),field(1,:),strcmp(txn.gateway_listener_id) eq 0
           http-request return status 421 if { var(txn.gateway_sni_listener) -m found } has_listener !same_listener
       {{ LookUpHost("http-request", "txn.gateway_scope", "var(txn.host,-)", "txn.gateway_listener_id") }}
           {% paths, match := MapPath("gateway-paths"), "http-request set-var(txn.path_match)" %}

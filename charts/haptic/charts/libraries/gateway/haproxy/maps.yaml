@@ -1,5 +1,5 @@
 # gateway-hosts.map has exact hostnames. gateway-wildcards.map has suffixes: ".example.com", or nothing for any host.
-#   HOST|POD PORT      LISTENER ID:LISTENER PORT:RELAY BACKEND[:tls]
+#   HOST|POD PORT      LISTENER ID:LISTENER PORT:RELAY BACKEND[:tls[:REQUIRED CLIENT CAS]]
 #   HOST|LISTENER ID   SCOPE (the key itself) or "conditional" for HTTP; ROUTE for TLS and TCP
 # gateway-paths.map has the matches on a path alone:
 #   =SCOPE/exact/path  ROUTE

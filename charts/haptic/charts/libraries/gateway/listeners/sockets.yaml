@@ -19,13 +19,15 @@ templateSnippets:
           frontends := map[string]string{"HTTP": "http", "HTTPS": "http", "Terminate": "tcp", "TCP": "tcp"}
           for hostname, listener := range byHostname {
             bind := map[string]any{"port": port}
+            name := ""
             if listener.certificates {
-              name := "gateway-" + toLower(listener.mode) + "-" + port
+              name = "gateway-" + toLower(listener.mode) + "-" + port
               PublishListenerCertificates(name + ".list", listener, byHostname)
               bind["crtList"] = name + ".list"
               bind["hasDefault"] = byHostname[""].mode == listener.mode
               bind["clientCA"] = listener.clientCA
               bind["insecureFallback"] = listener.insecureFallback
+              bind["requiredCAs"] = listener.requiredCAs
               if relayed {
                 bind["relay"] = name
               }
@@ -33,9 +35,14 @@ templateSnippets:
             if listener.mode != "Passthrough" {
               shared.Publish("gateway-binds/" + frontends[listener.mode], port, bind)
             }
-            entry := listener.id + ":" + listener.port + ":" + tostring(bind.relay)
+            // The entry always names the relay: after the port's last TLS listener is gone, the worker needs it until
+            // the reload.
+            entry := listener.id + ":" + listener.port + ":" + name
             if listener.mode != "HTTP" and listener.mode != "TCP" {
               entry += ":tls"
+            }
+            if listener.requiredCAs {
+              entry += ":" + listener.requiredCAs
             }
             HostEntry(hostname, port, entry, "0")
           }

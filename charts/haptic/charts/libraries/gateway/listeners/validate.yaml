@@ -4,6 +4,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-certificates" for CertificateNames -%}
+      {%- import "util-ca-bundle" for CAMembers -%}
       {%- import "util-gateway" -%}
       {%- import "util-gateway-certificates" for RegisterCAs, ResolveCertificate -%}
       {%- import "util-gateway-ports" for ClaimPodPort -%}
@@ -61,10 +62,13 @@ templateSnippets:
           if isNil(validation) {
             return
           }
-          caFile, problem := RegisterCAs(gateway, validation.caCertificateRefs, "InvalidCACertificateKind")
+          caFile, bundle, problem := RegisterCAs(gateway, validation.caCertificateRefs, "InvalidCACertificateKind")
           listener["unresolved"] = fallback(problem, listener.unresolved)
           listener["clientCA"] = caFile
           listener["insecureFallback"] = validation.mode == "AllowInsecureFallback"
+          if not listener.insecureFallback {
+            listener["requiredCAs"] = CAMembers(bundle)
+          }
           if caFile == "" {
             message := "spec.tls.frontend of the Gateway names no valid CA certificate for this port"
             listener["rejected"] = Problem("NoValidCACertificate", message)

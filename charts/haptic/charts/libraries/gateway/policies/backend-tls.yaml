@@ -18,7 +18,7 @@ templateSnippets:
         var caFile string
         var unresolved any
         if not renderSubject.rejected {
-          caFile, unresolved = RegisterCAs(object, validation.caCertificateRefs, "InvalidKind")
+          caFile, _, unresolved = RegisterCAs(object, validation.caCertificateRefs, "InvalidKind")
         }
         if validation.wellKnownCACertificates == "System" {
           caFile = "@system-ca"

@@ -35,8 +35,9 @@ templateSnippets:
           return CABundle(text)
         }
 
-        // Registers the valid CA certificates as one file. Returns its path ("" for none) and the first problem.
-        var RegisterCAs = func(from any, refs any, kindReason string) (string, any) {
+        // Registers the valid CA certificates as one file. Returns its path ("" for none), its content and the first
+        // problem.
+        var RegisterCAs = func(from any, refs any, kindReason string) (string, string, any) {
           bundle := ""
           var problem any
           for _, ref := range refs {
@@ -54,8 +55,8 @@ templateSnippets:
             }
           }
           if bundle == "" {
-            return "", problem
+            return "", "", problem
           }
-          return RegisterCABundle(bundle), problem
+          return RegisterCABundle(bundle), bundle, problem
         }
       %%}

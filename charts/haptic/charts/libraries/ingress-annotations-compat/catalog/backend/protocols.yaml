@@ -91,6 +91,7 @@ templateSnippets:
   annotation-backend-050-protocol:
     template: |
       {%- import "util-annotation-references" for CAOptions -%}
+      {%- import "util-ca-bundle" for RegisterCABundle -%}
       {%- import "util-annotations" for Unresolved -%}
       {%- import "util-certificates" for LoadCertificate -%}
       {%- import "util-serve-certificate" for RegisterCertificate -%}
@@ -112,7 +113,7 @@ templateSnippets:
         serverOpts["protocol"] = "http"
         ca := ""
         if s["backend-verify"] {
-          ca = CAOptions(a, "backend-ca-secret", s["backend-ca-key"])
+          ca = CAOptions(a, "backend-ca-secret", s["backend-ca-key"], RegisterCABundle)
         }
         if ca == "" {
           add("flags", "ssl verify none")

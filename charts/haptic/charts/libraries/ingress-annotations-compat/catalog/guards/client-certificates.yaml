@@ -48,10 +48,21 @@ templateSnippets:
   util-client-cas:
     template: |
       {%%
+        // Until a reload has brought a file with such a name, the controller keeps the previous one: in the crt-list,
+        // and in the map entries whose value is the name.
+        var ClientCAFile = func(id string) string {
+          return "haptic-client-ca-" + id + ".pem"
+        }
+
+        var RegisterClientCA = func(bundle string) string {
+          path := fileRegistry.Register("ca-file", ClientCAFile(sha256(bundle)[:32]), bundle)
+          return path
+        }
+
         // Both take the result of CAOptions. The id does not depend on the revocation list, so that the previous list
         // applies until a reload has brought the new one.
         var ClientCAID = func(options string) string {
-          return sha256(splitN(options, " crl-file ", 2)[0])[:32]
+          return regexp(`^.*haptic-client-ca-|\.pem.*`).ReplaceAll(options, "")
         }
 
         // The id, followed by "-" and the file name of the revocation list if there is one.
@@ -66,9 +77,18 @@ templateSnippets:
   annotation-input-200-client-ca:
     template: |
       {%- import "util-annotation-references" for CAOptions -%}
+      {%- import "util-ca-bundle" for CAMembers -%}
+      {%- import "util-client-cas" for RegisterClientCA -%}
       {%%-
         if s["auth-tls-secret"] and fallback(s["auth-tls-verify-client"], true) and not s.canary {
-          ca := CAOptions(a, "auth-tls-secret", "")
+          members := ""
+          ca := CAOptions(a, "auth-tls-secret", "", func(bundle string) string {
+            members = CAMembers(bundle)
+            return RegisterClientCA(bundle)
+          })
+          if ca != "" {
+            shared.PublishRanked("client-ca-members", ca, ca, members)
+          }
           tlsHosts := toSlice(item.spec.tls) | flat_map(entry => toSlice(entry.hosts))
           for _, host := range append(toSlice(item.spec.rules) | map(rule => rule.host), tlsHosts...) {
             if ca != "" {
@@ -92,7 +112,7 @@ templateSnippets:
       {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-annotation-hosts" for RedirectingHosts -%}
       {%- import "util-certificates" for Covers -%}
-      {%- import "util-client-cas" for ClientCAID -%}
+      {%- import "util-client-cas" for ClientCAFile, ClientCAID -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
       {%%-
@@ -107,7 +127,9 @@ templateSnippets:
         }
         if ca {
           words += " verify optional " + ca
-          shared.PublishRanked("client-cas", ca, ca, ca)
+          members, _ := shared.Select("route-inputs", "client-ca-members", ca)
+          shared.PublishRanked("client-cas", ca, ca, sprintf("proc.client_ca_%s str(%s)", ClientCAID(ca), members))
+          MapEntry("annotation-data.map", "ca-members/" + ClientCAID(ca), members, ClientCAID(ca))
         }
         tls["options"] = strip(words)
 
@@ -124,18 +146,18 @@ templateSnippets:
         for name, order := range ranks {
           if ca {
             MapEntry("annotation-data.map", "ca/" + name, ClientCAID(ca), order)
+            MapEntry("annotation-data.map", "handshake-ca/" + name, ClientCAFile(ClientCAID(ca)), order)
           }
         }
       -%%}
 
   # A resumed session is not verified again, even under another SNI name. The reload for a new CA discards all sessions.
-  # The variables tell route-access.lua which CAs this worker has loaded.
+  # The variables tell route-client-cas.lua which CAs this worker has loaded.
   global-settings-610-client-certificates:
     template: |
-      {% import "util-client-cas" for ClientCAID %}
       {% cas := incremental_values("routes", "client-cas") %}
       {% for ca in sort_strings(cas) %}
-          set-var proc.client_ca_{{ ClientCAID(ca) }} int(1)
+          set-var {{ ca }}
       {% end %}
       {% if len(cas) > 1 %}
           ssl-default-bind-options no-tls-tickets
@@ -147,7 +169,7 @@ templateSnippets:
       {%- import "util-annotation-challenges" for ServesOnlyChallenges -%}
       {%- import "util-annotation-references" for CAOptions -%}
       {%- import "util-annotations" for Flag, Unresolved -%}
-      {%- import "util-client-cas" for ClientCAField -%}
+      {%- import "util-client-cas" for ClientCAField, RegisterClientCA -%}
       {%- import "util-route-access" for ClientCertificate, ClientCertificateStep -%}
       {%%-
         mode := s["auth-tls-verify-client"] | fallback("required")
@@ -159,7 +181,7 @@ templateSnippets:
         if isInherited and ServesOnlyChallenges(path, s) {
           return
         }
-        ca := CAOptions(a, "auth-tls-secret", "")
+        ca := CAOptions(a, "auth-tls-secret", "", RegisterClientCA)
         winner, _ := shared.Select("route-inputs", "client-cas", ingress.metadata.namespace + " " + route.host)
         wildcard := regexp(`^[^.]+`).ReplaceAll(route.host, "*")
         hasCertificate := false
