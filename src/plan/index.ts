@@ -23,7 +23,9 @@ export {
   decodeView,
   diffInPlace,
   encodeView,
+  followMaps,
   type InPlaceDiff,
+  withMapsOf,
   type WorkerView,
   workerView,
 } from "./in-place/index.ts";

@@ -1,13 +1,16 @@
 /**
- * Builds a plan from a deployed one, plus those later object changes that alter only servers and map entries. Other
- * changes wait for validation. A waiting change may bring the guard that a later one relies on, so a namespace's map
- * changes are deployed together or not at all. See docs/adr/0026-fast-lane.md.
+ * Builds a plan from a deployed one, with current servers and maps. Everything else waits for validation.
+ *
+ * Servers are part of haproxy.cfg, so they come from rendering the deployed inputs with each later change that leaves
+ * the structure alone. The maps come from all changes together, because one may rely on a guard that another brings.
+ * See docs/adr/0026-fast-lane.md.
  */
+import { followMaps, withMapsOf, type WorkerView, workerView } from "../../plan/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { RenderContext, TransactionSource } from "../../render/types.ts";
-import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
-import { entriesOf, findObject, type Input, type InputCatalog, isClosed } from "../isolation/inputs.ts";
-import { agreesWithTarget, altersOnlyData, classifyDifference, type Difference } from "./structure.ts";
+import type { KubeObject, StoreSnapshot } from "../../stores/types.ts";
+import { entriesOf, exclude, findObject, type Input, type InputCatalog } from "../isolation/inputs.ts";
+import { classifyDifference } from "./structure.ts";
 
 export interface LaneOptions {
   readonly catalog: InputCatalog;
@@ -25,22 +28,17 @@ export interface LaneOptions {
 export interface LaneTarget {
   readonly snapshot: StoreSnapshot;
   readonly plan: RenderPlan | undefined;
+  /** The inputs of a render that HAProxy rejected, unless the error may be in `base` already. */
+  readonly rejected: StoreSnapshot | undefined;
 }
 
 /** A change that was tried alone and not included. */
 interface HeldChange {
   /** Undefined for a deletion. */
   readonly revision: KubeObject | undefined;
-  readonly difference: Difference;
+  /** It fails to render, or its map entries are rejected. */
+  readonly isInvalid: boolean;
 }
-
-/** The outcome of a trial. Without `isIncluded`, the lane's plan is unchanged. */
-interface Trial {
-  readonly difference: Difference;
-  readonly isIncluded: boolean;
-}
-
-type Acceptance = (difference: Difference, plan: RenderPlan) => boolean;
 
 /** Maximum number of changes in one pass, so that a new endpoint change does not wait for thousands of others. */
 const PASS_SIZE = 32;
@@ -49,105 +47,109 @@ const namespaceOf = ({ object }: Input): string => object.metadata.namespace ?? 
 
 export class Lane {
   readonly options: LaneOptions;
-  /** Keys of the changes that `plan` includes. */
+  /** Keys of the changes whose servers `plan` includes. */
   readonly included = new Set<string>();
   plan: RenderPlan;
-  #source: TransactionSource;
-  #snapshot: StoreSnapshot;
+  #servers: { readonly plan: RenderPlan; readonly snapshot: StoreSnapshot; readonly source: TransactionSource };
+  #maps: { readonly view: WorkerView; readonly snapshot: StoreSnapshot };
   readonly #held = new Map<string, HeldChange>();
-  /** The map changes that were last tried together without success. */
-  #rejected: ReadonlySet<HeldChange | undefined> = new Set();
+  #rejected: StoreSnapshot | undefined;
 
   constructor(options: LaneOptions) {
+    const { base, context, service } = options;
     this.options = options;
-    this.plan = options.base;
-    this.#source = options.service;
-    this.#snapshot = options.context.snapshot;
+    this.plan = base;
+    this.#servers = { plan: base, snapshot: context.snapshot, source: service };
+    this.#maps = { view: workerView(base), snapshot: context.snapshot };
+  }
+
+  /** The plan that supplies the haproxy.cfg of `plan`. */
+  get serversPlan(): RenderPlan {
+    return this.#servers.plan;
   }
 
   /** Tries some of the changes that lead to `target`. Returns whether others remain. */
   async advance(target: LaneTarget, signal: AbortSignal): Promise<boolean> {
     const { catalog, deployed } = this.options;
-    const changes = catalog.changes(target.snapshot, this.#snapshot);
-    const untried = changes.filter((input) => this.#heldAs(input, target) === undefined);
+    this.#rejected ??= target.rejected;
+    const changes = catalog.changes(target.snapshot, this.#servers.snapshot);
+    const untried = changes.filter((input) => this.#heldAs(input, target.snapshot) === undefined);
     const { first = [], rest = [] } = Object.groupBy(untried, ({ key }) => (deployed?.has(key) ? "first" : "rest"));
-    const pass = [...first, ...interleave(rest).slice(0, PASS_SIZE)];
-    for (const input of pass) await this.#tryAlone(input, target, signal);
-    await this.#tryNamespaces(changes, target, signal);
-    // A new route that has to wait gets its closed form, so that no other route receives the requests for its paths.
-    for (const input of pass)
-      if (this.#held.has(input.key) && isClosed(input)) await this.#try(input.fallback, altersOnlyData, signal);
+    for (const input of [...first, ...interleave(rest).slice(0, PASS_SIZE)])
+      await this.#tryAlone(input, target, signal);
+    await this.#updateMaps(target, signal);
+    this.plan = withMapsOf(this.#servers.plan, this.#maps.view);
     return rest.length > PASS_SIZE;
   }
 
-  /** Includes a change that cannot open anything: endpoints, or a revoked credential or grant. Holds any other. */
-  async #tryAlone(input: Input, { snapshot }: LaneTarget, signal: AbortSignal): Promise<void> {
-    const isCredential = this.options.catalog.failsClosed(input.fallback[0]!);
-    const isHarmless = (difference: Difference): boolean =>
-      difference === "servers" ||
-      (isCredential && (input.isDeletion ? altersOnlyData(difference) : difference === "removals"));
-    const { difference, isIncluded } = await this.#try(entriesOf(snapshot, input.fallback), isHarmless, signal);
-    if (isIncluded) this.#include(input);
-    else this.#held.set(input.key, { revision: findObject(snapshot, input.fallback), difference });
-  }
-
-  /** Includes the map changes of each namespace in which nothing else waits, apart from certificates. */
-  async #tryNamespaces(changes: readonly Input[], target: LaneTarget, signal: AbortSignal): Promise<void> {
-    const differenceOf = (input: Input): Difference | undefined => this.#heldAs(input, target)?.difference;
-    const waiting = changes.filter(
-      (input) => !this.#isCurrent(input, target) && differenceOf(input) !== "certificates",
-    );
-    const namespaces = [...Map.groupBy(waiting, namespaceOf).values()].filter((inputs) =>
-      inputs.every((input) => altersOnlyData(differenceOf(input) ?? "structure")),
-    );
-    const all = namespaces.flat();
-    const heldOf = ({ key }: Input): HeldChange | undefined => this.#held.get(key);
-    if (all.every((input) => this.#rejected.has(heldOf(input)))) return;
-    // A waiting change in another namespace, such as a Gateway's policy, can alter the same map entry.
-    const isComplete: Acceptance = (difference, plan) =>
-      altersOnlyData(difference) && (target.plan === undefined || agreesWithTarget(this.plan, plan, target.plan));
-    for (const inputs of namespaces.length > 1 ? [all, ...namespaces] : namespaces) {
-      const entries = inputs.flatMap(({ fallback }) => entriesOf(target.snapshot, fallback));
-      if (!(await this.#try(entries, isComplete, signal)).isIncluded) continue;
-      for (const input of inputs) this.#include(input);
-      if (inputs === all) break;
+  async #tryAlone(input: Input, target: LaneTarget, signal: AbortSignal): Promise<void> {
+    const before = this.#servers;
+    const snapshot = before.snapshot.overlay(entriesOf(target.snapshot, input.fallback));
+    const { plan, source } = await this.#render(before.source, snapshot, signal);
+    const isData = plan !== undefined && classifyDifference(before.plan, plan) !== "structure";
+    const data = isData ? plan : plan && withMapsOf(before.plan, followMaps(workerView(before.plan), plan));
+    const isValid = data !== undefined && (await this.#isDeployable(data, signal));
+    signal.throwIfAborted();
+    if (isData && isValid) {
+      this.#servers = { plan, snapshot, source };
+      this.included.add(input.key);
+      this.#held.delete(input.key);
+      return;
     }
-    this.#rejected = new Set(all.map(heldOf));
+    this.#held.set(input.key, { revision: findObject(target.snapshot, input.fallback), isInvalid: !isValid });
+    // Let the next trial build on this render. It differs less from that trial than the render service's state, which
+    // includes all changes.
+    if (before.source === this.options.service) this.#servers = { ...before, source };
   }
 
-  async #try(entries: readonly OverlayEntry[], isAccepted: Acceptance, signal: AbortSignal): Promise<Trial> {
-    const { context, isDeployable } = this.options;
-    const snapshot = this.#snapshot.overlay(entries);
-    const transaction = await this.#source.begin({ ...context, snapshot }, signal);
-    const { result, isolated } = transaction.outcome;
-    const plan = isolated.length === 0 ? result?.plan : undefined;
-    const difference = plan === undefined ? "structure" : classifyDifference(this.plan, plan);
-    const isIncluded =
-      plan !== undefined &&
-      isAccepted(difference, plan) &&
-      (plan.id === this.plan.id || (await isDeployable(plan, signal)));
-    if (isIncluded) {
+  async #updateMaps(target: LaneTarget, signal: AbortSignal): Promise<void> {
+    for (const snapshot of this.#inputsForMaps(target)) {
+      const { plan } =
+        snapshot === target.snapshot ? target : await this.#render(this.options.service, snapshot, signal);
+      const view = plan && followMaps(this.#maps.view, plan);
+      if (view === undefined || !(await this.#isDeployable(withMapsOf(this.#servers.plan, view), signal))) continue;
       signal.throwIfAborted();
-      [this.#source, this.#snapshot, this.plan] = [transaction, snapshot, plan];
-    } else if (this.#source === this.options.service) {
-      // Let the next trial build on this render. It differs less from that trial than the render service's state, which
-      // includes all changes.
-      this.#source = transaction;
+      this.#maps = { view, snapshot };
+      return;
     }
-    return { difference, isIncluded };
   }
 
-  #include({ key }: Input): void {
-    this.included.add(key);
-    this.#held.delete(key);
+  /** The inputs to take the maps from, the most complete first. An invalid change is replaced as in a quarantine. */
+  *#inputsForMaps(target: LaneTarget): Generator<StoreSnapshot> {
+    const { catalog } = this.options;
+    const snapshot = exclude(target.snapshot, this.#provenInvalid(target));
+    yield snapshot;
+    const changes = catalog.changes(snapshot, this.#maps.snapshot);
+    const invalid = changes.filter((input) => this.#heldAs(input, snapshot)?.isInvalid);
+    const valid = exclude(snapshot, invalid);
+    if (invalid.length > 0) yield valid;
+    // Some changes fail only together. Revocations must not wait for the search.
+    const credentials = changes.filter(({ fallback }) => catalog.failsClosed(fallback[0]!));
+    yield this.#maps.snapshot.overlay(credentials.flatMap(({ fallback }) => entriesOf(valid, fallback)));
   }
 
-  #isCurrent({ fallback }: Input, { snapshot }: LaneTarget): boolean {
-    return findObject(this.#snapshot, fallback) === findObject(snapshot, fallback);
+  /** The change that HAProxy has rejected, if there was only one and the object has not changed again. */
+  #provenInvalid({ snapshot }: LaneTarget): Input[] {
+    const { catalog, context } = this.options;
+    const rejected = this.#rejected;
+    if (rejected === undefined) return [];
+    const suspects = catalog.changes(rejected, context.snapshot).filter(({ key }) => !this.included.has(key));
+    if (suspects.length !== 1) return [];
+    return suspects.filter(({ fallback }) => findObject(rejected, fallback) === findObject(snapshot, fallback));
+  }
+
+  async #render(parent: TransactionSource, snapshot: StoreSnapshot, signal: AbortSignal) {
+    const source = await parent.begin({ ...this.options.context, snapshot }, signal);
+    const { result, isolated } = source.outcome;
+    return { source, plan: isolated.length === 0 ? result?.plan : undefined };
+  }
+
+  async #isDeployable(plan: RenderPlan, signal: AbortSignal): Promise<boolean> {
+    return plan.id === this.plan.id || plan.id === this.#servers.plan.id || this.options.isDeployable(plan, signal);
   }
 
   /** Undefined if this revision was not tried yet. */
-  #heldAs({ key, fallback }: Input, { snapshot }: LaneTarget): HeldChange | undefined {
+  #heldAs({ key, fallback }: Input, snapshot: StoreSnapshot): HeldChange | undefined {
     const held = this.#held.get(key);
     return held?.revision === findObject(snapshot, fallback) ? held : undefined;
   }

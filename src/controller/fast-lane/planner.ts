@@ -3,13 +3,14 @@
  * expedited plan is a deployed plan plus later endpoint and map changes.
  */
 import type { FastLaneResult } from "../../../machines/controller/leader/fastLane.ts";
-import { candidateOf, fastLaneBase } from "../../../machines/controller/plans/queries.ts";
+import { candidateOf, fastLaneBase, isRejected } from "../../../machines/controller/plans/queries.ts";
 import type { RenderPlan } from "../../plan/types.ts";
+import type { StoreSnapshot } from "../../stores/types.ts";
 import type { Iteration } from "../config/iteration.ts";
 import { UnclosedQuotes } from "../gate/unclosed-quotes.ts";
 import type { ControllerServices } from "../services.ts";
 import { Lane } from "./lane.ts";
-import { altersOnlyData, classifyDifference } from "./structure.ts";
+import { classifyDifference } from "./structure.ts";
 
 type PlannerDeps = Pick<ControllerServices, "iterations" | "plans" | "planState" | "planChecker">;
 
@@ -58,7 +59,13 @@ export class FastLanePlanner {
       });
     }
     const lane = this.#lane;
-    const hasMore = await lane.advance(target, signal);
+    const isBaseValid = this.#hasValidStructure(base);
+    const hasMore = await lane.advance(
+      { ...target, rejected: isBaseValid ? this.#rejectedInputs() : undefined },
+      signal,
+    );
+    // A server caused the rejection, so other maps would only make another reload fail.
+    if (isBaseValid && this.#deps.planChecker.of(lane.serversPlan.id)?.passed === false) return { ...NOTHING, hasMore };
     return { ...this.#offer(lane.plan), hasMore };
   }
 
@@ -73,10 +80,24 @@ export class FastLanePlanner {
     const baseline = planChecker.changes.baselineOf(plan);
     if (baseline === undefined || this.#quotes.of(plan) || planChecker.of(plan.id)?.passed === false) return NOTHING;
     this.#whole = plan.id;
-    const needsCheck = !altersOnlyData(classifyDifference(baseline, plan));
+    const needsCheck = classifyDifference(baseline, plan) === "structure";
     if (needsCheck && !(await serving.checkChange(plan, signal)).passed) return NOTHING;
     signal.throwIfAborted();
     return { ...this.#offer(plan), isWhole: true };
+  }
+
+  #hasValidStructure(base: RenderPlan): boolean {
+    const { planState, plans } = this.#deps;
+    const validated = plans.get(planState().validated?.planId ?? "");
+    return validated !== undefined && classifyDifference(validated, base) !== "structure";
+  }
+
+  /** The inputs of a render after the lane's base that a check or a pod rejected. */
+  #rejectedInputs(): StoreSnapshot | undefined {
+    const state = this.#deps.planState();
+    const later = state.renders.filter(({ seq }) => seq > fastLaneBase(state)!.seq);
+    // A released render would be the base if no plan had been rejected.
+    return (later.find(isRejected) ?? later.findLast(({ isReleased }) => isReleased))?.inputs?.snapshot;
   }
 
   async #isDeployable({ validators, checkChange }: Iteration, plan: RenderPlan, signal: AbortSignal): Promise<boolean> {

@@ -5,10 +5,12 @@
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
+import { send } from "../../libraries/harness/index.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { isFullTier } from "../../support/tier.ts";
 import { awaitAnswers, whileAnswering } from "./answers.ts";
+import { keyPairs, tokenOf } from "./issuer.ts";
 import {
   BAD_CIPHERS,
   clusterObjects,
@@ -113,6 +115,72 @@ test("a path never accepts requests without an API key while it moves between tw
   );
   await awaitAnswers(system, { "other.test/moved key-1": "green" });
   for (const object of [from(), to()]) system.remove(object);
+});
+
+test("a guarded path stays closed while it moves to a wider path of another namespace", async () => {
+  const own = ingress("other", "users", ["/team/users"], { "api-key-secret": "keys" });
+  const guest = (name: string, ...paths) =>
+    ingress("many", "guest", paths, { "api-key-secret": "keys" }, { host: "other.test", service: name });
+  system.put(own, keySecret("many", "guest"), guest("web", "/guest"));
+  system.put(service("many", "next"), endpoints("many", "green", "next"));
+  await awaitAnswers(system, { "other.test/team/users": 401, "other.test/guest guest": "blue" });
+  await system.settle();
+  await whileAnswering(
+    system,
+    { "other.test/team/users": [401, 503], "other.test/guest guest": ["blue", "green"] },
+    () =>
+      duringSearch(async () => {
+        system.put(guest("next", "/guest", "/team"));
+        await awaitFastLane();
+        system.remove(own);
+        await awaitFastLane();
+      }),
+  );
+  await awaitAnswers(system, { "other.test/team/users guest": "green" });
+  system.remove(guest("next"));
+});
+
+test("during a search, a route's new pods are not served without its new JWT guard, and a removed key stops working", async () => {
+  const pem = (index: number) => keyPairs[index]!.publicKey.export({ type: "spki", format: "pem" });
+  const keys = (...indexes: number[]) => secret("other", "jwt", { "pubkey.pem": indexes.map(pem).join("") });
+  const preview = (settings = {}) => ingress("other", "preview", ["/preview"], settings);
+  const withToken = async (index: number) => {
+    const headers = { authorization: `Bearer ${tokenOf(index)}` };
+    return (await send(system.pods[0]!.address, { host: "other.test", path: "/preview", headers })).outcome;
+  };
+  system.put(preview());
+  await awaitFastLane();
+  await system.settle();
+  await duringSearch(async () => {
+    system.put(keys(0, 1), preview({ "jwt-secret": "jwt", "jwt-algorithm": "ES256" }));
+    await awaitAnswers(system, { "other.test/preview": [401, 503] });
+    await whileAnswering(system, { "other.test/preview": [401, 503] }, awaitFastLane);
+  });
+  assert.is(await withToken(1), "blue");
+  await duringSearch(async () => {
+    system.put(keys(0));
+    await awaitFastLane();
+    assert.equal([await withToken(0), await withToken(1)], ["blue", 401]);
+  });
+  for (const object of [preview(), keys()]) system.remove(object);
+});
+
+test("the only suspect of a search has no effect, so its route keeps its guard and its backend", async () => {
+  const edited = (settings: object) => ingress("other", "edited", ["/edited"], settings);
+  const expected = { "other.test/edited": 401, "other.test/edited key-1": ["blue", "green"] };
+  system.put(edited({ "api-key-secret": "keys" }));
+  await awaitAnswers(system, expected);
+  await system.settle();
+  await whileAnswering(system, expected, async () => {
+    await system.withChecksHeld(async () => {
+      system.put(edited({ ...BAD_CIPHERS, affinity: "cookie" }));
+      await eventually("the search has started", () => system.isSearching());
+      await awaitFastLane();
+    });
+    await eventually("it is quarantined", async () => (await system.quarantined()).length === 1);
+  });
+  system.remove(edited({}));
+  await eventually("it is released", async () => (await system.quarantined()).length === 0);
 });
 
 test("a revoked API key gets 401 even while a new Ingress in its namespace still awaits validation", async () => {
