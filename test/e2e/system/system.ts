@@ -196,10 +196,12 @@ export class System {
     await work().finally(() => (this.#clockStoppedAt = undefined));
   }
 
-  /** The pod port of the only Gateway's first listener. */
-  gatewayPort(): Promise<number> {
+  /** The pod port of a Gateway's first listener. */
+  gatewayPort(name = "edge"): Promise<number> {
     return eventually("the Gateway has its Service", () => {
-      const found = this.api.objects.list("v1", "Service").find(({ metadata }) => metadata.name.startsWith("gateway-"));
+      const found = this.api.objects
+        .list("v1", "Service")
+        .find(({ metadata }) => metadata.ownerReferences?.[0].name === name);
       return found?.spec.ports[0].targetPort;
     });
   }

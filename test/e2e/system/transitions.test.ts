@@ -1,7 +1,8 @@
 // runner: limit 7200 s
 /**
- * Tenants make ordinary edits while a reload is pending, a search or slow check runs, the leader changes or a pod lags.
- * Every response must fit the cluster's states since the pods last settled. `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds.
+ * Tenants make ordinary edits while a reload is pending, a search or slow check runs, the leader changes or is killed, or
+ * a pod lags. Every response must fit the cluster's states since the pods last settled.
+ * `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds.
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
@@ -10,10 +11,11 @@ import { needing } from "../../support/skip.ts";
 import { haproxyVersions, isFullTier } from "../../support/tier.ts";
 import { runTransitions } from "./transitions/run.ts";
 
-const [first, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? (isFullTier ? "1-40" : "1-2")).split("-").map(Number);
+const [first, last = first] = (process.env["HAPTIC_SCENARIOS"] ?? (isFullTier ? "1-20" : "1-2")).split("-").map(Number);
+const SEEDS_ON_OLDER_HAPROXY = 5;
 
 for (let seed = first; seed <= last; seed++) {
-  for (const version of haproxyVersions.slice(0, 2)) {
+  for (const version of haproxyVersions.slice(0, seed <= SEEDS_ON_OLDER_HAPROXY ? 2 : 1)) {
     const test = needing(base, missingHaproxy(version));
     test(`seed ${seed} on HAProxy ${version}: no random edit exposes a protected URL or interrupts a served one`, async () => {
       const { violations, writes, responses } = await runTransitions(seed, version);

@@ -1,18 +1,34 @@
 /** Checks each response against the answers of all states since the pods last settled. */
-import { HOLDING_CONDITIONS } from "./conditions.ts";
 import type { Outcome, Probe } from "./probes.ts";
 import type { Response, Write } from "./recording.ts";
 import type { Answers } from "./reference.ts";
+import { podOf, serviceOf } from "./workloads.ts";
 
 interface Run {
   readonly answers: Answers;
+  /** The objects before the first write. */
+  readonly objects: readonly object[];
   readonly writes: readonly Write[];
   readonly probes: readonly Probe[];
   /** The output of each pod. */
   readonly logs: readonly string[];
 }
 
-const isServed = (outcome: Outcome | undefined): boolean => typeof outcome === "string";
+const isServed = (outcome: Outcome | undefined): outcome is string => typeof outcome === "string";
+
+const outcomesOf = (probes: readonly Probe[], states: Answers) =>
+  states.flatMap((state) => probes.map(({ name }) => state.get(name)));
+
+const servicesOf = (probes: readonly Probe[], states: Answers): Set<string> =>
+  new Set(outcomesOf(probes, states).filter(isServed).map(serviceOf));
+
+/** Whether any of the states from `enforced` to `to` has the pod among its endpoints. */
+function wasEndpoint(pod: string, { enforced, to }: Response, { objects, writes }: Run): boolean {
+  const isPod = ({ object }): boolean => podOf(object) === pod;
+  if (writes.slice(enforced, to).some(isPod)) return true;
+  const last = writes.slice(0, enforced).findLast(isPod);
+  return last === undefined ? objects.some((object) => isPod({ object })) : !last.isDeletion;
+}
 
 /** Whether a state refuses valid credentials for this URL that the state before it accepted. */
 function hasGainedGuard({ url }: Probe, states: Answers, probes: readonly Probe[]): boolean {
@@ -24,23 +40,29 @@ function hasGainedGuard({ url }: Probe, states: Answers, probes: readonly Probe[
     );
 }
 
+/** The rule that a response from this pod breaks, if any. */
+function findExposure(pod: string, response: Response, run: Run): string | undefined {
+  const { probe, from, enforced, to } = response;
+  if (servicesOf([probe], run.answers.slice(enforced, to + 1)).size === 0)
+    return `every state from ${enforced} on refuses it`;
+  // A route's previous version can serve a key that is newer than itself.
+  const alike = probe.isPermanent ? [probe] : run.probes.filter(({ url }) => url === probe.url);
+  if (!servicesOf(alike, run.answers.slice(from, to + 1)).has(serviceOf(pod)))
+    return "no state sends it to that Service";
+  return wasEndpoint(pod, response, run) ? undefined : `no state from ${enforced} on has that pod`;
+}
+
 /** The rule that the response breaks, if any. */
-function findViolation(response: Response, { answers, writes, probes, logs }: Run): string | undefined {
-  const { probe, outcome, from, to, conditions } = response;
+function findViolation(response: Response, run: Run): string | undefined {
+  const { probe, outcome, from, to } = response;
+  if (isServed(outcome)) return findExposure(outcome, response, run);
+  const { answers, probes, logs } = run;
   const states = answers.slice(from, to + 1);
-  const expected = new Set(states.map((state) => state.get(probe.name)));
-  if (isServed(outcome)) {
-    if (![...expected].some(isServed)) return "every state refuses it";
-    return String(outcome).startsWith(`${probe.site}/`) || expected.has(outcome) ? undefined : "it is another tenant's";
-  }
-  if (![...expected].every(isServed)) return undefined;
+  if (!outcomesOf([probe], states).every(isServed)) return undefined;
   if (outcome !== 503) return "every state serves it";
-  const isHeld =
-    conditions.some((name) => HOLDING_CONDITIONS.includes(name)) &&
-    writes.slice(from, to).some(({ site }) => site === probe.site);
-  // The backend of a Service that the route has moved to may wait for a reload.
-  const hasMoved = expected.size > 1;
-  if (isHeld || hasMoved || hasGainedGuard(probe, states, probes)) return undefined;
+  // The backend of a Service that the route has moved to may wait for a reload or a check.
+  const hasMoved = servicesOf([probe], states).size > 1;
+  if (hasMoved || hasGainedGuard(probe, states, probes)) return undefined;
   // An old worker cannot reach an auth service that a reload has removed. A pod's client has one request in flight.
   const wasReplaced = logExcerpt(logs[response.pod]!, response.id).includes('"worker_replaced"');
   return wasReplaced && response.count === 1 ? undefined : "every state serves it";

@@ -1,5 +1,6 @@
 /** What can be under way while tenants edit. Each condition fails if it could not be brought about. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "../../../support/poll.ts";
 import { awaitAnswers } from "../answers.ts";
 import { ingress, secret, tlsSecret, WITH_TLS, workload } from "../objects.ts";
 import { eventually } from "../system.ts";
@@ -11,8 +12,8 @@ import { OFFICE } from "./site.ts";
 export type Edits = (before?: (index: number) => Promise<void>) => Promise<void>;
 type Condition = (recording: Recording, edits: Edits, pick: Pick) => Promise<void>;
 
-/** An edit may be held until a check has finished, so its own site may answer 503. */
-export const HOLDING_CONDITIONS = ["search", "failover", "lateError"];
+/** Under these, a change may not reach every pod before the round ends. */
+export const DELAYING_CONDITIONS = ["failover", "crash", "lag"];
 
 const CERTIFICATES = ["one", "two"];
 
@@ -24,7 +25,7 @@ const lateIngress = (settings = {}, spec = {}) => ingress("late", "site", ["/"],
 
 /** The objects of the tenants that bring the conditions about. */
 export const conditionObjects = () => [
-  ...["noisy", "late"].flatMap(workload),
+  ...workload("noisy"),
   nextPassword(),
   ingress("noisy", "site", ["/"], { "auth-secret": "users" }),
   ...CERTIFICATES.map((name) =>
@@ -75,11 +76,26 @@ export const CONDITIONS: Record<string, Condition> = {
 
   async failover({ system }, edits, pick) {
     const { name } = await system.leader();
-    const [at, how] = [pick([1, 3, 5]), pick(["terminate", "terminate", "kill"] as const)];
+    const at = pick([1, 3]);
     await edits(async (index) => {
-      if (index === at) await system.stopReplica(name, how);
+      if (index === at) await system.stopReplica(name);
     });
     if (system.replicas.has(name)) throw new Error("the leader was not stopped");
+  },
+
+  /** The leader is killed while it sends an edit to the pods. */
+  async crash({ system }, edits, pick) {
+    const { name, handle } = await system.leader();
+    const isDeploying = () => JSON.stringify(handle.states()["scheduler"]).includes("deploying");
+    const at = pick([1, 2]);
+    let killed: Promise<void> | undefined;
+    await system.admitOnStandby();
+    await edits(async (index) => {
+      if (index === at)
+        killed = until("the leader deploys", isDeploying, 60_000, 0).then(() => system.stopReplica(name, "kill"));
+    });
+    await killed;
+    if (system.replicas.has(name)) throw new Error("the leader was not killed");
   },
 
   async lag({ system }, edits, pick) {
@@ -89,11 +105,19 @@ export const CONDITIONS: Record<string, Condition> = {
   },
 };
 
-/** The conditions of each round. The first of a pair is brought about first, and ends last. */
-export const ROUNDS: readonly (readonly (readonly string[])[])[] = [
-  [["pendingReload"]],
-  [["search"]],
-  [["lateError"], ["slowCheck"], ["slowCheck", "pendingReload"]],
-  [["failover"], ["failover", "pendingReload"], ["search", "failover"], ["slowCheck", "failover"]],
-  [["lag"], ["lag", "pendingReload"], ["search", "lag"]],
+export interface Round {
+  /** The conditions to choose from. The first of a pair is brought about first, and ends last. */
+  readonly choices: readonly (readonly string[])[];
+  /** How many kinds of edit to make. Default: all. */
+  readonly edits?: number;
+}
+
+const withEach = (name: string) => [[name], [name, "pendingReload"], ["search", name], ["slowCheck", name]];
+
+export const ROUNDS: readonly Round[] = [
+  { choices: [["pendingReload"]] },
+  { choices: [["search"]] },
+  { choices: [["lateError"], ["slowCheck"], ["slowCheck", "pendingReload"]], edits: 5 },
+  { choices: withEach("crash"), edits: 6 },
+  { choices: ["lag", "failover"].flatMap(withEach), edits: 6 },
 ];

@@ -13,10 +13,10 @@ export interface Probe {
   readonly request: Parameters<typeof send>[1];
 }
 
-/** The name of the backend that responded, else the status or the error. */
+/** The name of the pod that responded, else the status or the error. */
 export type Outcome = string | number | Error;
 
-const PATHS = ["/docs", "/admin", "/api/v1", "/api/v2"];
+const PATHS = ["/docs", "/admin", "/team/users", "/api/v1", "/api/v2"];
 const ALL = ["office", "apiKey", "jwt"];
 const SUBSETS = Array.from({ length: 8 }, (_, bits) => ALL.filter((_guard, index) => (bits >> index) & 1));
 const USUAL = ["authService", "signIn"];

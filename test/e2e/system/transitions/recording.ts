@@ -1,7 +1,8 @@
 /** Makes edits on a running system while clients send requests, and records both for the check. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HaproxyVersion } from "../../../support/parts.ts";
-import { awaitAnswers } from "../answers.ts";
+import { eventually as poll } from "../../../support/poll.ts";
+import { readAnswers } from "../answers.ts";
 import { endpoints } from "../objects.ts";
 import { eventually, System, type SystemOptions } from "../system.ts";
 import { type Outcome, outcomeOf, type Probe } from "./probes.ts";
@@ -25,6 +26,8 @@ export interface Response {
   /** The state in which the pods last settled, and the newest state before the response arrived. */
   readonly from: number;
   readonly to: number;
+  /** The newest state that the pods were known to enforce when the request was sent. */
+  readonly enforced: number;
   /** What was under way. */
   readonly conditions: readonly string[];
   /** Marks the first of them in the access log. */
@@ -57,7 +60,7 @@ export class TestedSystem extends System {
   async catchUp(): Promise<void> {
     const color = ++this.#marks % 2 === 0 ? "blue" : "green";
     this.put(endpoints("marker", color));
-    await awaitAnswers(this, { "marker.test/": color });
+    await poll("the marker has reached every pod", () => readAnswers(this, { "marker.test/": color }), 60_000, 20);
   }
 }
 
@@ -68,6 +71,7 @@ export class Recording {
   conditions: readonly string[] = [];
   #probes: readonly Probe[] = [];
   #settled = 0;
+  #enforced = 0;
   #requests = 0;
   #clients: Promise<void>[] = [];
   readonly #stop = new AbortController();
@@ -105,6 +109,15 @@ export class Recording {
     await sleep(pauseMs);
   }
 
+  /** Waits until the writes so far must have had their effect on guards and endpoints, and tries the site's probes. */
+  async awaitEnforcement(site: string): Promise<void> {
+    // The first marker may be in the same update as the writes, and an update changes servers before maps.
+    await this.system.catchUp();
+    await this.system.catchUp();
+    this.#enforced = this.writes.length;
+    await this.#requestAll(this.#probes.filter((probe) => probe.site === site));
+  }
+
   /** Waits for the system to settle. From then on, no answer of an earlier state is allowed. */
   async settle(): Promise<void> {
     await this.system.catchUp();
@@ -113,17 +126,24 @@ export class Recording {
     // The agent responds during a reload, but applies this change only after it.
     await this.system.catchUp();
     [this.#settled, this.conditions] = [this.writes.length, []];
-    for (const probe of this.#probes) await Promise.all(this.system.pods.map((_, pod) => this.#request(pod, probe)));
+    this.#enforced = this.#settled;
+    await this.#requestAll(this.#probes);
+  }
+
+  async #requestAll(probes: readonly Probe[]): Promise<void> {
+    for (const some of Map.groupBy(probes, ({ url }) => url).values())
+      await Promise.all(some.flatMap((probe) => this.system.pods.map((_, pod) => this.#request(pod, probe))));
   }
 
   async #request(pod: number, probe: Probe): Promise<void> {
     const from = this.#settled;
+    const enforced = this.#enforced;
     const before = this.conditions;
     const id = `probe-${++this.#requests}`;
     const outcome = await outcomeOf(this.system.pods[pod]!.address, probe, id);
     const [to, conditions] = [this.writes.length, before.length > 0 ? before : this.conditions];
-    const key = [probe.name, pod, String(outcome), from, to, conditions].join("|");
-    const response = this.responses.get(key) ?? { probe, pod, outcome, from, to, conditions, id, count: 0 };
+    const key = [probe.name, pod, String(outcome), from, enforced, to, conditions].join("|");
+    const response = this.responses.get(key) ?? { probe, pod, outcome, from, enforced, to, conditions, id, count: 0 };
     response.count += 1;
     this.responses.set(key, response);
   }

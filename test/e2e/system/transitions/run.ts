@@ -4,12 +4,14 @@ import type { HaproxyVersion } from "../../../support/parts.ts";
 import { generator, whole } from "../../../support/random.ts";
 import { clusterObjects, gateway, ingress, workload } from "../objects.ts";
 import { describeViolations } from "./check.ts";
-import { conditionObjects, CONDITIONS, type Edits, ROUNDS } from "./conditions.ts";
-import { EDITS, type Pick } from "./edits.ts";
+import { conditionObjects, CONDITIONS, DELAYING_CONDITIONS, type Edits, type Round, ROUNDS } from "./conditions.ts";
+import { type Pick, SITE_EDITS, type Steps, VAULT_EDITS } from "./edits.ts";
 import { probe, type Probe, probesOf } from "./probes.ts";
 import { Recording, TestedSystem } from "./recording.ts";
 import { type Answers, replay } from "./reference.ts";
 import { Site } from "./site.ts";
+import { Vault } from "./vault.ts";
+import { Workloads } from "./workloads.ts";
 
 /** Long enough for several edits. The default of 5 s would only add waiting. */
 const RELOAD_INTERVAL_MS = 3_000;
@@ -26,10 +28,11 @@ function shuffle<T>(items: readonly T[], pick: Pick): T[] {
 }
 
 /** Runs an edit, and writes the site's changed objects after each of its steps. Deletions come last. */
-async function applyEdit(recording: Recording, site: Site, cause: string, pick: Pick): Promise<void> {
+async function applyEdit(recording: Recording, site: Site | Vault, cause: string, steps: Steps, pick: Pick) {
+  const isDelayed = recording.conditions.some((name) => DELAYING_CONDITIONS.includes(name));
   const snapshot = () => new Map(site.objects().map((object) => [keyOf(object), JSON.stringify(object)]));
   let before = snapshot();
-  for (const _ of EDITS[cause]!(site, pick)) {
+  for (const step of steps) {
     const after = snapshot();
     const changed = [...after].filter(([key, text]) => before.get(key) !== text);
     const deleted = [...before].filter(([key]) => !after.has(key)).reverse();
@@ -37,12 +40,15 @@ async function applyEdit(recording: Recording, site: Site, cause: string, pick: 
       const write = { site: site.name, cause, object: JSON.parse(text), isDeletion: !after.has(key) };
       await recording.write(write, pick(PAUSES_MS));
     }
+    if (step === "enforced" && !isDelayed) await recording.awaitEnforcement(site.name);
     before = after;
   }
 }
 
-/** Makes each kind of edit once, on a random site, under these conditions. */
-async function runRound(recording: Recording, sites: readonly Site[], names: readonly string[], pick: Pick) {
+/** Makes different kinds of edit, each on a random site, under one of the round's choices of conditions. */
+async function runRound(recording: Recording, sites: readonly Site[], vault: Vault, round: Round, pick: Pick) {
+  const names = pick(round.choices);
+  const edits = shuffle(Object.entries({ ...SITE_EDITS, ...VAULT_EDITS }), pick).slice(0, round.edits);
   const { system } = recording;
   const withConditions = (index: number, hooks: Parameters<Edits>[0][]): Promise<void> => {
     if (index < names.length)
@@ -50,9 +56,10 @@ async function runRound(recording: Recording, sites: readonly Site[], names: rea
     return runEdits(hooks);
   };
   const runEdits = async (hooks: Parameters<Edits>[0][]): Promise<void> => {
-    for (const [index, cause] of shuffle(Object.keys(EDITS), pick).entries()) {
+    for (const [index, [cause, edit]] of edits.entries()) {
       for (const hook of hooks) await hook?.(index);
-      await applyEdit(recording, pick(sites), cause, pick);
+      const site = cause in VAULT_EDITS ? vault : pick(sites);
+      await applyEdit(recording, site, cause, edit(site, pick), pick);
     }
   };
   recording.conditions = names;
@@ -75,15 +82,15 @@ export async function runTransitions(seed: number, version: HaproxyVersion): Pro
   const pick: Pick = (items) => items[whole(random, items.length)]!;
   const sites = [await Site.start("ann", "ingress"), await Site.start("bob", "gateway")];
   sites.push(await Site.start("cat", pick(["ingress", "gateway"])));
+  const vault = await Vault.start();
   const objects = [
     ...(await clusterObjects()),
     gateway(sites.map(({ name }) => name)),
-    ...sites.flatMap((site) => site.objects()),
+    ...[...sites, vault, await Workloads.start("late")].flatMap((site) => site.objects()),
     ...conditionObjects(),
     ...workload("marker"),
     ingress("marker", "site", ["/"]),
   ];
-  const rounds = shuffle(ROUNDS, pick).map((choices) => pick(choices));
 
   const system = new TestedSystem(version, { reloadIntervalMs: RELOAD_INTERVAL_MS, holdSeconds: HOLD_SECONDS });
   const recording = new Recording(system);
@@ -92,10 +99,14 @@ export async function runTransitions(seed: number, version: HaproxyVersion): Pro
   try {
     await system.start(objects);
     const port = await system.gatewayPort();
-    probes = [...sites.flatMap((site) => probesOf(site, port)), probe("late", "late.test/", [], 0)];
+    probes = [
+      ...sites.flatMap((site) => probesOf(site, port)),
+      ...vault.probes(await system.gatewayPort(vault.name)),
+      probe("late", "late.test/", [], 0),
+    ];
     await recording.settle();
     recording.startClients(probes);
-    for (const names of rounds) await runRound(recording, sites, names, pick);
+    for (const round of shuffle(ROUNDS, pick)) await runRound(recording, sites, vault, round, pick);
     logs = system.pods.map(({ logFile }) => readFileSync(logFile, "utf8"));
   } finally {
     await recording.stopClients();
@@ -105,7 +116,7 @@ export async function runTransitions(seed: number, version: HaproxyVersion): Pro
   const { writes, responses } = recording;
   if (reference?.seed !== seed) reference = { seed, answers: await replay(version, objects, writes, probes) };
   return {
-    violations: describeViolations(responses.values(), { answers: reference.answers, writes, probes, logs }),
+    violations: describeViolations(responses.values(), { answers: reference.answers, objects, writes, probes, logs }),
     writes: writes.length,
     responses: responses.values().reduce((sum, { count }) => sum + count, 0),
   };

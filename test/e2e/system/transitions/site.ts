@@ -1,8 +1,9 @@
 /** A tenant's routes on one host, as Ingresses or as HTTPRoutes with policies. It builds objects and predicts no answer. */
-import { startBackend, startGrpcAuth } from "../../../libraries/harness/index.ts";
+import { startGrpcAuth } from "../../../libraries/harness/index.ts";
 import { clientEntries, sessionCookie } from "../../../libraries/routes/sessions.ts";
 import { jwksUrl, keyPairs, tokenOf } from "../issuer.ts";
-import { httpRoute, ingress, listenerPolicy, routePolicy, secret, service } from "../objects.ts";
+import { httpRoute, ingress, listenerPolicy, routePolicy, secret } from "../objects.ts";
+import { Workloads } from "./workloads.ts";
 
 export const GUARDS = ["office", "apiKey", "jwt", "authService", "signIn"] as const;
 export type Guard = (typeof GUARDS)[number];
@@ -53,7 +54,7 @@ export class Site {
   readonly api: Api;
   readonly routes: Record<string, Route> = {
     home: { paths: ["/"], guards: [], service: "web", tuning: 0 },
-    admin: { paths: ["/console", "/admin"], guards: ["apiKey"], service: "web", tuning: 0 },
+    admin: { paths: ["/console", "/admin", "/team/users"], guards: ["apiKey"], service: "web", tuning: 0 },
     staff: { paths: ["/staff"], guards: ["office", "signIn"], service: "web", tuning: 0 },
     api: { paths: ["/api/v1"], guards: ["jwt", "authService"], service: "web", tuning: 0 },
   };
@@ -65,18 +66,21 @@ export class Site {
   readonly rotations = { apiKey: 0, jwt: 0, signIn: 0 };
   /** Whether JWT keys come from a JWKS URL instead of a Secret. */
   fetchesKeys = false;
-  /** Which of its pods each Service has. */
-  readonly pods = { web: [0], next: [0], auth: [0] };
-  readonly #backends;
+  /** Another namespace's route on this host. It admits only the office. */
+  readonly guestRoute: Pick<Route, "paths" | "service"> = { paths: ["/guest"], service: "web" };
+  readonly workloads: Workloads;
+  readonly #guest: Workloads;
 
-  /** `name` is also the namespace. A backend's name is `SITE/SERVICE`. */
+  /** `name` is also the namespace. */
   static async start(name: string, api: Api): Promise<Site> {
-    const start = (id) => Promise.all([0, 1].map(() => startBackend(`${name}/${id}`)));
-    return new Site(name, api, { web: await start("web"), next: await start("next"), auth: [authService] });
+    return new Site(api, await Workloads.start(name, { auth: [authService] }), await Workloads.start(`${name}-guest`));
   }
 
-  constructor(name: string, api: Api, backends) {
-    [this.name, this.api, this.#backends] = [name, api, backends];
+  constructor(api: Api, workloads: Workloads, guest: Workloads) {
+    this.name = workloads.namespace;
+    this.api = api;
+    this.workloads = workloads;
+    this.#guest = guest;
   }
 
   get host(): string {
@@ -97,11 +101,10 @@ export class Site {
 
   /** All objects, each after those that it refers to. */
   objects(): object[] {
-    const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: this.name } };
-    const workloads = Object.keys(this.pods).flatMap((id) => [service(this.name, id), ...this.#slices(id)]);
     return [
-      namespace,
-      ...workloads,
+      ...this.workloads.objects(),
+      ...this.#guest.objects(),
+      ...this.#guestObjects(),
       ...this.#keySetUsers(),
       ...(this.api === "ingress" ? this.#ingresses() : this.#httpRoutes()),
     ];
@@ -127,15 +130,17 @@ export class Site {
     return JWKS_URLS[this.rotations.jwt % 2]!;
   }
 
-  #slices(id: string): object[] {
-    return this.pods[id].map((index) => ({
-      apiVersion: "discovery.k8s.io/v1",
-      kind: "EndpointSlice",
-      metadata: { name: `${id}-${index}`, namespace: this.name, labels: { "kubernetes.io/service-name": id } },
-      addressType: "IPv4",
-      ports: [{ name: "http", port: this.#backends[id][index].port }],
-      endpoints: [{ addresses: ["127.0.0.1"], targetRef: { name: `${id}-${index}` } }],
-    }));
+  #guestObjects(): object[] {
+    const { namespace } = this.#guest;
+    const { paths, service } = this.guestRoute;
+    if (this.api === "ingress")
+      return [
+        ingress(namespace, "guest", paths, { "allowlist-source-range": OFFICE.range }, { host: this.host, service }),
+      ];
+    const matches = paths.map((value) => ({ type: "PathPrefix", value }));
+    const route = httpRoute(namespace, "guest", matches, { service, policy: "guest" });
+    route.spec.parentRefs[0]!.sectionName = this.name;
+    return [routePolicy(namespace, "guest", { sourceAddress: { allow: [OFFICE.range] } }), route];
   }
 
   /** A policy's Secrets are immutable, so a rotation creates another one. */
