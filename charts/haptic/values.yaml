@@ -16,7 +16,7 @@ revisionHistoryLimit: 10
 extraObjects: []
 
 image:
-  # Required. The image runs the controller, the agent and HAProxy.
+  # Required, unless the chart is a published one. The image runs the controller, the agent and HAProxy.
   repository: ""
   # Defaults to the chart's appVersion.
   tag: ""

@@ -30,6 +30,12 @@ export const crdFiles = (): string[] =>
     (file) => !file.includes("_vap_"),
   );
 
+/** The URL of the standard channel's manifest, and the folder with its sources. */
+export const standardChannel = () => ({
+  url: `https://github.com/kubernetes-sigs/gateway-api/releases/download/v${VERSION}/standard-install.yaml`,
+  folder: join(moduleFolder(API), "config/crd/standard"),
+});
+
 export const provideSuite = async (): Promise<string> =>
   required(await provideGoProgram(SOURCE, VERSION, SOURCE, ".", ["test", "-c"]));
 
