@@ -2,35 +2,45 @@
 #
 #   docker build -t haptic .          or          buildah bud --isolation chroot -t haptic .
 #
-# The base images and npm select the target architecture.
+# Docker needs BuildKit. Add --platform if the cluster's architecture differs from this machine's.
 
-# HAProxy 3.0 or newer on a Debian-like system, with `haproxy` on PATH. Pin it by digest for a release.
-ARG HAPROXY_IMAGE=docker.io/library/haproxy:3.4.7
-# Used only to build. The Node.js runtime comes from package-lock.json.
-ARG NODE_IMAGE=docker.io/library/node:24.23.0-bookworm-slim
+# HAProxy 3.0 or newer on a Debian-like system, with `haproxy` on PATH.
+ARG HAPROXY_IMAGE=
+# Builds the bundle. Its /usr/local/bin/node becomes the runtime.
+ARG NODE_IMAGE=
 
-FROM ${NODE_IMAGE} AS packages
+# The defaults are stages, because Dependabot updates no ARG.
+FROM docker.io/library/haproxy:3.4.7 AS default-haproxy
+FROM docker.io/library/node:24.23.0-bookworm-slim AS default-runtime
+FROM --platform=$BUILDPLATFORM docker.io/library/node:24.23.0-bookworm-slim AS default-builder
+
+FROM ${NODE_IMAGE:-default-runtime} AS runtime
+RUN node --version | grep '^v24\.' || { echo "NODE_IMAGE must have Node.js 24" >&2; exit 1; }
+
+# The bundle is the same on every architecture, so it needs no emulation.
+FROM --platform=$BUILDPLATFORM ${NODE_IMAGE:-default-builder} AS packages
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 RUN --mount=type=cache,target=/var/cache/npm npm ci --ignore-scripts --no-progress --cache /var/cache/npm
 
 FROM packages AS build
+COPY tsconfig.json ./
 COPY tools/bundle.ts tools/bundle-playground.ts tools/precompile.ts tools/
 COPY bin/haptic.mjs bin/node-flags.mjs bin/entrypoint.sh bin/
 COPY machines machines
 COPY src src
 COPY crds crds
 COPY charts charts
-RUN npm run -s build \
+# `npm run` would use the Node.js that package.json installs for development.
+RUN node tools/bundle.ts \
  && mkdir -p /image/bin /image/lib/haptic \
- && cp node_modules/node-linux-*/bin/node /image/bin/node \
  && cp -R bin charts crds dist package.json /image/lib/haptic/ \
  && rm -f /image/lib/haptic/dist/meta.json \
  && ln -s ../lib/haptic/bin/haptic.mjs /image/bin/haptic \
  && mv /image/lib/haptic/bin/entrypoint.sh /image/bin/haptic-entrypoint \
  && chmod -R a+rX /image
 
-FROM ${HAPROXY_IMAGE}
+FROM ${HAPROXY_IMAGE:-default-haproxy}
 USER root
 # Copies that can bind ports below 1024 without root. The originals get no file capability, because a container that
 # drops it could not start them. The shell that starts HAProxy needs it too: without privilege escalation, a program
@@ -49,6 +59,7 @@ LABEL org.opencontainers.image.title="haptic" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}" \
       org.opencontainers.image.created="${CREATED}"
+COPY --from=runtime /usr/local/bin/node /usr/local/bin/
 COPY --from=build /image/ /usr/local/
 COPY LICENSE /usr/local/lib/haptic/
 RUN haproxy -v && HAPTIC_EXEC=1 haptic version
