@@ -18,14 +18,41 @@ jobs:
       image: node:24-bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
         env:
           DIAGRAMS_BASE: ${{ github.event.pull_request.base.sha }}
+
+  # A new user's machine: Ubuntu without HAProxy, no root, and the oldest Node.js that the README allows.
+  readme:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 20
+      - run: npm ci
+      - name: Request the demo Ingress
+        shell: bash
+        run: |
+          set -m
+          npm run dev </dev/null &
+          dev=$!
+          until curl -s -H 'Host: demo.localhost' http://127.77.0.11:8080/ | grep '"pod":"web-'; do
+            kill -0 "$dev"
+            sleep 1
+          done
+          kill -INT -- "-$dev"
+          wait
+      - run: npm test

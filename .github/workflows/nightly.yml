@@ -22,14 +22,14 @@ jobs:
         - /lib/modules:/lib/modules:ro
     steps:
       # The upgrade tests build earlier commits.
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
           cache: false
@@ -37,7 +37,7 @@ jobs:
         run: |
           apt-get update
           apt-get install -y --no-install-recommends chromium lua-check iproute2 wrk nghttp2-client containerd runc \
-            containernetworking-plugins nftables iptables conntrack socat buildah debootstrap patchelf python3-venv python3-pip kmod
+            containernetworking-plugins nftables iptables conntrack socat buildah skopeo debootstrap patchelf python3-venv python3-pip kmod
       - name: Let the real node filter the traffic on its pods' bridge
         run: test -e /proc/sys/net/bridge || modprobe br_netfilter
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

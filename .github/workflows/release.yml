@@ -1,4 +1,4 @@
-# Builds a tagged release and attaches its files to the workflow run. See docs/development/releasing.md.
+# Publishes a tag's image and chart in the repository owner's registry. See docs/development/releasing.md.
 name: Release
 
 on:
@@ -7,6 +7,14 @@ on:
 
 permissions:
   contents: read
+
+env:
+  REGISTRY: ghcr.io/${{ github.repository_owner }}
+
+# `${REGISTRY,,}` needs bash. An owner's name can have capitals, and an image's cannot.
+defaults:
+  run:
+    shell: bash
 
 jobs:
   ci:
@@ -20,13 +28,14 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
-      - uses: azure/setup-helm@v4
+          package-manager-cache: false
+      - uses: azure/setup-helm@v5
       - name: Install buildah and the emulator for arm64
         run: sudo apt-get update && sudo apt-get install -y buildah qemu-user-static
       - run: npm ci
@@ -39,9 +48,47 @@ jobs:
           for value in .cache.varnish.image .rateLimit.shared.managedStore.image; do
             docker pull "$(yq "$value" charts/haptic/values.yaml)"
           done
-      - run: npm run -s release -- "${GITHUB_REF_NAME#v}" --platform linux/amd64,linux/arm64
-      - uses: actions/upload-artifact@v4
+      - name: Build
+        run: >-
+          npm run -s release -- "${GITHUB_REF_NAME#v}" --platform linux/amd64,linux/arm64 --registry "${REGISTRY,,}"
+          "--build-flag=--label=org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      - uses: actions/upload-artifact@v7
         with:
           name: haptic-${{ github.ref_name }}
           path: release/
           if-no-files-found: error
+
+  # Only this job can write, and it runs no code of the repository or its packages.
+  publish:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: write
+      packages: write
+    steps:
+      - uses: actions/download-artifact@v8
+        with:
+          name: haptic-${{ github.ref_name }}
+      - uses: azure/setup-helm@v5
+      - name: Check the files
+        run: sha256sum --check SHA256SUMS
+      - name: Log in
+        env:
+          TOKEN: ${{ github.token }}
+        run: |
+          skopeo login "${REGISTRY%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+          helm registry login "${REGISTRY%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+      - name: Push the image, then the chart that names it
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          skopeo copy --all --preserve-digests --retry-times 3 \
+            "oci-archive:haptic-image-$version.tar" "docker://${REGISTRY,,}/haptic:$version"
+          helm push "haptic-chart-$version.tgz" "oci://${REGISTRY,,}/charts"
+      - name: Create the GitHub release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
+        run: |
+          gh release create "$GITHUB_REF_NAME" ./* --repo "$GITHUB_REPOSITORY" --verify-tag --prerelease="$IS_PRERELEASE" \
+            --notes "Chart: \`oci://${REGISTRY,,}/charts/haptic\`. Changes: $GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md"

@@ -1,7 +1,7 @@
 /** Container images for the real node, built without a daemon or a registry. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { cp, mkdir, mkdtemp, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
+import { appendFile, cp, mkdir, mkdtemp, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { cacheFolder } from "./index.ts";
@@ -27,18 +27,44 @@ async function buildah(...args: readonly string[]): Promise<string> {
   return (await run("buildah", [...storage, ...args], { maxBuffer: 1 << 26 })).stdout.trim();
 }
 
-/** Flags for `buildah bud` that select base images made from Debian packages. */
-export async function localBuildFlags(): Promise<string[]> {
+const BUILD_FLAGS = ["--isolation=chroot", "--layers", "--pull-never", "--timestamp=0"];
+
+/** The Dockerfile's build arguments, as `NAME=IMAGE`, for base images made from Debian packages. */
+async function localBases(): Promise<string[]> {
   const { stdout } = await run(
     join(here, "image/bases.sh"),
     [cacheFolder("haproxy", "3.4"), resolve(process.execPath, "../..")],
     { env: { ...process.env, ROOTFS: cacheFolder("debian", "bookworm"), IMAGES: store }, maxBuffer: 1 << 26 },
   );
-  const bases = stdout
-    .trim()
-    .split("\n")
-    .map((base) => `--build-arg=${base}`);
-  return ["--isolation=chroot", "--layers", "--pull-never", "--timestamp=0", ...bases];
+  return stdout.trim().split("\n");
+}
+
+/** Flags for `buildah bud` that select the local base images. */
+export async function localBuildFlags(): Promise<string[]> {
+  return [...BUILD_FLAGS, ...(await localBases()).map((base) => `--build-arg=${base}`)];
+}
+
+/**
+ * Gives the local base images the names of the Dockerfile's defaults, and returns flags for `buildah bud`. Both
+ * architectures hold this machine's programs. To tell them apart, `node` ends with the architecture's name.
+ */
+export async function imitateDefaultBases(): Promise<string[]> {
+  const dockerfile = await readFile(join(root, "Dockerfile"), "utf8");
+  for (const argument of await localBases()) {
+    const [program, base] = argument.toLowerCase().split("_image=");
+    const [list] = new RegExp(`docker.io/library/${program}:\\S+`).exec(dockerfile);
+    await buildah("manifest", "rm", list).catch(() => undefined);
+    await buildah("manifest", "create", list);
+    for (const architecture of ["amd64", "arm64"]) {
+      const container = await buildah("from", "--pull-never", base);
+      if (program === "node")
+        await appendFile(join(await buildah("mount", container), "usr/local/bin/node"), architecture);
+      await buildah("config", `--arch=${architecture}`, container);
+      await buildah("commit", "--quiet", "--rm", "--timestamp=0", container, `${base}-${architecture}`);
+      await buildah("manifest", "add", list, `containers-storage:${base}-${architecture}`);
+    }
+  }
+  return BUILD_FLAGS;
 }
 
 /** Environment variables that make a plain `buildah` use the private store. Writes a file to `folder`. */

@@ -7,12 +7,15 @@ import {
   existsSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   renameSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImageRepository } from "./registry.ts";
+import { type ImagePrograms, type Sbom, toImageSbom } from "./sbom.ts";
 
 export interface ReleaseOptions {
   readonly version: string;
@@ -20,6 +23,8 @@ export interface ReleaseOptions {
   readonly output: string;
   /** Such as `linux/amd64,linux/arm64`; the host's platform by default. */
   readonly platforms: string | undefined;
+  /** Where the image will be published, such as `ghcr.io/example`. */
+  readonly registry: string | undefined;
   /** Further flags for `buildah bud`. */
   readonly buildFlags: readonly string[];
 }
@@ -46,7 +51,36 @@ function copyTrackedFiles(root: string, source: string): void {
   }
 }
 
-function buildImage(root: string, source: string, { version, output, platforms, buildFlags }: ReleaseOptions): void {
+/** Runs the image's programs for their versions, because build flags can replace both base images. */
+function inspectPrograms(cwd: string, image: string, platforms: string | undefined): ImagePrograms {
+  const platform = platforms === undefined ? [] : [`--platform=${platforms.split(",")[0]}`];
+  const container = capture(cwd, "buildah", "from", "--pull-never", ...platform, image);
+  const versionOf = (program: string): string => {
+    const text = capture(cwd, "buildah", "run", "--isolation=chroot", "--user=0", container, "--", program, "-v");
+    const version = /\d+\.\d+\S*/.exec(text)?.[0];
+    if (version === undefined) throw new Error(`\`${program} -v\` printed no version in the image: ${text}`);
+    return version;
+  };
+  try {
+    return { node: versionOf("node"), haproxy: versionOf("haproxy") };
+  } finally {
+    run(cwd, "buildah", "rm", container);
+  }
+}
+
+function buildChart(source: string, { version, output, registry }: ReleaseOptions): void {
+  const values = join(source, "charts/haptic/values.yaml");
+  if (registry !== undefined) writeFileSync(values, setImageRepository(readFileSync(values, "utf8"), registry));
+  run(source, "helm", "package", "charts/haptic", `--destination=${output}`);
+  // Helm and npm give their archives the same name.
+  renameSync(join(output, `haptic-${version}.tgz`), join(output, `haptic-chart-${version}.tgz`));
+}
+
+function buildImage(
+  root: string,
+  source: string,
+  { version, output, platforms, buildFlags }: ReleaseOptions,
+): ImagePrograms {
   const isDirty = capture(root, "git", "status", "--porcelain", "--untracked-files=no") !== "";
   const revision = capture(root, "git", "rev-parse", "HEAD") + (isDirty ? "-dirty" : "");
   const created = capture(root, "git", "log", "-1", "--format=%cI");
@@ -60,6 +94,7 @@ function buildImage(root: string, source: string, { version, output, platforms, 
     run(source, "buildah", "bud", `--manifest=${list}`, ...flags, ".");
     const archive = `oci-archive:${join(output, `haptic-image-${version}.tar`)}:localhost/haptic:${version}`;
     run(source, "buildah", "manifest", "push", "--quiet", "--all", list, archive);
+    return inspectPrograms(source, list, platforms);
   } finally {
     run(source, "buildah", "manifest", "rm", list);
   }
@@ -84,14 +119,13 @@ export async function buildArtifacts(root: string, options: ReleaseOptions): Pro
   const source = join(scratch, "haptic");
   try {
     copyTrackedFiles(root, source);
-    // Helm and npm give their archives the same name.
-    run(source, "helm", "package", "charts/haptic", `--destination=${output}`);
-    renameSync(join(output, `haptic-${version}.tgz`), join(output, `haptic-chart-${version}.tgz`));
+    buildChart(source, options);
     // Development dependencies are listed too, because the playground's page bundles some.
     const sbom = capture(source, "npm", "sbom", "--sbom-format=cyclonedx", "--package-lock-only");
     writeFileSync(join(output, `haptic-${version}.cdx.json`), `${sbom}\n`);
     run(source, "npm", "pack", "--silent", `--pack-destination=${output}`);
-    buildImage(root, source, options);
+    const imageSbom = toImageSbom(JSON.parse(sbom) as Sbom, buildImage(root, source, options));
+    writeFileSync(join(output, `haptic-image-${version}.cdx.json`), `${JSON.stringify(imageSbom, null, 2)}\n`);
     return await writeChecksums(output);
   } finally {
     rmSync(scratch, { recursive: true, force: true });

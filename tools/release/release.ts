@@ -1,21 +1,23 @@
-/** `npm run release`: sets the version and builds the package, chart, image, SBOM and checksums. Publishes nothing. */
+/** `npm run release`: sets the version and builds the package, chart, image, SBOMs and checksums. Publishes nothing. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { Command } from "commander";
 import { buildArtifacts } from "./artifacts.ts";
+import { checkRegistry } from "./registry.ts";
 import { setVersion } from "./version.ts";
 
 interface Flags {
   readonly output?: string;
   readonly platform?: string;
+  readonly registry?: string;
   readonly buildFlag: readonly string[];
   readonly versionOnly?: boolean;
 }
 
 const root = resolve(import.meta.dirname, "../..");
 
-/** The platforms for which package.json has a Node.js runtime. */
+/** The platforms that HAPTIC supports. */
 const PLATFORMS = ["linux/amd64", "linux/arm64"];
 
 const collect = (value: string, previous: string[]): string[] => [...previous, value];
@@ -47,11 +49,12 @@ async function release(version: string, flags: Flags): Promise<void> {
   if (flags.versionOnly) return updateVersion(version);
   const output = resolve(flags.output ?? resolve(root, "release"));
   if (flags.platform !== undefined) checkPlatforms(flags.platform);
+  if (flags.registry !== undefined) checkRegistry(flags.registry);
   checkOutput(output);
   checkPrograms();
   updateVersion(version);
   mkdirSync(output, { recursive: true });
-  const options = { version, output, platforms: flags.platform, buildFlags: flags.buildFlag };
+  const options = { version, output, platforms: flags.platform, registry: flags.registry, buildFlags: flags.buildFlag };
   process.stdout.write(await buildArtifacts(root, options));
 }
 
@@ -60,6 +63,7 @@ await new Command("npm run release --")
   .option("--version-only", "set the version and build nothing")
   .option("--output <folder>", "an empty or new folder for the files (default: release/)")
   .option("--platform <list>", "image platforms, such as linux/amd64,linux/arm64 (default: this host's)")
+  .option("--registry <prefix>", "such as ghcr.io/example; the chart's default image becomes PREFIX/haptic")
   .option("--build-flag <flag>", "a flag for `buildah bud`; repeatable", collect, [])
   .action(release)
   .parseAsync()

@@ -6,6 +6,7 @@ import { join, resolve } from "node:path";
 import { test } from "uvu";
 import { parse } from "yaml";
 import manifest from "../../../package.json" with { type: "json" };
+import { checkRegistry, setImageRepository } from "../../../tools/release/registry.ts";
 import { setVersion, VERSION_PATTERNS } from "../../../tools/release/version.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -43,11 +44,12 @@ test("setting the release version fails and leaves package.json unchanged if the
   assert.equal(read("package.json"), read("package.json", root));
 });
 
-test("the release command reports a bad platform, a bad output folder or missing tools before it writes files", () => {
+test("the release command reports a bad platform, registry or output folder, or missing tools before it writes files", () => {
   const output = join(copy, "new");
   const cases = [
     [["--output", output, "--platform", "linux/amd64,linux/sparc"], /"linux\/sparc" is not supported/],
     [["--output", join(copy, "Dockerfile")], /Dockerfile is not a folder/],
+    [["--output", output, "--registry", "oci://example.com"], /--registry: "oci:\/\/example.com" is not/],
     [["--output", copy], /is not empty/],
     [["--output", output, "--platform", "linux/amd64,linux/arm64/v8"], /Not found on PATH: git, helm, buildah/],
   ];
@@ -70,6 +72,19 @@ test("the Dockerfile and .dockerignore include every script that the bundler run
     assert.ok(copied.includes(tool), `Dockerfile lacks ${tool}`);
     assert.ok(read(".dockerignore", root).includes(`!${tool}\n`), `.dockerignore lacks ${tool}`);
   }
+});
+
+test("a registry is a host with an optional port and a path in lower case", () => {
+  for (const good of ["ghcr.io/some-owner", "localhost:5000", "example.com/a/b_c"]) checkRegistry(good);
+  for (const bad of ["", "ghcr.io/Owner", "ghcr.io/", "ghcr.io/a:1", "ghcr.io/a b", "ghcr.io/a\n"])
+    assert.throws(() => checkRegistry(bad), /is not a registry/, bad);
+});
+
+test("a published chart's values differ only in the image repository", () => {
+  const before = read("charts/haptic/values.yaml", root);
+  const after = setImageRepository(before, "ghcr.io/example");
+  assert.equal(parse(after).image.repository, "ghcr.io/example/haptic");
+  assert.equal(after.replace("ghcr.io/example/haptic", ""), before);
 });
 
 test.run();

@@ -11,6 +11,7 @@ import { missingPrograms, programPath } from "../../parts/programs.ts";
 import { needing } from "../../support/skip.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
+const read = (path: string) => parse(readFileSync(resolve(root, path), "utf8"));
 const workflows = globSync(".github/workflows/*.yml", { cwd: root }).map((file) => resolve(root, file));
 
 needing(test, missingPrograms("actionlint"))("actionlint accepts the workflows", () => {
@@ -27,13 +28,37 @@ test("the workflows, .ci/run and the scripts call only scripts that exist", () =
 });
 
 test("the release workflow builds only after the checks and the full test suite, with no skips allowed", () => {
-  const read = (path: string) => parse(readFileSync(resolve(root, path), "utf8"));
   const { jobs } = read(".github/workflows/release.yml");
   const commands = jobs.build.needs
     .flatMap((name: string) => Object.values(read(jobs[name].uses).jobs))
     .flatMap(({ steps }) => steps.map(({ run }) => run));
   const required = new Set([".ci/run", "npm run test:full -- --strict"]);
   assert.deepEqual(required.difference(new Set(commands)), new Set());
+});
+
+test("only the job that publishes a built release has a token that can write", () => {
+  const writers = workflows
+    .map(read)
+    .flatMap(({ permissions, jobs }) =>
+      Object.entries(jobs).filter(([, job]) => Object.values(job.permissions ?? permissions).includes("write")),
+    );
+  assert.deepEqual(
+    writers.map(([name, { needs }]) => [name, needs]),
+    [["publish", "build"]],
+  );
+});
+
+test("a CI job runs the README's first commands outside a container", () => {
+  const page = readFileSync(resolve(root, "README.md"), "utf8");
+  const [, block] = /^```sh\n(.*?)\n```/ms.exec(page);
+  const [request] = /(?<=^\$ )curl .*/m.exec(page);
+  const { container, steps } = read(".github/workflows/ci.yml").jobs.readme;
+  assert.equal(container, undefined);
+  for (const command of [...block.replaceAll(/ +#.*/g, "").split("\n"), request])
+    assert.ok(
+      steps.some(({ run }) => run?.includes(command)),
+      command,
+    );
 });
 
 test.run();
