@@ -19,6 +19,7 @@ export {
   locateHaproxy,
   type HaproxySource,
 } from "./binary/locate.ts";
+export { loadsLua } from "./binary/inspect.ts";
 export { haproxyEnvironment } from "./binary/environment.ts";
 export { maskMessage, maskWords } from "./messages/mask.ts";
 export { hideSecrets } from "./messages/secrets.ts";

@@ -43,6 +43,11 @@ function summarize(entries: readonly string[], files: readonly PlanFile[]): Hapr
 
 /** The alerts of a rejected configuration or command, or all of the output if there are none. */
 export function summarizeRejection(output: string, files: readonly PlanFile[] = []): HaproxyMessage {
+  // Every use of a Lua function has an alert too, and those would hide the cause.
+  if (/^\[ALERT\][^'\n]*unknown keyword 'lua-load(-per-thread)?' in 'global' section/m.test(output)) {
+    const message = "this HAProxy was built without Lua, which the configuration needs";
+    return { message, unmasked: () => message };
+  }
   const entries = splitOutput(output);
   const alerts = entries.filter((entry) => entry.startsWith("[ALERT]"));
   return summarize(alerts.length > 0 ? alerts : entries, files);
