@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
+import { HaproxyNotFoundError } from "../src/common/errors.ts";
 import { cacheFolder } from "../src/haproxy/binary/locate.ts";
 import { findAffected } from "./support/runner/affected.ts";
 import { listChanged, watchFiles } from "./support/runner/changes.ts";
@@ -57,10 +58,13 @@ async function runTests(
   { tier, jobs, json, strict, allowMissing = [] }: Options,
 ): Promise<boolean> {
   const needed = new Set(tests.flatMap((test) => [...test.needs, ...(tier === "full" ? test.fullNeeds : [])]));
+  if (allowMissing.some((name) => /^haproxy/i.test(name))) needed.delete("haproxy");
   if (needed.size > 0) await (await import("./support/runner/provide.ts")).provideParts(needed, tier);
 
   const env: NodeJS.ProcessEnv = {
     HAPTIC_TEST_TIER: tier,
+    // A test must not contact a public registry.
+    HAPTIC_NO_DOWNLOAD: "1",
     // Without the cache, every process would strip the types of the same sources again.
     NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? join(cacheFolder(process.env), "compile-cache"),
   };
@@ -76,9 +80,9 @@ async function runTests(
   const rows = results.flatMap((result) => result.rows);
   if (rows.length > 0) printRows(rows);
   if (json !== undefined) writeFileSync(json, `${JSON.stringify(rows, null, 2)}\n`);
-  if (!strict && tier !== "ci") return printSummary(results);
   const allowed = strict ? allowMissing : [...PRIVILEGES, ...allowMissing];
-  return printSummary(results.map((result) => failMissingParts(result, allowed)));
+  const required = strict || tier === "ci" ? /./ : /^needs HAProxy/;
+  return printSummary(results.map((result) => failMissingParts(result, required, allowed)));
 }
 
 /**
@@ -148,5 +152,9 @@ await new Command("npm test --")
   .parseAsync()
   .catch((error: Error) => {
     console.error(error.message);
+    if (error instanceof HaproxyNotFoundError)
+      console.error(
+        "  The tests need Linux and HAProxy: see docs/reference/haproxy-binary.md, or use the devcontainer.",
+      );
     process.exitCode = 2;
   });

@@ -17,4 +17,6 @@ export function testHaproxy(version: HaproxyVersion): string | undefined {
 
 /** The skip reason for tests that need this HAProxy version, or undefined if it is installed. */
 export const missingHaproxy = (version: HaproxyVersion): string | undefined =>
-  testHaproxy(version) === undefined ? `needs HAProxy ${version}, which could not be installed here` : undefined;
+  testHaproxy(version) === undefined
+    ? `needs HAProxy ${version}, which HAPTIC_TEST_HAPROXY=${version} downloads`
+    : undefined;

@@ -2,6 +2,7 @@
  * Skips tests that this machine cannot run, and lists them with the reason. The runner fails a file that skips a test
  * in any other way.
  */
+import { spawnSync } from "node:child_process";
 import type { Test } from "uvu";
 import { skips } from "./report.ts";
 
@@ -29,4 +30,10 @@ export function needing<T>(test: Test<T>, missing: string | undefined): Test<T> 
 /** The skip reason for tests that need root, or undefined when running as root. */
 export function missingRoot(): string | undefined {
   return process.getuid?.() === 0 ? undefined : "needs root";
+}
+
+/** The skip reason for tests that need these programs on PATH, or undefined if all are there. */
+export function missingTools(...programs: string[]): string | undefined {
+  const absent = programs.filter((program) => spawnSync("sh", ["-c", 'command -v "$0"', program]).status !== 0);
+  return absent.length === 0 ? undefined : `needs ${absent.join(", ")}`;
 }

@@ -12,6 +12,7 @@ import { writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import { createKubeClient, directConnection, type KubeClient } from "../../../src/kube/index.ts";
 import type { Plane } from "../../cluster/kube/plane.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { clusterVersion } from "../../support/tier.ts";
 import { eventually } from "../../support/poll.ts";
 import {
   type Identities,
@@ -101,7 +102,13 @@ export class InProcessCluster {
 
   /** Starts HAProxy and its agent, and creates a running Pod for them. */
   async startPod(name: string, address: string, options: Partial<PodOptions> = {}): Promise<Pod> {
-    const pod = await startPod({ binary: testHaproxy("3.4")!, address, identities: this.identities, name, ...options });
+    const pod = await startPod({
+      binary: testHaproxy(clusterVersion)!,
+      address,
+      identities: this.identities,
+      name,
+      ...options,
+    });
     this.#pods.push(pod);
     await this.admin.create(PODS, {
       apiVersion: "v1",
@@ -124,7 +131,7 @@ export class InProcessCluster {
       namespace: NAMESPACE,
       configName: CONFIG.name,
       agents: { tls: { dir: this.identities.controllerDir, serverName: SERVER_NAME } },
-      haproxyBinary: testHaproxy("3.4")!,
+      haproxyBinary: testHaproxy(clusterVersion)!,
       log: pino({ level: process.env["TEST_LOG"] ?? "silent", base: { replica: options.identity } }),
       ...options,
     });

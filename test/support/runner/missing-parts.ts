@@ -1,17 +1,17 @@
 /**
  * In the `ci` tier and with `--strict`, a test that was skipped for a missing "part" (an external dependency, such as
- * helm) is a failure.
+ * helm) is a failure. One that lacks HAProxy is a failure in every tier.
  */
 import type { FileResult } from "./execute.ts";
 
 /** Privileges cannot be installed, so the `ci` tier skips tests that lack them. */
 export const PRIVILEGES = ["needs root", "needs a network namespace"];
 
-/** Turns skips into failures, except those whose reason mentions one of the `allowed` parts. */
-export function failMissingParts(result: FileResult, allowed: readonly string[]): FileResult {
+/** Turns a skip into a failure if its reason matches `required` and mentions none of the `allowed` parts. */
+export function failMissingParts(result: FileResult, required: RegExp, allowed: readonly string[]): FileResult {
   const excuses = allowed.filter((name) => name !== "").map((name) => name.toLowerCase());
   const { kept = [], failing = [] } = Object.groupBy(result.skips, ({ reason }) =>
-    excuses.some((name) => reason.toLowerCase().includes(name)) ? "kept" : "failing",
+    !required.test(reason) || excuses.some((name) => reason.toLowerCase().includes(name)) ? "kept" : "failing",
   );
   const complaints = [...new Set(failing.map(({ reason }) => reason))].map(
     (reason) => `${reason}. Install the part, or name it with --allow-missing`,

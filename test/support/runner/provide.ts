@@ -1,6 +1,6 @@
 /**
  * Installs the "parts" (external dependencies, such as HAProxy or helm) that the selected test files need. A test whose
- * part is unavailable skips itself.
+ * part is unavailable skips itself, but no test runs without HAProxy.
  */
 import { installableVersions, locateHaproxy } from "../../../src/haproxy/index.ts";
 import { provideAioquic } from "../../parts/aioquic.ts";
@@ -13,24 +13,45 @@ import { provideSpop } from "../../parts/spop.ts";
 import { provideVarnish } from "../../parts/varnish.ts";
 import { provideXdsProtos } from "../../parts/xds-protos.ts";
 import { type HaproxyVersion, haproxyVariable, testHaproxy } from "../parts.ts";
-import { clusterVersion } from "../tier.ts";
-import { type Part, PARTS, type Tier } from "./directives.ts";
+import { oneOf, type Part, PARTS, type Tier } from "./directives.ts";
 
+const search = { needsLua: true, environment: process.env, say: console.log };
+
+/** Throws HaproxyNotFoundError. */
 export async function provideHaproxy(versions: readonly HaproxyVersion[]): Promise<void> {
-  for (const version of versions.filter((version) => testHaproxy(version) === undefined)) {
-    try {
-      const { path } = await locateHaproxy({ wanted: version, environment: process.env, say: console.log });
-      process.env[haproxyVariable(version)] = path;
-    } catch (error) {
-      console.log(`HAProxy ${version} is unavailable: ${(error as Error).message}`);
-    }
+  for (const version of versions) {
+    if (testHaproxy(version) === undefined)
+      process.env[haproxyVariable(version)] = (await locateHaproxy({ ...search, wanted: version })).path;
   }
+}
+
+/** The supported version in `HAPTIC_HAPROXY`, else the newest on PATH or in the cache. */
+async function findInstalledVersion(): Promise<HaproxyVersion | undefined> {
+  const named = process.env["HAPTIC_HAPROXY"];
+  for (const wanted of [...(named ? [named] : []), ...installableVersions]) {
+    const found = await locateHaproxy({ ...search, wanted, install: false }).catch(() => undefined);
+    const version = installableVersions.find((each) => found?.version.startsWith(`${each}.`));
+    if (version === undefined) continue;
+    process.env[haproxyVariable(version)] = found!.path;
+    console.log(`HAProxy ${found!.version} (${found!.path})`);
+    return version;
+  }
+  return undefined;
+}
+
+/** The fast tier runs on any supported version. Many tests of the higher tiers require 3.4. */
+async function selectHaproxyVersions(tier: Tier): Promise<readonly HaproxyVersion[]> {
+  if (tier === "full") return installableVersions;
+  const installed = tier === "fast" && !process.env["HAPTIC_TEST_HAPROXY"] ? await findInstalledVersion() : undefined;
+  if (installed !== undefined && installed !== "3.4") process.env["HAPTIC_TEST_HAPROXY"] = installed;
+  const version = oneOf(installableVersions, process.env["HAPTIC_TEST_HAPROXY"] || "3.4", "HAPTIC_TEST_HAPROXY");
+  return tier === "fast" ? [version] : ["3.4", version];
 }
 
 export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promise<void> {
   const options = { compile: tier !== "fast" };
   const providers: Record<Part, () => Promise<unknown>> = {
-    haproxy: () => provideHaproxy(tier === "full" ? installableVersions : ["3.4", clusterVersion]),
+    haproxy: async () => provideHaproxy(await selectHaproxyVersions(tier)),
     kubernetes: () => providePrograms(CONTROL_PLANE, options),
     kubectl: () => providePrograms(["kubectl"], options),
     helm: () => providePrograms(["helm"], options),

@@ -7,6 +7,7 @@ import * as assert from "uvu/assert";
 import { haproxyEnvironment } from "../../../src/haproxy/binary/environment.ts";
 import { createSpawner, summarizeRejection } from "../../../src/haproxy/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { clusterVersion } from "../../support/tier.ts";
 
 test("in a Kubernetes pod, HAProxy's environment is built only from PATH and the HAPTIC_HAPROXY_ENV_* variables", () => {
   const env = { PATH: "/bin", OTHER: "1", HAPTIC_HAPROXY_ENV_MAXCONN: "10" };
@@ -20,7 +21,11 @@ test("haproxy -c expands the environment variables passed to it, and its errors 
   const spawner = createSpawner();
   const check = (variable: string) => {
     writeFileSync(join(cwd, "cfg"), `frontend a\n bind 127.0.0.1:8080\n mode "$${variable}"\n`);
-    return spawner.run({ command: [testHaproxy("3.4"), "-c", "-f", "cfg"], cwd, signal: new AbortController().signal });
+    return spawner.run({
+      command: [testHaproxy(clusterVersion), "-c", "-f", "cfg"],
+      cwd,
+      signal: new AbortController().signal,
+    });
   };
   assert.is((await check("MODE")).code, 0);
   const { message, unmasked } = summarizeRejection((await check("PASSWORD")).output);

@@ -1,12 +1,9 @@
-// runner: needs haproxy
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
-import { needing } from "../../support/skip.ts";
 
 const tests = resolve(import.meta.dirname, "../..");
 const folder = mkdtempSync(join(tmpdir(), "haptic-runner-"));
@@ -20,6 +17,7 @@ function run(missing: string, args: readonly string[], environment = {}) {
     `import { test } from "${import.meta.resolve("uvu")}";
      import { missingHaproxy } from "${tests}/support/parts.ts";
      import { needing } from "${tests}/support/skip.ts";
+     import { clusterVersion } from "${tests}/support/tier.ts";
      test("plain", () => {});
      needing(test, ${missing})("with a part", () => {});
      test.run();`,
@@ -49,15 +47,24 @@ test("with --strict, a test that lacks a required tool or root privileges fails 
   assert.equal(run('"needs root"', ["--tier=ci", "--strict"]), failed);
 });
 
-needing(test, missingHaproxy("3.4"))("tests use an HAProxy on PATH when the cache is empty", () => {
-  mkdirSync(join(folder, "bin"));
-  symlinkSync(testHaproxy("3.4")!, join(folder, "bin", "haproxy"));
-  const environment = {
-    XDG_CACHE_HOME: join(folder, "cache"),
-    PATH: [join(folder, "bin"), process.env["PATH"]].join(delimiter),
-    HAPTIC_FOUND_HAPROXY_3_4: undefined,
-  };
-  assert.equal(run('missingHaproxy("3.4")', [], environment), [0, "2 passed, 0 failed, 0 skipped"]);
+const emptyMachine = {
+  ...Object.fromEntries(Object.keys(process.env).flatMap((name) => (/HAPROXY/.test(name) ? [[name, undefined]] : []))),
+  XDG_CACHE_HOME: join(folder, "cache"),
+  PATH: join(folder, "nothing"),
+  HAPTIC_NO_DOWNLOAD: "1",
+};
+
+test("the fast tier uses the supported HAProxy on PATH, and fails a test that needs another version", () => {
+  const PATH = join(folder, "bin");
+  mkdirSync(PATH);
+  writeFileSync(join(PATH, "haproxy"), "#!/bin/sh\necho HAProxy version 3.2.9", { mode: 0o755 });
+  const environment = { ...emptyMachine, PATH };
+  assert.equal(run("missingHaproxy(clusterVersion)", [], environment), [0, "2 passed, 0 failed, 0 skipped"]);
+  assert.equal(run('missingHaproxy("3.4")', [], environment), [1, "1 passed, 1 failed, 0 skipped"]);
+});
+
+test("without HAProxy, the run fails before any test", () => {
+  assert.equal(run("missingHaproxy(clusterVersion)", [], emptyMachine), [2, ""]);
 });
 
 test.run();
