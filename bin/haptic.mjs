@@ -85,17 +85,6 @@ if (!node) {
   );
 }
 
-if (
-  process.argv[2] === "dev" &&
-  process.platform !== "linux" &&
-  !process.argv.some((word) => /^(-h|--help)$/.test(word))
-) {
-  fail([
-    "haptic dev needs Linux. To run it in a container, from a checkout:",
-    `  docker run --rm -it -v "$PWD:/haptic" -v /haptic/node_modules -w /haptic node:24-trixie sh -c 'npm ci && npm run dev'`,
-  ]);
-}
-
 // A checkout runs the TypeScript sources directly. The npm package and the image contain a bundle, because Node refuses
 // to strip types under node_modules.
 const source = join(home, "src", "main.ts");

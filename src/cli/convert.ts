@@ -1,12 +1,12 @@
 /** `haptic convert`: turns Ingresses into Gateway API objects, and checks that both behave the same. */
 import { UsageError } from "../common/errors.ts";
-import { locateHaproxy } from "../haproxy/index.ts";
 import { convert } from "./convert/conversion.ts";
 import { formatObjects, formatReport } from "./convert/format.ts";
 import { readCluster, readFiles } from "./convert/input.ts";
 import { Installation } from "./convert/installation.ts";
 import type { Reference } from "./convert/types.ts";
 import { withCluster } from "./input/cluster.ts";
+import { findHaproxy } from "./input/haproxy.ts";
 import { suggestSettings } from "./migrate/check.ts";
 import { foreignPattern, loadRules } from "./migrate/input.ts";
 import { readSettings } from "./migrate/values.ts";
@@ -72,7 +72,7 @@ export const command = defineCommand({
       (members.length + library.length > 0
         ? { libraries: library, extraContext: {} }
         : await suggestSettings(input, rules, { classes, namespace }));
-    const haproxy = await locateHaproxy({ wanted: flags.haproxy, environment: process.env, say, install: true });
+    const haproxy = await findHaproxy(flags.haproxy, { needsLua: true });
     const installation = await Installation.open({
       input,
       isFromFiles: file.length > 0,

@@ -13,9 +13,10 @@ import {
   startDevCluster,
   STARTUP_TIMEOUT_MS,
 } from "../devcluster/index.ts";
-import { HapticError, messageOf, UsageError } from "../common/errors.ts";
+import { DevClusterError, HapticError, messageOf, UsageError } from "../common/errors.ts";
 import { packagePath } from "../common/package-path.ts";
-import { haproxyFlag, inspectFlag, integer, milliseconds, libraryFlag } from "./program/flags.ts";
+import { containerHint } from "./container/hint.ts";
+import { haproxyFlag, inspectFlag, integer, ipv4Address, milliseconds, libraryFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";
 
@@ -28,7 +29,7 @@ const flagSpecs = {
   "crd-name": { value: "name", help: "HAProxyTemplateConfig to use if the directory has several" },
   haproxy: {
     ...haproxyFlag,
-    help: "HAProxy binary, or 3.4, 3.2 or 3.0 (default: HAPTIC_HAPROXY, PATH, else 3.4 installed in the cache)",
+    help: "HAProxy binary, or 3.4, 3.2 or 3.0 (default: HAPTIC_HAPROXY, PATH, the cache, else a download of 3.4)",
   },
   pods: { value: "count", default: "2", parse: integer(1, 8), help: "Number of HAProxy pods, 1 to 8" },
   controllers: { value: "count", default: "1", parse: integer(1, 3), help: "Number of controller replicas, 1 to 3" },
@@ -39,6 +40,17 @@ const flagSpecs = {
     parse: integer(1, 65_535),
     help: "Frontend port for readiness probes",
   },
+  listen: {
+    value: "address",
+    parse: ipv4Address,
+    help: "Also serve the first pod's traffic and the live page, which has no login, on this address; never the Kubernetes API",
+  },
+  "listen-port": {
+    value: "port",
+    multiple: true,
+    parse: integer(1, 65_535),
+    help: "A port for --listen besides --http-port and 8443, such as a Gateway's",
+  },
   "startup-timeout": {
     value: "duration",
     default: `${STARTUP_TIMEOUT_MS / 1_000}s`,
@@ -47,7 +59,7 @@ const flagSpecs = {
   },
   "no-webhook": { help: "Do not register the admission webhook" },
   inspect: inspectFlag,
-  once: { help: "Run a smoke test (traffic, scaling, a new host) and exit within 50 s" },
+  once: { help: "Run a smoke test (traffic, scaling, a new host) and exit within 50 s, plus any download" },
   json: { help: "Print one JSON object per line" },
   keep: { help: "Keep the temporary directory with the configuration, certificates and kubeconfig" },
   verbose: { help: "Print the output of all processes" },
@@ -108,7 +120,10 @@ async function smokeTest(cluster: DevCluster, sink: OutputSink, stopped: Promise
   const startMs = age();
   sink.line(`live after ${Math.round(startMs)} ms; running the smoke test`, { type: "live", startMs });
   const late = new Promise<string>((done) => {
-    setTimeout(() => done("the smoke test timed out"), Math.max(0, ONCE_LIMIT_MS - age())).unref();
+    setTimeout(
+      () => done("the smoke test timed out"),
+      Math.max(0, ONCE_LIMIT_MS + cluster.session.downloadMs - age()),
+    ).unref();
   });
   const interrupted = Promise.race([late, stopped.then(() => "stopped")]);
   const outcome = await Promise.race([runSmokeTest(cluster, startMs), interrupted]);
@@ -135,6 +150,9 @@ export const command = defineCommand({
   flags: flagSpecs,
   epilog: `With --once, the last line is JSON: {ok, haproxy, requests, failed, reloads, inForceMs: {endpoint, host}, startMs}`,
   async run(flags) {
+    if (process.platform !== "linux") throw new DevClusterError("haptic dev needs Linux", containerHint());
+    if (flags["listen-port"].length > 0 && flags.listen === undefined)
+      throw new UsageError("--listen-port requires --listen");
     const sink = createSink(flags.json);
     const stopped = stopSignal();
     const cluster = startDevCluster(
@@ -146,6 +164,8 @@ export const command = defineCommand({
         haproxy: flags.haproxy,
         apiPort: flags.port,
         httpPort: flags["http-port"],
+        listen: flags.listen,
+        listenPorts: flags["listen-port"],
         startupTimeoutMs: flags["startup-timeout"],
         inspectorUrl: flags.inspect,
         keep: flags.keep,

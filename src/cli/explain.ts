@@ -2,11 +2,12 @@
 import { UsageError } from "../common/errors.ts";
 import { explainForClient } from "../diagnosis/client/index.ts";
 import { parseClient, parseHeader, parseMethod, parseRequest, startSandbox } from "../diagnosis/explain/index.ts";
-import { locateHaproxy } from "../haproxy/index.ts";
+import { loadsLua } from "../haproxy/index.ts";
 import { withAssumedClasses } from "./explain/assumed-classes.ts";
 import { formatExplanation } from "./explain/report.ts";
 import { type Content, fromCluster, renderSubject } from "./explain/subject.ts";
 import { withCluster } from "./input/cluster.ts";
+import { findHaproxy } from "./input/haproxy.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
 import { load, type Loaded } from "./input/loading.ts";
 import { allWatches, loadStores } from "./input/resources.ts";
@@ -62,7 +63,7 @@ export const command = defineCommand({
       ? fromFiles(load(flags.file, { bundled, schemaDirs, namespace }))
       : await withCluster(flags, (cluster) => fromCluster(cluster, flags["crd-name"]));
     const notes = [...(content.notes ?? [])];
-    const haproxy = await locateHaproxy({ wanted: flags.haproxy, environment: process.env, say, install: true });
+    const haproxy = await findHaproxy(flags.haproxy, { needsLua: loadsLua(content.loaded.spec) });
     const external = httpSources(flags.fetch, (note) => notes.push(note));
     const subject = await renderSubject(content, haproxy, external, flags["run-lua"]);
     const result = subject.outcome.result!;

@@ -1,23 +1,27 @@
 /** `haptic playground`: a local page that renders a configuration while it is edited. */
 import { HaproxyNotFoundError } from "../common/errors.ts";
-import { type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
+import { forwardPorts } from "../devcluster/index.ts";
+import type { LocatedHaproxy } from "../haproxy/index.ts";
+import { findHaproxy } from "./input/haproxy.ts";
 import { say } from "./output/print.ts";
 import { readPage } from "./playground/assets.ts";
 import { Evaluator } from "./playground/evaluator.ts";
 import { startServer } from "./playground/server.ts";
 import { readExamples, readWorkspace } from "./playground/workspaces.ts";
 import { defineCommand } from "./program/command.ts";
-import { haproxyFlag, libraryFlag, port, schemaDirFlag } from "./program/flags.ts";
+import { haproxyFlag, ipv4Address, libraryFlag, port, schemaDirFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 
-/** A missing HAProxy is an error only if the user named one. */
-async function findHaproxy(wanted: string | undefined): Promise<LocatedHaproxy | undefined> {
+/** A missing HAProxy is an error only if the user named one. One without Lua still checks templates that need none. */
+async function findOptionalHaproxy(wanted: string | undefined): Promise<LocatedHaproxy | undefined> {
+  if (wanted !== undefined) return findHaproxy(wanted, {});
   try {
-    return await locateHaproxy({ wanted, environment: process.env, say });
+    return await findHaproxy(undefined, { needsLua: true });
   } catch (error) {
-    if (wanted !== undefined || !(error instanceof HaproxyNotFoundError)) throw error;
-    say(`Checks and tests are off: ${error.message}`);
-    return undefined;
+    if (!(error instanceof HaproxyNotFoundError)) throw error;
+    const withoutLua = await findHaproxy(undefined, { install: false }).catch(() => undefined);
+    say(`Checks and tests are ${withoutLua === undefined ? "off" : "limited"}: ${error.message}\n  ${error.hint}`);
+    return withoutLua;
   }
 }
 
@@ -27,6 +31,11 @@ export const command = defineCommand({
   args: [{ name: "[path]", help: "File or directory with a configuration and resources (default: the examples)" }],
   flags: {
     port: { value: "port", default: "0", parse: port, help: "Port on 127.0.0.1; 0 picks a free one" },
+    listen: {
+      value: "address",
+      parse: ipv4Address,
+      help: "Also accept connections on this address, as in a container",
+    },
     library: libraryFlag,
     "schema-dir": schemaDirFlag,
     haproxy: haproxyFlag,
@@ -34,14 +43,20 @@ export const command = defineCommand({
   epilog: "A configuration without haproxyConfig or libraryRefs gets the default bundled libraries.",
   async run(flags, [path]) {
     const workspaces = [...(path === undefined ? [] : [readWorkspace(path, path)]), ...readExamples()];
-    const haproxy = await findHaproxy(flags.haproxy);
+    const haproxy = await findOptionalHaproxy(flags.haproxy);
     const evaluator = new Evaluator({ bundled: flags.library, schemaDirs: flags["schema-dir"], haproxy });
     try {
       const server = await startServer({ port: flags.port, page: await readPage(), workspaces, evaluator });
-      process.stdout.write(`The playground is at ${server.url}\n`);
-      say("Press Ctrl-C to stop.");
-      await stopSignal();
-      await server.close();
+      try {
+        const target = { host: "127.0.0.1", port: Number(new URL(server.url).port || 80) };
+        const stopForwarding = flags.listen === undefined ? undefined : await forwardPorts(flags.listen, [target]);
+        process.stdout.write(`The playground is at ${server.url}\n`);
+        say("Press Ctrl-C to stop.");
+        await stopSignal();
+        stopForwarding?.();
+      } finally {
+        await server.close();
+      }
     } finally {
       await evaluator.close();
     }

@@ -2,8 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MAIN_TEMPLATE, PODS_ALIAS } from "../config/index.ts";
-import { HaproxyNotFoundError, UsageError } from "../common/errors.ts";
-import { capabilitiesOf, type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
+import { UsageError } from "../common/errors.ts";
+import { capabilitiesOf, loadsLua } from "../haproxy/index.ts";
 import { joinBlocks } from "../plan/index.ts";
 import { findErrorOrigins, previewTemplate, type RenderContext, traceOrigins } from "../render/index.ts";
 import { Profile } from "../templating/index.ts";
@@ -12,6 +12,7 @@ import { check } from "./render/check.ts";
 import { printReport } from "./render/report.ts";
 import { haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { compile } from "./input/compile.ts";
+import { findHaproxy } from "./input/haproxy.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
 import { load, type Loaded } from "./input/loading.ts";
 import { say } from "./output/print.ts";
@@ -40,7 +41,7 @@ const flagSpecs = {
   "output-dir": { value: "dir", help: "Write the files to this directory instead of printing them" },
   fetch: fetchFlag,
   haproxy: haproxyFlag,
-  check: { help: "Validate the result with haproxy -c; skipped with a note if HAProxy is not installed" },
+  check: { help: "Validate the result with haproxy -c; HAProxy is downloaded if it is missing" },
   profile: { help: "Print call counts and timings per template to standard error" },
   trace: { help: "Print the start and end of each template to standard error" },
   "explain-lines": { help: "Prefix each line with its template, source object and file position" },
@@ -65,17 +66,6 @@ function onlySnippet({ spec, sources }: Loaded, name: string): Pick<Loaded, "spe
   };
 }
 
-/** A missing HAProxy is an error only if the user named one. */
-async function findHaproxy(wanted: string | undefined): Promise<LocatedHaproxy | undefined> {
-  try {
-    return await locateHaproxy({ wanted, environment: process.env, say, install: wanted !== undefined });
-  } catch (error) {
-    if (wanted !== undefined || !(error instanceof HaproxyNotFoundError)) throw error;
-    say(`not checked: ${error.message}`);
-    return undefined;
-  }
-}
-
 function write(files: readonly Output[], directory: string, isComplete: boolean): void {
   for (const { path, blocks, secret } of files) {
     const target = join(directory, path);
@@ -92,7 +82,7 @@ function write(files: readonly Output[], directory: string, isComplete: boolean)
 export const command = defineCommand({
   description: "Render a HAProxyTemplateConfig and its libraries with resources from files.",
   flags: flagSpecs,
-  epilog: `Exit codes: 0 success; 1 invalid file, template or object, or rejected by HAProxy; 2 usage error.`,
+  epilog: `Exit codes: 0 success; 1 invalid file, template or object, or --check failed or could not run; 2 usage error.`,
   async run(flags) {
     const form = flags.output;
     const loaded = load([...flags.file, ...flags.resources], {
@@ -101,7 +91,9 @@ export const command = defineCommand({
       namespace: flags.namespace,
     });
     const templates = flags.snippet === undefined ? loaded : { ...loaded, ...onlySnippet(loaded, flags.snippet) };
-    const haproxy = flags.check || flags.haproxy !== undefined ? await findHaproxy(flags.haproxy) : undefined;
+    const needsLua = flags.check && loadsLua(templates.spec);
+    const haproxy =
+      flags.check || flags.haproxy !== undefined ? await findHaproxy(flags.haproxy, { needsLua }) : undefined;
 
     const profile =
       flags.profile || flags.trace ? new Profile(() => performance.now(), flags.trace ? say : undefined) : undefined;

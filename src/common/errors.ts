@@ -21,6 +21,13 @@ export class HapticError extends Error {
   }
 }
 
+/** `haptic container` has no running engine, or could not build its image. */
+export class ContainerError extends HapticError {
+  constructor(message: string, hint: string) {
+    super("HAPTIC_E_CONTAINER", message, { hint });
+  }
+}
+
 /** An unknown command. */
 export class UnknownCommandError extends HapticError {
   constructor(message: string, hint?: string) {

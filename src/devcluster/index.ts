@@ -10,6 +10,8 @@ export {
   type Target,
 } from "./smoke/load/index.ts";
 export { createAuthority } from "./host/certificates.ts";
+export { forwardPorts } from "./host/port-forward.ts";
+export { debugPort, trafficPorts } from "./host/ports.ts";
 export { demoRoute, describeTraffic, bannerLines } from "./console/banner.ts";
 export type { OutputSink } from "./console/reporter.ts";
 export { firstResponse, runSmokeTest, type SmokeTestResult } from "./smoke/smoke-test.ts";

@@ -7,7 +7,7 @@ import { accessSync, constants, mkdtempSync, readdirSync, readFileSync, statfsSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DevClusterError } from "../common/errors.ts";
-import { type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
+import { loadsLua, type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
 import { createKubeClient, directConnection, type KubeClient } from "../kube/index.ts";
 import { packagePath } from "../common/package-path.ts";
 import { parseYaml } from "../manifest/index.ts";
@@ -17,6 +17,8 @@ import { type ApiObject, type EmbeddedApi, startEmbeddedApi } from "./api/index.
 import { createAuthority, writeIdentity } from "./host/certificates.ts";
 import { DevPod } from "./workloads/haproxy-pods.ts";
 import { controllerNames, DevController } from "./workloads/controller-processes.ts";
+import { forwardPorts } from "./host/port-forward.ts";
+import { debugPort, trafficPorts } from "./host/ports.ts";
 import { type ProcessSpec, ProcessSupervisor } from "./host/process-supervisor.ts";
 import { displayName, isPublished } from "./console/object-names.ts";
 import { WebhookRegistration } from "./workloads/webhook-registration.ts";
@@ -40,6 +42,10 @@ export interface DevOptions {
   readonly apiPort: number;
   /** The port of HAProxy's HTTP frontend. A pod is ready when this port accepts connections. */
   readonly httpPort: number;
+  /** `--listen`: an address that forwards to the first pod and the live pages. */
+  readonly listen?: string | undefined;
+  /** The pod's ports to forward in addition to HTTP and HTTPS. */
+  readonly listenPorts?: readonly number[];
   /** The time from the first process to live traffic, after which startup fails. */
   readonly startupTimeoutMs?: number;
   /** Keeps the working folder and its logs after shutdown. */
@@ -92,7 +98,10 @@ export class DevSession {
   #apiStart: Promise<void> | undefined;
   #apiEnd: Promise<void> | undefined;
   #objectsCreated: Promise<void> | undefined;
-  #clearing = false;
+  readonly #clearing = new AbortController();
+  #stopForwarding: (() => void) | undefined;
+  /** How long it took to download HAProxy. */
+  downloadMs = 0;
   #client: KubeClient | undefined;
   #webhook: WebhookRegistration | undefined;
   #workloads: Workloads | undefined;
@@ -147,11 +156,8 @@ export class DevSession {
     return this.#required(this.#config);
   }
 
-  /** Locates HAProxy, creates the working folder and allocates the addresses. */
+  /** Creates the working folder and allocates the addresses. */
   async prepare(): Promise<void> {
-    const { environment, haproxy } = this.options;
-    this.#haproxy = await locateHaproxy({ wanted: haproxy, environment, say: (line) => this.#listener.say(line) });
-    if (this.#clearing) return;
     this.#folder = newFolder();
     this.#supervisor = new ProcessSupervisor(this.#folder, this.options.keep);
     this.#addresses = await takeAddresses();
@@ -195,7 +201,7 @@ export class DevSession {
     return this.#apiEnd;
   }
 
-  /** Applies the CRDs and manifests, writes the TLS identities and creates the Pod objects. */
+  /** Applies the CRDs and manifests, provides HAProxy, writes the TLS identities and creates the Pod objects. */
   createObjects(): Promise<void> {
     this.#objectsCreated = this.#createObjects();
     return this.#objectsCreated;
@@ -218,6 +224,8 @@ export class DevSession {
     const { name, namespace = "default" } = config.metadata;
     this.#config = { name, namespace };
     const { podSelector } = config["spec"] as { podSelector?: { matchLabels?: Record<string, string> } };
+    await this.#provideHaproxy(config);
+    await this.#forwardPorts();
     await this.#writeIdentities(namespace);
     const { version, path } = this.haproxy;
     const cacheToken = randomUUID();
@@ -264,6 +272,29 @@ export class DevSession {
     });
   }
 
+  async #provideHaproxy(config: ApiObject): Promise<void> {
+    const libraries = this.api.objects.list(CONFIG_API, "HAProxyTemplateLibrary");
+    const started = performance.now();
+    this.#haproxy = await locateHaproxy({
+      wanted: this.options.haproxy,
+      needsLua: loadsLua([config, ...libraries].map((object) => object["spec"])),
+      environment: this.options.environment,
+      signal: this.#clearing.signal,
+      say: (line) => this.#listener.say(line),
+    });
+    if (this.#haproxy.source === "installed") this.downloadMs = performance.now() - started;
+  }
+
+  async #forwardPorts(): Promise<void> {
+    const { listen, httpPort, listenPorts = [] } = this.options;
+    if (listen === undefined) return;
+    const addresses = this.#required(this.#addresses);
+    this.#stopForwarding = await forwardPorts(listen, [
+      ...trafficPorts(httpPort, listenPorts).map((port) => ({ host: addresses.pod(0), port })),
+      ...this.controllers.map((_, index) => ({ host: addresses.api, port: debugPort(index) })),
+    ]);
+  }
+
   /** Starts an optional process, which is not restarted. clear() stops it. */
   #startService(source: string, spec: Omit<ProcessSpec, "onLine">): void {
     const { ended } = this.#required(this.#supervisor).start({
@@ -271,7 +302,7 @@ export class DevSession {
       onLine: (line) => this.#listener.output(source, line),
     });
     void ended.then((exitReason) => {
-      if (this.#clearing) return;
+      if (this.#clearing.signal.aborted) return;
       const lastLines = this.#listener
         .tail(source)
         .slice(-10)
@@ -288,10 +319,11 @@ export class DevSession {
 
   /** Stops the remaining processes and removes the working folder, unless `keep` is set. */
   async clear(): Promise<void> {
-    this.#clearing = true;
+    this.#clearing.abort();
     await this.#apiEnd;
     // createObjects writes into the folder, and would recreate it if it were still running.
     await this.#objectsCreated?.catch(() => undefined);
+    this.#stopForwarding?.();
     await this.#supervisor?.clear(GRACE_MS);
     this.#addresses?.release();
   }

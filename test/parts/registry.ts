@@ -30,6 +30,7 @@ export interface Registry {
   readonly url: string;
   /** With `tls`, the path of the self-signed certificate. It is alone in its folder, as `buildah --cert-dir` expects. */
   readonly caFile: string;
+  readonly keyFile: string;
   /** The file that stores a layer or a manifest. */
   blobFile(digest: string): string;
   stop(): Promise<void>;
@@ -67,6 +68,7 @@ export async function startRegistry({ tls = false } = {}): Promise<Registry> {
     host,
     url: `${tls ? "https" : "http"}://${host}`,
     caFile: certificate,
+    keyFile: key,
     blobFile(digest) {
       const hex = digest.replace("sha256:", "");
       return join(folder, "docker/registry/v2/blobs/sha256", hex.slice(0, 2), hex, "data");

@@ -64,11 +64,14 @@ function checkCommands(page: string, scripts: ReadonlySet<string>): void {
     if (!scripts.has(script!) && page !== "CHANGELOG.md")
       problems.push(`${page}: package.json has no script ${JSON.stringify(script)}`);
   }
+  if (/\bnpx haptic\b/.test(text))
+    problems.push(`${page}: write \`npx --no -- haptic\`, because npm's package of that name is another project`);
   const code = [...text.matchAll(/^```[a-z]*\n([\s\S]*?)^```/gm), ...text.matchAll(/`([^`\n]+)`/g)].map(
     ([, body]) => body!,
   );
   for (const [, command, flags] of code
     .join("\n")
+    .replaceAll(/\bhaptic container((?: --\S+ \S+)*) (?=[a-z])/g, "haptic container$1; haptic ")
     .matchAll(/(?:^|[\s/])(?:haptic|bin\/haptic\.mjs) ([a-z][a-z-]*)([^\n|;&#]*)/gm)) {
     if (command === "help") continue;
     const found = program.commands.find((each) => each.name() === command);

@@ -1,11 +1,11 @@
 /** `haptic preflight --resources`: renders the release with the user's objects and validates the result. */
 import { PODS_ALIAS } from "../../config/index.ts";
-import { capabilitiesOf, locateHaproxy } from "../../haproxy/index.ts";
+import { capabilitiesOf, loadsLua } from "../../haproxy/index.ts";
 import { compile } from "../input/compile.ts";
+import { findHaproxy } from "../input/haproxy.ts";
 import { httpSources } from "../input/http.ts";
 import type { Loaded } from "../input/loading.ts";
 import { loadStores } from "../input/resources.ts";
-import { say } from "../output/print.ts";
 import { check } from "../render/check.ts";
 import { printReport } from "../render/report.ts";
 
@@ -17,7 +17,7 @@ export async function checkResources(
   loaded: Loaded,
   { haproxy: wanted, strict }: { readonly haproxy: string | undefined; readonly strict: boolean },
 ): Promise<boolean> {
-  const haproxy = await locateHaproxy({ wanted, environment: process.env, say });
+  const haproxy = await findHaproxy(wanted, { needsLua: loadsLua(loaded.spec) });
   const { stores, notes, warnings } = loadStores(loaded);
   const snapshot = stores.snapshot();
   const httpNotes: string[] = [];

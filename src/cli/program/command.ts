@@ -40,6 +40,8 @@ export interface Command<F extends Flags = Flags> {
   /** `name` is `<required>`, `[optional]` or `[variadic...]`. */
   readonly args?: readonly { readonly name: string; readonly help: string; readonly choices?: readonly string[] }[];
   readonly flags: F;
+  /** Treats everything after the first argument as arguments, flags included. */
+  readonly passThrough?: true;
   /** Printed below the flags: examples and exit codes. */
   readonly epilog?: string;
   /** Exit code for errors other than usage errors. Default: 1. */

@@ -8,6 +8,7 @@ export const commands: CommandTable = {
   "rate-limiter": { summary: "Run the sidecar for shared rate limits", load: () => import("../rate-limiter.ts") },
   "sign-in": { summary: "Run the sidecar for OpenID Connect sign-in", load: () => import("../sign-in.ts") },
   dev: { summary: "Run HAPTIC locally, without a cluster", load: () => import("../dev.ts") },
+  container: { summary: "Run a command in a Linux container", load: () => import("../container.ts") },
   playground: { summary: "Edit and render a configuration in the browser", load: () => import("../playground.ts") },
   validate: { summary: "Run the validation tests of a configuration", load: () => import("../validate.ts") },
   render: { summary: "Render a configuration from files", load: () => import("../render.ts") },

@@ -1,4 +1,5 @@
 /** Value parsers and flag declarations that several commands share. */
+import { isIPv4 } from "node:net";
 import { parseDuration } from "../../common/durations.ts";
 import { UsageError } from "../../common/errors.ts";
 
@@ -75,6 +76,11 @@ export function integer(min: number, max: number): (name: string, text: string) 
     if (value >= min && value <= max) return value;
     throw new UsageError(`${name}: ${JSON.stringify(text)} is not an integer from ${min} to ${max}`);
   };
+}
+
+export function ipv4Address(name: string, text: string): string {
+  if (isIPv4(text)) return text;
+  throw new UsageError(`${name}: ${JSON.stringify(text)} is not an IPv4 address such as 127.0.0.1`);
 }
 
 /** A port number; 0 disables the listener. */

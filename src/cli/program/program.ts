@@ -6,6 +6,19 @@ import type { Command, CommandTable, Flag, Flags, FlagValues } from "./command.t
 
 const USAGE_EXIT_CODE = 2;
 
+/** A parsed command line. */
+export interface CommandLine {
+  /** Such as `["config", "view"]`. */
+  readonly names: readonly string[];
+  readonly command: Command;
+  /** Holds the command and its siblings. */
+  readonly table: CommandTable;
+  readonly flags: Readonly<Record<string, unknown>>;
+  /** The unparsed values of the flags that the user set, also through the environment. */
+  readonly given: ReadonlyMap<string, readonly string[]>;
+  readonly args: readonly string[];
+}
+
 /** For example `haptic config view`. */
 export function commandPath(program: Program): string {
   return program.parent === null ? program.name() : `${commandPath(program.parent)} ${program.name()}`;
@@ -45,8 +58,8 @@ function readFlag(program: Program, option: Option, flag: Flag): unknown {
   return value === undefined ? undefined : parse(value as string);
 }
 
-function configure(program: Program, command: Command, table: CommandTable, onExit: BuildOptions["onExit"]): void {
-  program.description(command.description);
+function configure(program: Program, command: Command, table: CommandTable, onParsed: BuildOptions["onParsed"]): void {
+  program.description(command.description).passThroughOptions(command.passThrough === true);
   for (const { name, help, choices } of command.args ?? []) {
     const argument = new Argument(name, help);
     program.addArgument(choices === undefined ? argument : argument.choices(choices));
@@ -58,17 +71,27 @@ function configure(program: Program, command: Command, table: CommandTable, onEx
   }));
   for (const { option } of options) program.addOption(option);
   if (command.epilog !== undefined) program.addHelpText("after", `\n${command.epilog}`);
-  program.action(async () => {
+  program.action(() => {
     const flags = Object.fromEntries(options.map(({ name, flag, option }) => [name, readFlag(program, option, flag)]));
-    try {
-      const code = await command.run(flags as FlagValues<Flags>, program.args, table);
-      onExit?.(code);
-    } catch (error) {
-      if (error instanceof UsageError) throw error;
-      reportError(error, "output" in flags && (flags["output"] === "json" || flags["json"] === true));
-      onExit?.(command.errorExitCode ?? 1);
+    const given = new Map<string, string[]>();
+    for (const { name, option } of options) {
+      const key = option.attributeName();
+      if ((program.getOptionValueSource(key) ?? "default") !== "default")
+        given.set(name, [program.getOptionValue(key)].flat().map(String));
     }
+    onParsed?.({ names: commandPath(program).split(" ").slice(1), command, flags, given, args: program.args, table });
   });
+}
+
+async function runCommand({ command, flags, args, table }: CommandLine): Promise<number> {
+  try {
+    return await command.run(flags as FlagValues<Flags>, args, table);
+  } catch (error) {
+    if (error instanceof UsageError || error instanceof UnknownCommandError || error instanceof CommanderError)
+      throw error;
+    reportError(error, "output" in flags && (flags["output"] === "json" || flags["json"] === true));
+    return command.errorExitCode ?? 1;
+  }
 }
 
 function throwAsUsageError(program: Program): Program {
@@ -85,23 +108,24 @@ function throwAsUsageError(program: Program): Program {
 interface BuildOptions {
   /** Load only the command that these arguments select. Default: load all. */
   readonly argv?: readonly string[] | undefined;
-  readonly onExit?: ((code: number) => void) | undefined;
+  readonly onParsed?: ((line: CommandLine) => void) | undefined;
 }
 
-async function addCommands(parent: Program, table: CommandTable, { argv, onExit }: BuildOptions): Promise<void> {
+async function addCommands(parent: Program, table: CommandTable, { argv, onParsed }: BuildOptions): Promise<void> {
   parent.helpCommand("help [command]", "Show help for a command");
   const selected = argv?.[0] === "help" ? argv.slice(1) : argv;
   for (const [name, entry] of Object.entries(table)) {
     const program = throwAsUsageError(parent.command(name).summary(entry.summary));
     if (selected !== undefined && selected[0] !== name) continue;
-    if ("load" in entry) configure(program, (await entry.load()).command, table, onExit);
-    else await addCommands(program.description(entry.summary), entry.commands, { argv: selected?.slice(1), onExit });
+    if ("load" in entry) configure(program, (await entry.load()).command, table, onParsed);
+    else await addCommands(program.description(entry.summary), entry.commands, { argv: selected?.slice(1), onParsed });
   }
 }
 
 export async function buildProgram(table: CommandTable, options: BuildOptions = {}): Promise<Program> {
   const program = throwAsUsageError(new Program("haptic"))
     .description("Template-driven HAProxy ingress and gateway controller for Kubernetes")
+    .enablePositionalOptions()
     .helpOption("-h, --help", "Show help")
     .configureHelp({ subcommandTerm: (command) => command.name(), ...(!process.stdout.isTTY && { helpWidth: 120 }) })
     .configureOutput({ outputError: () => undefined });
@@ -117,13 +141,18 @@ function normalize(table: CommandTable, [first = "help", ...rest]: readonly stri
   return Object.hasOwn(table, rest[0]) ? [...rest, "--help"] : rest;
 }
 
-export async function runProgram(table: CommandTable, args: readonly string[]): Promise<number> {
+/** Throws UsageError or UnknownCommandError, or CommanderError after it has printed help. */
+export async function parseCommandLine(table: CommandTable, args: readonly string[]): Promise<CommandLine> {
   const argv = normalize(table, args);
-  let exitCode = 0;
+  const parsed = Promise.withResolvers<CommandLine>();
+  const program = await buildProgram(table, { argv, onParsed: parsed.resolve });
+  program.parse(argv, { from: "user" });
+  return parsed.promise;
+}
+
+export async function runProgram(table: CommandTable, args: readonly string[]): Promise<number> {
   try {
-    const program = await buildProgram(table, { argv, onExit: (code) => (exitCode = code) });
-    await program.parseAsync(argv, { from: "user" });
-    return exitCode;
+    return await runCommand(await parseCommandLine(table, args));
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : USAGE_EXIT_CODE;
     reportError(error, false);

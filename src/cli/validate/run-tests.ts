@@ -1,12 +1,13 @@
 /** Compiles a loaded configuration and runs its validation tests. */
 import { fieldPath } from "../../config/index.ts";
 import { UsageError } from "../../common/errors.ts";
-import { locateHaproxy } from "../../haproxy/index.ts";
+import { loadsLua } from "../../haproxy/index.ts";
 import type { RenderServiceOptions } from "../../render/index.ts";
 import { nearestName } from "../../common/spelling.ts";
 import { listTests, runSuite, type SuiteOptions, type SuiteResult } from "../../validation/index.ts";
 import { type Loaded, locateField } from "../input/loading.ts";
 import { compile } from "../input/compile.ts";
+import { findHaproxy } from "../input/haproxy.ts";
 import { matchWildcard } from "../program/wildcard.ts";
 import { say } from "../output/print.ts";
 import { ofTemplate, type ReportedProblem } from "../output/problems.ts";
@@ -39,7 +40,7 @@ export async function runTests(loaded: Loaded, options: RunOptions = {}): Promis
   const program = await compile(loaded, options.instrumentation);
   for (const { text } of program.warnings) say(text);
   options.onWarnings?.(program.warnings.map(ofTemplate));
-  const haproxy = await locateHaproxy({ wanted: options.haproxy, environment: process.env, say });
+  const haproxy = await findHaproxy(options.haproxy, { needsLua: loadsLua(spec) });
   let done = 0;
   let failed = 0;
   return runSuite({

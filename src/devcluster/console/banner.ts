@@ -1,6 +1,7 @@
 /** The banner that `haptic dev` prints once it serves traffic: addresses, files, and commands to try. */
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
+import { debugPort, trafficPorts } from "../host/ports.ts";
 import type { DevSession } from "../session.ts";
 
 /** A route from the manifests that the banner can suggest. */
@@ -115,15 +116,34 @@ export function describeTraffic(host: string, responses: readonly { pod: string;
   return `live traffic: ${host} is served ${paths.join(", ")}`;
 }
 
+/** With `--listen`, the reader may be outside a container, and then reaches only the forwarded ports. */
+function forwardedLines(session: DevSession, listen: string, route: DemoRoute | undefined): string[] {
+  const { httpPort, listenPorts = [] } = session.options;
+  const host = listen === "0.0.0.0" ? "127.0.0.1" : listen;
+  return [
+    `traffic: ${host}, ports ${trafficPorts(httpPort, listenPorts).join(", ")}; the addresses above are not forwarded`,
+    ...session.controllers.map(({ name }, index) => `live page of ${name}: http://${host}:${debugPort(index)}/live/`),
+    "",
+    ...(route === undefined
+      ? []
+      : ["Try, in another terminal:", `  curl -H 'Host: ${route.host}' http://${host}:${httpPort}/`, ""]),
+  ];
+}
+
 /** The lines of the banner. */
 export function bannerLines(session: DevSession): string[] {
   const { name, namespace } = session.config;
   const route = demoRoute(session);
-  return [
+  const summary = [
     `HAProxy ${session.haproxy.version} (${session.haproxy.source}: ${session.haproxy.path})`,
     ...session.pods.map(({ spec, baseDir }) => `pod ${spec.name}: ${spec.address}, files in ${baseDir}`),
     `Kubernetes API: ${session.api.url}, kubeconfig ${session.kubeconfigPath}`,
     `serving HAProxyTemplateConfig ${namespace}/${name}; manifests in ${session.options.manifests}`,
+  ];
+  const { listen } = session.options;
+  if (listen !== undefined) return [...summary, ...forwardedLines(session, listen, route)];
+  return [
+    ...summary,
     ...session.controllers.flatMap(({ name, livePage, metricsUrl, debugUrl }) => {
       const ownerSuffix = session.controllers.length > 1 ? ` of ${name}` : "";
       return [

@@ -2,13 +2,12 @@
 import { join } from "node:path";
 import { DevClusterError } from "../../common/errors.ts";
 import { LOCAL_ALLOW_LIST } from "../../httpcontent/index.ts";
+import { debugPort } from "../host/ports.ts";
 import type { ProcessSupervisor, RunningProcess } from "../host/process-supervisor.ts";
 import { hapticCommand, WITHOUT_BASIC } from "../host/self-command.ts";
 import type { WebhookRegistration } from "./webhook-registration.ts";
 
-/** The first controller's port. Each further controller adds 2. */
-const DEBUG_PORT = 6060;
-/** Not the default 9090, which a local Prometheus may have bound on all addresses. */
+/** Not the default 9090, which a local Prometheus may have bound on all addresses. Each further controller adds 2. */
 const METRICS_PORT = 6061;
 const WEBHOOK_PORT = 6070;
 /** The time between SIGTERM and SIGKILL. */
@@ -51,7 +50,7 @@ export class DevController {
   }
   /** `http://ADDRESS:PORT` of its debug endpoint. */
   get debugUrl(): string {
-    return `http://${this.#environment().host}:${DEBUG_PORT + 2 * this.#index}`;
+    return `http://${this.#environment().host}:${debugPort(this.#index)}`;
   }
   get livePage(): string {
     return `${this.debugUrl}/live/`;
@@ -75,7 +74,7 @@ export class DevController {
       `--agent-tls-dir=${join(folder, "controller-tls")}`,
       `--haproxy=${haproxy}`,
       `--debug-address=${host}`,
-      `--debug-port=${DEBUG_PORT + 2 * this.#index}`,
+      `--debug-port=${debugPort(this.#index)}`,
       `--metrics-port=${METRICS_PORT + 2 * this.#index}`,
       `--metrics-address=${host}`,
       `--webhook-cert-dir=${join(folder, "webhook-tls")}`,

@@ -287,11 +287,11 @@ checked("--check validates the output with HAProxy", async () => {
   assert.ok(existsSync(join(folder.path, "refused/haproxy.cfg")), "what was refused can be looked at");
 });
 
-test("haptic render --check without an HAProxy binary says that it skipped the check, and exits with 0", async () => {
-  const env = { PATH: "/nowhere", HAPTIC_HAPROXY: "", XDG_CACHE_HOME: folder.path };
+test("haptic render --check fails if HAProxy is missing and cannot be downloaded", async () => {
+  const env = { PATH: "/nowhere", HAPTIC_HAPROXY: "", XDG_CACHE_HOME: folder.path, HAPTIC_NO_DOWNLOAD: "1" };
   const { code, err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "resources", "--check"], "", env);
-  assert.is(code, 0);
-  assert.match(err, "not checked: HAProxy was not found");
+  assert.is(code, 1);
+  assert.match(err, "HAProxy was not found, and HAPTIC_NO_DOWNLOAD is set");
 });
 
 test("`haptic render --explain-lines` labels output lines with the template and Kubernetes object that produced them", async () => {

@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { port } from "../../../src/cli/program/flags.ts";
-import { buildProgram } from "../../../src/cli/program/program.ts";
+import { parseCommandLine } from "../../../src/cli/program/program.ts";
 
 const flags = {
   port: { value: "port", env: "TEST_PORT", default: "1", parse: port, help: "" },
@@ -10,19 +10,17 @@ const flags = {
 };
 
 async function parse(line, env = {}) {
-  let values;
   const table = {
     serve: {
       summary: "",
-      load: async () => ({ command: { description: "", flags, run: (parsed) => (values = parsed) } }),
+      load: async () => ({ command: { description: "", flags } }),
     },
     other: { summary: "", load: () => assert.unreachable("only the selected command loads") },
   };
   const argv = line.split(" ");
   Object.assign(process.env, env);
   try {
-    await (await buildProgram(table, { argv })).parseAsync(argv, { from: "user" });
-    return values;
+    return (await parseCommandLine(table, argv)).flags;
   } catch (error) {
     return `${error.code} ${error.message}`;
   } finally {
