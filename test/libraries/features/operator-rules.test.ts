@@ -179,4 +179,28 @@ renderTest("a guard for all HTTP backends turns a route's cache off, with an Eve
   assert.not.match(rendered.map("path-prefix.map").join(), "cache");
 });
 
+renderTest("a TCP backend that gets an HTTP guard after the route was checked rejects all connections", async () => {
+  const late = { "service-backend-900-office": `{% options["body"] = []string{"${DENY}"} %}` };
+  const rendered = await withEdge({ snippets: late })
+    .put(workload(secure), site("shop", passthrough, "secure"))
+    .render();
+  assert.equal(reasons(rendered, "Service default/secure"), ["UnsupportedGuard"]);
+  assert.match(rendered.cfg, /^backend default_secure_80_.*\n.*\n +tcp-request content reject$/m);
+});
+
+renderTest("an Ingress with 100 paths and 20 proxy_pass locations stays within its work budget", async () => {
+  const names = Array.from({ length: 20 }, (_, i) => `app-${i}`);
+  const locations = names.map((name) => `location /${name} { proxy_pass http://${name}.default.svc; }`);
+  const paths = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`large.test/${i}`, "web"]));
+  const large = ingress("large", paths, {}, nginx({ "server-snippet": locations.join("\n") }));
+  const rendered = await withEdge({ libraries: ["nginx-ingress"] })
+    .put(
+      workload(web),
+      names.map((name) => service(name)),
+      large,
+    )
+    .render();
+  assert.equal(reasons(rendered, "Ingress default/large"), []);
+});
+
 renderTest.run();

@@ -14,7 +14,11 @@ templateSnippets:
 
         // Returns the name of the backend for a port of the Service.
         var UseDetour = func(from Detour, namespace string, svcName string, reference string) string {
-          ingress := from.Context.object
+          ingress, cache := from.Context.object, fallback(from.Context.cache, map[string]any{})
+          key := "detour " + namespace + "/" + svcName + ":" + reference
+          if cache[key] {
+            return cache[key]
+          }
           options := merge(from.Options, map[string]any{"annotations": from.Context, "isDetour": true})
           port, portName := 0, reference
           if isdigit(reference) {
@@ -33,7 +37,15 @@ templateSnippets:
           if options.backendClosed {
             return "service_unavailable"
           }
-          return UseService(namespace, svcName, reference, serverOpts).Name
+          name := UseService(namespace, svcName, reference, serverOpts).Name
+          // Only a user's hook can tell the paths of an object apart. Otherwise they share the work.
+          if isNil(cache["has-backend-hooks"]) {
+            cache["has-backend-hooks"] = len(glob_match(templateSnippets, "backend-directives-*")) > 1
+          }
+          if not options.hasDetourSettings and not cache["has-backend-hooks"] {
+            cache[key] = name
+          }
+          return name
         }
       %%}
 
@@ -49,6 +61,7 @@ templateSnippets:
         for setting in keys(s) | reject(name => kept contains name) {
           delete(s, setting)
         }
+        options["hasDetourSettings"] = len(s) > 0
       -%%}
 
   # The backend that a hook has chosen may be a guard, such as an authenticating proxy.

@@ -6,20 +6,39 @@ templateSnippets:
       {%%
         const Uncacheable = "http-request set-var(txn.uncacheable) int(1)"
 
-        const actions = `deny|reject|tarpit|silent-drop|auth|return|redirect|use-service|lua\.\S+`
-        const guardRule = `(?m)^[ \t]*(?:(?:http-re(?:quest|sponse)|tcp-request\s+content)\s+(?:` + actions + `)` +
-          `|redirect)\b.*`
-        // The HTTPS redirect and the limit on a backend's connections do not decide who has access.
-        const otherRule = `# haptic:no-guard|\bredirect\s+scheme\s+https\b|\bif \{ be_conn gt \d+ \}$`
+        const actions = " deny reject tarpit silent-drop auth return redirect use-service "
+
+        // This runs for each path, where a regular expression would take much of the object's work budget.
+        var isGuard = func(line string) bool {
+          if line == "" or line contains "# haptic:no-guard" or hasPrefix(line, "http-request set-") {
+            return false
+          }
+          words := append(split(replace(line, "\t", " "), " ") | filter(word => word != ""), "", "")
+          action := "none"
+          switch words[0] {
+          case "redirect":
+            action = words[0]
+          case "http-request", "http-response":
+            action = words[1]
+          case "tcp-request":
+            action = words[2]
+          }
+          if actions not contains (" " + action + " ") and not hasPrefix(action, "lua.") {
+            return false
+          }
+          // The HTTPS redirect and the limit on a backend's connections do not decide who has access.
+          limit := split(trimSuffix(line, " }"), " if { be_conn gt ")
+          return line not contains "redirect scheme https" and not (len(limit) == 2 and isdigit(limit[1]))
+        }
 
         // The rules in the text that can keep a request from the pods.
         var Guards = func(text string) []string {
-          return regexp(guardRule).FindAll(text, -1) | reject(rule => regex_search(rule, otherRule))
+          return split(text, "\n") | map(line => strip(line)) | filter(line => isGuard(line))
         }
 
         // HAProxy ignores these in a TCP backend.
         var HTTPGuards = func(text string) []string {
-          return Guards(text) | reject(rule => hasPrefix(strip(rule), "tcp-"))
+          return Guards(text) | reject(rule => hasPrefix(rule, "tcp-"))
         }
 
         var BackendRules = func(options map[string]any) string {
@@ -28,7 +47,7 @@ templateSnippets:
 
         // The txn variables that guarded rules read and do not set.
         var GuardVariables = func(text string) []string {
-          if not Guards(text) {
+          if text not contains "var(txn." or not Guards(text) {
             return nil
           }
           names := regexp(`[^-]var\(txn\.\w+`).FindAll(text, -1) | map(fetch => fetch[index(fetch, "txn.") + 4:])

@@ -23,9 +23,13 @@ templateSnippets:
 
         var ReadSteps = func(chain string) []Step {
           steps := []Step{}
-          for text in regexp(`\w[^!]*!`).FindAll(chain, -1) {
-            words := split(trimSuffix(text, "!"), ",")
-            steps = append(steps, Step{words[0], text, words[1:]})
+          // A regular expression would take much of an object's work budget.
+          pieces := split(chain, "!")
+          for piece in pieces[:len(pieces) - 1] {
+            if text := strip(piece); text != "" {
+              words := split(text, ",")
+              steps = append(steps, Step{words[0], text + "!", words[1:]})
+            }
           }
           return steps
         }

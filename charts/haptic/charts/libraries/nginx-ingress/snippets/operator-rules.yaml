@@ -18,8 +18,14 @@ templateSnippets:
   nginx-close-locations:
     template: |
       {%- import "util-route-features" for UserSettings -%}
-      {%- import "util-route-filters" for GuardsOfStream -%}
+      {%- import "util-route-filters" for Filter, GuardsOfStream -%}
       {%%-
+        server := route.nginxServerStep
+        guardsIn := func(chain string) []string { return GuardsOfStream(replace(chain, server.text, "")) }
+        guards := guardsIn(route.policy)
+        if not guards and route.backend == route.serviceBackend {
+          return
+        }
         // Steps do not record their hook. Those that a route has without any bundled setting are the operator's.
         stepsOf := func(route map[string]any, options map[string]any) string {
           var canary any
@@ -32,9 +38,14 @@ templateSnippets:
         steps := stepsOf(merge(route, nil), merge(options, map[string]any{"annotations": context, "nginxServer": nil}))
         // A location does check the host's client certificates.
         printed := GuardsOfStream(steps) | reject(step => hasPrefix(step, "client_certificate"))
-        added := GuardsOfStream(route.policy) | reject(step => GuardsOfStream(route.annotationSteps) contains step)
+        earlier := guardsIn(route.annotationSteps)
+        added := guards | reject(step => earlier contains step)
         if printed or added or route.backend != route.serviceBackend {
-          route["policy"] = replace(route.policy, route.nginxServerStep.open, route.nginxServerStep.closed)
+          words := append([]any{}, toSlice(server.words)...)
+          for position in toSlice(server.services) {
+            words[toint(position)] = "service_unavailable"
+          }
+          route["policy"] = replace(route.policy, server.text, Filter("nginx_server", words...))
           problem := "proxy_pass in the server-snippet would skip a guard of the operator, so its location returns 503."
           recordEvent(ingress, "UnsupportedGuard", problem + " Use a path of the Ingress instead.", "error")
         }

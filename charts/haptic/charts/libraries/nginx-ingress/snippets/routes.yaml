@@ -88,7 +88,7 @@ templateSnippets:
 
   nginx-snippet-steps:
     template: |
-      {%- import "util-annotations" for Flag, Report -%}
+      {%- import "util-annotations" for Flag, Once, Report -%}
       {%- import "util-detours" for Detour, UseDetour -%}
       {%- import "util-nginx-directives" for Expression, Instruction -%}
       {%- import "util-nginx-snippet" for CompileSnippet, Program -%}
@@ -107,11 +107,13 @@ templateSnippets:
         }
         var programs []Program = a.cache[cacheKey]
         server, own := programs[0], programs[2]
+        backends := ""
         withBackends := func(program Program) []string {
           words := append([]string{}, program.Words...)
           for position in program.Services {
             target := split(words[position], ":")
             words[position] = UseDetour(Detour{a, options, path}, namespace, target[0], target[1])
+            backends += " " + words[position]
           }
           return words
         }
@@ -187,13 +189,13 @@ templateSnippets:
             route["hasGlobalReturn"] = true
           }
         }
-        serverStep := step("nginx_server", []any{}, server.Words)
+        serverStep := Once(a, "step of " + cacheKey + backends, func() string {
+          return step("nginx_server", []any{}, server.Words)
+        })
         if server.Services {
-          closed := append([]string{}, server.Words...)
-          for position in server.Services {
-            closed[position] = "service_unavailable"
+          route["nginxServerStep"] = map[string]any{
+            "text": serverStep, "words": server.Words, "services": server.Services,
           }
-          route["nginxServerStep"] = map[string]any{"open": serverStep, "closed": step("nginx_server", []any{}, closed)}
         }
         show serverStep
         show step("nginx_location", []any{match, tostring(path.path), pattern, access, rewrite, target}, words)

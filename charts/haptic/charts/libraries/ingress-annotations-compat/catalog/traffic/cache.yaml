@@ -107,7 +107,7 @@ templateSnippets:
 
   annotation-cache:
     template: |
-      {%- import "util-annotations" for Invalid, Report -%}
+      {%- import "util-annotations" for Invalid, Once, Report -%}
       {%- import "util-backend-guards" for Guards -%}
       {%- import "util-route-cache" for Cache, CacheStep -%}
       {%%-
@@ -117,7 +117,7 @@ templateSnippets:
           return
         }
         // Such a rule does not rename the backend, so entries from before it would still be found.
-        if Guards(render_glob "backend-profile-*") {
+        if Once(a, "profile-guards", func() string { return join(Guards(render_glob "backend-profile-*"), "") }) {
           problem := "a hit would skip a guard in a backend-profile-* snippet. Move that rule to frontend-filters-*"
           Report(a, a.sources["cache-enable"], "CacheDisabled", problem, true)
           return

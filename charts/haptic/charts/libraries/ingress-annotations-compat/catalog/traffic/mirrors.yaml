@@ -35,7 +35,7 @@ templateSnippets:
         if not a.sources["config-backend"].layer {
           own += tostring(s["config-backend"])
         }
-        if Guards(BackendRules(options.serverOpts)) | reject(rule => own contains strip(rule)) {
+        if Guards(BackendRules(options.serverOpts)) | reject(rule => own contains rule) {
           problem := "it would copy the requests that a rule of the backend rejects. Remove it, or ask the operator"
           Report(a, a.sources["mirror-target"], "UnsupportedAnnotation", problem, true)
           return
