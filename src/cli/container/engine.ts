@@ -1,9 +1,9 @@
 /** Runs Docker or Podman. */
-import { execFile, spawn, type StdioOptions } from "node:child_process";
+import { execFile, spawn, type SpawnOptions } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { ContainerError } from "../../common/errors.ts";
 import { packagePath } from "../../common/package-path.ts";
@@ -26,7 +26,11 @@ export async function findEngine(wanted: string | undefined): Promise<Engine> {
       const isDesktop = /Operating System: Docker Desktop/.test(stdout);
       const isRootless = /^\s*rootless(: true)?\s*$/m.test(stdout);
       const caller = process.getuid && `${process.getuid()}:${process.getgid!()}`;
-      return { program, isDesktop, user: isRootless ? "0:0" : caller };
+      return {
+        program: program === basename(program) ? program : resolve(program),
+        isDesktop,
+        user: isRootless ? "0:0" : caller,
+      };
     } catch (error) {
       const { code, stderr = "" } = error as { code?: unknown; stderr?: string };
       problems.push(code === "ENOENT" ? `${program} is not installed` : `${program}: ${stderr.trim().split("\n")[0]}`);
@@ -46,9 +50,9 @@ export const bindMount = (source: string, target: string): string =>
 export async function runEngine(
   { program }: Engine,
   args: readonly string[],
-  stdio: StdioOptions = "inherit",
+  options: SpawnOptions = { stdio: "inherit" },
 ): Promise<number> {
-  const child = spawn(program, args, { stdio });
+  const child = spawn(program, args, options);
   void stopSignal().then(() => child.kill("SIGTERM"));
   const [code] = (await once(child, "exit")) as [number | null];
   return code ?? 1;
@@ -57,13 +61,14 @@ export async function runEngine(
 /** Builds the image of this clone or installed package, and returns its name. The engine caches unchanged layers. */
 export async function buildImage(engine: Engine): Promise<string> {
   const root = dirname(packagePath("bin"));
-  const file = join(root, existsSync(join(root, "Dockerfile")) ? "Dockerfile" : "bin/package.Dockerfile");
+  // Podman splits --file at commas, so the path is relative.
+  const file = existsSync(join(root, "Dockerfile")) ? "Dockerfile" : "bin/package.Dockerfile";
   const name = `localhost/haptic-cli:${createHash("sha256").update(root).digest("hex").slice(0, 12)}`;
   say(`building ${name}; the first build takes a few minutes`);
-  const args = ["build", "--quiet", `--file=${file}`, `--tag=${name}`, root];
-  if ((await runEngine(engine, args, ["ignore", "ignore", "inherit"])) === 0) return name;
+  const args = ["build", "--quiet", `--file=${file}`, `--tag=${name}`, "."];
+  if ((await runEngine(engine, args, { cwd: root, stdio: ["ignore", "ignore", "inherit"] })) === 0) return name;
   throw new ContainerError(
-    `${engine.program} could not build ${file}`,
+    `${engine.program} could not build ${join(root, file)}`,
     "fix the error above, or name an image with --image",
   );
 }

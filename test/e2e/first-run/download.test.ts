@@ -1,4 +1,4 @@
-// runner: needs haproxy, registry
+// runner: needs registry
 // runner: limit 400 s
 /** Commands download HAProxy into an empty cache. Every run names a source on loopback. */
 import { execFile } from "node:child_process";
@@ -12,6 +12,7 @@ import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { type Registry, startRegistry } from "../../parts/registry.ts";
+import { until } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { missingImageParts, pushHaproxyImage } from "./haproxy-image.ts";
 
@@ -96,6 +97,40 @@ test("render --check downloads HAProxy once, with progress, and rejects a misspe
   assert.is(code, 1);
   assert.match(err, /downloaded 50 %.*downloaded 100 %.*HAProxy rejected/s);
   assert.not.match(await assertInstalls({ HOME, HAPTIC_NO_DOWNLOAD: "1" }), "download");
+});
+
+test("the downloaded HAProxy reloads, and keeps the process name by which the agent knows it", async () => {
+  const HOME = newHome();
+  await assertInstalls({ HOME });
+  const configure = (text: string) =>
+    writeFileSync(
+      join(HOME, "cfg"),
+      `frontend f\n mode http\n bind 127.48.0.1:8080\n http-request return content-type text/plain string ${text}\n`,
+    );
+  const serves = (text: string) =>
+    until(
+      text,
+      () =>
+        fetch("http://127.48.0.1:8080").then(
+          async (response) => (await response.text()) === text,
+          () => false,
+        ),
+      30_000,
+    );
+  configure("first");
+  const master = execFile(join(HOME, ".cache/haptic/haproxy-3.4/sbin/haproxy"), ["-W", "-f", "cfg"], { cwd: HOME });
+  let log = "";
+  master.stderr!.on("data", (chunk) => (log += chunk));
+  try {
+    await until("the master is ready", () => log.includes("Loading success"), 30_000);
+    await serves("first");
+    configure("second");
+    master.kill("SIGUSR2");
+    await serves("second");
+    assert.is(readFileSync(`/proc/${master.pid}/comm`, "utf8"), "haproxy\n");
+  } finally {
+    master.kill();
+  }
 });
 
 test("concurrent commands replace a broken installation with one that works", async () => {
