@@ -22,7 +22,7 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   // Types of watched resources.
   ...words("T EndpointsConditions"),
   // Results of template functions.
-  ...words("bits block dnsNames hasIssuer keyAlgorithm mustStaple notAfter ocspURL pem valid"),
+  ...words("bits block dnsNames hasIssuer keyAlgorithm mustStaple notAfter ocspURL pem selfSigned subject valid"),
   // Settings without a default, and options that only users' snippets pass.
   ...words("allowed anyOf enforcement offload onViolation required satisfiedBy trace_id"),
   ...words("defaultProtocol defaultServer ordered"),
