@@ -228,6 +228,7 @@ export class System {
       const { handle } = await this.leader();
       const { coordinator, renderGate, quarantineWriter, isolator, scheduler } = handle.states();
       const pods = handle.variables["pods"]();
+      const newest = handle.variables["rendered"]()?.id;
       const isAtRest =
         handle.variables["httpSources"]().every(({ accepted, reason }) => accepted || reason !== undefined) &&
         [coordinator, scheduler].every((state) => state === "idle") &&
@@ -235,7 +236,7 @@ export class System {
         /idle|resting/.test(renderGate.open) &&
         /idle|resting/.test(isolator.work.background) &&
         pods.length === this.pods.length &&
-        pods.every(({ applied, lastGood }) => applied !== "" && applied === pods[0].applied && lastGood === applied);
+        pods.every(({ applied, lastGood }) => applied === newest && lastGood === applied);
       if (!isAtRest) throw new Error(JSON.stringify({ coordinator, renderGate, quarantineWriter, isolator, pods }));
       return true;
     });
