@@ -313,16 +313,19 @@ export function noteLoaded(store: StateStore): void {
   if (planId !== "") store.tree.promote();
 }
 
+const ROLLED_BACK = "the previous configuration must be reloaded";
+
 /**
- * Restores the previous file set after HAProxy rejected a reload. Returns true if the worker has run operations since,
- * or if HAProxy has started one with the rejected set, so that the restored set must be reloaded too.
+ * Restores the previous file set after HAProxy rejected a reload. If the worker has run operations since, or if HAProxy
+ * has started one with the rejected set, the restored set must be reloaded too. Returns true if that cannot wait.
  */
 export async function rollBack(store: StateStore, hasNewWorker = false): Promise<boolean> {
   await store.checkpoint();
   const { rollbackSet: former } = store.model;
   if (former === null) throw new AgentTreeError("there is no file set to roll back to");
   const { model: restored } = store.tree.readSet(former);
-  const touched = hasNewWorker || store.model.workerOpsPlanId !== restored.workerOpsPlanId;
+  const touched =
+    hasNewWorker || restored.pendingReload === ROLLED_BACK || store.model.workerOpsPlanId !== restored.workerOpsPlanId;
   await store.replace({
     ...store.model,
     files: store.tree.filesOf(former),
@@ -332,9 +335,11 @@ export async function rollBack(store: StateStore, hasNewWorker = false): Promise
     workerOpsPlanId: touched ? "" : restored.workerOpsPlanId,
     workerRecord: touched && !hasNewWorker ? store.model.workerRecord : undefined,
     checksums: restored.checksums,
-    pendingReload: touched ? "the previous configuration must be reloaded" : null,
+    pendingReload: touched ? ROLLED_BACK : null,
     rollbackSet: null,
     generation: store.model.generation + 1,
   });
-  return touched;
+  // The restored set lacks the revocations and endpoints that the worker took while it waited. Leaving the reload
+  // pending gives the leader time to send a valid set that has them.
+  return touched && store.model.workerRecord?.views === undefined;
 }

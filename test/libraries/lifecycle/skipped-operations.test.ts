@@ -1,6 +1,7 @@
 /** The agent skips the rest of an update after a rejected certificate. Later updates must not build on what it skipped. */
 import * as assert from "uvu/assert";
 import { keySecret, tlsSecret } from "../../e2e/system/objects.ts";
+import { until } from "../../support/poll.ts";
 import { ingress } from "../harness/index.ts";
 import { agent, annotated } from "./pending.ts";
 import { podSuite } from "./pod.ts";
@@ -21,5 +22,30 @@ podSuite("a rejected certificate", { agent }, (test) => {
       const { outcome, headers } = await pod.get("api.test", { headers: { "x-api-key": "valid" } });
       assert.equal([outcome, headers["x-edit"], await pod.outcome("api.test")], ["app-2", value, 401]);
     }
+  });
+});
+
+let now = 0;
+
+podSuite("a rejected reload", { agent: { reloadIntervalMs: 50, monotonic: () => now } }, (test) => {
+  test("a key that was revoked during the wait stays revoked when HAProxy rejects the reload", async (pod) => {
+    const other = ingress("other", { "weak.test/": "web" }, { tls: [{ hosts: ["weak.test"], secretName: "weak" }] });
+    const outcomes = () =>
+      Promise.all(["old", "new"].map((key) => pod.outcome("api.test", { headers: { "x-api-key": key } })));
+    await pod.deploy(serving("web", [one]), keySecret("default", "old"), guarded(), other);
+    const valid = (await pod.client.state()).applied_plan_id;
+    const pid = await pod.workerPid();
+    await pod.deploy(weak);
+    for (const app of [two, one]) {
+      assert.is(await pod.deploy(keySecret("default", "new"), serving("web", [app])), "scheduled");
+      now += 3_600_000;
+      await until("the files are restored", async () => (await pod.client.state()).applied_plan_id === valid);
+      assert.equal(await outcomes(), [401, app.name]);
+    }
+    pod.libraries.remove(weak);
+    assert.equal([await pod.deploy(), await pod.workerPid(), await outcomes()], ["scheduled", pid, [401, "app-1"]]);
+    now += 3_600_000;
+    await until("the reload is done", async () => (await pod.client.state()).running_plan_id !== valid);
+    assert.equal(await outcomes(), [401, "app-1"]);
   });
 });
