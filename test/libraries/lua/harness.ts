@@ -16,11 +16,11 @@ const SOURCES = resolve(import.meta.dirname, "../../../charts/haptic/charts/libr
 const SCRIPTS = ["core", "json", "subrequests", "grpc", "passwords"];
 const numRuns = Number(process.env["HAPTIC_INPUTS"] ?? (isFullTier ? 2000 : 200));
 
-export const forAll = (arbitrary, check, examples = []) =>
+export const forAll = (arbitrary, check, examples = [], limit = Infinity) =>
   fc.assert(fc.asyncProperty(arbitrary, check), {
-    numRuns: numRuns + examples.length,
+    numRuns: Math.min(numRuns, limit) + examples.length,
     examples: examples.map((example) => [example]),
-    includeErrorInReport: true,
+    plugins: [fc.defaultReporter({ includeErrorInReport: true })],
   });
 
 /** Cuts the input short, or removes, inserts or replaces bytes. Half of the new bytes are from `syntax`. */
@@ -71,7 +71,8 @@ function startReaders(version, credentials) {
     folder,
     /** Returns undefined if the reader rejects the input, and throws after a Lua error. */
     async read(reader, input, headers = {}) {
-      if (child.exitCode !== null) throw new Error(`HAProxy has exited: ${output}`);
+      const end = child.exitCode ?? child.signalCode;
+      if (end !== null) throw new Error(`HAProxy has exited with ${end}: ${output}`);
       const { body } = await client.request({ method: "POST", path: `/${reader}`, body: input, headers });
       const { result, defect } = JSON.parse(Buffer.from(await body.arrayBuffer()).toString("latin1"));
       if (defect !== undefined) throw new Error(defect);
@@ -94,7 +95,7 @@ export function readerSuite(name, define, { credentials = "", missing } = {}) {
       Object.assign(context, startReaders(version, credentials));
       await eventually("HAProxy answers", () => context.read("json", "1"));
     });
-    define(test);
+    define(test, version);
     test.after((context) => context.close?.());
     test.run();
   }

@@ -70,11 +70,14 @@ const MALFORMED = [
     (size) => `HTTP/1.1 200 OK\r\ncontent-length: ${size}\r\n\r\nab`,
   ),
   `${CHUNKED}10000000000000000\r\n\r\n`,
+  `${CHUNKED}1\r\n\r\n0\r\n\r\n`,
   `${CHUNKED}1\r\na0\r\n\r\n`,
   `${CHUNKED}1\r\na\r\n0\r\ngrpc-status: 0`,
 ];
 
-readerSuite("the HTTP reader", (test) => {
+readerSuite("the HTTP reader", (test, version) => {
+  // HAProxy 3.0 sometimes notices a close within a line only at the reader's timeout of 10 s.
+  const forAllBroken = (arbitrary, check) => forAll(arbitrary, check, [], version === "3.0" ? 100 : Infinity);
   let answer;
   const origin = createServer((socket) => socket.on("error", () => {}).once("data", () => socket.end(answer)));
   test.after(() => void origin.close());
@@ -95,7 +98,7 @@ readerSuite("the HTTP reader", (test) => {
     }));
 
   test("a response that is cut short is complete only if it is for llhttp", (context) =>
-    forAll(fc.tuple(responses, fc.noBias(fc.nat())), async ([bytes, length]) => {
+    forAllBroken(fc.tuple(responses, fc.noBias(fc.nat())), async ([bytes, length]) => {
       const start = bytes.subarray(0, length % bytes.length);
       // HAProxy's sockets do not tell whether the empty line after the fields had its line feed.
       fc.pre(!start.toString("latin1").endsWith("\r\n\r"));
@@ -104,7 +107,7 @@ readerSuite("the HTTP reader", (test) => {
 
   // Parsers may differ in what they tolerate, such as a line that ends without a carriage return.
   test("a damaged response causes no Lua error, and never has another meaning than for llhttp", (context) =>
-    forAll(damaged(responses, "\r\n: ;0f-"), async (bytes) => {
+    forAllBroken(damaged(responses, "\r\n: ;0f-"), async (bytes) => {
       const [actual, expected] = await readWithBoth(context, bytes);
       if (actual && expected) deepStrictEqual(actual, expected);
     }));

@@ -49,7 +49,8 @@ end
 
 -- Reads up to the data of the next chunk, or to the end of the trailers. Returns whether that text was valid.
 function Body:start_chunk()
-  if self.has_chunk and self.socket:receive("*l") ~= "" then return false end
+  -- HAProxy 3.0.11 crashes if it reads a lone line feed as a line, after data that ends with a carriage return.
+  if self.has_chunk and self.socket:receive(2) ~= "\r\n" then return false end
   local size = parse_size(((self.socket:receive("*l") or "") .. ";"):match("^(%x+);"), 16)
   if not size then return false end
   self.has_chunk, self.is_chunked, self.remaining = true, size > 0, size
