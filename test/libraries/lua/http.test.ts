@@ -76,8 +76,8 @@ const MALFORMED = [
 ];
 
 readerSuite("the HTTP reader", (test, version) => {
-  // HAProxy 3.0 sometimes notices a close within a line only at the reader's timeout of 10 s.
-  const forAllBroken = (arbitrary, check) => forAll(arbitrary, check, [], version === "3.0" ? 100 : Infinity);
+  // Before 3.4, HAProxy sometimes notices a close within a line only at the reader's timeout of 10 s.
+  const forAllBroken = (arbitrary, check) => forAll(arbitrary, check, [], version === "3.4" ? Infinity : 100);
   let answer;
   const origin = createServer((socket) => socket.on("error", () => {}).once("data", () => socket.end(answer)));
   test.after(() => void origin.close());
