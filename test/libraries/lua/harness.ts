@@ -16,9 +16,9 @@ const SOURCES = resolve(import.meta.dirname, "../../../charts/haptic/charts/libr
 const SCRIPTS = ["core", "json", "subrequests", "grpc", "passwords"];
 const numRuns = Number(process.env["HAPTIC_INPUTS"] ?? (isFullTier ? 2000 : 200));
 
-export const forAll = (arbitrary, check, examples = [], limit = Infinity) =>
+export const forAll = (arbitrary, check, examples = []) =>
   fc.assert(fc.asyncProperty(arbitrary, check), {
-    numRuns: Math.min(numRuns, limit) + examples.length,
+    numRuns: numRuns + examples.length,
     examples: examples.map((example) => [example]),
     plugins: [fc.defaultReporter({ includeErrorInReport: true })],
   });

@@ -76,8 +76,8 @@ const MALFORMED = [
 ];
 
 readerSuite("the HTTP reader", (test, version) => {
-  // Before 3.4, HAProxy sometimes notices a close within a line only at the reader's timeout of 10 s.
-  const forAllBroken = (arbitrary, check) => forAll(arbitrary, check, [], version === "3.4" ? Infinity : 100);
+  // Before 3.4, HAProxy's sockets can hang if the peer closes within a line. The real peer is an HAProxy frontend.
+  const canRead = (bytes) => version === "3.4" || bytes.toString("latin1").endsWith("\n");
   let answer;
   const origin = createServer((socket) => socket.on("error", () => {}).once("data", () => socket.end(answer)));
   test.after(() => void origin.close());
@@ -98,22 +98,22 @@ readerSuite("the HTTP reader", (test, version) => {
     }));
 
   test("a response that is cut short is complete only if it is for llhttp", (context) =>
-    forAllBroken(fc.tuple(responses, fc.noBias(fc.nat())), async ([bytes, length]) => {
+    forAll(fc.tuple(responses, fc.noBias(fc.nat())), async ([bytes, length]) => {
       const start = bytes.subarray(0, length % bytes.length);
       // HAProxy's sockets do not tell whether the empty line after the fields had its line feed.
-      fc.pre(!start.toString("latin1").endsWith("\r\n\r"));
+      fc.pre(canRead(start) && !start.toString("latin1").endsWith("\r\n\r"));
       deepStrictEqual(...(await readWithBoth(context, start)));
     }));
 
   // Parsers may differ in what they tolerate, such as a line that ends without a carriage return.
   test("a damaged response causes no Lua error, and never has another meaning than for llhttp", (context) =>
-    forAllBroken(damaged(responses, "\r\n: ;0f-"), async (bytes) => {
+    forAll(damaged(responses, "\r\n: ;0f-").filter(canRead), async (bytes) => {
       const [actual, expected] = await readWithBoth(context, bytes);
       if (actual && expected) deepStrictEqual(actual, expected);
     }));
 
   test("a malformed status, header, length or chunk is rejected", async (context) => {
-    for (const text of MALFORMED)
+    for (const text of MALFORMED.filter(canRead))
       deepStrictEqual([text, ...(await readWithBoth(context, text))], [text, undefined, undefined]);
   });
 });
