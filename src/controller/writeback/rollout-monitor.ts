@@ -1,7 +1,7 @@
 /** Runs the `rolloutMonitor` state machine, and reports lagging pods on the configuration. */
 import { fromPromise } from "xstate";
 import { rolloutMonitorMachine, rolloutMonitorReads } from "../../../machines/controller/leader/rolloutMonitor.ts";
-import { laggingPods, podsAwaitingReload } from "../../../machines/controller/plans/queries.ts";
+import { findPod, laggingPods, podsAwaitingReload } from "../../../machines/controller/plans/queries.ts";
 import type { PodPlans } from "../../../machines/controller/plans/state.ts";
 import { onBus } from "../runtime/component.ts";
 import { component, type Feature } from "../runtime/feature.ts";
@@ -29,7 +29,7 @@ export function rolloutMonitorFeature({ ports, bus, actors, planState, faultRepo
   });
 
   /** Asks which plan the worker serves, because an agent does not report the end of a pending reload by itself. */
-  async function probe({ id, address, serving }: PodPlans, signal: AbortSignal): Promise<void> {
+  async function probe({ id, address, applied, serving }: PodPlans, signal: AbortSignal): Promise<void> {
     // Use a separate connection. Reading through the deployment's connection would replace the pod state that an update
     // in flight relies on.
     const agent = ports.connect(address);
@@ -39,6 +39,16 @@ export function rolloutMonitorFeature({ ports, bus, actors, planState, faultRepo
       probeAt.set(id, clock.now() + Math.min(reloadInMs || 0, MAX_PROBE_DELAY_MS));
       const planId = state.worker_ops_plan_id === "" ? "" : state.running_plan_id;
       if (planId !== "" && planId !== serving) bus.publish({ type: "POD.PROBED", pod: id, planId }, "rolloutMonitor");
+      // The agent has restored the running plan's files. Unless a valid plan follows, it will reload those.
+      const isRolledBack = state.reload_owed !== undefined && state.applied_plan_id === state.running_plan_id;
+      const pod = findPod(planState(), id);
+      if (isRolledBack && state.applied_plan_id !== applied && pod?.applied === applied && pod.error === undefined) {
+        const message = "HAProxy rejected the pending reload. Its alerts are in the pod's log";
+        bus.publish(
+          { type: "POD.FAILED", pod: id, planId: applied, cause: "configRejected", message },
+          "rolloutMonitor",
+        );
+      }
     } catch {
       // The pod stays behind, and is reported as lagging if this lasts.
       probeAt.set(id, clock.now() + RETRY_MS);

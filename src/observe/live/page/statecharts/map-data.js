@@ -113,7 +113,7 @@ export const edges = [
   { from: "fastLane", to: "planStore", types: ["PLAN.EXPEDITED"] },
   { from: "scheduler", to: "planStore", types: ["DEPLOYMENT.SCHEDULED"] },
   { from: "deployer", to: "planStore", types: ["DEPLOYMENT.COMPLETED", "POD.APPLIED", "POD.FAILED", "POD.REVERTED"] },
-  { from: "rolloutMonitor", to: "planStore", types: ["POD.PROBED"] },
+  { from: "rolloutMonitor", to: "planStore", types: ["POD.PROBED", "POD.FAILED"] },
   { from: "discovery", to: "planStore", types: ["PODS.CHANGED"] },
   { from: "watcher", to: "planStore", types: ["PODS.LISTED"], source: "" },
   { from: "fastLane", to: "scheduler", types: ["PLAN.EXPEDITED"] },
