@@ -86,7 +86,9 @@ end
 function Body:close() self.socket:close() end
 
 local function read_head(socket)
-  local status = tonumber(((socket:receive("*l") or "") .. " "):match("^HTTP/1%.%d ([1-9]%d%d) ") or "")
+  -- Not read as a line, because a leading line feed can crash HAProxy 3.0.11 too.
+  if socket:receive(7) ~= "HTTP/1." then return nil end
+  local status = tonumber(((socket:receive("*l") or "") .. " "):match("^%d ([1-9]%d%d) ") or "")
   if not status then return nil end
   local headers, fields = read_fields(socket)
   if not headers then return nil end
