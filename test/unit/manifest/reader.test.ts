@@ -27,7 +27,7 @@ const map = (name) => JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", meta
 
 needing(test, missingPrograms("kubectl"))(
   "values, merges and continuation lines are read as kubectl reads them",
-  () => {
+  async () => {
     const scalars = [
       ..."yes on y no off N yEs ~ Null 0644 089 1_000 0b11 0b-11 0b+1 -0b-1 0B-1 0o-1 0x-1 0o644 0x1F 2024-01-15 2024-01-15T10:00:00Z 12:30 2222:22 . e1 1e3 1.10 = 9007199254740993 -9223372036854775808".split(
         " ",
@@ -37,9 +37,9 @@ needing(test, missingPrograms("kubectl"))(
       '!!int "1"',
       "!custom 1",
       "'yes'",
-      ...fc
-        .sample(numberLike, { seed, numRuns: 3000 })
-        .filter((text) => !(Math.abs(Number(text.replaceAll("_", ""))) > 1e15)),
+      ...(await fc.sample(numberLike, { seed, numRuns: 3000 })).filter(
+        (text) => !(Math.abs(Number(text.replaceAll("_", ""))) > 1e15),
+      ),
     ];
     const text = `apiVersion: example.com/v1
 kind: Sample
