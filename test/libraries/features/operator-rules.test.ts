@@ -18,7 +18,15 @@ const hook = (codeByPrefix) =>
   `{%- import "util-route-filters" for Filter -%}{%%- ${Object.entries(codeByPrefix)
     .map(([prefix, code]) => `if hasPrefix(ingress.metadata.name, "${prefix}-") { ${code} }`)
     .join("\n")} -%%}`;
+const officeCheck = (prefix, end = "") =>
+  `{%- import "util-address-lists" for AddressList -%}{%- import "util-route-access" for AllowStep -%}${hook({
+    [prefix]: `show AllowStep(AddressList("office", []string{"${OFFICE}"})) + "${end}"`,
+  })}`;
+const CHECKS = ["early", "middle", "either"];
 const snippets = {
+  "annotation-policy-180-office": officeCheck("early"),
+  "annotation-policy-350-office": officeCheck("middle"),
+  "annotation-policy-360-office": officeCheck("either", "authorize,any!"),
   "frontend-filters-250-outside": `http-request set-var(txn.outside) int(1) if { src ${OUTSIDE} }\n`,
   "backend-directives-100-office": hook({
     printed: `show "${DENY}"`,
@@ -71,6 +79,10 @@ const objects = [
     ...withCanary(`${kind}-canary`),
   ]),
   ["printed", "step", "late", "replaced"].map((kind) => site(`${kind}-location`, proxyPass)),
+  CHECKS.flatMap((kind) => [
+    site(`${kind}-list`, native({ satisfy: "any", "allowlist-source-range": "0.0.0.0/0" })),
+    site(`${kind}-snippet`, nginx({ satisfy: "any", "configuration-snippet": "allow all;" })),
+  ]),
   site("own-location", { ...proxyPass, ...native({ "require-headers": "x-badge" }) }),
   ["printed", "variable"].map((kind) =>
     site(`${kind}-pages`, native({ "default-backend": "other", "custom-errors": 404 })),
@@ -100,6 +112,13 @@ trafficSuite("the operator's rules", build, (test) => {
     const get = (from) => client(proxy, true)("both-tls", { from });
     assert.is((await get(OFFICE)).certificate, "pod.internal");
     assert.instance(await get(OUTSIDE).catch((error) => error), Error);
+  });
+
+  test("a tenant's allow list with satisfy: any is no alternative to a hook's check", async ({ proxy }) => {
+    for (const name of CHECKS.flatMap((kind) => [`${kind}-list`, `${kind}-snippet`])) {
+      assert.is((await client(proxy)(name, { from: OFFICE })).outcome, "web", name);
+      assert.is((await client(proxy)(name, { from: OUTSIDE })).outcome, 403, name);
+    }
   });
 
   test("a blocked address gets 403 from a passthrough host", async ({ proxy }) => {

@@ -46,12 +46,12 @@ templateSnippets:
       {%- import "util-route-filters" for StepsAdvice, StepsPattern -%}
       {%- import "util-route-guards" for AuthenticationChecks -%}
       {%%-
-        checks := ""
+        checks := tostring(route.addressCheck)
         if not ServesOnlyChallenges(path, s) {
-          checks = AuthenticationChecks(routeGuard)
+          checks += AuthenticationChecks(routeGuard)
           checks += join_tokens(render_glob "annotation-auth-*" inherit_context, StepsPattern, StepsAdvice)
         }
-        show Authorize(s, checks)
+        show Authorize(routeGuard.Context, s, checks)
       -%%}
 
   # The consumer is known only after authentication.

@@ -61,13 +61,21 @@ templateSnippets:
 
   util-route-authorization:
     template: |
-      {%- import "util-route-access" for AuthorizeStep -%}
+      {%- import "util-annotations" for Networks -%}
+      {%- import "util-route-access" for AllowStep, AuthorizeStep -%}
       {%%
-        // Combines the checks with the allow list.
-        var Authorize = func(s map[string]any, checks string) string {
-          if checks == "" and not s["allowlist-source-range"] {
+        // Combines the checks with the allow list. The steps are contiguous, so no hook's check joins them.
+        var Authorize = func(context map[string]any, s map[string]any, checks string) string {
+          if s["allowlist-source-range"] {
+            checks = AllowStep(Networks(context, "allowlist-source-range")) + checks
+          }
+          if checks == "" {
             return ""
           }
-          return checks + AuthorizeStep(s.satisfy | fallback("all"))
+          if s.satisfy == "any" {
+            // The first step runs the checks of earlier hooks, which must not become alternatives.
+            return AuthorizeStep("all") + checks + AuthorizeStep("any")
+          }
+          return checks + AuthorizeStep("all")
         }
       %%}

@@ -177,7 +177,7 @@ validationTests:
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*cors,[^!]*,o!.*body_size,1024!.*X-In,i!forwarded_for,ifmissing!replace_prefix,,%2fb!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*external_auth,.*%2fo%2fauth,.*X-O'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*X-IP!deny,[\w.]+!allow,[\w.]+!.*connection_limit,,[\w.]+,1,429!.*rps.*,2,.*rpm.*,3,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*X-IP!deny,[\w.]+!.*connection_limit,,[\w.]+,1,429!.*rps.*,2,.*rpm.*,3,.*!allow,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*basic_auth,[-\w]+,r!.*POST,auth.test,%2fa,%2fs[^,]*,X-R,X-S,X-F,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,\w*,%2fe,true!'}
       - {type: contains, target: "map:ssl-passthrough.map", pattern: 'passthrough.test haptic-test_web_80_'}

@@ -119,7 +119,7 @@ validationTests:
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*cors,,PUT,X-A,,true,60,o!'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'redirects.test/ BACKEND:haptic-test_web_80_'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*https_redirect,301,9!deny,[\w.]+!redirect_url,307,.*r.test'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_header,X-IP!deny,[\w.]+!allow,[\w.]+!.*basic_auth,[-\w]+,r!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_header,X-IP!deny,[\w.]+!.*allow,[\w.]+!.*basic_auth,[-\w]+,r!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*rate_limit,requests,[^,]+,9000,,[\w.]+,5,429!'}
       - {type: contains, target: "map:ssl-passthrough.map", pattern: 'passthrough.test haptic-test_web_80_'}
       - {type: contains, target: "map:address-lists.map", pattern: '\.8-0A 1'}

@@ -57,7 +57,7 @@ templateSnippets:
             }
           }
           if guard.Settings {
-            built.Addresses = RequestGuards(guard) + Authorize(guard.Settings, "")
+            built.Addresses = RequestGuards(guard) + Authorize(guard.Context, guard.Settings, "")
           }
           if document := policy.document; document {
             built.Steps = DocumentStep(document.path, document.body, "application/json")
@@ -65,7 +65,7 @@ templateSnippets:
           if s {
             guard.Settings = s
             request, limits := RequestGuards(guard), LimitGuards(guard)
-            authorization := Authorize(s, AuthenticationChecks(guard))
+            authorization := Authorize(guard.Context, s, AuthenticationChecks(guard))
             switch {
             case not CountsConsumers(guard):
               built.Steps += request + limits + authorization

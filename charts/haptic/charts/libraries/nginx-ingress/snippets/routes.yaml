@@ -207,7 +207,7 @@ templateSnippets:
         defers := s.satisfy == "any" and hasAddressRules
         show Filter("nginx_access", defers)
         if defers {
-          show Filter("nginx_allow")
+          route["addressCheck"] = Filter("nginx_allow")
         }
       -%%}
 

@@ -194,7 +194,7 @@ validationTests:
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*error_pages,haptic-test_web_80,404.*X-In,i!.*Connection,close!.*Host,v!.*Prefix,%2fx!.*mirror,'}
       - {type: contains, pattern: 'set-header Host .copy.test'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*deny,[\w.]+!body_size,1024!allow,.*count_body,1024!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*deny,[\w.]+!body_size,1024!count_body,1024!.*!allow,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,cn,%2fe,true!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*connection_limit,,[\w.]+,1,503!.*rps.*,20,.*rpm.*,30,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*basic_auth,[-\w]+,r!.*authorize,any!'}

@@ -65,17 +65,6 @@ templateSnippets:
         }
       -%%}
 
-  # It is evaluated together with authentication.
-  route-guard-request-900-allow-list:
-    template: |
-      {%- import "util-annotations" for Networks -%}
-      {%- import "util-route-access" for AllowStep -%}
-      {%%-
-        if s["allowlist-source-range"] {
-          show AllowStep(Networks(guard.Context, "allowlist-source-range"))
-        }
-      -%%}
-
   route-policy-check-100-address-lists:
     template: |
       {%%-
