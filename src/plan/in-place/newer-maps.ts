@@ -60,11 +60,14 @@ export function withMapsOf(plan: RenderPlan, view: WorkerView): RenderPlan {
   return { ...plan, ...assemblePlan({ structure, backends, profiles, maps, files: trees.files.update(files) }) };
 }
 
-/** The view's newer files that HAProxy does not load. A map entry may name one for another process. */
+/**
+ * The view's new files that need no reload. A map entry may name one for another process. A file that `plan` has keeps
+ * its content, because haproxy.cfg may name it, and the new content may be what HAProxy rejects.
+ */
 function findDataFiles(plan: RenderPlan, { base, files }: WorkerView): PlanFile[] {
   const changed = Array.from(treeDifferences(plan.files, base.files, fileDigest), ({ after }) => after);
   return [...changed, ...files.values()].flatMap((file) =>
-    file?.kind === "general" && !file.reloadOnChange ? file : [],
+    file?.kind === "general" && !file.reloadOnChange && plan.files.get(file.path) === undefined ? file : [],
   );
 }
 

@@ -59,4 +59,13 @@ test("a file for another process comes with the maps, and one that HAProxy loads
   assert.equal([combined.files.get("files/rules")?.size, combined.files.get("files/page")], [5, undefined]);
 });
 
+test("new content of an existing file waits for validation, even if it needs no reload", () => {
+  const base = routing("/a web\n");
+  const withPage = (text: string) => {
+    const page = planFile("files/page", "general", cutBlocks(text), { reloadOnChange: false });
+    return assemblePlan({ ...base, files: base.files.update(new Map([[page.path, page]])) });
+  };
+  assert.is(combine(withPage("valid\n"), withPage("invalid\n")).id, withPage("valid\n").id);
+});
+
 test.run();
