@@ -59,6 +59,8 @@ namespace: {{ (first .).Release.Namespace | quote }}
 {{- $_ := required "image.repository is empty: name the repository that you pushed the image to (docs/guides/install.md)" $image.repository -}}
 {{- if $image.digest -}}
 {{ $image.repository }}@{{ $image.digest }}
+{{- else if regexMatch ":[^/@]*$" $image.repository -}}
+{{- fail "image.repository ends with a tag or digest: move it to image.tag or image.digest" -}}
 {{- else -}}
 {{ $image.repository }}:{{ default .Chart.AppVersion $image.tag }}
 {{- end -}}

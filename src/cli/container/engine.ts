@@ -38,7 +38,7 @@ export async function findEngine(wanted: string | undefined): Promise<Engine> {
   }
   throw new ContainerError(
     `no container engine is running: ${problems.join("; ")}`,
-    "install and start Docker or Podman",
+    wanted ? `install and start ${wanted}, or name another with --engine` : "install and start Docker or Podman",
   );
 }
 

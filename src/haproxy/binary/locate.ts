@@ -54,7 +54,7 @@ async function named(name: string, source: "flag" | "environment", options: Loca
   if (found === undefined) {
     throw new HaproxyNotFoundError(
       `${spelling}: ${path} is not a working HAProxy binary`,
-      `name a binary${source === "flag" ? `, or one of the versions ${installableVersions.join(", ")}` : ""}`,
+      `name a binary, or one of the versions ${installableVersions.join(", ")} with --haproxy`,
     );
   }
   const mismatch = findMismatch(found, options);
@@ -81,7 +81,7 @@ async function download(branch: string, options: LocateOptions): Promise<Located
   } catch (error) {
     throw new HaproxyNotFoundError(
       `HAProxy ${branch} could not be downloaded. ${messageOf(error)}`,
-      `try again, set HTTPS_PROXY or another mirror in HAPTIC_HAPROXY_IMAGE, or ${NAME_ONE}`,
+      `check the network, HTTPS_PROXY and any mirror in DEBIAN_MIRROR or HAPTIC_HAPROXY_IMAGE, or ${NAME_ONE}`,
     );
   }
 }
