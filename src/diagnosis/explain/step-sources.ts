@@ -19,13 +19,14 @@ interface Setting {
 }
 
 interface RouteRule {
+  readonly name?: string;
   readonly filters?: readonly { readonly type: string; readonly extensionRef?: { readonly name: string } }[];
   readonly sessionPersistence?: unknown;
 }
 
 interface Spec {
   readonly rules?: readonly RouteRule[];
-  readonly targetRefs?: readonly { readonly kind: string; readonly name: string }[];
+  readonly targetRefs?: readonly { readonly kind: string; readonly name: string; readonly sectionName?: string }[];
 }
 
 export interface RouteObjects {
@@ -43,19 +44,26 @@ const NEUTRAL_POLICY = { backend: { maxConnections: 1 } };
 const specOf = ({ spec }: KubeObject): Spec => spec ?? {};
 const positionOf = (routeId: string): number => Number(routeId.split("/")[3]);
 
-/** The policies that the route's rule names, or that target the Gateway. */
+/** The policies that the route's rule names, or that target the rule, the route or the Gateway. */
 export function findPolicies(
   objects: readonly KubeObject[],
   routeId: string,
   owner: KubeObject,
   gateway: string | undefined,
 ): KubeObject[] {
-  const filters = specOf(owner).rules?.[positionOf(routeId)]?.filters ?? [];
+  const { rules = [] } = specOf(owner);
+  const { filters = [], name: ruleName } = rules[positionOf(routeId)] ?? {};
+  // A policy for a rule that does not exist can close all others.
+  const isOtherRule = (section: string | undefined): boolean =>
+    section !== undefined && section !== ruleName && rules.some(({ name }) => name === section);
   return objects.filter((object) => {
     if (object.kind !== "HAProxyRoutePolicy") return false;
     const { namespace, name } = object.metadata;
     if (namespace === owner.metadata.namespace && filters.some((each) => each.extensionRef?.name === name)) return true;
-    return specOf(object).targetRefs?.some((target) => `${target.kind} ${namespace}/${target.name}` === gateway);
+    return specOf(object).targetRefs?.some((target) => {
+      const targetName = `${target.kind} ${namespace}/${target.name}`;
+      return targetName === gateway || (targetName === nameOf(owner) && !isOtherRule(target.sectionName));
+    });
   });
 }
 

@@ -22,6 +22,7 @@ import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { createKubeClient, findConnection } from "../../../src/kube/index.ts";
 import { backendRef, certificates, filter, gateway, listener, route, rule } from "../../libraries/gateway/objects.ts";
 import { ingress, issue, secret, service, startBackend, workload } from "../../libraries/harness/index.ts";
+import { routeTarget } from "../../libraries/policies/fixtures.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { Folder, root } from "./harness.ts";
@@ -120,6 +121,11 @@ folder.write({
       sourceAddress: { deny: ["10.9.9.9"] },
     }),
     policy("limited", { rateLimit: { requests: 1, period: "1d" }, request: { allowedMethods: ["GET"] } }),
+    route("charted", [rule("/", "web"), rule("/admin", "web", { name: "admin" })], { hostnames: ["charted.test"] }),
+    route("renamed", [rule("/", "web")], { hostnames: ["renamed.test"] }),
+    policy("of-route", { ...routeTarget("charted"), request: { allowedMethods: ["GET"] } }),
+    policy("of-rule", { ...routeTarget("charted", "admin"), sourceAddress: { allow: ["10.1.1.1"] } }),
+    policy("stale", { ...routeTarget("renamed", "admin"), sourceAddress: { allow: ["10.1.1.1"] } }),
     policy("hashed", { backend: { loadBalancing: "source" } }),
     route(
       "picky",
@@ -278,6 +284,17 @@ test("`haptic explain` names the HAProxyRoutePolicy field or HTTPRoute filter th
   const broken = await ask("https://shop.test/broken");
   assert.is(broken.status, 503);
   assert.match(formatExplanation(broken), /InvalidRoutePolicy HAProxyRoutePolicy default\/broken: .*"absent"/);
+});
+
+test("`haptic explain` names the policies that target a route or its rule", async () => {
+  const denied = await ask("https://charted.test/admin");
+  assert.is(denied.status, 403);
+  assert.is(sourcesOf(denied).allow, "spec.sourceAddress of HAProxyRoutePolicy default/of-rule");
+  assert.is(sourcesOf(denied).allowed_methods, "spec.request of HAProxyRoutePolicy default/of-route");
+  assert.not.match(formatExplanation(await ask("https://charted.test/")), "of-rule");
+  const closed = await ask("https://renamed.test/");
+  assert.is(closed.status, 503);
+  assert.match(formatExplanation(closed), /HAProxyRoutePolicy default\/stale: .*no rule named admin/);
 });
 
 test("`haptic explain` attributes external auth to the auth-url and auth-forward-body annotations", async () => {

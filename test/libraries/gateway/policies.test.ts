@@ -205,7 +205,7 @@ trafficSuite(
       );
       assert.match(
         entry("admin").conditions[0].message,
-        "the rule's policy, default/admin, default/office, default/wide",
+        "the route's policies, default/admin, default/office, default/wide",
       );
     });
   },

@@ -8,7 +8,7 @@ import { native } from "../annotations/fixtures.ts";
 import { routeProblems } from "../gateway/objects.ts";
 import { ingress } from "../harness/index.ts";
 import { withEdge } from "../routes/site.ts";
-import { apiKey, immutable, immutableMap, issuer, policy, serviceOf, site, target } from "./fixtures.ts";
+import { apiKey, immutable, immutableMap, issuer, policy, routeTarget, serviceOf, site, target } from "./fixtures.ts";
 
 const pod = [{ name: "web", address: "192.0.2.1", port: 8080 }];
 const jwt = (more) => ({ authentication: { jwt: { secretRef: { name: "issuer" }, algorithm: "ES256", ...more } } });
@@ -62,7 +62,7 @@ for (const version of ["3.0", "3.4"]) {
   }
 
   test(`a route policy's access controls and traffic settings change without a reload on HAProxy ${version}`, async () => {
-    for (const more of [{}, target("edge")])
+    for (const more of [{}, target("edge"), routeTarget("other")])
       for (const spec of GUARDS_AND_TRAFFIC)
         assert.is(await verdictOf((n) => policy("app", { ...spec(n), ...more })), "runtime", String(spec));
   });

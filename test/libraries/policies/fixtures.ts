@@ -34,9 +34,10 @@ const documented = [...read("docs/guides/route-policies.md").matchAll(/^```yaml\
 /** The guide's objects with these names. */
 export const manifests = (...names) => documented.filter(({ metadata }) => names.includes(metadata.name));
 
-export const target = (name, sectionName) => ({
-  targetRefs: [{ group: "gateway.networking.k8s.io", kind: "Gateway", name, sectionName }],
+export const target = (name, sectionName, kind = "Gateway") => ({
+  targetRefs: [{ group: "gateway.networking.k8s.io", kind, name, sectionName }],
 });
+export const routeTarget = (name, ruleName) => target(name, ruleName, "HTTPRoute");
 export const uses = (...names) => ({
   filters: names.map((name) => filter("ExtensionRef", { group: "haproxy-haptic.org", kind: KIND, name })),
 });

@@ -7,9 +7,12 @@ import { isFullTier, testSeed } from "../../support/tier.ts";
 import { native } from "../annotations/fixtures.ts";
 import { filter, rule } from "../gateway/objects.ts";
 import { ingress, startBackend, explainedSuite, workload } from "../harness/index.ts";
-import { httpRoute, onBothApis, site, withEdge } from "./site.ts";
+import { policy, routeTarget } from "../policies/fixtures.ts";
+import { annotated, httpRoute, onBothApis, site, withEdge } from "./site.ts";
 
 const GUARDS = [{ "allowlist-source-range": "10.0.0.0/8" }, { "require-headers": "X-Never" }];
+/** The same guards as fields of a policy. */
+const POLICIES = [{ sourceAddress: { allow: ["10.0.0.0/8"] } }, { request: { requiredHeaders: ["X-Never"] } }];
 const segment = fc.constantFrom("admin", "api", "a", "@team", "x:y", "a+b", "v1.0");
 const segments = fc.array(segment, { minLength: 1, maxLength: 3 });
 
@@ -18,18 +21,28 @@ const routes = fc.uniqueArray(
     path: segments.map((each) => `/${each.join("/")}`),
     match: fc.constantFrom("prefix", "prefix", "exact", "regex"),
     guard: fc.constantFrom(undefined, ...GUARDS),
+    policyTarget: fc.constantFrom(undefined, "route", "rule"),
   }),
   { minLength: 3, maxLength: 8, selector: ({ path }) => path },
 );
 const hosts = await fc.sample(routes, { seed: testSeed(27), numRuns: isFullTier ? 60 : 12 });
 
-function objectsOf({ path, match, guard = {} }, host, id) {
+function annotatedRoutes({ path, match, guard = {} }, host, id) {
   if (match !== "regex") return site(id, guard, `${match === "exact" ? "=" : ""}${host}${path}`);
   const value = `${path.replace(/[+.]/g, String.raw`\$&`)}/[a-z]+`;
   return [
     ingress(id, { [`~${host}${value}$`]: "web" }, {}, native({ ...guard, "path-type": "regex" })),
     httpRoute(id, host, [rule({ path: { type: "RegularExpression", value } }, "web")], guard),
   ];
+}
+
+/** With a `policyTarget`, the HTTPRoute gets its guard from a policy instead of an annotation. */
+function objectsOf(sample, host, id) {
+  const [asIngress, asRoute] = annotatedRoutes(sample, host, id);
+  if (!sample.guard || !sample.policyTarget) return [asIngress, asRoute];
+  asRoute.spec.rules[0].name = "main";
+  const target = routeTarget(id, sample.policyTarget === "rule" ? "main" : undefined);
+  return [asIngress, annotated(asRoute, {}), policy(id, { ...target, ...POLICIES[GUARDS.indexOf(sample.guard)] })];
 }
 
 const escape = (character) => `%${character.charCodeAt(0).toString(16)}`;

@@ -13,7 +13,7 @@ templateSnippets:
         key := split(attachment.Gateway.key, "/")
         var gateway any = resources.gateways.GetSingle(key[1], key[2])
         hasAnnotations := object.metadata.annotations or gateway.metadata.annotations or extraContext.routeDefaults
-        hasPolicies := route.policyName or
+        hasPolicies := route.policyName or options.isTargeted or
           shared.SelectValues("route-inputs", "route-policies-of/" + attachment.Gateway.key)
         if hasAnnotations or hasPolicies {
           _ = render "annotation-gateway-route" inherit_context
@@ -117,9 +117,9 @@ templateSnippets:
         rulePolicies.Authenticates = current.FilterGuards != ""
         rulePolicies.HasDeadline = regex_search(tostring(rule.timeouts.request), "[1-9]")
         if current.IsChallenge {
-          // The Gateway's policies would keep a certificate authority from its challenge.
           a = ChallengeContext(a, IsSolverRoute(object))
-        } else if hasPolicies {
+        }
+        if hasPolicies {
           draft, annotations := &current, a.settings
           _ = render_glob "route-policy-rule-*" inherit_context
         }

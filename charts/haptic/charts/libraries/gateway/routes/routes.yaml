@@ -145,9 +145,6 @@ templateSnippets:
         var PublishRoute = func(route any) {
           WarnOfMissingParents(route)
           parents := Parents(route)
-          if not parents {
-            return
-          }
           attachments := []Attachment{}
           for _, parent := range parents {
             attachments = append(attachments, parent.Attachments...)
@@ -156,13 +153,21 @@ templateSnippets:
               recordEvent(route, parent.Rejected.reason, problem + parent.Rejected.message)
             }
           }
+          options := map[string]any{}
+          if targets := shared.SelectValues("route-inputs", "route-policies-of/" + ObjectKey(route)); targets {
+            options["isTargeted"] = true
+            _ = render_glob "gateway-targeted-route-*" inherit_context
+          }
+          if not parents {
+            return
+          }
           for _, attachment := range attachments {
             WarnOfListener(attachment)
           }
           served := attachments | filter(each => IsValid(each.Listener)) | map(each => WithoutReservedHosts(each))
 
           rules := toSlice(fallback(route.spec.rules, []any{nil}))
-          errors, warnings, denials, options := []string{}, []string{}, []string{}, map[string]any{}
+          errors, warnings, denials := []string{}, []string{}, []string{}
           var rejected, unresolved any
           for position, rule := range rules {
             field := "spec.rules[" + position + "]"

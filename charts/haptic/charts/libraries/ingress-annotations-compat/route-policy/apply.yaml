@@ -1,22 +1,4 @@
 templateSnippets:
-  util-route-policy-targets:
-    template: |
-      {%%
-        // The ids of the policies for a Gateway's listener: the Gateway's, then the listener's, each oldest first.
-        var TargetingPolicies = func(gateway string, listener string) ([]string, []string) {
-          targets := shared.SelectValues("route-inputs", "route-policies-of/" + gateway) | sort_by([]string{"age"})
-          wide := targets | filter(each => each.listener == "")
-          narrow := targets | filter(each => listener != "" and each.listener == listener)
-          return toStringSlice(map_extract(wide, "id")), toStringSlice(map_extract(narrow, "id"))
-        }
-
-        // The policy's status names the routes that it closes.
-        var ReportClosed = func(policy string, object any, cause string) {
-          name := object.kind + " " + object.metadata.namespace + "/" + object.metadata.name
-          shared.Publish("route-policy-closed/" + policy, name, name + " (" + cause + ")")
-        }
-      %%}
-
   # Applies the policies of a rule to `draft` and `rulePolicies`. `annotations` has the rule's settings from those.
   route-policy-rule-500-apply:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
@@ -36,17 +18,37 @@ templateSnippets:
           listener = attachment.Listener.name
         }
         wide, narrow := TargetingPolicies(attachment.Gateway.key, listener)
+        ofRoute, ofRule := TargetingPolicies(ObjectKey(object), tostring(rule.name))
+        if draft.IsChallenge {
+          // Policies that are not meant for this rule would keep a certificate authority from its challenge.
+          wide, narrow, ofRoute = []string{}, []string{}, []string{}
+        } else if options.lacksGuardedRule {
+          draft.Closed = true
+        }
         own := []string{}
         if draft.PolicyName != "" {
           own = []string{object.metadata.namespace + "/" + draft.PolicyName}
           shared.Publish("route-policy-users/" + own[0], attachment.Gateway.key, attachment.Gateway.key)
         }
+        levels := [][]string{wide, narrow, ofRoute, ofRule, own}
         policies := []map[string]any{}
         hasConsumer := HasGuardThat(annotations, "identifiesConsumer")
-        for id in unique(append(append(append([]string{}, wide...), narrow...), own...)) {
+        for id in unique(levels | flat_map(level => level)) {
           if found, exists := shared.Select("route-inputs", "route-policies", id); exists {
             policies = append(policies, merge(found, nil))
             hasConsumer = hasConsumer or HasGuardThat(found.guards, "identifiesConsumer")
+          }
+        }
+
+        targetsRoute := func(policy map[string]any) bool {
+          return ofRoute contains policy.id or ofRule contains policy.id
+        }
+
+        // A Gateway's policy is meant for other routes too, so its unused fields are not reported.
+        reportSkipped := func(policy map[string]any, field string) {
+          if targetsRoute(policy) {
+            const format = "HAProxyRoutePolicy %s: spec.%s has no effect on a %s. Remove the field or the target."
+            recordEvent(object, "UnsupportedField", sprintf(format, policy.id, field, object.kind))
           }
         }
 
@@ -58,6 +60,8 @@ templateSnippets:
               usable[name] = policy.guards[name]
             } else if not FeatureOf(entry).skipsStreams {
               missing = append(missing, split(entry.field, ".")[0])
+            } else {
+              reportSkipped(policy, entry.field)
             }
           }
           if policy.waf {
@@ -65,6 +69,9 @@ templateSnippets:
           }
           if missing {
             return join(unique(missing), " and ") + " cannot be enforced on a " + object.kind
+          }
+          for section in keys(policy.sections) {
+            reportSkipped(policy, section)
           }
           policy["guards"], policy["sections"] = usable, nil
           return ""
@@ -112,7 +119,7 @@ templateSnippets:
           }
         }
 
-        applied := map[string]any{}
+        applied, ruleProblem := map[string]any{}, ""
         for policy in policies {
           problem, isOwn := tostring(policy.problem.message), own contains policy.id
           if problem == "" {
@@ -128,20 +135,29 @@ templateSnippets:
             problem = "HAProxyRoutePolicy " + policy.id + ": " + problem
           }
           // Admission then denies the policy. Routes of other tenants must not block a Gateway's.
-          if problem != "" and isOwn and not policy.problem {
+          if problem != "" and (isOwn or targetsRoute(policy)) and not policy.problem {
             shared.Publish("route-policy-conflicts/" + policy.id, ObjectKey(object), problem)
           }
           if isOwn {
             draft.Invalid, draft.Unresolved = problem, policy.unresolved
+          } else if problem != "" and ofRule contains policy.id {
+            ruleProblem = problem
+            recordEvent(object, "InvalidRoutePolicy", problem + ". The rule " + rule.name + " returns 503.", "error")
           } else if problem != "" {
             draft.Closed = true
             recordEvent(object, "InvalidRoutePolicy", problem + ". The route returns 503.", "error")
           }
         }
+        // An invalid rule leaves its route accepted. But admission would deny the route, which cannot fix the policy.
+        if ruleProblem != "" and renderSubject.mode == "admission" {
+          draft.Closed = true
+        } else if draft.Invalid == "" {
+          draft.Invalid = ruleProblem
+        }
 
         // The policy that provides each section. Within a level, the oldest wins.
         providers := map[string]any{}
-        for _, level := range [][]string{wide, narrow, own} {
+        for _, level := range levels {
           for id in reverse(append([]string{}, level...)) {
             for section in keys(applied[id].sections) {
               providers[section] = id
@@ -173,6 +189,8 @@ templateSnippets:
               owner := map[string]any{"timeoutPolicy": providers["backend.timeouts"], "ruleID": draft.ID}
               draft.BackendSettings = draft.BackendSettings | merge(settings) | merge(owner)
             }
+          } else if section == "cache" {
+            reportSkipped(applied[id], section)
           }
         }
       -%%}

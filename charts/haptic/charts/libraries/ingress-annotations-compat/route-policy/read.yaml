@@ -4,6 +4,7 @@
 #   fields.yaml        reads and checks the fields that the catalog names
 #   schema.yaml        the parts of its schema that no feature declares
 #   dependencies.yaml  reads its Secrets and ConfigMaps
+#   targets.yaml       finds the policies that target an object
 #   apply.yaml         combines the policies of a rule
 #   guards.yaml        builds the steps of its guards
 #   backends.yaml      applies its backend settings
@@ -68,8 +69,8 @@ templateSnippets:
 
         shared.Publish("route-policies", policy.id, policy)
         for _, ref := range object.spec.targetRefs {
-          target := map[string]any{"id": policy.id, "age": policy.age, "listener": tostring(ref.sectionName)}
-          gateway := "Gateway/" + object.metadata.namespace + "/" + ref.name
-          shared.Publish("route-policies-of/" + gateway, policy.id + " " + target.listener, target)
+          target := map[string]any{"id": policy.id, "age": policy.age, "section": tostring(ref.sectionName)}
+          key := ref.kind + "/" + object.metadata.namespace + "/" + ref.name
+          shared.Publish("route-policies-of/" + key, policy.id + " " + target.section, target)
         }
       -%%}

@@ -2,7 +2,7 @@
 _policySchema:
   targetRefs:
     type: array
-    description: Gateways in the policy's namespace. The policy applies to all their routes.
+    description: Gateways and routes in the policy's namespace. A Gateway's policy applies to all its routes.
     minItems: 1
     maxItems: 16
     items:
@@ -10,9 +10,13 @@ _policySchema:
       required: [group, kind, name]
       properties:
         group: {type: string, enum: [gateway.networking.k8s.io]}
-        kind: {type: string, enum: [Gateway]}
+        kind: {type: string, enum: [Gateway, HTTPRoute, GRPCRoute, TLSRoute, TCPRoute]}
         name: {type: string, minLength: 1, maxLength: 253}
-        sectionName: {type: string, description: Limits the policy to this listener., minLength: 1, maxLength: 253}
+        sectionName:
+          type: string
+          description: Limits the policy to the listener or rule with this name.
+          minLength: 1
+          maxLength: 253
   authentication: {description: A client without valid credentials gets 401., minProperties: 1}
   backend:
     description: How HAProxy uses the pods. A more specific policy replaces each of these fields as a whole.

@@ -8,7 +8,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
-      {%- import "util-route-policy-targets" for TargetingPolicies -%}
+      {%- import "util-route-policy-targets" for MayProtect, TargetingPolicies -%}
       {%%-
         const maxAncestors = 16
         var object any = item
@@ -27,11 +27,11 @@ templateSnippets:
         }
 
         entries := map[string]any{}
-        addEntry := func(gateway string, listener string, problem any, precedence []string) {
-          parts := split(gateway, "/")
-          ref := map[string]any{"group": Group, "kind": "Gateway", "namespace": parts[1], "name": parts[2]}
-          if listener != "" {
-            ref["sectionName"] = listener
+        addEntry := func(ancestor string, section string, problem any, precedence []string) {
+          parts := split(ancestor, "/")
+          ref := map[string]any{"group": Group, "kind": parts[0], "namespace": parts[1], "name": parts[2]}
+          if section != "" {
+            ref["sectionName"] = section
           }
           message := closes + "The guards of all policies apply. Precedence of other settings: "
           message += join(precedence, ", ")
@@ -39,18 +39,53 @@ templateSnippets:
           if problem {
             accepted = Condition(object, "Accepted", problem)
           }
-          entries[gateway + " " + listener] = map[string]any{
+          // Missing routes and rules sort first, so that kubectl shows them and the limit does not cut them off.
+          entries[sprintf("%v %s %s", parts[0] == "Gateway", ancestor, section)] = map[string]any{
             "ancestorRef": ref,
             "controllerName": extraContext.gatewayClass.controllerName,
             "conditions": []any{accepted, Condition(object, "ResolvedRefs", policy.unresolved)},
           }
         }
 
+        // The ancestors of a route are its Gateways. A route of another controller has none.
+        addRouteTarget := func(ref any) {
+          key, rule := ref.kind + "/" + object.metadata.namespace + "/" + ref.name, tostring(ref.sectionName)
+          route, exists := shared.Select("routes", "route-policy-targets", key)
+          missing := ""
+          if not exists {
+            missing = "does not exist"
+          } else if route.gateways and rule != "" and toStringSlice(route.rules) not contains rule {
+            missing = "has no rule named " + rule
+            if MayProtect(policy) {
+              missing += ", so the whole route returns 503"
+            }
+          }
+          if missing != "" {
+            message := sprintf("The %s %s %s", ref.kind, ref.name, missing)
+            recordEvent(object, "TargetNotFound", message + ". Check spec.targetRefs.")
+            addEntry(key, rule, Problem("TargetNotFound", message), []string{})
+            return
+          }
+          ofRoute, ofRule := TargetingPolicies(key, rule)
+          if rule == "" {
+            ofRule = []string{"the rule's policies"}
+          }
+          for gateway in toStringSlice(route.gateways) {
+            wide, _ := TargetingPolicies(gateway, "")
+            levels := [][]string{{"the filter's policy"}, ofRule, ofRoute, {"the listener's policies"}, wide}
+            addEntry(gateway, "", policy.problem, levels | flat_map(level => level))
+          }
+        }
+
         for _, gateway := range shared.SelectValues("routes", "route-policy-users/" + id) {
           wide, _ := TargetingPolicies(gateway, "")
-          addEntry(gateway, "", policy.problem, append([]string{id, "the listener's policies"}, wide...))
+          addEntry(gateway, "", policy.problem, append([]string{id, "the route's and listener's policies"}, wide...))
         }
         for _, ref := range object.spec.targetRefs {
+          if ref.kind != "Gateway" {
+            addRouteTarget(ref)
+            continue
+          }
           gateway, listener := "Gateway/" + object.metadata.namespace + "/" + ref.name, tostring(ref.sectionName)
           parent, ours := shared.Select("gateway-parents", "parents", gateway)
           if not ours and not isNil(resources.gateways.GetSingle(object.metadata.namespace, ref.name)) {
@@ -66,7 +101,7 @@ templateSnippets:
             recordEvent(object, "TargetNotFound", problem.message + ". It is not protected. Check spec.targetRefs.")
           }
           wide, narrow := TargetingPolicies(gateway, listener)
-          precedence := []string{"the rule's policy"}
+          precedence := []string{"the route's policies"}
           if listener == "" {
             precedence = append(precedence, "the listener's policies")
           }

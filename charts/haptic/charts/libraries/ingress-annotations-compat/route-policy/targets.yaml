@@ -1,0 +1,45 @@
+templateSnippets:
+  util-route-policy-targets:
+    template: |
+      {%%
+        // The ids of the policies for a whole Gateway or route, and for one of its listeners or rules, oldest first.
+        var TargetingPolicies = func(key string, section string) ([]string, []string) {
+          targets := shared.SelectValues("route-inputs", "route-policies-of/" + key) | sort_by([]string{"age"})
+          wide := targets | filter(each => each.section == "")
+          narrow := targets | filter(each => section != "" and each.section == section)
+          return toStringSlice(map_extract(wide, "id")), toStringSlice(map_extract(narrow, "id"))
+        }
+
+        // Whether a rule could be open without the policy. The settings of an invalid policy are unknown.
+        var MayProtect = func(policy any) bool {
+          hasWAF := policy.waf and not policy.waf.detects
+          return policy.problem or policy.guards or hasWAF or policy.sections.fixedResponse
+        }
+
+        // The policy's status names the routes that it closes.
+        var ReportClosed = func(policy string, object any, cause string) {
+          name := object.kind + " " + object.metadata.namespace + "/" + object.metadata.name
+          shared.Publish("route-policy-closed/" + policy, name, name + " (" + cause + ")")
+        }
+      %%}
+
+  # Runs once for a `route` that has the policies `targets`, even if it is quarantined or has no `attachments`.
+  # A guard for a missing rule closes the route, because any of its rules could be the renamed one.
+  gateway-targeted-route-500-policies:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    template: |
+      {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-route-policy-targets" for MayProtect -%}
+      {%%-
+        rules := toSlice(route.spec.rules) | map(rule => tostring(rule.name))
+        gateways := unique(attachments | map(each => tostring(each.Gateway.key)))
+        shared.Publish("route-policy-targets", ObjectKey(route), map[string]any{"gateways": gateways, "rules": rules})
+        for target in targets | reject(each => each.section == "" or rules contains tostring(each.section)) {
+          if policy, _ := shared.Select("route-inputs", "route-policies", target.id); gateways and MayProtect(policy) {
+            options["lacksGuardedRule"] = true
+            problem := sprintf("HAProxyRoutePolicy %s guards the rule %q, which is missing.", target.id, target.section)
+            fix := " The route returns 503 until a rule's name and the policy's sectionName agree."
+            recordEvent(route, "InvalidRoutePolicy", problem + fix, "error")
+          }
+        }
+      -%%}
