@@ -126,7 +126,9 @@ export class AgentServices {
     const { store, handler, pacer, paths, log } = this;
     if (pacer.minIntervalMs === 0) return 0;
     const before = pacer.intervalMs;
-    const old = await readOldWorkers(paths.masterSocket, store.session?.info.pid);
+    const old = await readOldWorkers(paths.masterSocket, store.session?.info.pid).catch(() => undefined);
+    // The master does not respond while it reloads, so the last interval stands.
+    if (old === undefined) return pacer.restMs;
     const restMs = pacer.weigh(old);
     const { intervalMs } = pacer;
     if (intervalMs !== before)

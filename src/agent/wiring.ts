@@ -5,6 +5,7 @@ import { agentReloadMachine } from "../../machines/agent/agentReload.ts";
 import { agentRemovalsMachine } from "../../machines/agent/agentRemovals.ts";
 import { agentMachine, type CheckpointResult } from "../../machines/agent/agent.ts";
 import type { ApplyHandler } from "./apply/handler.ts";
+import { isReloadWanted } from "./apply/steps.ts";
 import type { StateStore } from "./state/state-store.ts";
 import { readBack } from "./worker/verify.ts";
 import { reconcile } from "./worker/reconcile.ts";
@@ -121,7 +122,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         });
         await store.checkpoint();
         if (isOther) return "diverged";
-        return store.dirty ? "more" : store.model.pendingReload === null ? "whole" : "reloadPending";
+        return store.dirty ? "more" : isReloadWanted(store.model) ? "reloadPending" : "whole";
       }),
       writeFilesForHAProxyStart: fromPromise(({ input }: { input: ById }) => starts.serve(input.id)),
       removals,

@@ -11,6 +11,7 @@ const known = (applied: string, more: Partial<KnownState> = {}): KnownState => (
   lastGood: "p0",
   blobStored: true,
   drifted: false,
+  needsRepeat: false,
   ...more,
 });
 const apply = (planId: string) => ({ type: "POD.APPLY", planId, seq: Number(planId[1]), verify: false });

@@ -53,6 +53,21 @@ test("a reload caused by a failed Runtime API command is logged with that comman
   await world.close();
 });
 
+test("an update that a rejected operation interrupted is repeated once, without a further change", async () => {
+  const world = await startWorld(12);
+  const agent = world.addPod("one");
+  await world.advance(2_000);
+  agent.refusedOp = { kind: "cert_set", ok: false, output: "ca key too small" };
+  agent.defersReloads = true;
+  const { changes } = agent;
+  world.setObject("a", 1);
+  for (const ms of [150, 5_000]) {
+    await world.advance(ms);
+    assert.is(agent.changes - changes, 2);
+  }
+  await world.close();
+});
+
 test("50 rapid changes are coalesced into at most five pod updates, and the newest is deployed", async () => {
   const world = await startWorld(3);
   const agent = world.addPod("one");

@@ -271,6 +271,8 @@ export class FakeAgent {
   loseAnswer = false;
   /** If set, applies report this failed runtime operation and fall back to a reload. */
   refusedOp: ApplyResult["op_results"][number] | undefined;
+  /** Whether reloads have to wait. */
+  defersReloads = false;
   /** Whether HAProxy rejects a reload of the plan. */
   refuses: (planId: string) => boolean = () => false;
 
@@ -320,7 +322,7 @@ export class FakeAgent {
       generation: this.changes,
       applied_plan_id: this.applied,
       running_plan_id: this.running,
-      worker_ops_plan_id: this.applied,
+      worker_ops_plan_id: this.defersReloads ? this.running : this.applied,
       lkg_plan_id: this.lastGood,
       applied_token: this.token,
       ...(withPlan && stored && { applied_plan: (this.blob as Buffer).toString("base64") }),
@@ -338,7 +340,7 @@ export class FakeAgent {
         message: reason,
         applied_plan_id: this.applied,
         running_plan_id: this.running,
-        worker_ops_plan_id: this.applied,
+        worker_ops_plan_id: this.defersReloads ? this.running : this.applied,
         lkg_plan_id: this.lastGood,
         applied_token: reason === "stale_epoch" ? { leader_epoch: this.maxEpoch, render_seq: 0 } : this.token,
       },
@@ -370,12 +372,14 @@ export class FakeAgent {
     this.applied = manifest.plan_id;
     this.token = manifest.token;
     this.changes += 1;
+    const needsReload = manifest.mode === "reload" || this.refusedOp !== undefined;
+    if (needsReload && this.defersReloads) return this.#result(manifest, "scheduled");
     this.running = this.applied;
     if (manifest.mode === "reload") {
       this.reloads += 1;
       this.lastGood = this.applied;
     }
-    return this.#result(manifest, manifest.mode === "reload" || this.refusedOp !== undefined ? "reload" : "file_only");
+    return this.#result(manifest, needsReload ? "reload" : "file_only");
   }
 
   #result(manifest: Manifest, mode: ApplyResult["mode"], error?: string): ApplyAnswer {
@@ -387,7 +391,7 @@ export class FakeAgent {
         mode,
         applied_plan_id: this.applied,
         running_plan_id: this.running,
-        worker_ops_plan_id: this.applied,
+        worker_ops_plan_id: this.defersReloads ? this.running : this.applied,
         lkg_plan_id: this.lastGood,
         applied_token: this.token,
         op_results: this.refusedOp === undefined ? [] : [this.refusedOp],

@@ -27,6 +27,8 @@ export interface KnownState {
   readonly blobStored: boolean;
   /** The pod's files differ from its applied plan. Only a drift check sets this. */
   readonly drifted: boolean;
+  /** The worker gets closer to the applied plan only if that plan is sent again. */
+  readonly needsRepeat: boolean;
 }
 
 /**
@@ -128,6 +130,9 @@ const reportError = {
   params: ({ event }: { event: { error: unknown } }): PodFailure => ({ cause: "other", message: String(event.error) }),
 } as const;
 
+const isUpToDate = ({ form, known, wanted }: PodApplyContext): boolean =>
+  form === "delta" && known?.applied === wanted && !known.needsRepeat;
+
 const unprovided = (name: string) => () => Promise.reject(new Error(`the ${name} actor is provided by the wiring`));
 
 export const podApplyMachine = setup({
@@ -221,11 +226,10 @@ export const podApplyMachine = setup({
       known?.applied === wanted && planId !== wanted,
     isUploadSuperseded: stateIn({ blob: { storing: "superseded" } }),
     hasNoDesiredPlan: ({ context }) => context.wanted === "",
-    isUpToDate: ({ context }) => context.form === "delta" && context.known?.applied === context.wanted,
+    isUpToDate: ({ context }) => isUpToDate(context),
     isAppliedPlanValidatedButNotLastGood: ({ context: { known, validated } }) =>
       validated !== "" && known !== undefined && known.applied === validated && known.lastGood !== validated,
-    isUpToDateButUnreported: ({ context }) =>
-      context.form === "delta" && context.known?.applied === context.wanted && context.isReportPending,
+    isUpToDateButUnreported: ({ context }) => isUpToDate(context) && context.isReportPending,
     wasPlanApplied: (_, params: { reply: ApplyReply }) => params.reply.kind === "applied",
     hasNewerLeader: (_, params: { reply: ApplyReply }) => params.reply.kind === "deposed",
     isCachedPodStateStaleAndCanRetry: ({ context }, params: { reply: ApplyReply }) =>

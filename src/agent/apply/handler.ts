@@ -215,7 +215,7 @@ export class ApplyHandler {
   /** Writes the files for a reload. Returns false if no reload is pending any more, as after a revert. */
   async takeForReload(id: number | undefined): Promise<boolean> {
     this.reloadPendingAt = undefined;
-    if (id === undefined && this.#store.model.pendingReload === null) return false;
+    if (id === undefined && !changes.isReloadWanted(this.#store.model)) return false;
     this.ownReloads.begins(id !== undefined, this.#store.model);
     this.#verdict = undefined;
     this.#formerWorker = this.#store.session?.info;

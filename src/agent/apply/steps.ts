@@ -20,7 +20,7 @@ import { admit, conflictOf, type ApplyAction } from "./fencing.ts";
 import type { StateStore } from "../state/state-store.ts";
 import type { EntryRecord } from "../state/journal.ts";
 import type { Rejection } from "../reload/rejection-cache.ts";
-import { snapshotOf, inProgressReason, type StoredFile } from "../state/model.ts";
+import { snapshotOf, inProgressReason, type Model, type StoredFile } from "../state/model.ts";
 import { checksumOfFiles } from "../state/file-index.ts";
 import { checksumOf } from "../state/plan-checksums.ts";
 import { stage, type Part, type StagedSet } from "./staging.ts";
@@ -316,6 +316,15 @@ export function noteLoaded(store: StateStore): void {
 const ROLLED_BACK = "the previous configuration must be reloaded";
 
 /**
+ * Whether a reload is pending and may run. A restored set lacks the revocations and endpoints that the worker took while
+ * it waited, so its reload is held until a leader sends a plan.
+ */
+export function isReloadWanted({ pendingReload, rollbackSet, workerRecord }: Model): boolean {
+  const isHeld = pendingReload === ROLLED_BACK && rollbackSet === null && workerRecord?.views !== undefined;
+  return pendingReload !== null && !isHeld;
+}
+
+/**
  * Restores the previous file set after HAProxy rejected a reload. If the worker has run operations since, or if HAProxy
  * has started one with the rejected set, the restored set must be reloaded too. Returns true if that cannot wait.
  */
@@ -339,7 +348,5 @@ export async function rollBack(store: StateStore, hasNewWorker = false): Promise
     rollbackSet: null,
     generation: store.model.generation + 1,
   });
-  // The restored set lacks the revocations and endpoints that the worker took while it waited. Leaving the reload
-  // pending gives the leader time to send a valid set that has them.
-  return touched && store.model.workerRecord?.views === undefined;
+  return touched && isReloadWanted(store.model);
 }

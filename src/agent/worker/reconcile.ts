@@ -4,7 +4,7 @@
  */
 import { summarizeRejection } from "../../haproxy/index.ts";
 import type { StateStore } from "../state/state-store.ts";
-import { adoptStarted, operateEntry } from "../apply/steps.ts";
+import { adoptStarted, isReloadWanted, operateEntry } from "../apply/steps.ts";
 import { differsFrom } from "./verify.ts";
 
 /** A worker that started this soon after a checkpoint may have read either the old or the new set. */
@@ -35,7 +35,7 @@ export async function reconcile(store: StateStore): Promise<boolean> {
       return false;
     }
   }
-  if (model.pendingReload !== null) return true;
+  if (model.pendingReload !== null) return isReloadWanted(model);
   const entries = same
     ? store.pendingEntries.filter((entry) => store.doneBy(entry.seq) === undefined)
     : store.pendingEntries;

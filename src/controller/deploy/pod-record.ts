@@ -59,6 +59,7 @@ export class PodRecord {
     if (!state.features.includes(RECORD_FEATURE))
       return { manifest: bare, blob: await blobForApply(plan, workers, this.#pause) };
     const manifest = { ...bare, ...this.#describeWorker(workers) };
+    if (baseline?.id === plan.id && state.isRecorded) return { manifest, blob: undefined };
     const delta = baseline !== undefined && state.isRecorded ? deltaBetween(baseline, plan) : undefined;
     if (delta !== undefined) return { manifest: { ...manifest, plan_is_delta: true }, blob: delta };
     const blob = this.isPlanTooLarge ? undefined : await encodeSnapshot(plan, this.#pause);

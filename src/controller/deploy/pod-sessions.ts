@@ -352,6 +352,9 @@ export class PodSessions {
     const baseline = await session.record.readBaseline(state, signal);
     if (baseline === undefined) return fullDelivery(plan, state, token, describeReasons([UNKNOWN_BASELINE]));
     const workers = await session.record.readWorkers(state, baseline, session.workers, signal);
+    // The worker may lack any guard of the baseline, so a new server or a deleted route could open a path.
+    if (session.record.isPlanTooLarge && state.worker !== undefined && workers.length === 0)
+      return fullDelivery(plan, state, token, describeReasons([UNKNOWN_BASELINE]));
     const delivery = deltaDelivery(plan, baseline, state, token, workers);
     session.workers = delivery.workers ?? [];
     return delivery;
@@ -400,7 +403,8 @@ export class PodSessions {
     const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);
     this.#served = this.#deps.epoch();
     session.wasDeferred = result.mode === "scheduled";
-    if (manifest.mode === "auto" && session.wasDeferred) session.workers = this.#workersAfterFailure(manifest, result);
+    const isInterrupted = manifest.mode === "auto" && session.wasDeferred;
+    if (isInterrupted) session.workers = this.#workersAfterFailure(manifest, result);
     this.#storeState(session, afterApply(session.state, result));
     const message = result.ok ? "" : describeRejection(result, this.#filesOf(manifest.plan_id));
     this.#deps.onApply({
@@ -421,7 +425,8 @@ export class PodSessions {
       ...(result.reload?.scheduled_at !== undefined && { reloadDue: result.reload.scheduled_at }),
     });
     if (session.state === undefined) return { kind: "moved" };
-    const state = known(session.state, false);
+    // The repeat has the mode `reload`, so an operation that fails again causes no further one.
+    const state = { ...known(session.state, false), needsRepeat: isInterrupted };
     if (result.ok) return { kind: "applied", mode: result.mode, known: state };
     return { kind: "rejected", cause: result.reload?.ok === false ? "configRejected" : "other", message, known: state };
   }
@@ -441,7 +446,12 @@ const known = (state: PodState, drifted: boolean): KnownState => ({
   lastGood: state.lastGood,
   blobStored: state.blobStored,
   drifted,
+  needsRepeat: needsRepeat(state),
 });
+
+/** The worker has missed operations, or has kept the changes of a plan whose reload HAProxy rejected. */
+const needsRepeat = ({ worker, pendingReload, applied, running }: PodState): boolean =>
+  worker !== undefined && (worker.missed_ops.length > 0 || (pendingReload !== "" && applied === running));
 
 /** An agent responds with 503 while its HAProxy is not running. Any other error is thrown again. */
 function replyIfUnavailable(error: unknown): ApplyReply {

@@ -39,7 +39,7 @@ export function rolloutMonitorFeature({ ports, bus, actors, planState, faultRepo
       probeAt.set(id, clock.now() + Math.min(reloadInMs || 0, MAX_PROBE_DELAY_MS));
       const planId = state.worker_ops_plan_id === "" ? "" : state.running_plan_id;
       if (planId !== "" && planId !== serving) bus.publish({ type: "POD.PROBED", pod: id, planId }, "rolloutMonitor");
-      // The agent has restored the running plan's files. Unless a valid plan follows, it will reload those.
+      // The agent has restored the running plan's files, and waits for a valid plan.
       const isRolledBack = state.reload_owed !== undefined && state.applied_plan_id === state.running_plan_id;
       const pod = findPod(planState(), id);
       if (isRolledBack && state.applied_plan_id !== applied && pod?.applied === applied && pod.error === undefined) {

@@ -81,7 +81,7 @@ export class BackendEditor {
 
   removeServer(record: BackendRecord, { name }: ServerRecord): boolean {
     const { builder } = this.#context.notes;
-    if (isPlainName(name)) builder.add("remove", removeServerOps(record.name, name, builder.waitMs));
+    if (isPlainName(name)) builder.add("serverDel", removeServerOps(record.name, name, builder.waitMs));
     return isPlainName(name);
   }
 
@@ -266,7 +266,7 @@ function changed(before: PlanBackend, after: PlanBackend, context: DiffContext):
   }
   for (const gone of old.keys()) {
     if (isPlainName(gone)) {
-      builder.add("remove", removeServerOps(after.record.name, gone, builder.waitMs));
+      builder.add("serverDel", removeServerOps(after.record.name, gone, builder.waitMs));
       builder.stopInPlace(after.record.name, gone);
     } else {
       notes.reload(

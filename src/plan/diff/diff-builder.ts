@@ -24,7 +24,8 @@ export interface LoadedFiles {
 /**
  * The safe order of operations. Dependencies come first: certificates and the map entries with per-backend settings
  * before the backends and servers that use them, and starting servers before stopping ones, so that no backend is
- * briefly empty. Other map entries follow, and objects that are no longer referenced are removed last.
+ * briefly empty. Guards come before servers start, and go after servers stop. Objects that are no longer referenced are
+ * removed last.
  */
 const STAGES = [
   "certs",
@@ -33,9 +34,14 @@ const STAGES = [
   "crtAdd",
   "settings",
   "create",
-  "servers",
-  "stop",
   "mapAdd",
+  "servers",
+  // Routes that move to another backend, while both backends have servers.
+  "mapMove",
+  "stop",
+  "serverDel",
+  // Routes that lose a guard.
+  "mapOpen",
   "mapDel",
   "crtDel",
   "remove",
@@ -43,6 +49,8 @@ const STAGES = [
   "certDel",
 ] as const;
 export type Stage = (typeof STAGES)[number];
+
+const SERVER_STAGES: ReadonlySet<Stage> = new Set(["servers", "stop", "serverDel"]);
 
 export interface DiffBuilderOptions {
   readonly version: number;
@@ -59,6 +67,7 @@ export class DiffBuilder {
   readonly waitMs: number;
   /** The number of added and removed backends. Each is slow when HAProxy has many backends. */
   backendChanges = 0;
+  readonly backendsWithServerChanges = new Set<string>();
   readonly #supported: ReadonlySet<OpKind>;
   readonly #loaded: LoadedFiles | undefined;
   /** Reasons by rule, at most MAX_REASONS for each. */
@@ -90,6 +99,7 @@ export class DiffBuilder {
 
   add(stage: Stage, ops: readonly Op[]): void {
     for (const op of ops) {
+      if (SERVER_STAGES.has(stage)) this.backendsWithServerChanges.add(op.backend!);
       if (!this.supports(op.kind))
         this.reload("agent-operation", `the agent does not know the operation ${op.kind}`, () => ({ field: op.kind }));
     }

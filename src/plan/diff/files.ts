@@ -145,7 +145,7 @@ function changedFile(before: PlanFile, after: PlanFile, context: FileContext): v
     case "map":
       if (builder.holds("acls", after.path) === true) return changedPatterns(before, after, builder, details);
       if (builder.holds("maps", after.path) === false) return;
-      return changedMap(before, after, next.maps.get(after.path)?.ordered ?? true, builder, details);
+      return changedMap(before, after, next, builder, details);
     case "cert":
       if (builder.holds("certs", after.path) === false || tooLarge(after, sources, builder)) return;
       return builder.add("certs", [{ kind: "cert_set", path: after.path }]);

@@ -19,23 +19,11 @@ import {
 import type { Op } from "../ops.ts";
 import { hasLongLine, isTooLong } from "../files/payloads.ts";
 import type { ReasonDetails } from "../reasons/reasons.ts";
-import { isSettingsMap } from "../settings.ts";
-import type { PlanFile } from "../types.ts";
+import { type EntryChange, EntryOrder } from "./entry-order.ts";
+import type { PlanFile, RenderPlan } from "../types.ts";
 
 /** Above this many entry changes, the whole map is replaced if they affect more than a third of it. */
 const ENTRY_OPS = 500;
-
-/** Entries of the maps that hold per-backend settings are added before the backend and deleted after it. */
-const SETTINGS_STAGES = { add: "settings", del: "settingsDel" } as const;
-const MAP_STAGES = { add: "mapAdd", del: "mapDel" } as const;
-
-export const stagesOf = (path: string): { readonly add: Stage; readonly del: Stage } =>
-  isSettingsMap(path) ? SETTINGS_STAGES : MAP_STAGES;
-
-export interface EntryChange {
-  readonly was: string | undefined;
-  readonly is: string | undefined;
-}
 
 /** The keys whose first value differs, in the changed blocks. */
 export function changedEntries(before: PlanFile, after: PlanFile): Map<string, EntryChange> {
@@ -61,17 +49,22 @@ function firstValues(indexes: readonly BlockIndex[]): Map<string, string> {
 export function changedMap(
   before: PlanFile,
   after: PlanFile,
-  ordered: boolean,
+  next: RenderPlan,
   builder: DiffBuilder,
   details: () => ReasonDetails,
 ): void {
-  const stages = stagesOf(after.path);
+  const ordered = next.maps.get(after.path)?.ordered ?? true;
+  const order = new EntryOrder(after.path, next, builder);
   const reload = (): void => builder.reload("entry-size", `map ${after.path} has an entry of 12 KiB or more`, details);
-  const replace = (): void =>
-    hasLongLine(after) ? reload() : builder.add(stages.add, [{ kind: "map_replace", path: after.path }]);
+  const hasContent = before.blocks.every((block) => block.bytes.length === block.size);
+  const replace = (): void => {
+    if (hasLongLine(after)) return reload();
+    const stage = order.stageOfReplacement(() => (hasContent ? changedEntries(before, after).values() : []));
+    builder.add(stage, [{ kind: "map_replace", path: after.path }]);
+  };
   const old = before.blocks;
   const now = after.blocks;
-  if (old.some((block) => block.bytes.length !== block.size)) return replace();
+  if (!hasContent) return replace();
   const keys = new Set<string>();
   const [oldOnly, nowOnly]: [BlockIndex[], BlockIndex[]] = [[], []];
   for (const splice of splices(old, now)) {
@@ -94,11 +87,12 @@ export function changedMap(
     if (was.length > 1 || is.length > 1 || !isLineSafe(key)) return replace();
     const value = is[0];
     if (isTooLong(`${key} ${value ?? ""}`)) return reload();
-    if (value === undefined) edits.push([stages.del, { kind: "map_del", path: after.path, key }]);
+    const stage = order.stageOf({ was: was[0], is: value });
+    if (value === undefined) edits.push([stage, { kind: "map_del", path: after.path, key }]);
     else if (was.length === 0 && isPayloadSafe(value))
-      edits.push([stages.add, { kind: "map_add", path: after.path, key, value }]);
+      edits.push([stage, { kind: "map_add", path: after.path, key, value }]);
     else if (was.length === 1 && isLineSafe(value))
-      edits.push([stages.add, { kind: "map_set", path: after.path, key, value }]);
+      edits.push([stage, { kind: "map_set", path: after.path, key, value }]);
     else return replace();
   }
   if (edits.length > ENTRY_OPS && edits.length * 3 > entryCount(after)) return replace();

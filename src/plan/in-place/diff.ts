@@ -15,7 +15,7 @@ import { isSettingsMap } from "../settings.ts";
 import type { PlanFile, RenderPlan } from "../types.ts";
 import { InPlaceBackends } from "./backends.ts";
 import { changesClientVerification, waitingClientCas, withLoadedFiles } from "./crt-lists.ts";
-import { formatOf } from "./map-format.ts";
+import { formatOf } from "../files/map-format.ts";
 import { countChangedKeys, InPlaceMap } from "./maps.ts";
 import { InPlaceRoutes } from "./routes.ts";
 import { hasChangedGuards } from "./sections.ts";
@@ -95,8 +95,7 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
     } else if (holdsMaps && after.kind === "map") {
       files.set(path, before);
     } else if (before?.kind === "map" && after.kind === "map" && builder.holds("maps", path) !== false) {
-      const ordered = next.maps.get(path)?.ordered ?? true;
-      const map = new InPlaceMap(before, after, view.entries.get(path), ordered, createDiffBuilder(options));
+      const map = new InPlaceMap(before, after, view.entries.get(path), next, createDiffBuilder(options));
       maps.set(path, map);
       if (map.hasOversizedEntry || (view.files.has(path) && before.digest !== after.digest))
         pending.push({ before, after });

@@ -2,13 +2,14 @@
  * Updates one loaded map of a worker that waits for a reload. An entry can get another value than in the new file, for
  * example if it names a backend that is not loaded yet.
  */
-import { changedEntries, changedMap, stagesOf } from "../diff/maps.ts";
+import { changedEntries, changedMap } from "../diff/maps.ts";
+import { type EntryChange, EntryOrder } from "../diff/entry-order.ts";
 import { compareKeys } from "../tree/keyed-tree.ts";
 import type { DiffBuilder, Stage } from "../diff/diff-builder.ts";
 import { isLineSafe, isPayloadSafe } from "../files/maps.ts";
 import type { Op } from "../ops.ts";
 import { hasLongLine, isTooLong } from "../files/payloads.ts";
-import type { PlanFile } from "../types.ts";
+import type { PlanFile, RenderPlan } from "../types.ts";
 import type { EntryOverride } from "./worker-view.ts";
 
 /** The identifiers in a key or value. They may contain slashes, as in `namespace/name`. */
@@ -35,6 +36,7 @@ export class InPlaceMap {
   readonly hasOversizedEntry: boolean;
   readonly changedKeys: readonly string[];
   readonly #after: PlanFile;
+  readonly #next: RenderPlan;
   /** The entries that changed or already differ from the file. `actual` is the worker's value before the operations. */
   readonly #entries: Map<string, EntryOverride>;
   readonly #mustReplace: boolean;
@@ -44,11 +46,13 @@ export class InPlaceMap {
     before: PlanFile,
     after: PlanFile,
     overrides: ReadonlyMap<string, EntryOverride> | undefined,
-    ordered: boolean,
+    next: RenderPlan,
     trial: DiffBuilder,
   ) {
     this.before = before;
     this.#after = after;
+    this.#next = next;
+    const ordered = next.maps.get(after.path)?.ordered ?? true;
     this.#entries = new Map(overrides);
     // The runtime API appends new entries. If the worker lacks an entry of the file or has an extra one, single-entry
     // operations may therefore not reproduce the file's order.
@@ -62,7 +66,7 @@ export class InPlaceMap {
     }
     this.changedKeys = [...changes.keys()];
     this.hasOversizedEntry = [...this.#entries].some(([key, { planned }]) => isOversized(key, planned));
-    const isSendable = trial.attempt(() => changedMap(before, after, ordered, trial, () => ({})));
+    const isSendable = trial.attempt(() => changedMap(before, after, next, trial, () => ({})));
     this.#mustReplace =
       trial.ops().some(({ kind }) => kind === "map_replace") ||
       (!isSendable && !this.hasOversizedEntry) ||
@@ -79,7 +83,8 @@ export class InPlaceMap {
     builder: DiffBuilder,
   ): Map<string, EntryOverride> | undefined {
     const { path } = this.#after;
-    const stages = stagesOf(path);
+    const order = new EntryOrder(path, this.#next, builder);
+    const entryChanges: EntryChange[] = [];
     const changedHere = new Set(changes.maps.includes(this) ? this.changedKeys : []);
     const overrides = new Map<string, EntryOverride>();
     const edits: [Stage, Op][] = [];
@@ -97,9 +102,11 @@ export class InPlaceMap {
       const value = isOversized(key, chosen) ? known.actual : chosen;
       if (value !== entry.planned) overrides.set(key, { ...entry, actual: value });
       if (value === known.actual) continue;
+      const change = { was: known.actual, is: value };
+      entryChanges.push(change);
       const op = entryOp(path, key, known.actual, value);
       if (op === undefined) mustReplace = true;
-      else edits.push([value === undefined ? stages.del : stages.add, op]);
+      else edits.push([order.stageOf(change), op]);
     }
     if (!mustReplace) {
       for (const [stage, op] of edits) builder.add(stage, [op]);
@@ -107,7 +114,8 @@ export class InPlaceMap {
     }
     if (hasLongLine(this.#after) || hasLongLine(this.before)) return undefined;
     const entries = [...overrides].map(([key, { actual }]) => ({ key, value: actual ?? null }));
-    builder.add(stages.add, [{ kind: "map_replace", path, ...(entries.length > 0 && { overrides: entries }) }]);
+    const stage = order.stageOfReplacement(() => entryChanges);
+    builder.add(stage, [{ kind: "map_replace", path, ...(entries.length > 0 && { overrides: entries }) }]);
     return overrides;
   }
 }

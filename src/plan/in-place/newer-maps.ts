@@ -11,7 +11,7 @@ import { treeDifferences } from "../tree/keyed-tree.ts";
 import type { Block, MapEntry, PlanFile, RenderPlan } from "../types.ts";
 import { diffInPlace } from "./diff.ts";
 import { BackendGuards } from "./guards.ts";
-import { formatOf, type MapFormat, replaceFields } from "./map-format.ts";
+import { formatOf, type MapFormat, replaceFields } from "../files/map-format.ts";
 import { CLOSED } from "./routes.ts";
 import type { EntryOverride, WorkerView } from "./worker-view.ts";
 

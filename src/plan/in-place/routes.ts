@@ -5,7 +5,7 @@
  */
 import type { RenderPlan } from "../types.ts";
 import type { InPlaceBackends } from "./backends.ts";
-import { type MapFormat, replaceFields } from "./map-format.ts";
+import { type MapFormat, replaceFields } from "../files/map-format.ts";
 import { sectionNames } from "./sections.ts";
 import { StandIns } from "./stand-ins.ts";
 import type { EntryOverride, WorkerView } from "./worker-view.ts";

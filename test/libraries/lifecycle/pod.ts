@@ -84,6 +84,8 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
       if (reply.kind !== "applied") throw new Error(JSON.stringify(reply));
       return reply.mode;
     },
+    /** Whether a leader that reads the pod's state would send it the applied plan again. */
+    needsRepeat: async () => (await sessions.readState("pod", false, AbortSignal.timeout(60_000))).needsRepeat,
     reasons: () => last.reasons.join("\n"),
     /** Marks the applied plan as the last good one. */
     promote: () => sessions.promote("pod", rendered.result.plan.id, AbortSignal.timeout(60_000)),

@@ -1,4 +1,5 @@
 /** The agent skips the rest of an update after a rejected certificate. Later updates must not build on what it skipped. */
+import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { keySecret, tlsSecret } from "../../e2e/system/objects.ts";
 import { until } from "../../support/poll.ts";
@@ -25,6 +26,20 @@ podSuite("a rejected certificate", { agent }, (test) => {
   });
 });
 
+podSuite("a skipped revocation", { agent }, (test) => {
+  test("a new leader enforces it without a further change", async (pod) => {
+    const other = ingress("other", { "weak.test/": "web" }, { tls: [{ hosts: ["weak.test"], secretName: "weak" }] });
+    await pod.deploy(serving("web", [one]), keySecret("default", "old"), guarded(), other);
+    assert.not(await pod.needsRepeat());
+    await pod.deploy(weak, keySecret("default", "new"));
+    await pod.failOver();
+    assert.ok(await pod.needsRepeat());
+    await pod.deploy();
+    assert.is(await pod.outcome("api.test", { headers: { "x-api-key": "old" } }), 401);
+    assert.ok((await pod.client.state()).applied_plan_recorded);
+  });
+});
+
 let now = 0;
 
 podSuite("a rejected reload", { agent: { reloadIntervalMs: 50, monotonic: () => now } }, (test) => {
@@ -47,5 +62,25 @@ podSuite("a rejected reload", { agent: { reloadIntervalMs: 50, monotonic: () => 
     now += 3_600_000;
     await until("the reload is done", async () => (await pod.client.state()).running_plan_id !== valid);
     assert.equal(await outcomes(), [401, "app-1"]);
+  });
+
+  test("the pod loads the restored files only when a leader sends their plan", async (pod) => {
+    const outcome = (key: string) => pod.outcome("api.test", { headers: { "x-api-key": key } });
+    const valid = (await pod.client.state()).applied_plan_id;
+    const pid = await pod.workerPid();
+    await pod.deploy(weak, keySecret("default", "newer"));
+    await pod.deploy(serving("web", [two]));
+    now += 3_600_000;
+    await until("the files are restored", async () => (await pod.client.state()).applied_plan_id === valid);
+    for (let interval = 0; interval < 20; interval++) {
+      now += 3_600_000;
+      await sleep(50);
+      assert.equal([await outcome("new"), await outcome("newer"), await pod.workerPid()], [401, "app-2", pid]);
+    }
+    await pod.failOver();
+    assert.ok(await pod.needsRepeat());
+    pod.libraries.remove(weak);
+    assert.is(await pod.deploy(keySecret("default", "new"), serving("web", [one])), "reload");
+    assert.equal([await outcome("new"), await outcome("newer"), await pod.needsRepeat()], ["app-1", 401, false]);
   });
 });

@@ -378,7 +378,7 @@ test("serializing and decoding the old configuration does not change the Runtime
   const read = await decodePlan((await encodePlan(plan(before), pause))!, pause);
   const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
   assert.equal(diffPlans(plan(after), read, options).ops, diff(after, before).ops);
-  assert.equal(kinds(diff(after, before).ops), ["crtlist_add", "server_set_weight", "map_set"]);
+  assert.equal(kinds(diff(after, before).ops), ["crtlist_add", "map_set", "server_set_weight"]);
 });
 
 test("only the first seven reload reasons are listed, followed by a count of the rest", () => {
