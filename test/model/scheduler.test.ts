@@ -1,3 +1,6 @@
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { createActor } from "xstate";
 import { schedulerMachine } from "../../machines/controller/leader/scheduler.ts";
 import { EMPTY_PLAN_STATE } from "../../machines/controller/plans/state.ts";
 import { anyOf, modelTests, not, whenever } from "./harness.ts";
@@ -83,3 +86,25 @@ modelTests({
     ],
   },
 });
+
+const test = suite("scheduler, while the plan state changes");
+
+for (const reason of ["resource_change", "drift_prevention"]) {
+  test(`if the pods leave during a deployment (${reason}), the next one waits for a pod`, () => {
+    let state = wanted;
+    const scheduled: string[] = [];
+    const actor = createActor(schedulerMachine, { input: { planState: () => state } });
+    actor.on("DEPLOYMENT.SCHEDULED", ({ planId }) => scheduled.push(planId));
+    actor.start().send(released(reason));
+    state = { ...wanted, desired: { planId: "p2", seq: 8 }, pods: new Map() };
+    actor.send({ type: "PODS.CHANGED" });
+    actor.send(completed(1));
+    assert.equal([actor.getSnapshot().value, scheduled], ["requested", ["p1"]]);
+    state = { ...state, pods: wanted.pods };
+    actor.send({ type: "PODS.CHANGED" });
+    assert.equal(scheduled, ["p1", "p2"]);
+    actor.stop();
+  });
+}
+
+test.run();
