@@ -231,8 +231,8 @@ export class System {
       const newest = handle.variables["rendered"]()?.id;
       const isAtRest =
         handle.variables["httpSources"]().every(({ accepted, reason }) => accepted || reason !== undefined) &&
-        [coordinator, scheduler].every((state) => state === "idle") &&
-        /idle|resting/.test(quarantineWriter) &&
+        // A resting writer may have unsaved changes, which killing the controllers would lose.
+        [coordinator, scheduler, quarantineWriter].every((state) => state === "idle") &&
         /idle|resting/.test(renderGate.open) &&
         /idle|resting/.test(isolator.work.background) &&
         pods.length === this.pods.length &&
