@@ -21,6 +21,7 @@ import { timeFunctions } from "./time/times.ts";
 import { valueFunctions } from "./values.ts";
 import { urlFunctions } from "./codecs/urls.ts";
 import { jwtFunctions } from "./codecs/jwt.ts";
+import { revocationListFunctions } from "./codecs/revocation-lists.ts";
 import { verificationKeyFunctions } from "./codecs/verification-keys.ts";
 
 /** The groups of functions, in the order of the reference. */
@@ -38,7 +39,7 @@ export const families: readonly { readonly title: string; readonly functions: re
   { title: "Networks", functions: [...networkFunctions, ...urlFunctions] },
   {
     title: "Certificates and keys",
-    functions: [...certificateFunctions, ...jwtFunctions, ...verificationKeyFunctions],
+    functions: [...certificateFunctions, ...jwtFunctions, ...revocationListFunctions, ...verificationKeyFunctions],
   },
   { title: "Conditions", functions: conditionFunctions },
 ];

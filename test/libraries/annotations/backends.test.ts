@@ -129,6 +129,8 @@ const objects = [
   workload({ ...secure, name: "tenant/secure" }),
   ingress("tenant/takeover", { "gzip.test/": "secure" }, {}, nginx({ "ssl-passthrough": true })),
   opaque("with-crl", revocation.secretData),
+  opaque("with-crls", { ...revocation.secretData, "ca.crl": `${revocation.secretData["ca.crl"]}\n`.repeat(2) }),
+  site("crls", nginx({ "auth-tls-secret": "with-crls" }), "web", withTls),
   site("crl", nginx({ "auth-tls-secret": "with-crl" }), "web", withTls),
   ingress("older", { "mtls.test/public": "web" }, withTls),
   site(
@@ -230,6 +232,8 @@ trafficSuite(
       assert.is(decodeURIComponent(headers["ssl-client-cert"]).trim(), billing.cert.trim());
       const clients = [false, true, reports, stranger, { ...stranger, servername: "optional.test" }];
       assert.equal(await Promise.all(clients.map((tls) => refused(get("mtls", { tls })))), [403, 403, 403, 403, 421]);
+      assert.is(await refused(get("crls", { tls: revocation.valid })), "web");
+      assert.is(await refused(get("crls", { tls: revocation.revoked })), 403);
       assert.is(await refused(get("crl", { tls: revocation.valid })), "web");
       assert.is(await refused(get("crl", { tls: revocation.revoked })), 403);
       assert.is((await get("mtls/public")).outcome, "web");

@@ -22,12 +22,12 @@ export async function createRevokedClient() {
   const ca = await issue("CN=ca", "01", [new BasicConstraintsExtension(true)]);
   const list = await X509CrlGenerator.create({
     ...signer,
-    entries: [{ serialNumber: "03", reason: X509CrlReason.keyCompromise }],
+    entries: [{ serialNumber: "8a0003", reason: X509CrlReason.keyCompromise }],
   });
   return {
     secretData: { "ca.crt": ca.cert, "ca.crl": PemConverter.encode(list.rawData, "X509 CRL") },
     emptyList: PemConverter.encode((await X509CrlGenerator.create(signer)).rawData, "X509 CRL"),
     valid: await issue("CN=valid", "02"),
-    revoked: await issue("CN=revoked", "03"),
+    revoked: await issue("CN=revoked", "8a0003"),
   };
 }

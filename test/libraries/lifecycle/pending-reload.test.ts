@@ -258,7 +258,20 @@ podSuite("ordinary edits while a reload is pending", { agent }, (test) => {
     // Neither a host nor a route that has just got this CA may admit a client that was never valid for it.
     await defer(pod, mutual("mutual-admin", "clients", "mutual", "/admin"));
     assert.is.not(await outcome("later.test", revoked), "app-1");
-    assert.is(await pod.outcome("mutual.test", { tls: revoked, path: "/admin" }), 503);
+    assert.is(await pod.outcome("mutual.test", { tls: revoked, path: "/admin" }), 403);
+    assert.is(await pod.outcome("mutual.test", { tls: valid, path: "/admin" }), 503);
+  });
+
+  test("a revoked client certificate is refused before the reload, and only malformed or several lists close the host", async (pod) => {
+    const outcomesWith = async (list: string) => {
+      await defer(pod, clientCa("clients", { ...secretData, "ca.crl": list }));
+      return Promise.all([valid, revoked].map((tls) => pod.outcome("mutual.test", { tls })));
+    };
+    assert.equal(await outcomesWith("-----BEGIN X509 CRL-----\nMIQA\n-----END X509 CRL-----\n"), [503, 503]);
+    assert.equal(await outcomesWith(emptyList), ["app-1", "app-1"]);
+    assert.equal(await outcomesWith(`${emptyList}\n${secretData["ca.crl"]}`), [503, 503]);
+    assert.is(await pod.outcome("added.test", { tls: true }), "app-1");
+    assert.equal(await outcomesWith(secretData["ca.crl"]), ["app-1", 403]);
   });
 
   test("a route whose new passwords, client CA or auth service await a reload returns 503, not 401 or 403", async (pod, version) => {

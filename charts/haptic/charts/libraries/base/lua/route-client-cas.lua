@@ -22,6 +22,19 @@ function R.is_still_trusted(txn, loaded, wanted)
   return kept[root] and not removed[root] and not removed[""]
 end
 
+local function serial_number(txn)
+  local digits = txn.sc:hex(txn.f:ssl_c_serial() or ""):lower()
+  return digits:match("^0*(.+)") or "0"
+end
+
+-- The handshake may have used an older revocation list. The snippet util-client-revocations describes the ids.
+local function may_be_revoked(txn, name)
+  local id = (R.data:lookup("crl/" .. name) or ""):match("^id:(.+)")
+  if not id or not R.is_true(txn.f:ssl_c_used()) then return false end
+  if id:find("^proc%.") then return not txn:get_var(id), { status = 503, reason = "reload_pending" } end
+  return R.data:lookup(id .. serial_number(txn)) ~= nil
+end
+
 -- Whether the handshake's verification counts for a client_certificate step. If not, the second result is the reply
 -- for a client that the route's bundle may yet accept.
 function R.handshake_counts(txn, sni, step)
@@ -30,6 +43,8 @@ function R.handshake_counts(txn, sni, step)
   -- A connection outlives a change to another loaded bundle.
   local used = txn:get_var("sess.client_ca") or current
   txn:set_var("sess.client_ca", used)
+  local is_refused, reply = may_be_revoked(txn, name)
+  if is_refused then return false, reply end
   local loaded = txn:get_var("proc.client_ca_" .. used)
   local wanted, revocation_list = step.ca:match("^([^-]*)(.*)")
   if loaded and used == wanted then return true end

@@ -59,8 +59,8 @@ templateSnippets:
           return path
         }
 
-        // Both take the result of CAOptions. The id does not depend on the revocation list, so that the previous list
-        // applies until a reload has brought the new one.
+        // Both take the result of CAOptions. The id does not depend on the revocation list, so that handshakes use the
+        // previous list until a reload has brought the new one.
         var ClientCAID = func(options string) string {
           return regexp(`^.*haptic-client-ca-|\.pem.*`).ReplaceAll(options, "")
         }
@@ -74,11 +74,38 @@ templateSnippets:
         }
       %%}
 
+  util-client-revocations:
+    template: |
+      {%- import "util-pem" for PemBlocks -%}
+      {%%
+        // Describes a Secret's revocation lists for route-client-cas.lua. A short list becomes map entries below its
+        // id. Several lists may revoke an intermediate CA, whose serial number HAProxy does not reveal. They and long
+        // lists get the name of a variable as their id, which only a worker that has loaded their revocations has.
+        var Revocations = func(secret string, text string) map[string]any {
+          lists := PemBlocks(text, "X509 CRL")
+          content := secret
+          for _, list := range lists {
+            serials, err := crl_serials(list)
+            if err != nil {
+              content += "\n" + list
+            } else if len(lists) > 1 or len(serials) > 2000 {
+              content += "\n" + join(serials, " ")
+            } else {
+              id := "revoked/" + sha256(secret)[:32] + "/"
+              lines := serials | unique() | map(serial => id + serial + " 1\n")
+              return map[string]any{"id": id, "entries": join(lines, "")}
+            }
+          }
+          return map[string]any{"id": "proc.client_crl_" + sha256(content)[:32], "needsReload": true}
+        }
+      %%}
+
   annotation-input-200-client-ca:
     template: |
-      {%- import "util-annotation-references" for CAOptions -%}
+      {%- import "util-annotation-references" for CAOptions, SecretData -%}
       {%- import "util-ca-bundle" for CAMembers -%}
       {%- import "util-client-cas" for RegisterClientCA -%}
+      {%- import "util-client-revocations" for Revocations -%}
       {%%-
         if s["auth-tls-secret"] and fallback(s["auth-tls-verify-client"], true) and not s.canary {
           members := ""
@@ -88,6 +115,10 @@ templateSnippets:
           })
           if ca != "" {
             shared.PublishRanked("client-ca-members", ca, ca, members)
+          }
+          if ca contains " crl-file " {
+            revocations := Revocations(tostring(s["auth-tls-secret"]), SecretData(a, "auth-tls-secret")["ca.crl"])
+            shared.PublishRanked("client-revocations", item.metadata.namespace + " " + ca, rank, revocations)
           }
           tlsHosts := toSlice(item.spec.tls) | flat_map(entry => toSlice(entry.hosts))
           for _, host := range append(toSlice(item.spec.rules) | map(rule => rule.host), tlsHosts...) {
@@ -125,7 +156,17 @@ templateSnippets:
         if s["tls-alpn"] {
           words += " alpn " + join(s["tls-alpn"], ",")
         }
+        revocationsID := ""
         if ca {
+          revocations, _ := shared.Select("route-inputs", "client-revocations", ingress.metadata.namespace + " " + ca)
+          if revocations {
+            revocationsID = tostring(revocations.id)
+            if revocations.needsReload {
+              shared.PublishRanked("client-crls", revocationsID, revocationsID, revocationsID)
+            } else if revocations.entries {
+              shared.PublishRanked("annotation-data.map", revocationsID, revocationsID, revocations.entries)
+            }
+          }
           words += " verify optional " + ca
           members, _ := shared.Select("route-inputs", "client-ca-members", ca)
           shared.PublishRanked("client-cas", ca, ca, sprintf("proc.client_ca_%s str(%s)", ClientCAID(ca), members))
@@ -147,17 +188,22 @@ templateSnippets:
           if ca {
             MapEntry("annotation-data.map", "ca/" + name, ClientCAID(ca), order)
             MapEntry("annotation-data.map", "handshake-ca/" + name, ClientCAFile(ClientCAID(ca)), order)
+            // Also without a list, so that the list of an Ingress that loses the host never applies to it.
+            MapEntry("annotation-data.map", "crl/" + name, "id:" + revocationsID, order)
           }
         }
       -%%}
 
   # A resumed session is not verified again, even under another SNI name. The reload for a new CA discards all sessions.
-  # The variables tell route-client-cas.lua which CAs this worker has loaded.
+  # The variables tell route-client-cas.lua which CAs and revocations this worker has loaded.
   global-settings-610-client-certificates:
     template: |
       {% cas := incremental_values("routes", "client-cas") %}
       {% for ca in sort_strings(cas) %}
           set-var {{ ca }}
+      {% end %}
+      {% for name in sort_strings(incremental_values("routes", "client-crls")) %}
+          set-var {{ name }} int(1)
       {% end %}
       {% if len(cas) > 1 %}
           ssl-default-bind-options no-tls-tickets
