@@ -12,6 +12,7 @@ export function fastLaneFeature(services: ControllerServices): Feature {
   const { ports, bus, actors, planState } = services;
   const planner = new FastLanePlanner(services);
   bus.subscribe("fastLanePlanner", ["PLAN.RELEASED", "TERM.ENDED"], () => planner.discardLane());
+  bus.subscribe("fastLanePlanner", ["PLAN.RENDERED", "RENDER.FAILED", "POD.FAILED"], () => planner.interruptCheck());
   const machine = fastLaneMachine.provide({
     actors: { expedite: fromPromise(({ signal }) => planner.expedite(signal)) },
     actions: {

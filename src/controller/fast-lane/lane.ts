@@ -22,6 +22,8 @@ export interface LaneOptions {
   readonly isDeployable: (plan: RenderPlan, signal: AbortSignal) => Promise<boolean>;
   /** `included` of an earlier `Lane`. These changes are all tried in the first pass, so that none is rolled back. */
   readonly deployed?: ReadonlySet<string> | undefined;
+  /** The plan that the pods have, if its maps may be newer than those of `base`. */
+  readonly inherited?: RenderPlan;
 }
 
 /** The inputs of the newest render, and its plan if it has one. */
@@ -56,16 +58,23 @@ export class Lane {
   #rejected: StoreSnapshot | undefined;
 
   constructor(options: LaneOptions) {
-    const { base, context, service } = options;
+    const { base, context, service, inherited } = options;
     this.options = options;
     this.plan = base;
     this.#servers = { plan: base, snapshot: context.snapshot, source: service };
-    this.#maps = { view: workerView(base), snapshot: context.snapshot };
+    // A plan from an agent lacks the content of data files, so none may be taken from it.
+    const hasSameFiles = inherited !== undefined && classifyDifference(base, inherited) !== "structure";
+    const current = hasSameFiles ? withMapsOf(base, workerView(inherited)) : base;
+    this.#maps = { view: workerView(current), snapshot: context.snapshot };
   }
 
   /** The plan that supplies the haproxy.cfg of `plan`. */
   get serversPlan(): RenderPlan {
     return this.#servers.plan;
+  }
+
+  hasMapsOf({ snapshot }: LaneTarget): boolean {
+    return this.#maps.snapshot === snapshot;
   }
 
   /** Tries some of the changes that lead to `target`. Returns whether others remain. */

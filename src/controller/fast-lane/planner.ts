@@ -4,15 +4,17 @@
  */
 import type { FastLaneResult } from "../../../machines/controller/leader/fastLane.ts";
 import { candidateOf, fastLaneBase, isRejected } from "../../../machines/controller/plans/queries.ts";
+import { unlessAborted } from "../../common/concurrency.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { StoreSnapshot } from "../../stores/types.ts";
 import type { Iteration } from "../config/iteration.ts";
 import { UnclosedQuotes } from "../gate/unclosed-quotes.ts";
 import type { ControllerServices } from "../services.ts";
-import { Lane } from "./lane.ts";
+import { Lane, type LaneTarget } from "./lane.ts";
 import { classifyDifference } from "./structure.ts";
+import { findBase, readDeployedPlan } from "./takeover.ts";
 
-type PlannerDeps = Pick<ControllerServices, "iterations" | "plans" | "planState" | "planChecker">;
+type PlannerDeps = Pick<ControllerServices, "ports" | "iterations" | "plans" | "planState" | "planChecker">;
 
 const NOTHING: FastLaneResult = { planId: "", seq: 0, isWhole: false, hasMore: false };
 
@@ -24,6 +26,9 @@ export class FastLanePlanner {
   #isLaneChecked = false;
   /** The render that is being checked to be expedited whole. Newer renders must not evict it meanwhile. */
   #whole = "";
+  #interruption: AbortController | undefined;
+  /** The plan of the pods for which no inputs were found. */
+  #unmatched = "";
 
   constructor(deps: PlannerDeps) {
     this.#deps = deps;
@@ -31,7 +36,13 @@ export class FastLanePlanner {
   }
 
   discardLane(): void {
-    [this.#lane, this.#whole] = [undefined, ""];
+    this.#lane = undefined;
+    this.#whole = this.#unmatched = "";
+  }
+
+  /** Ends the check of a whole render if newer endpoints and maps can be deployed without it. */
+  interruptCheck(): void {
+    this.#interruption?.abort();
   }
 
   async expedite(signal: AbortSignal): Promise<FastLaneResult> {
@@ -40,14 +51,14 @@ export class FastLanePlanner {
     const candidate = state.renderFailure === undefined ? candidateOf(state) : undefined;
     const snapshot = (state.renderFailure ?? candidate)?.inputs?.snapshot;
     if (serving === undefined || snapshot === undefined) return NOTHING;
-    const target = { snapshot, plan: candidate && plans.get(candidate.planId) };
+    const target = { snapshot, plan: candidate && plans.get(candidate.planId), rejected: undefined };
     const render = fastLaneBase(state);
     // Another configuration's inputs come from other stores, and its templates are gone.
     const context = render?.iteration === iterations.count ? render.inputs : undefined;
     const base = render && plans.get(render.planId);
-    if (base === undefined || context === undefined) return this.#expediteWhole(serving, target.plan, signal);
     if (this.#isLaneChecked !== state.mustCheckExpedited) this.discardLane();
     this.#isLaneChecked = state.mustCheckExpedited;
+    if (base === undefined || context === undefined) return this.#takeOver(serving, target, signal);
     if (this.#lane?.options.context !== context) {
       this.#lane = new Lane({
         catalog: serving.inputs.catalog,
@@ -70,19 +81,81 @@ export class FastLanePlanner {
   }
 
   /**
-   * Deploys the whole plan when the pods' current plan is unknown, because a partial plan could then roll changes back.
-   * This is the state after a failover. A standby replica does not check each render. So if more than servers and map
-   * entries differ from the last plan that passed a check, HAProxy checks the changed parts first.
+   * After a failover, no render of this term is known to be on the pods, so the newest one is deployed whole. A standby
+   * replica does not check each render. So if more than servers and map entries differ from the last plan that passed a
+   * check, HAProxy checks the changed parts first. Endpoints and maps do not wait for that.
    */
-  async #expediteWhole(serving: Iteration, plan: RenderPlan | undefined, signal: AbortSignal): Promise<FastLaneResult> {
+  async #takeOver(serving: Iteration, target: LaneTarget, signal: AbortSignal): Promise<FastLaneResult> {
     const { planChecker, planState } = this.#deps;
-    if (plan === undefined || planState().expediteFailures.length > 0) return NOTHING;
-    const baseline = planChecker.changes.baselineOf(plan);
-    if (baseline === undefined || this.#quotes.of(plan) || planChecker.of(plan.id)?.passed === false) return NOTHING;
-    this.#whole = plan.id;
-    const needsCheck = classifyDifference(baseline, plan) === "structure";
-    if (needsCheck && !(await serving.checkChange(plan, signal)).passed) return NOTHING;
-    signal.throwIfAborted();
+    const { plan } = target;
+    this.#whole = plan?.id ?? "";
+    this.#interruption = new AbortController();
+    const interrupted = this.#interruption.signal;
+    const baseline = plan && planChecker.changes.baselineOf(plan);
+    const mayBeValid =
+      plan !== undefined &&
+      baseline !== undefined &&
+      planState().expediteFailures.length === 0 &&
+      !this.#quotes.of(plan) &&
+      planChecker.of(plan.id)?.passed !== false;
+    if (mayBeValid && classifyDifference(baseline, plan) !== "structure") return this.#offerWhole(plan);
+    const partial = await this.#advanceInheritedLane(serving, target, signal);
+    if (partial !== undefined && (partial.planId !== "" || partial.hasMore)) return { ...partial, hasMore: true };
+    if (!mayBeValid) return NOTHING;
+    const checkSignal = partial === undefined ? signal : AbortSignal.any([signal, interrupted]);
+    try {
+      checkSignal.throwIfAborted();
+      // A check that is queued behind one of the search notices its signal only when it starts.
+      const { passed } = await unlessAborted(serving.checkChange(plan, checkSignal), checkSignal);
+      signal.throwIfAborted();
+      return passed ? this.#offerWhole(plan) : NOTHING;
+    } catch (error) {
+      if (checkSignal.aborted) return { ...NOTHING, hasMore: true };
+      throw error;
+    }
+  }
+
+  /** Builds on the plan that the previous leader left. Undefined if that could roll a change back. */
+  async #advanceInheritedLane(
+    serving: Iteration,
+    target: LaneTarget,
+    signal: AbortSignal,
+  ): Promise<FastLaneResult | undefined> {
+    const { service, inputs } = serving;
+    const known = this.#lane;
+    // After a failed reload, the pods have returned to another plan.
+    const hasFailed = this.#deps.planState().expediteFailures.length > 0;
+    if (known?.options.inherited !== undefined && known.options.service === service && !hasFailed) {
+      const hasMore = await known.advance(target, signal);
+      return { ...this.#offer(known.plan), hasMore };
+    }
+    this.#lane = undefined;
+    if (target.plan === undefined) return undefined;
+    const inherited = await readDeployedPlan(this.#deps, signal);
+    if (inherited === undefined || inherited.id === this.#unmatched) return undefined;
+    const base = await findBase(inherited, serving, signal);
+    if (base === undefined) {
+      this.#unmatched = inherited.id;
+      return undefined;
+    }
+    // The pods may have any later change, so the first pass must take all servers and the newest maps.
+    const lane = new Lane({
+      catalog: inputs.catalog,
+      service,
+      base: base.plan,
+      context: base.context,
+      inherited,
+      deployed: new Set(inputs.catalog.changes(target.snapshot, base.context.snapshot).map(({ key }) => key)),
+      isDeployable: (plan, trialSignal) => this.#isDeployable(serving, plan, trialSignal),
+    });
+    await lane.advance(target, signal);
+    if (!lane.hasMapsOf(target)) return undefined;
+    this.#lane = lane;
+    return this.#offer(lane.plan);
+  }
+
+  #offerWhole(plan: RenderPlan): FastLaneResult {
+    this.#lane = undefined;
     return { ...this.#offer(plan), isWhole: true };
   }
 

@@ -12,6 +12,7 @@ import { RevisionHistory } from "./history.ts";
 import { exclude, isRetained } from "./inputs.ts";
 import type { InputCatalog } from "./inputs.ts";
 import { Quarantine } from "./quarantine.ts";
+import { RecentRenders } from "./recent-renders.ts";
 import { fromRecord, type QuarantineRecord } from "./records.ts";
 import { retryRejections, retrySnippetFailures } from "./retry.ts";
 import type { RetryScope } from "./retry.ts";
@@ -33,6 +34,7 @@ export interface AcceptedInputsDeps {
 
 export class AcceptedInputs {
   readonly quarantine = new Quarantine();
+  readonly recentRenders = new RecentRenders();
   readonly catalog: InputCatalog;
   /** The context of the last reconcile render, successful or not. */
   attempted: RenderContext | undefined;
@@ -118,7 +120,9 @@ export class AcceptedInputs {
       const { outcome } = transaction;
       if (outcome.isolated.length === 0) {
         this.attempted = context;
-        if (outcome.result !== undefined) this.#rendered = snapshot;
+        if (outcome.result === undefined) return outcome;
+        this.#rendered = snapshot;
+        this.recentRenders.add({ plan: outcome.result.plan, context });
         return outcome;
       }
       this.#failed ??= transaction;
@@ -134,6 +138,7 @@ export class AcceptedInputs {
     if (snapshot.revision < (this.#validated?.revision ?? 0)) return;
     this.#validated = snapshot;
     this.#history.prune(snapshot);
+    this.recentRenders.prune(snapshot);
   }
 
   /**

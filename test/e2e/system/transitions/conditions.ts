@@ -12,9 +12,6 @@ import { OFFICE } from "./site.ts";
 export type Edits = (before?: (index: number) => Promise<void>) => Promise<void>;
 type Condition = (recording: Recording, edits: Edits, pick: Pick) => Promise<void>;
 
-/** Under these, a change may not reach every pod before the round ends. */
-export const DELAYING_CONDITIONS = ["failover", "crash", "lag"];
-
 const CERTIFICATES = ["one", "two"];
 
 let passwords = 0;

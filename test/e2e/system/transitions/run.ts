@@ -4,7 +4,7 @@ import type { HaproxyVersion } from "../../../support/parts.ts";
 import { generator, whole } from "../../../support/random.ts";
 import { clusterObjects, gateway, ingress, workload } from "../objects.ts";
 import { describeViolations } from "./check.ts";
-import { conditionObjects, CONDITIONS, DELAYING_CONDITIONS, type Edits, type Round, ROUNDS } from "./conditions.ts";
+import { conditionObjects, CONDITIONS, type Edits, type Round, ROUNDS } from "./conditions.ts";
 import { type Pick, SITE_EDITS, type Steps, VAULT_EDITS } from "./edits.ts";
 import { probe, type Probe, probesOf } from "./probes.ts";
 import { Recording, TestedSystem } from "./recording.ts";
@@ -29,7 +29,8 @@ function shuffle<T>(items: readonly T[], pick: Pick): T[] {
 
 /** Runs an edit, and writes the site's changed objects after each of its steps. Deletions come last. */
 async function applyEdit(recording: Recording, site: Site | Vault, cause: string, steps: Steps, pick: Pick) {
-  const isDelayed = recording.conditions.some((name) => DELAYING_CONDITIONS.includes(name));
+  // A pod whose agent is down gets no change before the round ends.
+  const isDelayed = recording.conditions.includes("lag");
   const snapshot = () => new Map(site.objects().map((object) => [keyOf(object), JSON.stringify(object)]));
   let before = snapshot();
   for (const step of steps) {

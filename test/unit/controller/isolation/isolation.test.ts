@@ -4,6 +4,7 @@
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { dataplaneOf, assembleAndCheck, toTemplateSources, watchSpecs } from "../../../../src/config/index.ts";
+import { findBase } from "../../../../src/controller/fast-lane/takeover.ts";
 import { AcceptedInputs } from "../../../../src/controller/isolation/accepted-inputs.ts";
 import { isInconclusive, renderFirst } from "../../../../src/controller/isolation/first-render.ts";
 import { InputCatalog } from "../../../../src/controller/isolation/inputs.ts";
@@ -84,7 +85,7 @@ function cluster(routes: number, policy = {}) {
         }),
       });
       const outcome = await renderFirst({ inputs, previous: world.inputs, wasRejected, check, ...stored }, signal);
-      if ("plan" in outcome) world.inputs = inputs;
+      if ("plan" in outcome) Object.assign(world, { inputs, service });
       return outcome;
     },
     /** Renders, isolates and retries objects as the controller does after a change. Returns the valid haproxy.cfg. */
@@ -342,6 +343,22 @@ test("no route is marked invalid when validation fails because HAProxy cannot st
   world.isCheckBroken = true;
   assert.match(await world.inputs.isolate(signal).catch(String), "HAProxy did not start");
   assert.equal(world.rejected(), []);
+});
+
+test("a new leader finds the inputs of a plan that lies between two of its renders, but not of unseen objects", async () => {
+  const leader = cluster(3);
+  const standby = cluster(3);
+  for (const world of [leader, standby]) {
+    await world.load();
+    world.put("added");
+  }
+  const deploy = async () => (await leader.inputs.render(signal)).result!.plan;
+  standby.put("r1", { line: "balanse leastconn" });
+  await standby.inputs.render(signal);
+  const deployed = await deploy();
+  assert.is((await findBase(deployed, standby, signal))?.plan.id, deployed.id);
+  leader.put("unseen");
+  assert.is(await findBase(await deploy(), standby, signal), undefined);
 });
 
 test.run();

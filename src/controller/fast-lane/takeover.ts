@@ -1,0 +1,74 @@
+/** Finds a base for a new leader's fast lane: inputs that render to the structure of the plan that the pods have. */
+import type { RenderPlan } from "../../plan/types.ts";
+import type { Iteration } from "../config/iteration.ts";
+import { podStateOf } from "../deploy/apply-request.ts";
+import { PodRecord } from "../deploy/pod-record.ts";
+import { entriesOf } from "../isolation/inputs.ts";
+import type { PlanWithInputs } from "../isolation/recent-renders.ts";
+import type { ControllerServices } from "../services.ts";
+import { structuralDistance } from "./structure.ts";
+
+/** An agent that does not respond must not delay the other pods' endpoints for long. */
+const STATE_TIMEOUT_MS = 2_000;
+const MAX_TRIALS = 64;
+
+/** The plan of the pod that was updated last. Undefined if no agent can describe it. */
+export async function readDeployedPlan(
+  { ports, iterations, plans }: Pick<ControllerServices, "ports" | "iterations" | "plans">,
+  signal: AbortSignal,
+): Promise<RenderPlan | undefined> {
+  const agents = (iterations.candidates() ?? []).map(({ address }) => ports.connect(address));
+  const timeout = new AbortController();
+  const timer = ports.clock.setTimeout(() => timeout.abort(), STATE_TIMEOUT_MS);
+  try {
+    const results = await Promise.allSettled(
+      agents.map(async (agent) => {
+        const state = await agent.state({ verify: false, plan: false }, AbortSignal.any([signal, timeout.signal]));
+        return { agent, ...podStateOf(state) };
+      }),
+    );
+    const [newest] = results
+      .flatMap((result) => (result.status === "fulfilled" ? result.value : []))
+      .sort(({ token: a }, { token: b }) => b.leader_epoch - a.leader_epoch || b.render_seq - a.render_seq);
+    if (newest === undefined) return undefined;
+    return await new PodRecord(newest.agent, plans, ports.pause).readBaseline(newest, signal).catch(() => undefined);
+  } finally {
+    ports.clock.clearTimeout(timer);
+    await Promise.allSettled(agents.map((agent) => agent.close()));
+  }
+}
+
+/**
+ * Replicas coalesce changes differently, so `deployed` may lie between two renders of this one. The nearest render then
+ * takes each change from its neighbors that brings it closer.
+ */
+export async function findBase(
+  deployed: RenderPlan,
+  { inputs, service }: Pick<Iteration, "inputs" | "service">,
+  signal: AbortSignal,
+): Promise<PlanWithInputs | undefined> {
+  const renders = inputs.recentRenders.list;
+  const distances = renders.map(({ plan }) => structuralDistance(plan, deployed));
+  let distance = Math.min(...distances);
+  const index = distances.lastIndexOf(distance);
+  const nearest = renders[index];
+  if (nearest === undefined || distance === 0) return nearest;
+  const changes = [renders[index + 1], renders[index - 1]]
+    .flatMap((neighbor) => neighbor?.context.snapshot ?? [])
+    .flatMap((snapshot) =>
+      inputs.catalog.changes(snapshot, nearest.context.snapshot).map(({ fallback }) => entriesOf(snapshot, fallback)),
+    );
+  let { context } = nearest;
+  for (const entries of changes.slice(0, MAX_TRIALS)) {
+    const trial = { ...context, snapshot: context.snapshot.overlay(entries) };
+    const { result, isolated } = (await service.begin(trial, signal)).outcome;
+    if (result === undefined || isolated.length > 0) continue;
+    const remaining = structuralDistance(result.plan, deployed);
+    if (remaining === 0) return { plan: result.plan, context: trial };
+    // A change without an effect may be needed by a later one, as a Service is by its route.
+    if (remaining > distance) continue;
+    context = trial;
+    distance = remaining;
+  }
+  return undefined;
+}

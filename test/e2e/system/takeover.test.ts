@@ -1,0 +1,50 @@
+// runner: tier full
+/** A new leader deploys endpoints and revocations while it still searches for another tenant's invalid objects. */
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { missingHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { awaitAnswers, whileAnswering } from "./answers.ts";
+import { clusterObjects, endpoints, ingress, keySecret, tenant, tlsSecret, workload } from "./objects.ts";
+import { eventually, System } from "./system.ts";
+
+const test = needing(base, missingHaproxy("3.4"));
+const NOISY = ["one", "two"];
+
+for (const how of ["terminate", "kill"] as const) {
+  test(`a failover (${how}) during a search delays no revocation or endpoint, and rolls nothing back`, async () => {
+    const system = new System();
+    try {
+      const tenants = await Promise.all([...NOISY, "other"].map(tenant));
+      await system.start([...(await clusterObjects()), ...tenants.flat()]);
+      // The standby has not validated this backend.
+      system.put(...workload("added"), ingress("added", "site", ["/"]));
+      await awaitAnswers(system, { "added.test/": "blue" });
+      await system.settle();
+      const weak = await Promise.all(NOISY.map((name) => tlsSecret(name, "weak", { isWeak: true })));
+      await system.withChecksHeld(async () => {
+        system.put(...weak);
+        await eventually("the search has started", () => system.isSearching());
+        system.put(keySecret("other", "key-1"), endpoints("added", "green"));
+        const lasting = { "other.test/admin key-0": 401, "added.test/": "green", "tls one.test": "first" };
+        await awaitAnswers(system, lasting);
+        await whileAnswering(system, lasting, async () => {
+          await system.stopReplica((await system.leader()).name, how);
+          system.put(keySecret("other", "key-2"));
+          await awaitAnswers(system, { "other.test/admin key-1": 401, "other.test/admin key-2": "blue" });
+          await eventually("the new leader searches", () => system.isSearching());
+          for (const color of ["green", "blue", "green"]) {
+            system.put(endpoints("other", color));
+            await awaitAnswers(system, { "other.test/": color });
+          }
+        });
+        assert.equal(await system.quarantined(), []);
+      }, "reduced");
+      await eventually("the search has ended", async () => (await system.quarantined()).length === NOISY.length);
+    } finally {
+      await system.close();
+    }
+  });
+}
+
+test.run();
