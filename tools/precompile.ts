@@ -27,7 +27,7 @@ const object = (properties: object = {}, required: readonly string[] = []): obje
  * it reads. test/cluster/controller/precompiled.test.ts compares these with the official CRDs.
  */
 const GATEWAY_SPECS: Readonly<Record<string, object>> = {
-  GatewayClass: object({ parametersRef: object({ kind: string }, ["kind"]) }),
+  GatewayClass: object(),
   Gateway: object(
     { gatewayClassName: string, addresses: { type: "array", items: object() }, infrastructure: object() },
     ["gatewayClassName"],

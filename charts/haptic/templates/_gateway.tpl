@@ -3,7 +3,7 @@ Matches the annotations and labels that only one Service can have. All others ar
 its own for an internal load balancer.
 */}}
 {{- define "haptic.singleServiceKeys" -}}
-{{- $addresses := `(balancer-?|[/.])(ips?|ipv[46]|id)$|(name|addresses|ip-address|reserved-?ips?|floating-?ip|eip-allocations|eip-id|shared-ip|sharing-key|pip-prefix-id)$` -}}
+{{- $addresses := `(balancer-?|ipam-|[/.])(ips?|ipv[46]|id)$|(name|addresses|ip(v[46])?-address|ip-ids|/private-ipv[46]|reserved-ipv[46]|reserved-?ips?|floating-?ip|eip-allocations|eip-id|shared-ip|sharing-key|pip-prefix-id)$` -}}
 {{ include "haptic.unrestrictingKeys" . }}|{{ $addresses }}
 {{- end -}}
 

@@ -9,7 +9,7 @@ const GATEWAY_API = words(`
   allowMethods allowOrigins attachedListenerSets backendRef backendRefs backendRequest backoff caCertificateRefs
   certificateRefs clientCertificateRef codes cookieConfig denominator exposeHeaders extensionRef externalAuth
   forwardBody fraction frontend gatewayClassName infrastructure lifetimeType matches maxSize method
-  numerator parametersRef parentRefs percent perPort queryParams remove replaceFullPath replacePrefixMatch
+  defaultScope numerator parametersRef parentRefs percent perPort queryParams remove replaceFullPath replacePrefixMatch
   requestHeaderModifier requestMirror requestRedirect responseHeaderModifier sessionName sessionPersistence set
   subjectAltNames supportedFeatures uri urlRewrite validation wellKnownCACertificates
 `);

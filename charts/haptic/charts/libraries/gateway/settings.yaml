@@ -26,6 +26,11 @@ templatingSettings:
         # The defaults for annotations, labels and spec. The Helm chart takes them from haproxy.service.
         inherit: true
         inherited: {}
+        # Annotations and labels that are not inherited.
+        excludedKeys: []
+        # What a Gateway may set through its parametersRef, and in spec.infrastructure itself.
+        allowedParameters: [spec.type=ClusterIP]
+        allowedInfrastructure: ["*"]
         # An existing load balancer keeps inherited annotations whose names match, since a change may replace it.
         replacingAnnotations:
           "(?i)internal|private|public|scheme|type$|class|subnet|network|vpc|vlan|pool|tier|zone|location|rbs$|\

@@ -83,24 +83,15 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway-parameters" for GatewayParameters -%}
       {%%
-        var ClassProblem = func(class resources.gatewayClasses.T) any {
-          if class.spec.parametersRef and class.spec.parametersRef.kind != "HAProxyTemplateConfig" {
-            return Problem("InvalidParameters", "spec.parametersRef of the GatewayClass is not supported. Remove it.")
-          }
-          return nil
-        }
-
         var GatewayProblem = func(gateway any) any {
-          if gateway.spec.infrastructure.parametersRef {
-            return Problem("InvalidParameters", "spec.infrastructure.parametersRef is not supported. Remove it.")
-          }
           for _, address := range gateway.spec.addresses {
             if fallback(address["type"], "IPAddress") != "IPAddress" {
               return Problem("UnsupportedAddress", "spec.addresses supports only the type IPAddress")
             }
           }
-          return ClassProblem(resources.gatewayClasses.GetSingle(gateway.spec.gatewayClassName))
+          return GatewayParameters(gateway).Problem
         }
       %%}
 

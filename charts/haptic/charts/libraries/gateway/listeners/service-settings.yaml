@@ -1,10 +1,13 @@
 # A Gateway's Service takes its settings from gateway.service.inherited, then from the Gateway's spec.infrastructure,
-# then from gateway.service. An inherited setting never replaces an existing load balancer.
+# gateway.service and the parameters. An inherited setting never replaces an existing load balancer.
 templateSnippets:
   util-gateway-service-settings:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-gateway-parameters" for GatewayParameters, Parameters -%}
+      {%- import "util-gateway-service-addresses" for AddressKey, Families, RequestAddress -%}
       {%%
+        const updateOnlyKey = "haproxy-haptic.org/update-only"
         // Lists the replacing settings that a Service was given, so that they are kept when they leave the values.
         const recordKey = "haproxy-haptic.org/load-balancer-settings"
 
@@ -30,16 +33,16 @@ templateSnippets:
         }
 
         // Also returns the annotations that are not inherited.
-        var configured = func(gateway resources.gateways.T) (ServiceSettings, map[string]any) {
+        var configured = func(gateway any, parameters Parameters) (ServiceSettings, map[string]any) {
           settings := extraContext.gateway.service
           var inherited any
           if settings.inherit {
             inherited = settings.inherited
           }
-          // Older CRD versions lack this field.
-          infrastructure := dig(gateway, "spec", "infrastructure")
-          own := merge(propagated(infrastructure.annotations), settings.annotations)
-          annotations := merge(inherited.annotations, own)
+          isInherited := func(key string) bool { return toSlice(settings.excludedKeys) not contains key }
+          infrastructure := gateway.spec.infrastructure
+          own := propagated(infrastructure.annotations) | merge(settings.annotations) | merge(parameters.Annotations)
+          annotations := merge(pick(inherited.annotations, isInherited), own)
           spec := merge(map[string]any{"type": "LoadBalancer"}, inherited.spec)
           // Clouds prefer these two to the older annotations, which would lift a Gateway's own restriction.
           const aws = "service.beta.kubernetes.io/aws-load-balancer-"
@@ -49,8 +52,9 @@ templateSnippets:
           if own["service.beta.kubernetes.io/load-balancer-source-ranges"] {
             spec["loadBalancerSourceRanges"] = nil
           }
-          labels := merge(inherited.labels, propagated(infrastructure.labels))
-          return ServiceSettings{labels, annotations, merge(spec, settings.spec), nil}, own
+          labels := merge(pick(inherited.labels, isInherited), propagated(infrastructure.labels))
+          labels = pick(merge(labels, parameters.Labels), key => true)
+          return ServiceSettings{labels, annotations, spec | merge(settings.spec) | merge(parameters.Spec), nil}, own
         }
 
         // The API server rejects these fields in a Service of another type.
@@ -61,12 +65,29 @@ templateSnippets:
           return field != "externalTrafficPolicy" or spec["type"] != "ClusterIP" or not isNil(spec["externalIPs"])
         }
 
-        // `existing` is the Service in the cluster, or nil.
-        var SettingsOfService = func(gateway resources.gateways.T, existing any) ServiceSettings {
-          wanted, own := configured(gateway)
-          annotations, spec, explicit := wanted.Annotations, wanted.Spec, extraContext.gateway.service.spec
-          kept, record := []string{}, []string{}
+        // A class that a webhook chose is left out: once applied, omitting it would be a forbidden change.
+        var unchanged = func(existing any, ownsClass bool) ServiceSettings {
+          live := existing.metadata.annotations
+          annotations := merge(propagated(live), pick(live, key => key == recordKey or key == AddressKey))
+          annotations[updateOnlyKey] = "true"
+          spec := pick(existing.spec, field => field != "selector" and (ownsClass or field != "loadBalancerClass"))
+          return ServiceSettings{propagated(existing.metadata.labels), annotations, spec, nil}
+        }
+
+        // `address` is the requested one or "", and `existing` the Service in the cluster or nil.
+        var SettingsOfService = func(gateway any, address string, existing any) ServiceSettings {
+          parameters := GatewayParameters(gateway)
+          wanted, own := configured(gateway, parameters)
+          annotations, spec := wanted.Annotations, wanted.Spec
           recorded := split(tostring(existing.metadata.annotations[recordKey]), ",")
+          ownsClass := spec["loadBalancerClass"] or recorded contains "loadBalancerClass"
+          // A deleted class may have had parameters.
+          lacksClass := isNil(resources.gatewayClasses.GetSingle(tostring(gateway.spec.gatewayClassName)))
+          if existing and (parameters.Problem or lacksClass) {
+            return unchanged(existing, ownsClass)
+          }
+          explicit := merge(extraContext.gateway.service.spec, parameters.Spec)
+          kept, record := []string{}, []string{}
           isBalancer := existing.spec["type"] == "LoadBalancer"
           hasBalancer := isBalancer and fallback(explicit["type"], "LoadBalancer") == "LoadBalancer"
           keep := func(settings map[string]any, current any, key string) {
@@ -78,7 +99,7 @@ templateSnippets:
 
           if hasBalancer {
             keep(spec, existing.spec, "type")
-            if spec["loadBalancerClass"] or recorded contains "loadBalancerClass" {
+            if ownsClass {
               keep(spec, existing.spec, "loadBalancerClass")
             }
           }
@@ -86,11 +107,15 @@ templateSnippets:
             record = append(record, "loadBalancerClass")
           }
           // The first IP family is immutable, and the two fields must agree.
-          families, policy := toSlice(spec["ipFamilies"]), spec["ipFamilyPolicy"]
           current := toSlice(existing.spec.ipFamilies)
+          families, policy := Families(spec, address, current), spec["ipFamilyPolicy"]
+          if families {
+            spec["ipFamilies"] = families
+          }
           changesFamily := families and current and families[0] != current[0]
           changesPolicy := hasBalancer and policy and policy != existing.spec.ipFamilyPolicy
           if changesFamily or changesPolicy and not explicit["ipFamilyPolicy"] {
+            spec["ipFamilyPolicy"] = fallback(policy, existing.spec.ipFamilyPolicy)
             keep(spec, existing.spec, "ipFamilies")
             keep(spec, existing.spec, "ipFamilyPolicy")
           }
@@ -109,11 +134,14 @@ templateSnippets:
             }
           }
 
+          if address != "" {
+            RequestAddress(gateway, address, existing, spec, annotations)
+          }
           if record {
             annotations[recordKey] = join(sort_strings(record), ",")
           }
           if kept {
-            annotations["haproxy-haptic.org/update-only"] = "true"
+            annotations[updateOnlyKey] = "true"
           }
           fitting := pick(spec, field => fitsType(field, spec))
           return ServiceSettings{wanted.Labels, pick(annotations, key => true), fitting, kept}

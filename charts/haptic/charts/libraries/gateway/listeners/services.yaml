@@ -39,6 +39,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-ports" for MaxAddresses, NumberedService, ServiceName -%}
+      {%- import "util-gateway-service-addresses" for AssignedAddresses, Family, RequestedAddress -%}
       {%%
         // One Service of a Gateway. Address is the requested IP address or "", and Existing the object or nil.
         type GatewayService struct {
@@ -46,18 +47,21 @@ templateSnippets:
           Existing any
         }
 
-        // How well a Service suits an address, from 0 (it was created for it) to 3 (it does not exist).
+        // How well a Service suits an address, from 0 (it was created for it) to 4 (it does not exist).
         var distance = func(service any, address string) int {
           if isNil(service) {
-            return 3
+            return 4
           }
-          if tostring(service.spec.loadBalancerIP) == address {
+          if RequestedAddress(service) == address {
             return 0
           }
-          if map_extract(toSlice(service.status.loadBalancer.ingress), "ip") contains address {
+          if AssignedAddresses(service) contains address {
             return 1
           }
-          return 2
+          if address == "" or toSlice(service.spec.ipFamilies) contains Family(address) {
+            return 2
+          }
+          return 3
         }
 
         // One Service for each entry of spec.addresses, and at least one.
@@ -155,11 +159,8 @@ templateSnippets:
           if not ports {
             return nil
           }
-          settings := SettingsOfService(gateway, service.Existing)
+          settings := SettingsOfService(gateway, service.Address, service.Existing)
           spec := merge(settings.Spec, map[string]any{"ports": ports})
-          if service.Address != "" {
-            spec["loadBalancerIP"] = service.Address
-          }
           meta := metadata(gateway, service.Name, settings.Labels)
           annotations := merge(settings.Annotations, meta["annotations"])
           if hasSelector(gateway) {
@@ -241,6 +242,7 @@ templateSnippets:
     incremental: {source: gateways, consumes: [gateway-parents]}
     template: |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-service-addresses" for RequestedAddress -%}
       {%- import "util-gateway-service-names" for GatewayService, GatewayServices -%}
       {%- import "util-gateway-services" -%}
       {%%-
@@ -267,7 +269,7 @@ templateSnippets:
             if not service.Existing {
               continue
             }
-            service = GatewayService{service.Name, tostring(service.Existing.spec.loadBalancerIP), service.Existing}
+            service = GatewayService{service.Name, RequestedAddress(service.Existing), service.Existing}
           }
           if object := ServiceObject(item, service, Ports{podPorts, udp}); object {
             show "---\n", toJSON(object), "\n"

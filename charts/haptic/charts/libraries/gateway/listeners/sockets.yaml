@@ -49,9 +49,11 @@ templateSnippets:
         }
 
         // Keeps the requests for an invalid listener from a wildcard listener of another namespace. They find no route.
+        // If it cannot check client certificates, no wildcard listener gets them.
         var PublishClaim = func(listener any, byHostname map[string]any) {
           wider := CoveringHostnames(listener.hostname) | filter(hostname => byHostname contains hostname)
-          if wider and split(byHostname[wider[0]].parent, "/")[1] != split(listener.parent, "/")[1] {
+          isForeign := wider and split(byHostname[wider[0]].parent, "/")[1] != split(listener.parent, "/")[1]
+          if isForeign or wider and listener.rejected.reason == "NoValidCACertificate" {
             HostEntry(listener.hostname, tostring(listener.podPort), listener.id + ":" + listener.port + ":", "0")
           }
         }

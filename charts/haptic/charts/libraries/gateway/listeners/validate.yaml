@@ -61,6 +61,9 @@ templateSnippets:
           }
           if isNil(validation) {
             return
+          } else if listener.mode != "HTTPS" {
+            listener["skipsValidation"] = true
+            return
           }
           caFile, bundle, problem := RegisterCAs(gateway, validation.caCertificateRefs, "InvalidCACertificateKind")
           listener["unresolved"] = fallback(problem, listener.unresolved)
@@ -72,6 +75,19 @@ templateSnippets:
           if caFile == "" {
             message := "spec.tls.frontend of the Gateway names no valid CA certificate for this port"
             listener["rejected"] = Problem("NoValidCACertificate", message)
+          }
+        }
+
+        // Closes a listener whose options would make another implementation reject clients.
+        var checkOptions = func(listener map[string]any, options any) {
+          for key, value := range options {
+            isIstio := key == "gateway.istio.io/tls-terminate-mode"
+            isMutual := isIstio and (value == "ISTIO_MUTUAL" or value == "MUTUAL" and not listener.requiredCAs)
+            if isMutual or hasPrefix(key, "kgateway.dev/verify-") {
+              message := "The listener is closed, because the unsupported option " + key + " demands client " +
+                "certificates. Replace it with spec.tls.frontend of the Gateway"
+              listener["rejected"] = Problem("NoValidCACertificate", message)
+            }
           }
         }
 
@@ -101,9 +117,8 @@ templateSnippets:
           readKinds(listener, spec)
           if listener.mode == "HTTPS" or listener.mode == "Terminate" {
             readCertificates(listener, owner, spec)
-          }
-          if listener.mode == "HTTPS" {
             readClientValidation(listener, gateway)
+            checkOptions(listener, spec.tls.options)
           }
           if spec.hostname and not IsHostname(listener.hostname) {
             listener["rejected"] = Problem("UnsupportedValue", "The hostname must be a lower-case DNS name")

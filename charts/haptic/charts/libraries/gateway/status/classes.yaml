@@ -4,10 +4,10 @@ templateSnippets:
     incremental: {source: gatewayClasses, effects: [statusPatch]}
     template: |
       {%- import "util-gateway" for Condition -%}
-      {%- import "util-gateway-acceptance" for ClassProblem -%}
+      {%- import "util-gateway-parameters" for ClassParameters -%}
       {%%-
         if item.spec.controllerName == extraContext.gatewayClass.controllerName {
-          status := map[string]any{"conditions": []any{Condition(item, "Accepted", ClassProblem(item))}}
+          status := map[string]any{"conditions": []any{Condition(item, "Accepted", ClassParameters(item).Problem)}}
           if features := strip(render_glob "gateway-supported-features*"); features != "" {
             names := sort_strings(split(features, "\n"))
             status["supportedFeatures"] = names | map(name => map[string]any{"name": name})

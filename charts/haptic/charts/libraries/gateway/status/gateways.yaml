@@ -131,7 +131,7 @@ templateSnippets:
         // A problem if a Service lacks configured settings because they would replace its load balancer.
         var OutdatedService = func(gateway resources.gateways.T, services []GatewayService) any {
           for _, service := range services {
-            kept := SettingsOfService(gateway, service.Existing).Kept
+            kept := SettingsOfService(gateway, service.Address, service.Existing).Kept
             if kept and extraContext.gateway.service.enabled {
               message := sprintf(
                 "The Service %s keeps its load balancer, which may be more public than configured. It differs in %s. " +
@@ -165,6 +165,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-addresses" for Addresses, OutdatedService, PatchStatusWithoutClass -%}
+      {%- import "util-gateway-ignored" for WarnOfGatewayFields -%}
       {%- import "util-gateway-service-names" for GatewayServices -%}
       {%- import "util-gateway-status" -%}
       {%%-
@@ -173,7 +174,11 @@ templateSnippets:
           PatchStatusWithoutClass(item)
           return
         }
+        WarnOfGatewayFields(item, parents)
         own := parents[0]
+        if problem := own.gateway.rejected; problem.reason == "InvalidParameters" {
+          recordEvent(item, problem.reason, problem.message)
+        }
         attachedSets := len(toSlice(parents)[1:] | filter(set => not ListenersProblem(set)))
         rejected := own.gateway.rejected
         if attachedSets == 0 {
@@ -218,12 +223,14 @@ templateSnippets:
 
   status-patches-511-listener-sets:
     requires: [gatewayClasses, gateways, referenceGrants, listenerSets]
-    incremental: {source: listenerSets, consumes: [gateway-parents, routes], effects: [statusPatch]}
+    incremental: {source: listenerSets, consumes: [gateway-parents, routes], effects: [statusPatch, recordEvent]}
     template: |
       {%- import "util-gateway" -%}
+      {%- import "util-gateway-ignored" for WarnOfListenerFields -%}
       {%- import "util-gateway-status" -%}
       {%%-
         if parent, ours := shared.Select("gateway-parents", "parents", ObjectKey(item)); ours {
+          WarnOfListenerFields(item, parent)
           rejected := parent.rejected
           if parent.gateway.rejected and not rejected {
             rejected = Problem("ParentNotAccepted", "The Gateway is not accepted")

@@ -1,0 +1,73 @@
+# Events for the settings of a Gateway or ListenerSet that have no effect.
+templateSnippets:
+  util-gateway-ignored:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway-service-settings" for SettingsOfService -%}
+      {%%
+        const balancerKeys = `(?i)load-?balancer|^service\.[\w.]*kubernetes\.io/|metallb|lb-?ipam|kube-vip|purelb`
+        const providerKeys = `((istio|gke|azure)\.io|(google|oraclecloud|civo|tailscale)\.com)/`
+
+        var warn = func(object any, field string, advice string) {
+          recordEvent(object, "UnsupportedField", abbreviate(field, 700) + " has no effect. " + advice)
+        }
+
+        // `parent` is the resolved form of `owner`, which is the Gateway or one of its ListenerSets.
+        var WarnOfListenerFields = func(owner any, parent any) {
+          for i, listener := range toSlice(parent.listeners) {
+            tls, suffix := owner.spec.listeners[i].tls, " of the listener " + listener.name
+            if tls.options {
+              advice := fallback(listener.rejected.message, "HAPTIC has no TLS options, so remove them") + "."
+              warn(owner, "tls.options (" + join(keys(tls.options), ", ") + ")" + suffix, advice)
+            }
+            if listener.mode == "Passthrough" and tls.certificateRefs {
+              warn(owner, "tls.certificateRefs" + suffix, "Remove it, or set tls.mode to Terminate.")
+            }
+            if listener.skipsValidation {
+              const advice = "Only HTTPS listeners check client certificates. Use Passthrough, and let the pod check."
+              warn(owner, "For the listener " + listener.name + ", the Gateway's spec.tls.frontend", advice)
+            }
+          }
+        }
+
+        var warnOfInfrastructure = func(gateway any) {
+          infrastructure, service := gateway.spec.infrastructure, SettingsOfService(gateway, "", nil)
+          for key, value := range gateway.metadata.annotations {
+            if regex_search(key, balancerKeys + "|" + providerKeys) and service.Annotations[key] != value {
+              warn(gateway, "The annotation " + key, "The Service takes only spec.infrastructure.annotations.")
+            }
+          }
+          if infrastructure and not extraContext.gateway.service.enabled {
+            warn(gateway, "spec.infrastructure", "This installation creates no Services for Gateways.")
+            return
+          }
+          for field, applied := range map[string]any{"annotations": service.Annotations, "labels": service.Labels} {
+            for key, value := range infrastructure[field] {
+              yields := hasSuffix(key, "/load-balancer-source-ranges") and service.Spec["loadBalancerSourceRanges"]
+              if applied[key] != value or yields {
+                const advice = "The key is reserved, or parameters or extraContext.gateway.service override it."
+                warn(gateway, key + " in spec.infrastructure." + field, advice)
+              }
+            }
+          }
+        }
+
+        var WarnOfGatewayFields = func(gateway any, parents any) {
+          WarnOfListenerFields(gateway, parents[0])
+          warnOfInfrastructure(gateway)
+          if fallback(gateway.spec.defaultScope, "None") != "None" {
+            warn(gateway, "spec.defaultScope", "Name the Gateway in the parentRefs of each route.")
+          }
+          isHTTPS := map[int]bool{}
+          for _, parent := range parents {
+            for listener in toSlice(parent.listeners) | filter(each => each.mode == "HTTPS") {
+              isHTTPS[toint(listener.port)] = true
+            }
+          }
+          for _, override := range gateway.spec.tls.frontend.perPort {
+            if override.tls.validation and not isHTTPS[toint(override.port)] {
+              warn(gateway, "spec.tls.frontend.perPort for " + tostring(override.port), "It has no HTTPS listener.")
+            }
+          }
+        }
+      %%}
