@@ -33,7 +33,10 @@ export function findBreak(
   const object = nameOf("Service", service);
   // The fleet check reports pods that are missing or not ready.
   if (!pods.some(isReady)) return undefined;
-  const { selector = {} } = spec;
+  // A selector cannot cross namespaces. A Service that was adopted from a release in its namespace still has one, but
+  // the controller writes its endpoints.
+  const isBesidePods = pods.some((pod) => pod.metadata.namespace === metadata.namespace);
+  const selector = (isBesidePods ? spec.selector : undefined) ?? {};
   const selected = pods.filter((pod) => selects(selector, pod));
   if (selected.length === 0) return selectsNoHaproxyPod(object, selector);
   const names = new Set(selected.flatMap(portsOf).map(({ name }) => name));
@@ -47,7 +50,7 @@ export function findBreak(
     );
   if (slices.some(hasReadyEndpoint)) return undefined;
   const command = `kubectl -n ${metadata.namespace} get endpointslices -l ${SERVICE_NAME_LABEL}=${metadata.name}`;
-  const writer = spec.selector === undefined ? "the HAPTIC controller" : "kube-controller-manager";
+  const writer = Object.keys(selector).length === 0 ? "the HAPTIC controller" : "kube-controller-manager";
   return error(
     "ServiceWithoutEndpoints",
     object,
