@@ -48,6 +48,10 @@ const SINGLE = [
   "metallb.io/loadBalancerIPs",
   "metallb.io/allow-shared-ip",
   "lbipam.cilium.io/ips",
+  "io.cilium/lb-ipam-ips",
+  "service.beta.kubernetes.io/scw-loadbalancer-ip-ids",
+  "load-balancer.hetzner.cloud/private-ipv4",
+  "kubernetes.civo.com/ipv4-address",
 ];
 
 test("Gateway Services inherit the access restrictions of haproxy.service, but not its addresses or ports", async () => {

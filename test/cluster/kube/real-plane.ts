@@ -16,8 +16,8 @@ export function missingRealPlane(): string | undefined {
   return missingPrograms("kube-apiserver", "etcd");
 }
 
-/** `address`: a loopback address that no other test uses. */
-export async function startRealPlane(address: string): Promise<Plane> {
+/** `address`: a loopback address that no other test uses. `env` has further variables for start.sh. */
+export async function startRealPlane(address: string, env: Record<string, string> = {}): Promise<Plane> {
   const directory = mkdtempSync(join(tmpdir(), "haptic-kube-"));
   const start = async (): Promise<void> => {
     await run(script, ["start", directory, address], {
@@ -27,6 +27,7 @@ export async function startRealPlane(address: string): Promise<Plane> {
         KUBE_PARTS: "",
         // Without its cache a watch of ConfigMaps gets 410 as soon as etcd is compacted.
         KUBE_APISERVER_ARGS: "--watch-cache-sizes=configmaps#0",
+        ...env,
       },
     });
   };
