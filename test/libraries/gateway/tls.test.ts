@@ -49,6 +49,11 @@ const policy = (name: string, target: string, validation = {}) =>
   });
 const https = (name: string, port: number, hostname: string | undefined, ...secrets: string[]) =>
   listener(name, "HTTPS", port, { hostname, tls: certificates(...secrets) });
+const withIstioMode = (name: string, port: number, mode: string) =>
+  listener(name, "HTTPS", port, {
+    hostname: `${name}.site.test`,
+    tls: { ...certificates("wild"), options: { "gateway.istio.io/tls-terminate-mode": mode } },
+  });
 const stream = (kind: string, name: string, backends: string[], spec: object) =>
   route(name, [{ backendRefs: backends.map((each) => backendRef(each)) }], spec, kind);
 const listenerSet = (id: string, listeners: object[]) =>
@@ -85,6 +90,17 @@ const objects = [
       },
     },
   ),
+  gateway(
+    "options",
+    [
+      https("wild", 443, "*.site.test", "wild"),
+      withIstioMode("closed", 443, "MUTUAL"),
+      withIstioMode("optional", 443, "OPTIONAL_MUTUAL"),
+      withIstioMode("validated", 8443, "MUTUAL"),
+    ],
+    { tls: { frontend: { default: {}, perPort: [{ port: 8443, tls: { validation: { caCertificateRefs } } }] } } },
+  ),
+  route("options", [rule("/", "a")], { parentRefs: [{ name: "options" }] }),
   gateway("no-routes", [https("own", 443, "own.site.test", "own")]),
   route("web", [
     rule("/", "a", { filters: [filter("CORS", { allowOrigins: ["*"] })] }),
@@ -178,6 +194,20 @@ trafficSuite(
     test("a Gateway port with client certificate validation closes connections that present no certificate", async (site) => {
       assert.is((await get(site, 8443, { tls: true })).outcome, "closed");
       assert.is((await get(site, 8443, { tls: { cert: client.certificate, key: client.key } })).outcome, "a");
+    });
+
+    test("a TLS option that demands client certificates closes its listener, unless the Gateway validates them", async ({
+      proxy,
+      rendered,
+    }) => {
+      const outcome = async (name, port, identity = true) =>
+        (await proxy.request({ port: podPort(rendered, port, "options"), host: `${name}.site.test`, tls: identity }))
+          .outcome;
+      assert.is(await outcome("closed", 443), 404, "the wildcard listener does not serve it");
+      assert.is(await outcome("optional", 443), "a");
+      assert.is(await outcome("validated", 8443, { cert: client.certificate, key: client.key }), "a");
+      assert.match(listenerProblems(rendered, "options").closed, "Accepted=False/NoValidCACertificate");
+      assert.match(rendered.events.join("\n"), /Gateway default\/options: .*tls-terminate-mode.*listener is closed/);
     });
 
     test("a TCP listener serves only its oldest TCPRoute, and a UDP listener gets UnsupportedProtocol", async (site) => {

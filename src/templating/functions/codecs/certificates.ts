@@ -159,7 +159,9 @@ function validatePair(certificate: string, keyText: string): PairValidation {
     info.dnsNames = [...(leaf.subjectAltName ?? "").matchAll(/DNS:("(?:[^"\\]|\\.)*"|[^,]*)/g)].map((found) =>
       found[1]!.replace(/^"|"$/g, ""),
     );
-    info.selfSigned = leaf.subject === leaf.issuer && attempt(() => leaf.checkIssued(leaf)) === true;
+    // checkIssued alone misses a certificate whose key usage lacks keyCertSign.
+    info.selfSigned =
+      leaf.subject === leaf.issuer && attempt(() => leaf.checkIssued(leaf) || leaf.verify(leaf.publicKey)) === true;
     const responders = leaf.infoAccess?.match(/(?<=^OCSP - URI:).*/gm) ?? [];
     info.ocspURL = responders.length === 1 ? responders[0] : "";
     info.mustStaple = leaf.raw.includes(TLS_FEATURE_OID);

@@ -8,6 +8,14 @@ function R.has_endpoints(txn, backend) return (txn.c:nbsrv(backend or txn:get_va
 
 function request.backend(context, step) R.set_var(context.txn, "txn.backend_name", step.name) end
 
+-- gRPC-Web works over HTTP/1.1, so it keeps the route's backend.
+function request.grpc_backend(context, step)
+  local txn = context.txn
+  if txn:get_var("txn.grpc") and not txn.sf:req_fhdr("content-type"):find("^application/grpc%-web") then
+    request.backend(context, step)
+  end
+end
+
 function request.respond(_, step)
   local headers = step.content_type ~= "" and { { "content-type", step.content_type } } or nil
   return { status = step.status, body = step.body ~= "" and step.body or nil, headers = headers }

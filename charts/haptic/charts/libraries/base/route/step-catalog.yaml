@@ -12,6 +12,7 @@ templatingSettings:
            redirects: false, alwaysAnswers: false, splitsTraffic: false, forPods: false, comparedByResult: false}
     routeSteps:
       backend: {doc: Chooses the backend, label: "", fields: "name:backend", public: name}
+      grpc_backend: {doc: Sends gRPC calls to an HTTP/2 backend, label: "", fields: "name:backend", public: name}
       split:
         doc: Chooses among weighted backends that have their own filters
         label: traffic split

@@ -118,6 +118,14 @@ templateSnippets:
           })
         }
         if ancestors {
+          if policy.unresolved {
+            recordEvent(item, policy.unresolved.reason, policy.unresolved.message)
+          }
+          if policy.names {
+            message := "Besides one of the subjectAltNames, the pods' certificates must name the hostname " +
+              toJSON(policy.hostname) + ", because HAProxy always verifies the SNI name. Otherwise requests get 502."
+            recordEvent(item, "HostnameAlsoVerified", message)
+          }
           PatchStatusEntries(item, "ancestors", ancestors)
         }
       -%%}

@@ -5,6 +5,7 @@ templateSnippets:
       {%- import "util-certificates" for Certificate, LoadCertificate -%}
       {%- import "util-gateway" -%}
       {%- import "util-ca-bundle" for CABundle, RegisterCABundle -%}
+      {%- import "util-pem" for PemBlocks -%}
       {%%
         // Returns the certificate that a reference names, or a problem.
         var ResolveCertificate = func(from any, ref any, reason string) (Certificate, any) {
@@ -35,6 +36,15 @@ templateSnippets:
           return CABundle(text)
         }
 
+        var hasRoot = func(bundle string) bool {
+          for block in PemBlocks(bundle, "CERTIFICATE") {
+            if certificate_info(block, "").selfSigned {
+              return true
+            }
+          }
+          return false
+        }
+
         // Registers the valid CA certificates as one file. Returns its path ("" for none), its content and the first
         // problem.
         var RegisterCAs = func(from any, refs any, kindReason string) (string, string, any) {
@@ -56,6 +66,10 @@ templateSnippets:
           }
           if bundle == "" {
             return "", "", problem
+          }
+          if not problem and not hasRoot(bundle) {
+            const message = "caCertificateRefs has no root CA, so HAProxy can verify no certificate. Add it to ca.crt."
+            problem = Problem("InvalidCACertificateRef", message)
           }
           return RegisterCABundle(bundle), bundle, problem
         }

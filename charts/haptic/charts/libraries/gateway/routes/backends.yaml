@@ -58,6 +58,7 @@ templateSnippets:
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-deadlines" for UseDeadline -%}
       {%- import "util-gateway-retries" for AttemptOptions, DeadlineOptions -%}
+      {%- import "util-route-filters" for Filter -%}
       {%- import "util-route-sessions" for WithSessions -%}
       {%- import "util-service-backend" for UseService -%}
       {%- import "util-services" for ResolveService -%}
@@ -91,11 +92,15 @@ templateSnippets:
           return nil
         }
 
+        var isTargeted = func(target Reference) bool {
+          _, found := shared.Select("gateway-backend-tls", "targeted-services", target.Namespace + "/" + target.Name)
+          return found
+        }
+
         // A policy for the port overrides one for the whole Service.
         var tlsPolicy = func(attachment Attachment, target Reference, portName string) any {
           service := target.Namespace + "/" + target.Name
-          _, isTargeted := shared.Select("gateway-backend-tls", "targeted-services", service)
-          if not isTargeted or attachment.Listener.mode == "Passthrough" {
+          if not isTargeted(target) or attachment.Listener.mode == "Passthrough" {
             return nil
           }
           var policy any
@@ -159,7 +164,7 @@ templateSnippets:
           }
           port := ResolveService(target.Namespace, target.Name, tostring(ref.port))
           protocol := toLower(port.AppProtocol)
-          isGRPC := route.kind == "GRPCRoute" or rule.isGRPCAuth == true
+          isGRPC := route.kind == "GRPCRoute" or rule.isGRPCAuth == true or rule.isGRPC == true
           http2 := isGRPC or route.kind == "HTTPRoute" and IsHTTP2(ProtocolFlags(protocol))
 
           options := AttemptOptions(rule)
@@ -223,5 +228,20 @@ templateSnippets:
         var UseBackend = func(attachment Attachment, rule any, ref any) string {
           name, _ := UseBackends(attachment, rule, ref)
           return name
+        }
+
+        // The step that sends an HTTPRoute's gRPC calls over HTTP/2 to a TLS backend that declares no protocol, or "".
+        // Offering both protocols in ALPN would move all other requests to HTTP/2 too.
+        var GRPCStep = func(attachment Attachment, rule any, ref any) string {
+          route := attachment.Route
+          target := ReadReference(route, ref, "", "Service")
+          if route.kind != "HTTPRoute" or not isTargeted(target) or BackendProblem(route, ref) {
+            return ""
+          }
+          port := ResolveService(target.Namespace, target.Name, tostring(ref.port))
+          if port.AppProtocol != "" or not tlsPolicy(attachment, target, port.Name) {
+            return ""
+          }
+          return Filter("grpc_backend", UseBackend(attachment, merge(rule, map[string]any{"isGRPC": true}), ref))
         }
       %%}

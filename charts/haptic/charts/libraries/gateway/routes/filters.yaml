@@ -4,7 +4,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-attach" for Attachment -%}
-      {%- import "util-gateway-backends" for ErrorBackend, UseBackend, UseBackends -%}
+      {%- import "util-gateway-backends" for ErrorBackend, GRPCStep, UseBackend, UseBackends -%}
       {%- import "util-route-access" for AuthorizeStep, ExternalAuth, ExternalAuthStep -%}
       {%- import "util-route-backends" for Choice, Mirror, MirrorStep, SplitStep -%}
       {%- import "util-route-headers" for CORS, CORSStep, Header, HeaderStep -%}
@@ -146,6 +146,7 @@ templateSnippets:
           action.Backend = ErrorBackend(attachment.Route)
           for _, ref := range rule.backendRefs {
             own := translate(attachment, ref.filters, prefix)
+            own.Steps += GRPCStep(attachment, rule, ref)
             backend, podBackend := UseBackends(attachment, rule, ref)
             service := toJSON([]any{fallback(ref.namespace, attachment.Route.metadata.namespace), ref.name, ref.port})
             seen[service]++
@@ -168,6 +169,7 @@ templateSnippets:
           for _, ref := range rule.backendRefs {
             if weight := toint(fallback(ref.weight, 1)); weight > 0 {
               own := translate(attachment, ref.filters, prefix)
+              own.Steps += GRPCStep(attachment, rule, ref)
               choices = append(choices, Choice{weight, UseBackend(attachment, rule, ref), own.CORS + own.Steps})
             }
           }
