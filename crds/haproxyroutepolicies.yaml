@@ -497,7 +497,7 @@ spec:
                       description: Waits for the first 15 KiB of a body of known length before connecting to a pod.
                     retry:
                       type: object
-                      description: The rule's own retry takes precedence.
+                      description: The rule's own retry replaces attempts and conditions.
                       minProperties: 1
                       properties:
                         attempts:
@@ -508,6 +508,15 @@ spec:
                         conditions:
                           type: array
                           description: HAProxy's retry-on conditions, such as conn-failure or "503".
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                        methods:
+                          type: array
+                          description: Methods that may be sent twice, besides GET, HEAD and OPTIONS. It turns on request buffering.
                           minItems: 1
                           maxItems: 32
                           items:
@@ -922,7 +931,7 @@ spec:
                         maxLength: 256
                 targetRefs:
                   type: array
-                  description: Gateways in the policy's namespace. The policy applies to all their routes.
+                  description: Gateways and routes in the policy's namespace. A Gateway's policy applies to all its routes.
                   minItems: 1
                   maxItems: 16
                   items:
@@ -940,13 +949,17 @@ spec:
                         type: string
                         enum:
                           - Gateway
+                          - HTTPRoute
+                          - GRPCRoute
+                          - TLSRoute
+                          - TCPRoute
                       name:
                         type: string
                         minLength: 1
                         maxLength: 253
                       sectionName:
                         type: string
-                        description: Limits the policy to this listener.
+                        description: Limits the policy to the listener or rule with this name.
                         minLength: 1
                         maxLength: 253
                 upstreamAuthorization:

@@ -122,7 +122,7 @@ const SPECS = [
       connectionHeader: or("close", "upgrade"),
       requestBuffering: flag,
       timeouts: { server: time, queue: time, connect: time, tunnel: time, check: time },
-      retry: { attempts: count, conditions: or(["conn-failure"], ["503"]) },
+      retry: { attempts: count, conditions: or(["conn-failure"], ["503"]), methods: or(["PUT"], ["DELETE"]) },
       healthCheck: {
         enabled: flag,
         path: or("/a", "/b"),

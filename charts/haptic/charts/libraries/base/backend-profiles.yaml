@@ -71,6 +71,10 @@ templateSnippets:
           if options.retry {
             lines = append(retryLines(options.retry, common), lines...)
           }
+          if methods := sort_strings(unique(toStringSlice(options.retry.methods))); methods and mode == "http" {
+            const allow = "http-request set-var(txn.repeatable) bool(1) if { method %s } # haptic:no-guard\n"
+            common = sprintf(allow, join(methods, " ")) + common
+          }
           if mode == "http" and isTuned(options) {
             for name in runtimeTimeouts {
               settings[name] = ""

@@ -1,9 +1,10 @@
 templateSnippets:
-  # Only requests without side effects are sent again after a server has received them.
+  # Only requests without side effects are sent again after a server has received them. The option
+  # retry.methods names more.
   backend-profile-100-retries:
     template: |
       retry-on conn-failure empty-response
-      http-request disable-l7-retry unless { method GET HEAD OPTIONS }
+      http-request disable-l7-retry unless { method GET HEAD OPTIONS } || { var(txn.repeatable) -m found }
       http-reuse safe
 
   util-backend:

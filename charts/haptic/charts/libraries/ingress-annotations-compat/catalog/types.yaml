@@ -19,6 +19,7 @@ templatingSettings:
       snippet: {pattern: "(?s).+", expected: HAProxy directives}
       token: {pattern: '\w[-.\w]*', expected: "a name of letters, digits, dots, dashes and underscores"}
       tokens: {pattern: '[-.\w*]+', separator: '[,\s]+', expected: a list of names}
+      methods: {pattern: '[A-Z][-A-Z]*', separator: '[,\s]+', expected: a list of HTTP methods in upper case}
       header: &header {pattern: '\w[-.\w]*', expected: a header name}
       headers: {pattern: '\w[-.\w]*(:\s*|\s+).+', separator: '\n', expected: a header name and value on each line}
       piped-headers:

@@ -12,9 +12,17 @@ templatingSettings:
         type: retry-conditions
         field: backend.retry.conditions
         doc: "Failures to retry. Only GET, HEAD and OPTIONS are sent twice."
+      retry-methods:
+        feature: retries
+        type: methods
+        field: backend.retry.methods
+        # It adds to the rule's own retry, which replaces the section backend.retry.
+        section: backend.retry.methods
+        native: false
+        doc: "Methods that may be sent twice, besides GET, HEAD and OPTIONS. It turns on request buffering."
 
 _policySchema:
-  backend.retry: {description: The rule's own retry takes precedence., minProperties: 1}
+  backend.retry: {description: The rule's own retry replaces attempts and conditions., minProperties: 1}
   backend.retry.conditions: {description: "HAProxy's retry-on conditions, such as conn-failure or \"503\"."}
 
 templateSnippets:
@@ -27,6 +35,10 @@ templateSnippets:
         }
         if conditions contains "none" or conditions and serverOpts.mode != "tcp" {
           retry["conditions"] = conditions
+        }
+        if methods := toStringSlice(s["retry-methods"]); methods and serverOpts.mode != "tcp" {
+          // HAProxy repeats only a request that it had whole before the first attempt.
+          retry["methods"], serverOpts["buffersRequests"] = methods, true
         }
         if retry {
           serverOpts["retry"] = retry
