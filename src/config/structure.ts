@@ -107,6 +107,7 @@ function checkWatch(
       "a cluster-scoped resource has no namespaces",
     );
   checkPaths(indexBy, at("indexBy"), reject);
+  checkPaths(entry.failClosedOnNew, at("failClosedOnNew"), reject);
   checkPaths(entry.ignoreFields, at("ignoreFields"), reject);
   for (const [index, expression] of indexBy.entries()) {
     const wanted = readPath(expression);

@@ -161,6 +161,10 @@ export interface WatchedResource {
    */
   readonly failClosed?: boolean;
   /**
+   * JSONPaths of the objects that a policy protects, such as spec.targetRefs[*]. If a quarantined edit adds a value there, no earlier revision is served.
+   */
+  readonly failClosedOnNew?: readonly string[];
+  /**
    * How long to batch further changes after one, such as 250ms. Empty or invalid means 100ms; 0 disables debouncing.
    */
   readonly debounceInterval?: string;

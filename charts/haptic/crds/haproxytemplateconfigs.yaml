@@ -166,6 +166,13 @@ spec:
                           Set it for credentials and grants. A quarantined object is left out instead of keeping its last accepted
                           revision, and a deletion is never held back. On-demand stores always behave this way.
                         type: boolean
+                      failClosedOnNew:
+                        description: >-
+                          JSONPaths of the objects that a policy protects, such as spec.targetRefs[*]. If a quarantined edit adds
+                          a value there, no earlier revision is served.
+                        type: array
+                        items:
+                          type: string
                       debounceInterval:
                         description: >-
                           How long to batch further changes after one, such as 250ms. Empty or invalid means 100ms; 0

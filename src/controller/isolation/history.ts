@@ -75,7 +75,8 @@ export class RevisionHistory {
     const revisions = this.#revisions.get(input.key) ?? [];
     const index = input.isDeletion ? -1 : this.#indexIn(snapshot, revisions);
     if (index < 0) return input;
-    if (index > 0) return { ...input, fallback: revisions[index - 1]! };
+    const previous = revisions[index - 1];
+    if (previous && !this.#catalog.lacksTargets(previous, input.object)) return { ...input, fallback: previous };
     return this.#catalog.input(input.fallback[0]!, snapshot)!;
   }
 

@@ -3,7 +3,7 @@
  * one input, however many aliases (keys of `spec.watchedResources`) hold it. The closed form of an object is a
  * placeholder that keeps its hosts and paths reserved but serves no traffic.
  */
-import { closedFormOf, isClosedForm, originalOf } from "../../stores/index.ts";
+import { allValues, closedFormOf, isClosedForm, type JsonPath, originalOf, sameJson } from "../../stores/index.ts";
 import type { KubeObject, ObjectKey, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
 
 /** An object, and what templates see instead while it is excluded. */
@@ -19,6 +19,8 @@ export interface Input {
 export interface InputPolicy {
   /** Aliases whose earlier revisions are never served. */
   readonly failClosed: ReadonlySet<string>;
+  /** The `failClosedOnNew` of each alias. */
+  readonly targetPaths: ReadonlyMap<string, readonly JsonPath[]>;
   /** Aliases whose rejected objects are rendered in their closed form. */
   readonly closable: ReadonlySet<string>;
 }
@@ -55,7 +57,7 @@ export class InputCatalog {
   constructor(resources: ReadonlyMap<string, string>, policy: Partial<InputPolicy> = {}) {
     this.#resources = resources;
     this.#aliases = Map.groupBy(resources.keys(), (alias) => resources.get(alias));
-    this.#policy = { failClosed: new Set(), closable: new Set(), ...policy };
+    this.#policy = { failClosed: new Set(), targetPaths: new Map(), closable: new Set(), ...policy };
   }
 
   key({ alias, id }: ObjectKey): string {
@@ -74,6 +76,17 @@ export class InputCatalog {
   /** Whether any alias of the object forbids serving an earlier revision. */
   failsClosed(at: ObjectKey): boolean {
     return this.keysOf(at).some(({ alias }) => this.#policy.failClosed.has(alias));
+  }
+
+  /** Whether an earlier revision would leave a target of `current` unprotected. */
+  lacksTargets(earlier: readonly OverlayEntry[], current: KubeObject | undefined): boolean {
+    return earlier.some(({ alias, object }) =>
+      this.#policy.targetPaths.get(alias)?.some((path) => {
+        if (object === undefined || current === undefined) return false;
+        const covered = allValues(path, object);
+        return allValues(path, current).some((target) => !covered.some((each) => sameJson(each, target)));
+      }),
+    );
   }
 
   /** Removes the earlier revision from the entries of the aliases that must never serve one. */
@@ -100,7 +113,8 @@ export class InputCatalog {
         !isClosedForm(earlier) &&
         !isClosedForm(current);
     const retained = hasEarlier ? this.retainable(entriesOf(baseline!, keys)) : [];
-    const fallback = retained.some((entry) => entry.object !== undefined) ? retained : this.#close(target, keys);
+    const isUsable = retained.some((entry) => entry.object !== undefined) && !this.lacksTargets(retained, current);
+    const fallback = isUsable ? retained : this.#close(target, keys);
     return { key: this.key(at), object: originalOf(object), isDeletion, fallback };
   }
 

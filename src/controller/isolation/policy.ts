@@ -3,6 +3,7 @@
  * placeholder or nothing.
  */
 import { type HAProxyTemplateConfigSpec, watchSpecs } from "../../config/index.ts";
+import { parseJsonPath } from "../../stores/index.ts";
 import { InputCatalog } from "./inputs.ts";
 
 export function createCatalog(spec: HAProxyTemplateConfigSpec): InputCatalog {
@@ -20,6 +21,9 @@ export function createCatalog(spec: HAProxyTemplateConfigSpec): InputCatalog {
     .filter((alias) => !onDemand.includes(alias));
   return new InputCatalog(new Map(resources), {
     failClosed: new Set([...onDemand, ...declared]),
+    targetPaths: new Map(
+      watches.map(({ alias }) => [alias, (spec.watchedResources?.[alias]?.failClosedOnNew ?? []).map(parseJsonPath)]),
+    ),
     closable: new Set(closable),
   });
 }

@@ -64,15 +64,16 @@ export class Quarantine {
 
   /**
    * Releases objects that were deleted or replaced, unless the deletion is what was rejected. Updates each closed form
-   * to its object's newest revision.
+   * to its object's newest revision, and closes an object whose earlier revision lacks one of its targets.
    */
   follow(observed: StoreSnapshot, catalog: InputCatalog): void {
     for (const { rejection, seen } of this.#entries.values()) {
       const { input } = rejection;
       const current = findObject(observed, input.fallback);
       const isGone = current === undefined ? !input.isDeletion : current.metadata.uid !== input.object.metadata.uid;
+      const isOutdated = isRetained(input) ? catalog.lacksTargets(input.fallback, current) : current !== input.object;
       if (isGone) this.release(input.key);
-      else if (!input.isDeletion && current !== input.object && !isRetained(input)) {
+      else if (!input.isDeletion && isOutdated) {
         const closed = catalog.input(input.fallback[0]!, observed)!;
         this.#entries.set(input.key, { rejection: { ...rejection, input: closed }, seen });
         this.revision += 1;

@@ -130,6 +130,13 @@ export const routePolicy = (namespace: string, name: string, spec: object) => ({
   spec,
 });
 
+export const routeRef = (name: string, sectionName?: string) => ({
+  group: "gateway.networking.k8s.io",
+  kind: "HTTPRoute",
+  name,
+  ...(sectionName && { sectionName }),
+});
+
 /** The policy of a tenant's listener. It belongs to the Gateway's namespace. */
 export const listenerPolicy = (tenant: string, spec: object) =>
   routePolicy("default", tenant, {

@@ -3,7 +3,7 @@
  * team, which leave no path open and none unserved in between. `yield "enforced"` also waits until a later change has
  * reached the pods, after which only this state and later ones may admit a request.
  */
-import { type Guard, GUARDS, type Route, type Site, TUNINGS } from "./site.ts";
+import { ATTACHMENTS, type Guard, GUARDS, type Route, type Site, TUNINGS } from "./site.ts";
 import type { Vault } from "./vault.ts";
 
 export type Pick = <T>(items: readonly T[]) => T;
@@ -46,6 +46,15 @@ export const SITE_EDITS: Record<string, Edit<Site>> = {
       yield;
       site.sharedGuards = [];
     }
+    yield;
+  },
+  *reattachPolicy(site, pick) {
+    const route = pick(guardedRoutes(site));
+    const current = route.attachments?.[0] ?? "filter";
+    const next = pick(ATTACHMENTS.filter((each) => each !== current));
+    [route.attachments, route.tuning] = [[current, next], otherTuning(route.tuning, pick)];
+    yield;
+    route.attachments = [next];
     yield;
   },
   *movePath({ routes: { admin, staff } }, pick) {

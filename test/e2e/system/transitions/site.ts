@@ -2,7 +2,7 @@
 import { startGrpcAuth } from "../../../libraries/harness/index.ts";
 import { clientEntries, sessionCookie } from "../../../libraries/routes/sessions.ts";
 import { jwksUrl, keyPairs, tokenOf } from "../issuer.ts";
-import { httpRoute, ingress, listenerPolicy, routePolicy, secret } from "../objects.ts";
+import { httpRoute, ingress, listenerPolicy, routePolicy, routeRef, secret } from "../objects.ts";
 import { Workloads } from "./workloads.ts";
 
 export const GUARDS = ["office", "apiKey", "jwt", "authService", "signIn"] as const;
@@ -34,6 +34,9 @@ export const TUNINGS = [
   [{ "rate-limit-rps": "100000" }, { rateLimit: { requests: 100_000, period: "1s" } }],
 ] as const;
 
+/** How a policy attaches to an HTTPRoute: by its filter, or by targeting the route or its rule. */
+export const ATTACHMENTS = ["filter", "route", "rule"] as const;
+
 export interface Route {
   /** A leading `=` makes a path exact, and `~` a regular expression. Others are prefixes. */
   paths: string[];
@@ -41,6 +44,8 @@ export interface Route {
   service: "web" | "next";
   /** An index into `TUNINGS`. */
   tuning: number;
+  /** Default: by the filter. */
+  attachments?: (typeof ATTACHMENTS)[number][];
 }
 
 const PATH_TYPES = {
@@ -54,8 +59,14 @@ export class Site {
   readonly api: Api;
   readonly routes: Record<string, Route> = {
     home: { paths: ["/"], guards: [], service: "web", tuning: 0 },
-    admin: { paths: ["/console", "/admin", "/team/users"], guards: ["apiKey"], service: "web", tuning: 0 },
-    staff: { paths: ["/staff"], guards: ["office", "signIn"], service: "web", tuning: 0 },
+    admin: {
+      paths: ["/console", "/admin", "/team/users"],
+      guards: ["apiKey"],
+      service: "web",
+      tuning: 0,
+      attachments: ["route"],
+    },
+    staff: { paths: ["/staff"], guards: ["office", "signIn"], service: "web", tuning: 0, attachments: ["rule"] },
     api: { paths: ["/api/v1"], guards: ["jwt", "authService"], service: "web", tuning: 0 },
   };
   /** The guards of all routes: the host's defaults, or the listener's policy. */
@@ -203,12 +214,20 @@ export class Site {
     const forwardBody = { maxSize: this.forwardsBody ? 1024 : 0 };
     const externalAuth = { protocol: "GRPC", backendRef: { name: "auth", port: 80 }, grpc: {}, forwardBody };
     const askService = { type: "ExternalAuth", externalAuth };
-    const routes = Object.entries(this.routes).flatMap(([name, { paths, guards, tuning, service: id }]) => {
+    const routes = Object.entries(this.routes).flatMap(([name, settings]) => {
+      const { paths, guards, tuning, service: id, attachments = ["filter"] } = settings;
+      const policy = attachments.includes("filter") ? name : undefined;
+      const targetRefs = attachments
+        .filter((each) => each !== "filter")
+        .map((each) => routeRef(name, each === "rule" ? "main" : undefined));
       const matches = paths.map((path) => ({ type: PATH_TYPES.gateway[path[0]], value: withoutMark(path) }));
-      const route = httpRoute(this.name, name, matches, { service: id, policy: name, ...TUNINGS[tuning]![2] });
+      const route = httpRoute(this.name, name, matches, { name: "main", service: id, policy, ...TUNINGS[tuning]![2] });
       // A policy cannot ask an auth service, so each route has the filter.
       if ([...guards, ...this.sharedGuards].includes("authService")) route.spec.rules[0]!.filters.push(askService);
-      return [routePolicy(this.name, name, spec(guards, tuning)), route];
+      return [
+        routePolicy(this.name, name, { ...spec(guards, tuning), ...(targetRefs.length > 0 && { targetRefs }) }),
+        route,
+      ];
     });
     const shared = listenerPolicy(this.name, spec(this.sharedGuards, this.sharedTuning));
     return [...this.#secrets(this.name), ...this.#secrets("default"), shared, ...routes];

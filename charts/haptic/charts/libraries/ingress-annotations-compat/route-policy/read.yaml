@@ -16,6 +16,7 @@ watchedResources:
     optional: true
     indexBy: [metadata.namespace, metadata.name]
     ignoreFields: [status]
+    failClosedOnNew: ["spec.targetRefs[*]"]
     enableValidationWebhook: true
 
 templateSnippets:
