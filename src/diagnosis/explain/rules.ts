@@ -50,6 +50,11 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
   const ofHost = [...readMapRoutes(blockingSource(data), data)].filter(
     ({ listener, scope }) => listener === log.gateway_listener_id && coversHost(scope),
   );
+  const hasFailed = ({ candidate }: MapRoute): boolean => candidates.get(candidate ?? "") !== undefined;
+  const wasTried = ({ candidate }: MapRoute): boolean => candidate === undefined || candidates.has(candidate);
+  const winners = ofHost.filter((entry) => entry.value === winner && coversPath(entry) && wasTried(entry));
+  // A rule answers a CORS preflight although only the announced request meets its conditions.
+  const ofPreflight = winners.every(hasFailed) ? winners[0] : undefined;
   const rules: Rule[] = [];
   for (const entry of ofHost) {
     const { candidate, conditions } = entry;
@@ -59,7 +64,7 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
     const failed = candidates.get(candidate);
     const hasWon = rule.id === id && (candidates.has(candidate) || conditions.length === 0);
     if (!coversPath(entry)) rules.push({ ...rule, reason: describeMiss(entry) });
-    else if (failed !== undefined)
+    else if (failed !== undefined && entry !== ofPreflight)
       rules.push({ ...rule, reason: `the request does not match its ${describeCondition(data.steps(failed)[0]!)}` });
     else if (hasWon) rules.push(rule);
     else rules.push({ ...rule, reason: candidates.has(candidate) ? PRECEDED : "the chosen rule takes precedence" });

@@ -122,6 +122,9 @@ folder.write({
     }),
     policy("limited", { rateLimit: { requests: 1, period: "1d" }, request: { allowedMethods: ["GET"] } }),
     route("charted", [rule("/", "web"), rule("/admin", "web", { name: "admin" })], { hostnames: ["charted.test"] }),
+    route("put", [rule({ method: "PUT" }, "web", { filters: [filter("CORS", { allowOrigins: ["*"] })] })], {
+      hostnames: ["put.test"],
+    }),
     route("renamed", [rule("/", "web")], { hostnames: ["renamed.test"] }),
     policy("of-route", { ...routeTarget("charted"), request: { allowedMethods: ["GET"] } }),
     policy("of-rule", { ...routeTarget("charted", "admin"), sourceAddress: { allow: ["10.1.1.1"] } }),
@@ -295,6 +298,15 @@ test("`haptic explain` names the policies that target a route or its rule", asyn
   const closed = await ask("https://renamed.test/");
   assert.is(closed.status, 503);
   assert.match(formatExplanation(closed), /HAProxyRoutePolicy default\/stale: .*no rule named admin/);
+});
+
+test("`haptic explain` names the rule that answers a CORS preflight for its method", async () => {
+  const header = [
+    ["origin", "https://app.test"],
+    ["access-control-request-method", "PUT"],
+  ];
+  const { status, rule: chosen } = await ask("https://put.test/", { method: "OPTIONS", header });
+  assert.equal([status, chosen.match], [204, "put.test, path prefix /, method PUT"]);
 });
 
 test("`haptic explain` attributes external auth to the auth-url and auth-forward-body annotations", async () => {

@@ -8,7 +8,8 @@ local lists, entries = Map.new(R.maps.candidate_lists, Map._str), Map.new(R.maps
 -- requests that it could have matched.
 local UNDECIDED = "BACKEND:service_unavailable:"
 
--- A query describes one request to a matcher: txn, path, and the counts of route-regex.lua.
+-- A query describes one request to a matcher: txn, path, and the counts of route-regex.lua. For the request that a
+-- CORS preflight announces, it also has its method, and maybe announced_headers: names whose values are unknown.
 function R.new_query(txn) return { txn = txn, path = txn:get_var("txn.path") or "", counts = {} } end
 
 local function compare(query, candidate, step, value)
@@ -17,7 +18,7 @@ local function compare(query, candidate, step, value)
   return (R.test_regex(query.counts, candidate.namespace, R.whole(step.value), value))
 end
 
-function condition.if_method(query, _, step) return query.txn.sf:method() == step.value end
+function condition.if_method(query, _, step) return (query.method or query.txn.sf:method()) == step.value end
 
 function condition.if_path(query, candidate, step)
   if query.path:sub(1, #step.start):lower() ~= step.start then return false end
@@ -26,6 +27,7 @@ end
 
 -- Repeated headers count as one comma-separated value (RFC 9110, section 5.3).
 function condition.if_header(query, candidate, step)
+  if query.announced_headers and query.announced_headers[step.name] then return true end
   local txn = query.txn
   local value = txn.f:req_fhdr(step.name, 1)
   for i = 2, txn.f:req_fhdr_cnt(step.name) do value = value .. "," .. txn.sf:req_fhdr(step.name, i) end

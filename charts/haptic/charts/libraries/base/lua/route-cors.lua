@@ -21,6 +21,11 @@ local function allows(context, step, origin)
   return step.pattern ~= "" and R.matches(context, R.whole(step.pattern), origin)
 end
 
+-- The method that a preflight request asks for. False or nil for any other request.
+function R.preflight_method(txn)
+  return txn.sf:method() == "OPTIONS" and txn.f:req_fhdr("origin") and txn.f:req_fhdr("access-control-request-method")
+end
+
 -- A wildcard echoes the request: browsers take "*" literally when credentials are sent.
 function R.request.cors(context, step)
   local txn = context.txn
@@ -33,7 +38,7 @@ function R.request.cors(context, step)
   if not origin then return end
   for _, name in ipairs(HEADERS) do R.on_response(txn, "remove", "access-control-" .. name) end
 
-  local preflight_method = txn.sf:method() == "OPTIONS" and txn.f:req_fhdr("access-control-request-method")
+  local preflight_method = R.preflight_method(txn)
   if allows(context, step, origin) then
     set("allow-origin", origin)
     set("allow-credentials", step.credentials and "true")
@@ -60,6 +65,13 @@ function R.static_cors_headers(txn, step)
     if values[i] ~= "" then headers[#headers + 1] = { "access-control-" .. name, values[i] } end
   end
   return headers
+end
+
+-- Whether an encoded route answers this preflight request itself, so that no pod gets it.
+function R.answers_preflight(txn, route)
+  if not route or R.is_subrequest(txn) then return false end
+  local named = R.decode_chain(R.decode_route(route).steps).named
+  return named.cors or named.static_cors and R.static_cors_headers(txn, named.static_cors)
 end
 
 -- CORS as ingress-nginx does it. For other origins, the pod answers OPTIONS and its headers stay.

@@ -10,9 +10,9 @@ local MAX_HOSTNAME, MAX_PREFIX = 253, 1025
 
 -- The conditional matches of a path come before its unconditional match.
 local function match_key(query, key)
-  return R.first_candidate(query, R.candidate_groups(key)[1] or {})
-    or query.txn:get_var("txn.grpc") and paths:lookup("grpc|" .. key)
-    or paths:lookup(key)
+  local route, member = R.first_candidate(query, R.candidate_groups(key)[1] or {})
+  query.matched_method = member and member.candidate.conditions.named.if_method
+  return route or query.txn:get_var("txn.grpc") and paths:lookup("grpc|" .. key) or paths:lookup(key)
 end
 
 local function match_scope(query, scope)
@@ -25,7 +25,7 @@ local function match_scope(query, scope)
   return route
 end
 
-function R.matchers.gateway(query)
+local function match_request(query)
   local host = (query.txn:get_var("txn.host") or ""):sub(-MAX_HOSTNAME)
   local listener = "|" .. (query.txn:get_var("txn.gateway_listener_id") or "")
   local route = hosts:lookup(host .. listener) and match_scope(query, host .. listener)
@@ -35,6 +35,28 @@ function R.matchers.gateway(query)
     if host == "" then break end
   end
   return route
+end
+
+-- The route of the request that a CORS preflight announces, if it answers the preflight. A preflight has no header
+-- values, so a match on headers is a guess, which never displaces the CORS settings of the preflight's `own` route.
+local function match_announced(query, method, own)
+  local txn = query.txn
+  local announced = { txn = txn, path = query.path, counts = query.counts, method = method }
+  local route = match_request(announced)
+  if R.answers_preflight(txn, route) then return route end
+  local names = txn.f:req_fhdr("access-control-request-headers")
+  if not names or R.answers_preflight(txn, own) then return nil end
+  announced.announced_headers = {}
+  for name in names:lower():gmatch("[^,%s]+") do announced.announced_headers[name] = true end
+  route = match_request(announced)
+  return R.answers_preflight(txn, route) and route
+end
+
+-- A rule that names the method OPTIONS keeps its preflights.
+function R.matchers.gateway(query)
+  local route = match_request(query)
+  local method = not query.matched_method and R.preflight_method(query.txn)
+  return method and match_announced(query, method, route) or route
 end
 
 R.register_matcher("gateway_match", R.matchers.gateway)
