@@ -101,6 +101,17 @@ const objects = [
     { tls: { frontend: { default: {}, perPort: [{ port: 8443, tls: { validation: { caCertificateRefs } } }] } } },
   ),
   route("options", [rule("/", "a")], { parentRefs: [{ name: "options" }] }),
+  gateway("mqtt", [
+    listener("mqtts", "TLS", 8883, { tls: certificates("wild") }),
+    listener("taken", "TLS", 8884, { hostname: "x.site.test", tls: certificates("wild") }),
+    listener("unnamed", "TLS", 8885, { tls: certificates("wild") }),
+    listener("plain", "TCP", 1883),
+  ]),
+  stream("TCPRoute", "whole", ["b"], { parentRefs: [{ name: "mqtt" }] }),
+  stream("TCPRoute", "mqtt", ["a"], { parentRefs: [{ name: "mqtt", sectionName: "mqtts" }] }),
+  stream("TCPRoute", "loser", ["a"], { parentRefs: [{ name: "mqtt", port: 8884 }] }),
+  stream("TLSRoute", "named", ["b"], { parentRefs: [{ name: "mqtt" }], hostnames: ["x.site.test"] }),
+  stream("TCPRoute", "encrypted", ["a"], section("pass")),
   gateway("no-routes", [https("own", 443, "own.site.test", "own")]),
   route("web", [
     rule("/", "a", { filters: [filter("CORS", { allowOrigins: ["*"] })] }),
@@ -145,6 +156,22 @@ trafficSuite(
       }
       assert.equal(seen, ["a *.site.test", "a own.site.test", "secure backend.test", "b *.site.test"]);
       assert.is((await get(site, 80)).outcome, "a");
+    });
+
+    test("a TCPRoute that names a terminating TLS listener gets the connections that no TLSRoute matches", async (site) => {
+      const { rendered } = site;
+      const connect = async (port, host) =>
+        (await get(site, 443, { port: podPort(rendered, port, "mqtt"), host, tls: true })).outcome;
+      assert.is(await connect(8883, "broker.site.test"), "a");
+      assert.is(routeProblems(rendered, "mqtt", "TCPRoute"), "");
+      assert.equal([await connect(8883, "x.site.test"), await connect(8884, "x.site.test")], ["b", "b"]);
+      assert.match(rendered.events.join("\n"), /RouteConflict TCPRoute default\/loser: .* a TLSRoute wins/);
+      assert.is(await connect(8885, "broker.site.test"), "closed");
+    });
+
+    test("a TCPRoute on a passthrough listener is told to be a TLSRoute", ({ rendered }) => {
+      const [{ status, message }] = statusOf(rendered, "TCPRoute", "encrypted").parents[0].conditions;
+      assert.equal([status, message], ["False", "No listener allows the kind TCPRoute. Use TLSRoute"]);
     });
 
     test("on a port shared with TLS passthrough, HTTPS requests keep the client IP and route filters apply", async (site) => {

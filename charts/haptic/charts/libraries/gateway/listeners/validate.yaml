@@ -19,6 +19,9 @@ templateSnippets:
 
         var readKinds = func(listener map[string]any, spec any) {
           supported := routeKinds[tostring(spec.protocol)]
+          if listener.mode == "Terminate" {
+            supported = []string{"TLSRoute", "TCPRoute"}
+          }
           kinds := []string{}
           for _, each := range spec.allowedRoutes.kinds {
             if fallback(each.group, Group) == Group and supported contains tostring(each.kind) {

@@ -35,12 +35,18 @@ templateSnippets:
 
         var attach = func(route any, ref any, target Reference, owner any) Parent {
           parent := Parent{Ref: merge(ref, map[string]any{"group": Group, "kind": target.Kind})}
-          selected, allowed := false, false
+          selected, allowed, kinds := false, false, []string{}
+          // A TCPRoute for a whole Gateway is meant for its TCP listeners, if it has any.
+          needsTCP := route.kind == "TCPRoute" and not ref.sectionName and not ref.port and
+            map_extract(toSlice(owner.listeners), "mode") contains "TCP"
           for _, listener := range owner.listeners {
             if ref.sectionName and ref.sectionName != listener.name or ref.port and ref.port != listener.port {
               continue
             }
-            selected = true
+            if needsTCP and listener.mode != "TCP" {
+              continue
+            }
+            selected, kinds = true, append(kinds, toStringSlice(listener.kinds)...)
             allowsNamespace := AllowsNamespace(listener.namespaces, "Same", target.Namespace, route.metadata.namespace)
             if toSlice(listener.kinds) contains route.kind and allowsNamespace {
               allowed = true
@@ -53,6 +59,9 @@ templateSnippets:
             parent.Rejected = Problem("NoMatchingParent", "The parent has no listener with this sectionName and port")
           } else if not allowed {
             message := "No listener allows routes of this kind from this namespace"
+            if kinds and kinds not contains tostring(route.kind) {
+              message = "No listener allows the kind " + route.kind + ". Use " + join(unique(kinds), " or ")
+            }
             parent.Rejected = Problem("NotAllowedByListeners", message)
           } else if not parent.Attachments {
             parent.Rejected = Problem("NoMatchingListenerHostname", "No listener's hostname matches spec.hostnames")

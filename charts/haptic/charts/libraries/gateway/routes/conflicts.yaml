@@ -10,16 +10,25 @@ templateSnippets:
       {%- import "util-names" for AgeRank -%}
       {%- import "util-route-filters" for ReadSteps -%}
       {%%
+        // The smallest wins. On a TLS listener, a TCPRoute gets the connections that no TLSRoute takes.
+        var RouteRank = func(route any) string {
+          if route.kind == "TCPRoute" {
+            return "~" + AgeRank(route)
+          }
+          return AgeRank(route)
+        }
+
         // Claims the matches of a route's rule for each hostname, on all listeners that serve it.
         var ClaimMatches = func(route any, attachments []Attachment, position int, matches []*Match) {
           claims := map[string][]string{}
+          family := replace(route.kind, "TCPRoute", "TLSRoute")
           for _, match := range matches {
             conditions := join(sort_strings(ReadSteps(match.Conditions) | map(step => step.Text)), "")
             for _, attachment := range attachments {
               for _, hostname := range attachment.Hostnames {
-                subject := join([]string{route.kind, hostname, match.Marker + match.Path, conditions}, " ")
+                subject := join([]string{family, hostname, match.Marker + match.Path, conditions}, " ")
                 key := sha256(attachment.Listener.id + subject)[:24]
-                shared.PublishRanked("gateway-matches", key, AgeRank(route), ObjectKey(route))
+                shared.PublishRanked("gateway-matches", key, RouteRank(route), ObjectKey(route))
                 claims[subject] = append(claims[subject], key)
               }
             }
@@ -54,6 +63,9 @@ templateSnippets:
               other = winners[0]
             }
             message := "spec.rules[%v]: %s has the same host and match, and the oldest route wins. Remove one."
+            if not hasPrefix(winners[0], route.kind) {
+              message = "spec.rules[%v]: %s has the same host, and a TLSRoute wins over a TCPRoute. Remove one."
+            }
             recordEvent(route, "RouteConflict", sprintf(message, rule.position, other))
             break
           }

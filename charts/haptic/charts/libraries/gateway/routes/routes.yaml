@@ -6,7 +6,7 @@ templateSnippets:
       {%- import "util-gateway" -%}
       {%- import "util-gateway-attach" -%}
       {%- import "util-gateway-backends" for ErrorBackend, IsStreamRoute -%}
-      {%- import "util-gateway-claims" for ClaimMatches -%}
+      {%- import "util-gateway-claims" for ClaimMatches, RouteRank -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
       {%- import "util-gateway-filters" for RuleAction -%}
       {%- import "util-gateway-hostnames" for HostEntry -%}
@@ -14,7 +14,6 @@ templateSnippets:
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%- import "util-gateway-unserved" for WarnOfListener, WarnOfMissingParents -%}
       {%- import "util-gateway-validate" -%}
-      {%- import "util-names" for AgeRank -%}
       {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
       {%- import "util-route" for EncodeRoute, Route -%}
       {%- import "util-route-draft" for ReadView, RouteDraft, WriteRuleView -%}
@@ -113,7 +112,7 @@ templateSnippets:
                 continue
               }
               for _, hostname := range attachment.Hostnames {
-                HostEntry(hostname, attachment.Listener.id, EncodeRoute(translated), AgeRank(route))
+                HostEntry(hostname, attachment.Listener.id, EncodeRoute(translated), RouteRank(route))
               }
             }
           }
