@@ -516,7 +516,7 @@ spec:
                             maxLength: 256
                         methods:
                           type: array
-                          description: Methods that may be sent twice, besides GET, HEAD and OPTIONS. It turns on request buffering.
+                          description: Methods that may be sent twice, besides GET, HEAD and OPTIONS. Request buffering then defaults to on.
                           minItems: 1
                           maxItems: 32
                           items:

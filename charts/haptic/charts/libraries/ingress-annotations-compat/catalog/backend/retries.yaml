@@ -19,7 +19,7 @@ templatingSettings:
         # It adds to the rule's own retry, which replaces the section backend.retry.
         section: backend.retry.methods
         native: false
-        doc: "Methods that may be sent twice, besides GET, HEAD and OPTIONS. It turns on request buffering."
+        doc: "Methods that may be sent twice, besides GET, HEAD and OPTIONS. Request buffering then defaults to on."
 
 _policySchema:
   backend.retry: {description: The rule's own retry replaces attempts and conditions., minProperties: 1}
@@ -38,7 +38,7 @@ templateSnippets:
         }
         if methods := toStringSlice(s["retry-methods"]); methods and serverOpts.mode != "tcp" {
           // HAProxy repeats only a request that it had whole before the first attempt.
-          retry["methods"], serverOpts["buffersRequests"] = methods, true
+          retry["methods"], serverOpts["buffersRequests"] = methods, fallback(s["request-buffering"], true)
         }
         if retry {
           serverOpts["retry"] = retry
