@@ -305,7 +305,7 @@ test("`haptic explain` names the rule that answers a CORS preflight for its meth
     ["origin", "https://app.test"],
     ["access-control-request-method", "PUT"],
   ];
-  const { status, rule: chosen } = await ask("https://put.test/", { method: "OPTIONS", header });
+  const { status, rule: chosen } = await ask("https://put.test/", { request: "OPTIONS", header });
   assert.equal([status, chosen.match], [204, "put.test, path prefix /, method PUT"]);
 });
 
