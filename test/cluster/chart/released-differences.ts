@@ -9,6 +9,7 @@ export const ADDITIONS = [
   /\.extraContext\.gateway\.sidecarPorts\./,
   /\.extraContext\.gateway\.service\.(inherited|podSelector)\./,
   /\.extraContext\.classCheck\./,
+  /\.watchedResources\.routePolicies\.failClosedOnNew\[\]/,
   /\.annotations\.haproxy-haptic\.org\/controller-revision |\.env\[CONTROLLER_REVISION\]/,
   /\[telemetry\]\.env\[HAPTIC_POD_NAME(SPACE)?\]/,
   /\.rate-limit-store\..*\.lifecycle\.preStop\./,
