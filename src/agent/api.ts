@@ -127,6 +127,8 @@ export interface Manifest {
   removed?: string[];
   /** Removed `general` files without `reload_on_change` stay on disk until a minute after the worker is up to date. */
   keep_removed?: boolean;
+  /** In mode `revert_lkg`: the reload waits for the next plan, so that the worker keeps its revocations. */
+  keep_worker?: boolean;
   ops: Op[];
   /** The in-place operations: those that also run while a reload is pending, because they do not depend on it. */
   in_place_ops: Op[];

@@ -95,3 +95,4 @@ export { LINE_LIMIT } from "./files/payloads.ts";
 export { pemBlocks, withoutEmptyLines } from "./files/pem.ts";
 export { annotateAlerts, findLocations, type Location, splitDiagnostics } from "./diagnostics.ts";
 export { redactOperations } from "./redaction.ts";
+export { startsServer } from "./ops.ts";

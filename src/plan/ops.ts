@@ -64,3 +64,7 @@ export interface Op {
   options?: { name: string; args: string[] }[];
   sni_filters?: string[];
 }
+
+/** Whether the operation can send requests to an address that got none before. */
+export const startsServer = ({ kind, state }: Op): boolean =>
+  /^server_(add|enable|set_addr)$/.test(kind) || (kind === "server_set_state" && state === "ready");

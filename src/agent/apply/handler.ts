@@ -116,6 +116,12 @@ export class ApplyHandler {
         context.set = outcome.set;
         context.way = outcome.way;
         if (outcome.way === "revert" && this.#revertsFilesOnly()) return "operate";
+        const keepsWorker = outcome.way === "revert" && context.manifest.keep_worker === true;
+        if (keepsWorker && (await changes.revertWithoutReload(this.#store, context.manifest))) {
+          this.ownReloads.markReasonReported(this.#store.model);
+          this.#finish(context, "scheduled");
+          return "answered";
+        }
         if (outcome.way !== "runtime") return outcome.way === "file_only" ? "operate" : "reload";
         return this.#reclaimNames(context);
       }

@@ -17,6 +17,7 @@ import { type MissedOp, missedOps } from "../../plan/index.ts";
 import { subjectOf } from "../worker/removal-queue.ts";
 import { LIMITS, type Conflict, type Manifest } from "../api.ts";
 import { admit, conflictOf, type ApplyAction } from "./fencing.ts";
+import { GuardBarrier } from "./guard-barrier.ts";
 import type { StateStore } from "../state/state-store.ts";
 import type { EntryRecord } from "../state/journal.ts";
 import type { Rejection } from "../reload/rejection-cache.ts";
@@ -207,11 +208,11 @@ export async function operateEntry(
 ): Promise<Operated> {
   try {
     const outcomes: OpOutcome[] = [];
+    const barrier = new GuardBarrier((ops) => store.operate(ops, set?.changes, redo, entry.scheduled));
     for (let at = 0; at < entry.ops.length; at += LIMITS.opsPerBatch) {
       const batch = entry.ops.slice(at, at + LIMITS.opsPerBatch);
       // After a rejection a reload follows, so skip the remaining batches, unless they are in-place operations.
-      if (entry.scheduled || outcomes.every((outcome) => outcome.ok))
-        outcomes.push(...(await store.operate(batch, set?.changes, redo, entry.scheduled)));
+      if (entry.scheduled || outcomes.every((outcome) => outcome.ok)) outcomes.push(...(await barrier.run(batch)));
       else
         outcomes.push(
           ...batch.map(() => ({ ok: false, output: "skipped: an operation in an earlier batch was rejected" })),
@@ -314,14 +315,38 @@ export function noteLoaded(store: StateStore): void {
 }
 
 const ROLLED_BACK = "the previous configuration must be reloaded";
+const REVERTED = "the last known good files were restored";
 
 /**
  * Whether a reload is pending and may run. A restored set lacks the revocations and endpoints that the worker took while
  * it waited, so its reload is held until a leader sends a plan.
  */
 export function isReloadWanted({ pendingReload, rollbackSet, workerRecord }: Model): boolean {
-  const isHeld = pendingReload === ROLLED_BACK && rollbackSet === null && workerRecord?.views !== undefined;
-  return pendingReload !== null && !isHeld;
+  if (pendingReload === null) return false;
+  if (rollbackSet !== null || workerRecord === undefined) return true;
+  return pendingReload === ROLLED_BACK ? workerRecord.views === undefined : pendingReload !== REVERTED;
+}
+
+/** Restores the last known good files and leaves the worker as it is. Returns false if the worker's state is unknown. */
+export async function revertWithoutReload(store: StateStore, manifest: Manifest): Promise<boolean> {
+  const { planId, workerOpsPlanId, workerRecord } = store.model;
+  if (workerRecord === undefined && workerOpsPlanId !== planId) return false;
+  const name = store.tree.lkgName!;
+  const { model: restored } = store.tree.readSet(name);
+  takeToken(store, manifest);
+  await store.replace({
+    ...store.model,
+    files: store.tree.filesOf(name),
+    planId: restored.planId,
+    runningPlanId: restored.planId,
+    workerOpsPlanId: "",
+    workerRecord: workerRecord ?? { base_plan_id: planId, plan_id: planId, missed_ops: [] },
+    checksums: restored.checksums,
+    pendingReload: REVERTED,
+    rollbackSet: null,
+    generation: store.model.generation + 1,
+  });
+  return true;
 }
 
 /**
@@ -333,8 +358,9 @@ export async function rollBack(store: StateStore, hasNewWorker = false): Promise
   const { rollbackSet: former } = store.model;
   if (former === null) throw new AgentTreeError("there is no file set to roll back to");
   const { model: restored } = store.tree.readSet(former);
+  const reason = restored.pendingReload === REVERTED ? REVERTED : ROLLED_BACK;
   const touched =
-    hasNewWorker || restored.pendingReload === ROLLED_BACK || store.model.workerOpsPlanId !== restored.workerOpsPlanId;
+    hasNewWorker || restored.pendingReload === reason || store.model.workerOpsPlanId !== restored.workerOpsPlanId;
   await store.replace({
     ...store.model,
     files: store.tree.filesOf(former),
@@ -344,7 +370,7 @@ export async function rollBack(store: StateStore, hasNewWorker = false): Promise
     workerOpsPlanId: touched ? "" : restored.workerOpsPlanId,
     workerRecord: touched && !hasNewWorker ? store.model.workerRecord : undefined,
     checksums: restored.checksums,
-    pendingReload: touched ? ROLLED_BACK : null,
+    pendingReload: touched ? reason : null,
     rollbackSet: null,
     generation: store.model.generation + 1,
   });

@@ -53,6 +53,7 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   checkChecksums(manifest);
   checkRecordFields(manifest);
   need(typeof (manifest.keep_removed ?? false) === "boolean", "keep_removed is not a boolean");
+  need(typeof (manifest.keep_worker ?? false) === "boolean", "keep_worker is not a boolean");
   const { definitions = {}, linger_ms: lingerMs = 0 } = manifest;
   need(
     isCount(lingerMs) && lingerMs <= LIMITS.waitBudgetMs,

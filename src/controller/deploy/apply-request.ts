@@ -17,7 +17,7 @@ import type { DiffOptions } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { Block, PlanDiff, PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { ApplyPart } from "../agents/port.ts";
-import { definitionsBetween, inPlaceChange, type KnownWorker, partialId } from "./in-place.ts";
+import { definitionsBetween, inPlaceChange, type KnownWorker, MAX_OPS_BYTES, partialId } from "./in-place.ts";
 import { loadedFiles, type PodInventory } from "./inventory.ts";
 import { agentReload, describeReasons } from "./reload-reasons.ts";
 
@@ -25,8 +25,6 @@ import { agentReload, describeReasons } from "./reload-reasons.ts";
 export const MAX_OPS = LIMITS.opsPerBatch * LIMITS.opBatches;
 /** Loading one backend or file takes HAProxy about as long as this many operations. */
 const OPS_PER_LOADED_ITEM = 2;
-/** Half of the agent's limit for a manifest. */
-const MAX_OPS_BYTES = 8 * 1024 * 1024;
 
 /**
  * How long a deleted backend keeps serving. A client's HTTP request may have been routed to it just before, and still
@@ -306,6 +304,7 @@ export function reversion(pod: PodState, token: Token): Manifest {
     ops: [],
     in_place_ops: [],
     keep_removed: true,
+    keep_worker: true,
     mode: "revert_lkg",
   };
 }

@@ -12,6 +12,7 @@ import {
   type PlanDiff,
   type RenderPlan,
   sha256,
+  startsServer,
   type WorkerView,
   workerView,
 } from "../../plan/index.ts";
@@ -22,6 +23,8 @@ export interface KnownWorker {
   readonly view: WorkerView;
   /** The view follows from the agent's record, so it accounts for failed operations. */
   readonly isReported?: true;
+  /** The worker has missed a change that was too large, so no server starts before the reload. */
+  readonly mayLackGuards?: true;
 }
 
 interface InPlaceRequest {
@@ -35,7 +38,7 @@ interface InPlaceRequest {
 }
 
 interface InPlaceChange extends Omit<InPlaceDiff, "view"> {
-  /** The worker's two possible states, in this order: with and without the operations. */
+  /** The worker's two possible states, in this order: with and, if known, without the operations. */
   readonly workers: readonly KnownWorker[];
 }
 
@@ -52,31 +55,49 @@ export const definitionsBetween = (ops: readonly Op[], before: RenderPlan, after
 /** Adding more backends than this to a running worker takes longer than a reload. */
 const MAX_NEW_BACKENDS = 1_000;
 
+/** Half of the agent's limit for a manifest. */
+export const MAX_OPS_BYTES = 8 * 1024 * 1024;
+
 const fitsOneUpdate = (ops: readonly Op[]): boolean =>
   ops.length <= LIMITS.opsPerBatch * LIMITS.opBatches &&
-  ops.filter(({ kind }) => kind === "backend_add").length <= MAX_NEW_BACKENDS;
+  ops.filter(({ kind }) => kind === "backend_add").length <= MAX_NEW_BACKENDS &&
+  JSON.stringify(ops).length <= MAX_OPS_BYTES;
 
 /**
  * Returns the operations and the worker states that can result. After a failed operation, `workerOps` is "" until the
  * reload. That worker still gets changes, but its state is marked as assumed unless its agent reported it.
  */
 export function inPlaceChange({ plan, baseline, diff, options, workerOps, known }: InPlaceRequest): InPlaceChange {
+  const serverOps = workerOps !== "" && diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
+  if (options.features?.has("in_place_files") !== true)
+    return { ops: serverOps, definitions: definitionsBetween(serverOps, baseline, plan), workers: [] };
+
   const isLarge = diff.reloads.some(({ rule }) => rule === "many-operations" || rule === "many-backends");
-  if (options.features?.has("in_place_files") === true && !isLarge) {
-    const found = workerOps === "" ? known[0] : known.find(({ id }) => id === workerOps);
-    const last = found?.view ?? workerView(baseline, workerOps !== baseline.id);
-    const isAssumed = last.isAssumed || (workerOps === "" && found?.isReported !== true);
-    // A worker that is too far behind to catch up still gets the newest change.
-    const fallback = last.base.id === baseline.id ? [] : [workerView(baseline, true)];
-    for (const before of [{ ...last, isAssumed }, ...fallback]) {
-      const { ops, definitions, view } = diffInPlace(plan, before, options);
-      const workers = [
-        { id: ops.length > 0 ? partialId(plan) : workerOps, view },
-        { id: workerOps, view: before },
-      ];
-      if (fitsOneUpdate(ops)) return { ops, definitions, workers };
-    }
+  const withoutNewBackends = { ...options, agentOps: options.agentOps.difference(new Set(["backend_add"])) };
+  const diffFrom = (view: WorkerView): InPlaceDiff | undefined =>
+    (isLarge ? [withoutNewBackends] : [options, withoutNewBackends])
+      .values()
+      .map((each) => diffInPlace(plan, view, each))
+      .find(({ ops }) => fitsOneUpdate(ops));
+  const idAfter = (ops: readonly Op[]): string => (ops.length > 0 ? partialId(plan) : workerOps);
+
+  const found = workerOps === "" ? known[0] : known.find(({ id }) => id === workerOps);
+  const last = found?.view ?? workerView(baseline, workerOps !== baseline.id);
+  const before = { ...last, isAssumed: last.isAssumed || (workerOps === "" && found?.isReported !== true) };
+  const change = diffFrom(before);
+  if (change !== undefined && !known.some(({ mayLackGuards }) => mayLackGuards)) {
+    const workers = [
+      { id: idAfter(change.ops), view: change.view },
+      { id: workerOps, view: before },
+    ];
+    return { ops: change.ops, definitions: change.definitions, workers };
   }
-  const ops = workerOps !== "" && diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
-  return { ops, definitions: definitionsBetween(ops, baseline, plan), workers: [] };
+  // A worker that is too far behind to catch up still gets the newest change, except for its new servers.
+  const newest = change ?? (last.base.id === baseline.id ? undefined : diffFrom(workerView(baseline, true)));
+  const ops = (newest?.ops ?? serverOps).filter((op) => !startsServer(op));
+  return {
+    ops,
+    definitions: newest?.definitions ?? definitionsBetween(ops, baseline, plan),
+    workers: [{ id: idAfter(ops), view: newest?.view ?? workerView(plan, true), mayLackGuards: true }],
+  };
 }

@@ -246,6 +246,9 @@ export class PodSessions {
       describeReasons([REFUSED_PLAN]),
       signal,
     );
+    // The worker still runs the rejected plan, so even the last good plan would have to be sent.
+    if (reply.kind === "applied" && reply.mode === "scheduled")
+      return { ...reply, known: { ...reply.known, needsRepeat: true } };
     return reply.kind === "missing" ? { kind: "baseline_unknown" } : reply;
   }
 

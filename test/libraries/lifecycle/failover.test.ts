@@ -3,7 +3,7 @@ import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import * as assert from "uvu/assert";
 import { apps, outcomesOf, passwordChange, site, weakCertificate, withKey } from "./failover.ts";
-import { agent, annotated, defer } from "./pending.ts";
+import { agent, annotated } from "./pending.ts";
 import { podSuite } from "./pod.ts";
 
 const [one, two, three] = apps;
@@ -43,7 +43,13 @@ podSuite("a new leader", { agent }, (test) => {
     await pod.uploadPlan();
     assert.is((await pod.revert()).mode, "scheduled");
     await pod.failOver();
-    await defer(pod, withKey("kept", three));
+    const pid = await pod.workerPid();
+    assert.is(await pod.deploy(withKey("kept", three)), "scheduled");
+    const { op_results: results, reload_owed: reason } = (await pod.client.state()).last_apply!;
+    assert.equal(
+      [results.filter(({ ok }) => !ok), reason, await pod.workerPid()],
+      [[], "the last known good files were restored", pid],
+    );
     assert.equal(await outcomesOf(pod, "kept", "reverted"), ["app-3", 401]);
   });
 });
