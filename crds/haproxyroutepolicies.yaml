@@ -125,7 +125,7 @@ spec:
                               maxLength: 253
                     jwt:
                       type: object
-                      description: Bearer tokens. Set either secretRef or jwksURL.
+                      description: Bearer tokens. Set providers or secretRef or jwksURL.
                       properties:
                         algorithm:
                           type: string
@@ -143,6 +143,24 @@ spec:
                         allowAllTokens:
                           type: boolean
                           description: Confirms that every valid token may pass, although sign-in admits only some users.
+                        allowedDomains:
+                          type: array
+                          description: Domains whose verified addresses are allowed. Subdomains are not included.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                        allowedEmails:
+                          type: array
+                          description: Tokens get 403 unless their verified address is one of these, or is in an allowed domain.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
                         allowedGroups:
                           type: array
                           description: Tokens with none of them get 403.
@@ -154,7 +172,22 @@ spec:
                             pattern: ^\S(.*\S)?$
                         audience:
                           type: string
-                          description: Required in aud.
+                          description: Required in aud. Of several, separated by commas, one is enough.
+                        claimValues:
+                          type: array
+                          description: Tokens get 403 unless each of these claims has one of the values given for it.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: object
+                            required:
+                              - claim
+                              - value
+                            properties:
+                              claim:
+                                type: string
+                              value:
+                                type: string
                         forwardClaims:
                           type: array
                           description: Sends claims to pods as headers.
@@ -188,6 +221,20 @@ spec:
                           enum:
                             - json
                             - commas
+                        providers:
+                          type: array
+                          description: The operator's identity providers whose tokens pass, instead of a Secret or URL. Each needs an audience, its own or the route's.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: object
+                            required:
+                              - name
+                            properties:
+                              name:
+                                type: string
+                              audience:
+                                type: string
                         requiredClaims:
                           type: array
                           description: Claims that must be present. An item with spaces or commas needs the claim of that name, or else a claim for each of its words.
@@ -241,6 +288,12 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 253
+                        tokenCookie:
+                          type: string
+                          description: Cookie that may carry the token instead of the header.
+                        tokenHeader:
+                          type: string
+                          description: Header with the token, instead of Authorization. The prefix Bearer is optional there.
                     oidc:
                       type: object
                       description: Sign-in with OpenID Connect.

@@ -1,9 +1,10 @@
 /**
  * Fetches the sources of `http.Fetch` and validates new content, without blocking reconciliation. Content that no
- * template uses any more is dropped.
+ * template uses any more is dropped. While templates use key sets, the leader asks the agents every second whether
+ * HAProxy has missed a key.
  *
  * Runs as long as the process.
- * Reads: PLAN.RENDERED, GRAPH.WARMED, ITERATION.ACCEPTED; SOURCES.CHANGED from its own actor.
+ * Reads: PLAN.RENDERED, GRAPH.WARMED, ITERATION.ACCEPTED, TERM.ENDED; SOURCES.CHANGED from its own actor.
  * Emits: nothing. Its actors publish HTTP.FETCHED, HTTP.OFFERED, HTTP.VALIDATED and HTTP.CHANGED.
  *
  * One validation runs at a time, and the next waits for a multiple of its duration, so a URL whose content keeps
@@ -12,10 +13,11 @@
 import { assign, fromCallback, fromPromise, setup } from "xstate";
 import type { BusEventOf } from "./events.ts";
 
-export const httpContentReads = ["PLAN.RENDERED", "GRAPH.WARMED", "ITERATION.ACCEPTED"] as const;
+export const httpContentReads = ["PLAN.RENDERED", "GRAPH.WARMED", "ITERATION.ACCEPTED", "TERM.ENDED"] as const;
 
 interface HttpContentInput {
   readonly isPromotionDue: () => boolean;
+  readonly usesKeySets: () => boolean;
 }
 
 const providedMs = fromPromise<number>(() => Promise.reject(new Error("this actor is provided by the wiring")));
@@ -33,13 +35,17 @@ export const httpContentMachine = setup({
     // Wait at most a day, because timers overflow after 24 days.
     storeNextFetchDelay: assign((_, { ms }: { ms: number }) => ({ dueMs: Math.min(Math.ceil(ms), 86_400_000) })),
     storeDuration: assign((_, { ms }: { ms: number }) => ({ tookMs: ms })),
+    pollRefreshRequests: () => {},
+    disconnectAgents: () => {},
     logError: (_args, _params: { error: unknown }) => {},
   },
   guards: {
     hasUnvalidatedOrUnusedContent: ({ context }) => context.isPromotionDue(),
+    usesKeySets: ({ context }) => context.usesKeySets(),
     isFetchScheduled: (_, { ms }: { ms: number }) => Number.isFinite(ms),
   },
   delays: {
+    poll: 1_000,
     due: ({ context }) => context.dueMs,
     rest: ({ context }) => Math.min(30_000, Math.max(100, 3 * context.tookMs)),
   },
@@ -70,6 +76,18 @@ export const httpContentMachine = setup({
         },
         waiting: { after: { due: "scheduling" } },
         idle: {},
+      },
+    },
+    unknownKeys: {
+      initial: "off",
+      states: {
+        // Only the leader renders plans.
+        off: { entry: "disconnectAgents", on: { "PLAN.RENDERED": "deciding" } },
+        polling: {
+          on: { "TERM.ENDED": "off" },
+          after: { poll: { target: "deciding", actions: "pollRefreshRequests" } },
+        },
+        deciding: { always: [{ guard: "usesKeySets", target: "polling" }, { target: "off" }] },
       },
     },
     content: {

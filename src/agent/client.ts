@@ -76,6 +76,8 @@ export interface AgentClient {
   /** A snapshot and the deltas that lead from it to this plan. Empty if the agent does not have it. */
   getPlan(planId: string, signal?: AbortSignal): Promise<Buffer[]>;
   failingServers(signal?: AbortSignal): Promise<readonly FailingServer[]>;
+  /** Returns and forgets the ids of the key sets in which HAProxy has missed a key. */
+  takeRefreshRequests(signal?: AbortSignal): Promise<readonly string[]>;
   close(): Promise<void>;
 }
 
@@ -207,6 +209,11 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
       const reply = await call("GET", "/v1/servers", undefined, "", signal);
       if (reply.status !== 200) throw statusError("servers", reply);
       return (reply.body as { failing: FailingServer[] }).failing;
+    },
+    async takeRefreshRequests(signal) {
+      const reply = await call("POST", "/v1/refresh-requests", undefined, "", signal);
+      if (reply.status !== 200) throw statusError("refresh-requests", reply);
+      return (reply.body as { ids: string[] }).ids;
     },
     close: () => pool.close(),
   };

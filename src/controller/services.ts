@@ -95,7 +95,12 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     isWatched: (watch) => pool.holds(watch),
   });
   const configWarnings = new ConfigWarnings(log);
-  const http = new HttpSources(() => clock.now(), ports.httpAllowList, ports.wallClock);
+  const http = new HttpSources(
+    () => clock.now(),
+    ports.httpAllowList,
+    ports.wallClock,
+    (signal) => ports.kube.serviceAccountKeys(signal),
+  );
   const plans = new PlanCache();
   const planChecker = new PlanChecker(ports, (planId, { passed, tookMs }) => {
     faultReporter.noteCheck(passed);

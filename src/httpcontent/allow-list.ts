@@ -56,10 +56,19 @@ export class AllowList {
 
   /** Whether `url` may be fetched from `address`. Without an address: whether its name is worth resolving. */
   allows(url: URL, address?: string): boolean {
+    return this.#matching(url, address).length > 0;
+  }
+
+  /** Whether an entry allows the URL by its name, for a request whose address only a proxy knows. */
+  allowsName(url: URL): boolean {
+    return this.#matching(url).some(({ host }) => typeof host === "string");
+  }
+
+  #matching(url: URL, address?: string): Rule[] {
     const name = url.hostname.replace(/\.$/, "");
     const urlPort = Number(url.port || (url.protocol === "https:" ? 443 : 80));
     const contains = (network: BlockList): boolean => address !== undefined && network.check(address, family(address));
-    return this.#rules.some(({ host, port = urlPort }) => {
+    return this.#rules.filter(({ host, port = urlPort }) => {
       if (port !== urlPort) return false;
       if (typeof host !== "string") return address === undefined || contains(host);
       return (host.startsWith("*") ? name.endsWith(host.slice(1)) : name === host) && !RESTRICTED.some(contains);

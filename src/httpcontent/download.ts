@@ -4,7 +4,7 @@ import { lookup } from "node:dns";
 import { isIP, type LookupFunction } from "node:net";
 import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { Client, type Dispatcher } from "undici";
+import { Client, type Dispatcher, ProxyAgent } from "undici";
 import { type HttpBody, type HttpRequest, redactUrl } from "../render/index.ts";
 import type { AllowList } from "./allow-list.ts";
 import { toKeySet } from "./key-set.ts";
@@ -53,6 +53,8 @@ export interface Download {
 
 export interface DownloadOptions {
   readonly allowList: AllowList;
+  /** Reads the keys of service accounts over the controller's own connection. */
+  readonly readClusterKeys?: ((signal: AbortSignal) => Promise<string>) | undefined;
   readonly previous?: Download | undefined;
   readonly signal: AbortSignal;
 }
@@ -61,12 +63,18 @@ export interface DownloadOptions {
 export async function download(request: HttpRequest, options: DownloadOptions): Promise<Download> {
   const timeout = AbortSignal.timeout(request.timeoutMs);
   try {
-    return await fetchWithRedirects(request, { ...options, signal: AbortSignal.any([options.signal, timeout]) });
+    const fetchBody = request.apiServer === true ? fetchClusterKeys : fetchWithRedirects;
+    return await fetchBody(request, { ...options, signal: AbortSignal.any([options.signal, timeout]) });
   } catch (error) {
     if (timeout.aborted) throw new Error(`timed out after ${request.timeoutMs} ms`, { cause: error });
     // A name with several addresses fails with one error for each, and no message of its own.
     throw error instanceof AggregateError ? error.errors[0] : error;
   }
+}
+
+async function fetchClusterKeys({ url }: HttpRequest, { readClusterKeys, signal }: DownloadOptions): Promise<Download> {
+  if (readClusterKeys === undefined) throw new Error("only a running controller can read the API server's keys");
+  return { body: toKeySet(await readClusterKeys(signal)), conditions: {}, href: url };
 }
 
 async function fetchWithRedirects(
@@ -77,9 +85,10 @@ async function fetchWithRedirects(
   let credentials = request.auth?.headers();
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     const cached = previous?.href === url.href ? previous : undefined;
-    const client = connect(url, allowList, signal);
+    const client = connect(url, request, allowList, signal);
     try {
       const response = await client.request({
+        origin: url.origin,
         method: "GET",
         path: url.pathname + url.search,
         headers: { "user-agent": "haptic", "accept-encoding": "gzip", ...credentials, ...cached?.conditions },
@@ -112,19 +121,30 @@ export function redirectTarget(from: URL, location: unknown): URL {
   return to;
 }
 
+function connect(url: URL, { ca, proxy }: HttpRequest, allowList: AllowList, signal: AbortSignal): Dispatcher {
+  const tls = ca === undefined ? {} : { ca, allowPartialTrustChain: true };
+  const socket = { lookup: restrictLookup(url, allowList), autoSelectFamily: true, signal, timeout: 0 };
+  if (proxy === undefined) return new Client(url.origin, { connect: { ...socket, ...tls } });
+  // The proxy resolves the name, so a network in the list says nothing about it.
+  if (isIP(hostOf(url)) === 0 && !allowList.allowsName(url)) throw denied(url);
+  const proxyTls = { ...socket, lookup: restrictLookup(new URL(proxy), allowList) };
+  return new ProxyAgent({ uri: proxy, proxyTls, requestTls: { ...tls, signal } });
+}
+
+const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, "");
+const denied = (url: URL): Error =>
+  new Error(`${url.host} is not an allowed destination; see HTTP_FETCH_ALLOW (Helm: controller.httpFetch.allow)`);
+
 /** The socket uses the very addresses that were checked, so a DNS answer cannot change in between. */
-function connect(url: URL, allowList: AllowList, signal: AbortSignal): Client {
-  const denied = (): Error =>
-    new Error(`${url.host} is not an allowed destination; see HTTP_FETCH_ALLOW (Helm: controller.httpFetch.allow)`);
-  const host = url.hostname.replace(/^\[|\]$/g, "");
-  if (!allowList.allows(url, isIP(host) === 0 ? undefined : host)) throw denied();
-  const lookupAllowed: LookupFunction = (name, options, callback) => {
+function restrictLookup(url: URL, allowList: AllowList): LookupFunction {
+  const host = hostOf(url);
+  if (!allowList.allows(url, isIP(host) === 0 ? undefined : host)) throw denied(url);
+  return (name, options, callback) => {
     lookup(name, { ...options, all: true }, (error, addresses) => {
       const allowed = error === null ? addresses.filter(({ address }) => allowList.allows(url, address)) : [];
-      callback(error ?? (allowed.length === 0 ? denied() : null), allowed);
+      callback(error ?? (allowed.length === 0 ? denied(url) : null), allowed);
     });
   };
-  return new Client(url.origin, { connect: { lookup: lookupAllowed, autoSelectFamily: true, signal, timeout: 0 } });
 }
 
 function conditionsOf({ headers: { etag, "last-modified": date } }: Dispatcher.ResponseData): Download["conditions"] {

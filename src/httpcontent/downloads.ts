@@ -12,6 +12,8 @@ const MAX_RUNNING = 32;
 const MAX_RUNNING_PER_ORIGIN = 4;
 const MAX_TOTAL_BYTES = 256 * 1024 * 1024;
 const MIN_INTERVAL_MS = 1_000;
+/** Any client can cause a refresh, so this bounds the load on the server. */
+const MIN_REFRESH_GAP_MS = 30_000;
 const MAX_BACKOFF_MS = 300_000;
 /**
  * With a longer Retry-After, the error is reported at once, so that a starting controller does not wait for the
@@ -32,6 +34,11 @@ interface Source {
   finishedAt: number;
   /** The Retry-After of the last response. */
   retryAfterMs: number;
+  /** The `HttpRequest.key` of the last attempt. */
+  requestKey?: string;
+  isRefreshPending?: boolean;
+  /** When the last download that `refresh` asked for started. */
+  refreshedAt?: number;
   running?: AbortController | undefined;
 }
 
@@ -48,7 +55,10 @@ const intervalOf = ({ intervalMs }: HttpRequest): number =>
  * The delay before the next download. A response that is not in use, such as a rejected one, is fetched again even
  * without a refresh interval. Otherwise one bad response would last until a restart.
  */
-function delayOf({ failures, repeats, retryAfterMs }: Source, request: HttpRequest, isServed: boolean): number {
+function delayOf(source: Source, request: HttpRequest, isServed: boolean): number {
+  const { failures, repeats, retryAfterMs } = source;
+  // A corrected CA, proxy or credential need not wait for the backoff.
+  if (source.isRefreshPending === true || (failures > 0 && source.requestKey !== request.key)) return retryAfterMs;
   if (failures === 0 && isServed) return intervalOf(request);
   const [baseMs, doublings] = failures > 0 ? [1_000, failures - 1] : [5_000, repeats];
   return Math.max(retryAfterMs, exponentialBackoff(baseMs, Math.min(intervalOf(request), MAX_BACKOFF_MS), doublings));
@@ -70,6 +80,14 @@ export class Downloads {
   isLoading(source: string): boolean {
     const { latest, error } = this.get(source) ?? {};
     return latest === undefined && error === undefined;
+  }
+
+  /** Makes a download due ahead of its interval. Returns false if it is too early for another one. */
+  refresh(key: string): boolean {
+    const source = this.#sources.get(key);
+    if (source === undefined || source.isRefreshPending === true) return false;
+    source.isRefreshPending = this.#deps.now() - (source.refreshedAt ?? -Infinity) >= MIN_REFRESH_GAP_MS;
+    return source.isRefreshPending;
   }
 
   /** Discards the source's response. If it is still requested, the next `schedule` downloads it again. */
@@ -119,6 +137,9 @@ export class Downloads {
 
   async #run(source: Source, request: HttpRequest): Promise<void> {
     const { signal } = (source.running = new AbortController());
+    if (source.isRefreshPending === true) source.refreshedAt = this.#deps.now();
+    source.isRefreshPending = false;
+    source.requestKey = request.key;
     try {
       const next = await this.#deps.download(request, source.latest, signal);
       const known = source.latest?.body.digest === next.body.digest ? source.latest.body : undefined;

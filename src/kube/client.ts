@@ -177,6 +177,12 @@ class Client implements KubeClient {
     return (await this.#transport.stream({ method: "GET", path, accept: "*/*", signal, what })).text();
   }
 
+  async serviceAccountKeys(signal: AbortSignal): Promise<string> {
+    this.#count("get");
+    const path = "/openid/v1/jwks";
+    return (await this.#transport.stream({ method: "GET", path, accept: "*/*", signal, what: `get ${path}` })).text();
+  }
+
   close(): Promise<void> {
     return this.#transport.close();
   }

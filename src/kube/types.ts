@@ -100,6 +100,8 @@ export interface KubeClient {
   openApi(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiResult>>;
   /** The text of `/metrics` on a pod's port, through the API server's proxy. Only the signal limits the time. */
   podMetrics(pod: PodPort, signal: AbortSignal): Promise<string>;
+  /** The JSON Web Key Set that verifies service account tokens. Only the signal limits the time. */
+  serviceAccountKeys(signal: AbortSignal): Promise<string>;
   /** Counts of requests by verb and of writes, for `/debug/vars`. */
   readonly counters: {
     readonly requests: Readonly<Record<string, number>>;

@@ -3,8 +3,8 @@ import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./h
 
 modelTests({
   machine: httpContentMachine,
-  input: { isPromotionDue: () => true },
-  variants: { candidates: {}, none: { input: { isPromotionDue: () => false } } },
+  input: { isPromotionDue: () => true, usesKeySets: () => true },
+  variants: { candidates: {}, none: { input: { isPromotionDue: () => false, usesKeySets: () => false } } },
   key: () => [],
   events: [
     ...[...httpContentReads, "SOURCES.CHANGED"].map((type) => ({ type })),
@@ -14,6 +14,7 @@ modelTests({
     ...["sources", "schedule", "promote"].map((actor) => failed(actor)),
     { type: "xstate.after.due.httpContent.downloads.waiting" },
     { type: "xstate.after.rest.httpContent.content.resting" },
+    { type: "xstate.after.poll.httpContent.unknownKeys.polling" },
   ],
   invariants: {
     "a validation never holds up downloads": whenever("on SOURCES.CHANGED", "starts schedule"),
@@ -24,6 +25,15 @@ modelTests({
     ),
   },
   scenarios: {
+    "the leader asks the agents for unknown keys every second, however often it renders, until its term ends": [
+      ["GRAPH.WARMED", "unknownKeys.off", "starts promote"],
+      ["PLAN.RENDERED", "unknownKeys.polling"],
+      [999, "unknownKeys.polling"],
+      ["PLAN.RENDERED", "unknownKeys.polling"],
+      [1, "unknownKeys.polling", "does pollRefreshRequests"],
+      [1_000, "unknownKeys.polling", "does pollRefreshRequests"],
+      ["TERM.ENDED", "unknownKeys.off", "does disconnectAgents"],
+    ],
     "a URL that templates fetch is downloaded when its refresh is due, and not earlier": [
       [done("schedule", 1_000), "downloads.waiting"],
       [999, "downloads.waiting"],
@@ -31,7 +41,7 @@ modelTests({
       [done("schedule", Infinity), "downloads.idle"],
     ],
     "after validating downloaded HTTP content for 1 s, the controller waits 3 s before validating more": [
-      ["PLAN.RENDERED", "content.validating", "starts promote"],
+      ["GRAPH.WARMED", "content.validating", "starts promote"],
       [done("promote", 1_000), "content.resting"],
       ["SOURCES.CHANGED", "content.resting", "starts schedule"],
       [2_999, "content.resting"],

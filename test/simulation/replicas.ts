@@ -79,6 +79,7 @@ class ReplicaApi implements KubeClient {
   readonly get: KubeClient["get"] = (target, name) => this.#ask(() => this.#api.get(target, name));
   readonly list: KubeClient["list"] = (target) => this.#ask(() => this.#api.list(target));
   readonly discover: KubeClient["discover"] = () => this.#ask(() => this.#api.discover());
+  readonly serviceAccountKeys = (): Promise<string> => this.#api.serviceAccountKeys();
   readonly podMetrics: KubeClient["podMetrics"] = () => this.#api.podMetrics();
   readonly openApi = (): Promise<ReadonlyMap<string, never>> => Promise.resolve(new Map<string, never>());
 
@@ -235,6 +236,7 @@ export class Replica {
         const port = connect(address);
         return {
           state: (asked, signal) => gate.pass(() => port.state(asked, signal)),
+          takeRefreshRequests: (signal) => gate.pass(() => port.takeRefreshRequests(signal)),
           failingServers: (signal) => gate.pass(() => port.failingServers(signal)),
           storePlan: (plan, blob, signal) => gate.pass(() => port.storePlan(plan, blob, signal)),
           apply: (manifest, parts, signal) =>

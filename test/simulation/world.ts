@@ -196,6 +196,10 @@ export class FakeApi implements KubeClient {
     return Promise.resolve([]);
   }
 
+  serviceAccountKeys(): Promise<string> {
+    return Promise.reject(new Error("a simulation has no service accounts"));
+  }
+
   podMetrics(): Promise<string> {
     return Promise.reject(new Error("a simulation has no pod proxy"));
   }
@@ -292,6 +296,7 @@ export class FakeAgent {
         }
         return answer;
       },
+      takeRefreshRequests: async () => [],
       failingServers: async () => [],
       storePlan: async (planId, blob) => {
         this.#answer();

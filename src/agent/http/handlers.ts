@@ -8,6 +8,7 @@ import { trackConfirmation } from "../lifecycle/confirmation.ts";
 import { checkManifest } from "../manifest/validate.ts";
 import { readReloadTimings } from "../reload/timings.ts";
 import type { AgentServices } from "../services.ts";
+import { takeRefreshRequests } from "../worker/refresh-requests.ts";
 import { readPlan, storePlan } from "./plan-requests.ts";
 import { EarlyResponse, type ServerHandlers, type StateQuery } from "./server.ts";
 
@@ -30,6 +31,7 @@ export function createHandlers(services: AgentServices): ServerHandlers {
     isReady: () => services.isReady && (!allowsPreload || isConfirmed()),
     state: (query) => readState(services, query),
     failingServers: () => failingServers.list(),
+    takeRefreshRequests: () => connectWorker(paths).then(takeRefreshRequests, () => []),
     preview: (candidate) => {
       checkManifest(candidate, reserved);
       const rejection = handler.preview(candidate);

@@ -23,6 +23,7 @@ export interface ServerHandlers {
   readonly isReady: () => boolean;
   readonly state: (query: StateQuery) => Promise<AgentResponse>;
   readonly failingServers: () => Promise<readonly FailingServer[]>;
+  readonly takeRefreshRequests: () => Promise<readonly string[]>;
   /** Checks the manifest before the other parts are read, and throws to reject the request. */
   readonly preview: BodyOptions["onManifest"];
   readonly stagingPath: () => string;
@@ -160,6 +161,8 @@ async function route(
       });
     case "GET /v1/servers":
       return { status: 200, body: { failing: await handlers.failingServers() } };
+    case "POST /v1/refresh-requests":
+      return { status: 200, body: { ids: await handlers.takeRefreshRequests() } };
     case "POST /v1/apply": {
       const { onData, over } = watch();
       const { preview: onManifest, stagingPath } = handlers;

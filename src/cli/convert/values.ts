@@ -39,6 +39,9 @@ export function toAnnotation(setting: Setting, value: Json, namespace: string, s
 /** For the types that are objects in a policy. */
 function toMembers(type: string | undefined, value: Json): Json | undefined {
   if (Array.isArray(value)) return { pattern: value[0] as Json, replacement: value[1] as Json };
+  const [, name = "", given = ""] = /^([^=]+)=?(.*)$/.exec(asText(value)) ?? [];
+  if (type === "claim-values") return { claim: name, value: given };
+  if (type === "providers") return { name, ...(given !== "" && { audience: given }) };
   const [, first = "", second = ""] =
     (type === "pair" ? /^(\S+) +(.+)$/ : type === "claims" ? /^(.+):(.+)$/ : /^([^:]+):?(.*)$/).exec(asText(value)) ??
     [];

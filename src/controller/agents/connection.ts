@@ -13,6 +13,7 @@ export function connectAgents(transport: AgentTransport): AgentConnect {
         client.apply(manifest, new Map(parts.map(({ path, bytes }) => [path, bytes])), blob, signal),
       storePlan: async (planId, blob, signal) => (await client.putPlan(planId, blob, signal)).kind === "stored",
       readPlan: (planId, signal) => client.getPlan(planId, signal),
+      takeRefreshRequests: (signal) => client.takeRefreshRequests(signal),
       failingServers: (signal) => client.failingServers(signal),
       close: () => client.close(),
     };

@@ -28,6 +28,8 @@ export interface AgentPort {
   /** A snapshot and the deltas that lead from it to this plan. Empty if the pod does not have it. */
   readPlan(planId: string, signal: AbortSignal): Promise<Buffer[]>;
   failingServers(signal: AbortSignal): Promise<readonly FailingServer[]>;
+  /** Returns and forgets the ids of the key sets in which HAProxy has missed a key. */
+  takeRefreshRequests(signal: AbortSignal): Promise<readonly string[]>;
   close(): Promise<void>;
 }
 

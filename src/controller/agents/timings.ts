@@ -47,6 +47,7 @@ export function withTimings(
       storePlan: (planId, blob, signal) =>
         limit("syncTimeout", signal, (limited) => port.storePlan(planId, blob, limited)),
       readPlan: (planId, signal) => limit("syncTimeout", signal, (limited) => port.readPlan(planId, limited)),
+      takeRefreshRequests: (signal) => port.takeRefreshRequests(signal),
       failingServers: (signal) => port.failingServers(signal),
       close: () => port.close(),
     };

@@ -1,10 +1,11 @@
 /** Wires the `httpContent` state machine, and reports the state of each URL that templates fetch. */
 import { fromCallback, fromPromise } from "xstate";
 import { httpContentMachine, httpContentReads } from "../../../machines/controller/httpContent.ts";
-import { redactUrl } from "../../render/index.ts";
+import { type HttpRequest, redactUrl } from "../../render/index.ts";
 import { onBus } from "../runtime/component.ts";
 import { component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
+import { RefreshRequests } from "./refresh-requests.ts";
 
 const REASONS = ["HTTPFetchFailed", "HTTPContentRejected", "HTTPContentRevoked"];
 /** Maximum number of sources that one Event names. */
@@ -84,8 +85,11 @@ async function promote(services: ControllerServices, signal: AbortSignal): Promi
 }
 
 export function httpContentFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors, http, iterations } = services;
+  const { ports, bus, actors, http, iterations, sessions } = services;
   connectToBus(services);
+  const refreshRequests = new RefreshRequests(ports.connect, http);
+  const keySets = (): HttpRequest[] =>
+    [...(iterations.serving?.http.store.used.values() ?? [])].filter(({ call }) => call === "http.KeySet");
   const machine = httpContentMachine.provide({
     actors: {
       sources: fromCallback(({ sendBack }) => {
@@ -102,6 +106,12 @@ export function httpContentFeature(services: ControllerServices): Feature {
       promote: fromPromise(({ signal }) => promote(services, signal)),
     },
     actions: {
+      pollRefreshRequests: () =>
+        refreshRequests.poll(
+          sessions.view().map(({ address }) => address),
+          keySets(),
+        ),
+      disconnectAgents: () => refreshRequests.disconnect(),
       logError: (_, { error }) =>
         ports.log.warn({ event: "http.error", err: error }, "Failed to update HTTP content; retrying"),
     },
@@ -109,8 +119,11 @@ export function httpContentFeature(services: ControllerServices): Feature {
   const isPromotionDue = (): boolean => iterations.serving?.http.isPromotionDue === true;
   const wired = onBus(machine, httpContentReads, bus, actors, { deferred: httpContentReads });
   return {
-    components: [component("process", wired, () => ({ isPromotionDue }))],
+    components: [component("process", wired, () => ({ isPromotionDue, usesKeySets: () => keySets().length > 0 }))],
     variables: { httpSources: () => listSources(services) },
-    close: () => void http.downloads.schedule([], () => false),
+    close: () => {
+      refreshRequests.disconnect();
+      http.downloads.schedule([], () => false);
+    },
   };
 }

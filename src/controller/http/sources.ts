@@ -18,13 +18,18 @@ export class HttpSources extends EventEmitter<SourceEvents> {
   readonly now: () => number;
   #isNotifying = false;
 
-  constructor(now: () => number, allowList = new AllowList(), wallClock = now) {
+  constructor(
+    now: () => number,
+    allowList = new AllowList(),
+    wallClock = now,
+    readClusterKeys?: (signal: AbortSignal) => Promise<string>,
+  ) {
     super();
     this.now = now;
     this.downloads = new Downloads({
       now,
       async download(request, previous, signal) {
-        const next = await download(request, { allowList, previous, signal });
+        const next = await download(request, { allowList, readClusterKeys, previous, signal });
         return request.call === "http.KeySet" ? { ...next, body: { ...next.body, fetchedAt: wallClock() } } : next;
       },
       onFinished: (source, result) => {
@@ -64,7 +69,8 @@ export class HttpSources extends EventEmitter<SourceEvents> {
   schedule(serving: ContentStore | undefined): number {
     const used = new Set(serving?.used.values().map(({ source }) => source));
     return this.downloads.schedule(
-      [...this.stores].flatMap(({ requests }) => [...requests.values()]),
+      // Of equally frequent requests for a source, the last one counts. That must not be a rejected configuration's.
+      [...[...this.stores].flatMap(({ requests }) => [...requests.values()]), ...(serving?.used.values() ?? [])],
       (source) => used.has(source) && !this.hasCandidate(serving!, source),
     );
   }

@@ -22,7 +22,7 @@ interface Caller {
 export interface HttpRequest extends Caller {
   /**
    * A digest of the request. It includes the credentials, so that callers with different credentials never share
-   * content.
+   * content. A key set is public, so its keys outlast a change of the credential.
    */
   readonly source: string;
   /** The cache key: `source` and the remaining options. */
@@ -38,6 +38,11 @@ export interface HttpRequest extends Caller {
   readonly auth: HttpAuth | undefined;
   /** The URLs that a redirect may lead to. Undefined allows any. */
   readonly redirects: readonly string[] | undefined;
+  /** Only for a key set: the PEM certificates that replace the system's CAs, and the URL of a proxy. */
+  readonly ca?: string | undefined;
+  readonly proxy?: string | undefined;
+  /** The key set is that of the cluster's service accounts, and `url` only names it. */
+  readonly apiServer?: boolean;
 }
 
 const DEFAULT_TIMEOUT_MS = 30_000;
@@ -147,8 +152,12 @@ export function parseRequest(caller: Caller, rest: readonly unknown[]): HttpRequ
   checkUrl(url, call);
   try {
     const { auth, acceptStatus, ...options } = call === "http.KeySet" ? parseKeySetOptions(rest) : parseOptions(rest);
-    const source = hash("sha256", JSON.stringify([call, url, acceptStatus, auth?.headers()]));
-    const key = [source, isAdmission, ...Object.values(options)].join(" ");
+    const digest = (identity: unknown): string => hash("sha256", JSON.stringify([call, url, acceptStatus, identity]));
+    const withAuth = digest(auth?.headers());
+    const source = call === "http.KeySet" ? digest(options.apiServer === true ? "apiServer" : undefined) : withAuth;
+    const key = [withAuth, isAdmission, ...Object.values({ ...options, ca: options.ca && digest(options.ca) })].join(
+      " ",
+    );
     return { ...caller, ...options, auth, acceptStatus, source, key };
   } catch (error) {
     throw error instanceof TemplateFault ? new TemplateFault(`${call}: ${error.message}`, error.hint) : error;
@@ -157,19 +166,34 @@ export function parseRequest(caller: Caller, rest: readonly unknown[]): HttpRequ
 
 type Options = Omit<HttpRequest, keyof Caller | "source" | "key">;
 
-/** A key set is public and must not delay a configuration, so it has neither credentials nor `critical`. */
+function optionalText(value: unknown, option: string): string | undefined {
+  if (value !== undefined && typeof value !== "string") throw new TemplateFault(`${option} must be a string`);
+  return value === "" ? undefined : value;
+}
+
+function proxyOf(value: unknown): string | undefined {
+  const proxy = optionalText(value, "proxy");
+  if (proxy !== undefined && !(/^https?:\/\/[^@/]+\/?$/.test(proxy) && URL.canParse(proxy)))
+    throw new TemplateFault("proxy must be a URL without a password or path", 'write it like "http://proxy:3128"');
+  return proxy;
+}
+
+/** A key set must not delay a configuration, so it cannot be `critical`. */
 function parseKeySetOptions([options = {}, ...more]: readonly unknown[]): Options {
   if (!isRecord(options) || more.length > 0) throw new TemplateFault("takes a URL and a map of options");
-  const { redirects = [], ...common } = options;
+  const { redirects = [], ca, proxy, token, apiServer = false, ...common } = options;
   const unknown = Object.keys(common).find((name) => !["interval", "timeout", "retries"].includes(name));
   if (unknown !== undefined)
     throw new TemplateFault(
       `unknown option ${JSON.stringify(unknown)}`,
-      "known are interval, timeout, retries and redirects",
+      "known are interval, timeout, retries, redirects, ca, proxy, token and apiServer",
     );
   if (!Array.isArray(redirects) || !redirects.every((url) => typeof url === "string"))
     throw new TemplateFault("redirects must be a list of URLs");
-  return { ...parseOptions([common]), redirects: [...redirects] };
+  if (typeof apiServer !== "boolean") throw new TemplateFault("apiServer must be a bool");
+  const auth = optionalText(token, "token") === undefined ? undefined : { type: "bearer", token };
+  const connection = { ca: optionalText(ca, "ca"), proxy: proxyOf(proxy), apiServer };
+  return { ...parseOptions([common, auth]), redirects: [...redirects], ...connection };
 }
 
 function parseOptions(rest: readonly unknown[]): Options {

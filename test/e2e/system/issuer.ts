@@ -6,8 +6,11 @@ import { startBackend } from "../../libraries/harness/index.ts";
 export const keyPairs = [0, 1, 2].map(() => generateKeyPairSync("ec", { namedCurve: "P-256" }));
 
 /** Each call returns another token, so HAProxy cannot answer from its memory of verified ones. */
-export function tokenOf(index: number): string {
-  const text = [{ alg: "ES256", kid: `key-${index}` }, { sub: "ann" }]
+export function tokenOf(index: number, claims: object = {}): string {
+  const text = [
+    { alg: "ES256", kid: `key-${index}` },
+    { sub: "ann", ...claims },
+  ]
     .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
     .join(".");
   const signature = sign("sha256", Buffer.from(text), { key: keyPairs[index]!.privateKey, dsaEncoding: "ieee-p1363" });

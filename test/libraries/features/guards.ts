@@ -23,8 +23,9 @@ const jwt = {
   annotations: { "jwt-secret": "issuer", "jwt-algorithm": "ES256" },
   policy: { secretRef: { name: "issuer" }, algorithm: "ES256" },
 };
+const address = { email: "ann@shop.test", email_verified: true };
 const token = (claims) =>
-  header("authorization", bearer({ realm: { roles: ["staff"] }, scope: "openid orders:read", ...claims }));
+  header("authorization", bearer({ realm: { roles: ["staff"] }, scope: "openid orders:read", ...address, ...claims }));
 const readsBearerToken = (_, other) => other.annotations["jwt-algorithm"];
 const spendBudget = (request) => async (send) => {
   for (let i = 0; i < 2; i++) {
@@ -236,6 +237,43 @@ export const guards = {
     rejects: [
       { request: token({ scope: "orders:readonly" }), status: 403, challenge: /insufficient_scope/ },
       { request: token({ exp: 1 }), status: 401, challenge: /^Bearer/ },
+    ],
+  },
+  "JWT of a named provider": {
+    annotations: {
+      "jwt-providers": "corp=shop",
+      "jwt-algorithm": "ES256",
+      "jwt-claim-values": "realm.roles=staff",
+      "jwt-allowed-emails": "bob@other.test",
+      "jwt-allowed-domains": "shop.test",
+      "jwt-token-header": "Authorization",
+      "jwt-token-cookie": "token",
+    },
+    policy: {
+      authentication: {
+        jwt: {
+          providers: [{ name: "corp", audience: "shop" }],
+          algorithm: "ES256",
+          claimValues: [{ claim: "realm.roles", value: "staff" }],
+          allowedEmails: ["bob@other.test"],
+          allowedDomains: ["shop.test"],
+          tokenHeader: "Authorization",
+          tokenCookie: "token",
+        },
+      },
+    },
+    request: token(),
+    rejects: [
+      ...[{ iss: "other" }, { aud: "other" }].map((claims) => ({
+        request: token(claims),
+        status: 401,
+        challenge: /^Bearer/,
+      })),
+      ...[{ realm: {} }, { email: "ann@other.test" }].map((claims) => ({
+        request: token(claims),
+        status: 403,
+        challenge: /insufficient_scope/,
+      })),
     ],
   },
   "sign-in": {

@@ -52,6 +52,11 @@ const SPECS = [
         requiredClaims: or(["a"], ["b"]),
         forwardClaims: [{ claim: or("a", "b"), header: or("X-E", "X-F") }],
         allowedGroups: or(["a"], ["b"]),
+        claimValues: [{ claim: or("a", "b"), value: or("a", "b") }],
+        allowedEmails: or(["a@a.test"], ["b@a.test"]),
+        allowedDomains: or(["a.test"], ["b.test"]),
+        tokenHeader: or("X-G", "X-H"),
+        tokenCookie: or("a", "b"),
         listFormat: or("json", "commas"),
         allowAllTokens: or(true, false),
         groupsClaim: or("a", "b"),
@@ -59,6 +64,7 @@ const SPECS = [
       },
     },
   },
+  { authentication: { jwt: { providers: [{ name: or("a", "b"), audience: or("a", "b") }] } } },
   { authentication: { jwt: { jwksURL: or(...Object.keys(keySets)), algorithm: or("ES256", "ES384") } } },
   {
     rateLimit: {
@@ -203,6 +209,12 @@ test("changing any single HAProxyRoutePolicy field changes the files rendered fo
     sharedCache: { enabled: true, service: "web" },
     sharedRateLimit: { enabled: true },
     jwt: { allowedJWKSURLs: Object.keys(keySets) },
+    identityProviders: Object.fromEntries(
+      ["a", "b"].map((name) => [
+        name,
+        { issuer: name, jwksURL: `https://${name}.test/keys`, algorithm: "ES256", namespaces: ["default"] },
+      ]),
+    ),
     ...signInContext,
   };
   const live = withEdge({ libraries: ["spoa-hub"], extraContext, http: keySets }).put(

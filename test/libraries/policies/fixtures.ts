@@ -55,7 +55,10 @@ export const issuer = immutable("issuer", { "pubkey.pem": publicKey.export({ typ
 export const JWKS_URL = "https://idp.test/keys";
 /** The options of `Libraries` with which `JWKS_URL` has the same key. */
 export const withKeySet = {
-  extraContext: { jwt: { allowedJWKSURLs: [JWKS_URL] } },
+  extraContext: {
+    jwt: { allowedJWKSURLs: [JWKS_URL] },
+    identityProviders: { corp: { issuer: "https://idp.test", jwksURL: JWKS_URL, namespaces: ["*"] } },
+  },
   http: { [JWKS_URL]: JSON.stringify({ keys: [{ ...publicKey.export({ format: "jwk" }), kid: "one" }] }) },
 };
 

@@ -47,6 +47,7 @@ templateSnippets:
     template: |
       {%%
         items := map[string]string{
+          "detail": "[var(txn.detail)]",
           "request_id": "[var(txn.logged_id)]",
           "server_ip": "si",
           "server_port": "sp",

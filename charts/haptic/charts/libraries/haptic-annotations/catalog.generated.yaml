@@ -92,6 +92,7 @@ templatingSettings:
           redirect-from-code: {}
           jwt-secret: {}
           jwt-jwks-url: {}
+          jwt-providers: {}
           jwt-algorithm: {}
           jwt-issuer: {}
           jwt-audience: {}
@@ -103,6 +104,11 @@ templatingSettings:
           jwt-allow-all-tokens: {}
           jwt-allowed-groups: {}
           jwt-groups-claim: {}
+          jwt-claim-values: {}
+          jwt-allowed-emails: {}
+          jwt-allowed-domains: {}
+          jwt-token-header: {}
+          jwt-token-cookie: {}
           load-balance: {}
           consistent-hash-by: {}
           initial-weight: {}

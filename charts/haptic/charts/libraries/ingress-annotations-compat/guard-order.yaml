@@ -104,11 +104,14 @@ templateSnippets:
   route-authorization-conflict:
     template: |
       {%- import "util-route-filters" for ReadSteps, StepDefinition -%}
+      {%- import "util-route-token-keys" for NeedsBearerHeader -%}
       {%%-
         // An authorize step requires all the checks since the previous one, or with "any" one of them.
         required, checks := []string{}, []string{}
         for step in ReadSteps(route.policy) {
-          if StepDefinition(step.Name).check {
+          if NeedsBearerHeader(step) {
+            checks = append(checks, "jwt")
+          } else if StepDefinition(step.Name).check {
             checks = append(checks, step.Name)
           } else if step.Name == "authorize" {
             if step.Values not contains "any" or len(checks) == 1 {

@@ -181,7 +181,7 @@ templateSnippets:
         routeGuard.HasConsumer = HasGuardThat(s, "identifiesConsumer")
         route["closed"] = route.closed or options.backendClosed
         route["policy"] = join_tokens(render_glob "annotation-policy-*" inherit_context, StepsPattern, StepsAdvice)
-        if s["auth-secret"] and (s["jwt-secret"] or s["jwt-jwks-url"]) {
+        if s["auth-secret"] and (s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"]) {
           _ = render "route-authorization-conflict" inherit_context
         }
         if route.policy contains "service_" {

@@ -159,8 +159,13 @@ templateSnippets:
           for _, setting := range keys(s) | filter(name => s[name] and a.sources[name].setting == name) {
             origin := a.sources[setting]
             if needed := tostring(origin.needs); needed != "" and not s[needed] {
-              if other := tostring(extraContext.annotationSettings[needed].alternative); not s[other] {
-                Invalid(a, setting, "it needs a valid annotation for " + trimSuffix(needed + " or " + other, " or "))
+              choices := []string{}
+              for needed != "" and choices not contains needed {
+                choices = append(choices, needed)
+                needed = tostring(extraContext.annotationSettings[needed].alternative)
+              }
+              if not (choices | filter(each => s[each])) {
+                Invalid(a, setting, "it needs a valid annotation for " + join(choices, " or "))
                 continue
               }
             }

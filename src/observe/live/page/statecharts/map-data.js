@@ -100,6 +100,7 @@ export const edges = [
   { from: "httpContent", to: "isolator", types: ["HTTP.CHANGED"] },
   { from: "httpContent", to: "controller", types: ["HTTP.OFFERED"] },
   { from: "coordinator", to: "httpContent", types: ["PLAN.RENDERED"] },
+  { from: "leaderElection", to: "httpContent", types: ["TERM.ENDED"] },
   { from: "warmer", to: "httpContent", types: ["GRAPH.WARMED"] },
   { from: "controller", to: "httpContent", types: ["ITERATION.ACCEPTED"] },
   { from: "isolator", to: "deployer", types: ["PLAN.ABANDONED"] },

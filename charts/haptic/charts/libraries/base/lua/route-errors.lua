@@ -55,7 +55,7 @@ function R.error_page(context, reply)
   end
   if page.rest then R.stream_page(txn, page.text, page.rest) end
   local body = page.rest and plain_page(status) or page.text
-  return { status = status, reason = reply.reason, headers = page.headers, body = body }
+  return { status = status, reason = reply.reason, detail = reply.detail, headers = page.headers, body = body }
 end
 
 core.register_action("route_reply_status", { "http-res" }, function(txn)

@@ -40,6 +40,7 @@ end
 local function merge_token_check(checks)
   local positions = {}
   for i, step in ipairs(checks) do positions[step.step] = i end
+  positions.jwt = positions.jwt or positions.extended_jwt
   if not positions.sign_in or not positions.jwt then return end
   local step = checks[positions.sign_in]
   step.jwt = table.remove(checks, positions.jwt)

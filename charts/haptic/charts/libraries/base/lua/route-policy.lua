@@ -7,9 +7,10 @@
 -- error fails the request. A rejection replaces the letters with its status.
 --
 -- A handler gets the context and its step. It ends the request by returning a reply: a table with status, and
--- optionally body, reason, no_store and a list of headers.
+-- optionally body, reason, detail, no_store and a list of headers.
 
 local R = Routes
+local MAX_DETAIL_BYTES = 256
 
 function R.run(handlers, context, chain, first, last)
   local outer = context.running
@@ -38,6 +39,7 @@ end
 local function send(txn, reply)
   local status, body = reply.status, reply.body
   txn:set_var("txn.reason", reply.reason)
+  if reply.detail then txn:set_var("txn.detail", reply.detail:sub(1, MAX_DETAIL_BYTES)) end
   txn:unset_var("txn.route_response")
   if txn:get_var("txn.grpc") then
     -- A gRPC client accepts no page, and no success without a message.

@@ -151,17 +151,10 @@ local function reject(context, step)
   return reply
 end
 
-local function has_bearer_token(txn)
-  for i = 1, txn.f:req_fhdr_cnt("authorization") do
-    if txn.sf:req_fhdr("authorization", i):lower():find("^bearer%f[%W]") then return true end
-  end
-  return false
-end
-
 -- step.jwt is the JWT check of the same authorize step, if there is one. It decides about requests with a token.
 function R.check.sign_in(context, step)
   local txn = context.txn
-  if step.jwt and has_bearer_token(txn) then return R.check.jwt(context, step.jwt) end
+  if step.jwt and R.has_token(txn, step.jwt) then return R.check.jwt(context, step.jwt) end
   local cookies = request_cookies(txn)
   if cookies == "; " then return reject(context, step) end
   local keys = (clients:lookup(step.client) or R.fail("route_changed", 503)):match("^[^,]*")

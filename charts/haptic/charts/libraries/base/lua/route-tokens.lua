@@ -8,22 +8,41 @@ local VALID, WRONG_SIGNATURE, MALFORMED = "1", "0", "-3"
 local MAX_RETRY_DELAY_MS = 256
 -- Bounds the work for a forged token.
 local MAX_TRIED_KEYS = 8
+-- The key sets that the controller should download again. src/agent/worker/refresh-requests.ts empties the map.
+local REFRESH_MAP = "virt@haptic-refresh"
+local refresh_requests = Map.new(REFRESH_MAP, Map._str)
 
 local function decode_object(txn, part)
   local node = R.parse_json(txn.sc:ub64dec(part))
   return node and node.type == "object" and node or nil
 end
 
--- Anyone can register an address that the provider has not verified. Some providers send the flag as a string.
-local function decode_claims(txn, payload)
-  local claims = decode_object(txn, payload)
-  if claims and (claims.members.email_verified or {}).text == "false" then claims.members.email = nil end
-  return claims
+-- route/token-keys.yaml encodes them. A step without named providers has the keys of one.
+local function decode_providers(step)
+  local providers = {}
+  for text in (step.providers or ""):gmatch("[^;]+") do
+    local fields = {}
+    for field in (text .. " "):gmatch("(%S*) ") do fields[#fields + 1] = R.decode_query(field) end
+    providers[#providers + 1] = {
+      algorithm = fields[1], keys = fields[2], source = fields[3], issuers = fields[4], audience = fields[5],
+      audience_claim = fields[6], trusts_emails = fields[7] == "true",
+    }
+  end
+  providers[1] = providers[1] or {
+    algorithm = step.algorithm, keys = step.keys, source = step.source, audience = step.audience,
+    audience_claim = "aud",
+  }
+  return providers
+end
+
+local function request_refresh(txn, provider)
+  local id = provider.source:find("^https?://") and R.sha256(txn, provider.source)
+  if id and not refresh_requests:lookup(id) then core.set_map(REFRESH_MAP, id, "1") end
 end
 
 -- The keys that may have signed a token: all, unless both the token and the key have a kid and those differ.
-local function candidates(txn, keys, kid)
-  local wanted, found = kid and kid.type == "string" and kid.text ~= "" and R.sha256(txn, kid.text):sub(1, 8), {}
+local function candidates(keys, wanted)
+  local found = {}
   for key, digest in keys:gmatch("([^ :]+):?(%x*)") do
     if digest == wanted then
       table.insert(found, 1, key)
@@ -47,93 +66,95 @@ local function verify(keys, token)
   return failure
 end
 
--- Returns the claims if one of the step's keys signed the token.
-local verified_claims = R.memoize(function(_, txn, step, token)
-  local header, payload = token:match("^([%w_-]+)%.([%w_-]+)%.[%w_-]+$")
-  header = header and decode_object(txn, header)
-  if not header or (header.members.alg or {}).text ~= step.algorithm then return nil end
-  -- No extension is understood, so a critical one makes the token invalid (RFC 7515, section 4.1.11).
-  if header.members.crit then return nil end
-  local keys, delay = candidates(txn, step.keys, header.members.kid), 1
+local function is_signed(keys, token)
+  local delay = 1
   while true do
     local result = verify(keys, token)
-    if result == VALID then return decode_claims(txn, payload) end
-    if result == WRONG_SIGNATURE then return nil end
+    if result == VALID or result == WRONG_SIGNATURE then return result == VALID end
     -- A 401 would tell the client to discard a token that may be valid.
     if result == "" or delay > MAX_RETRY_DELAY_MS then R.fail("key_not_loaded", 503) end
     core.msleep(delay)
     delay = delay * 4
   end
+end
+
+local function string_member(object, name)
+  local node = object.members[name]
+  return node and node.type == "string" and node.text or ""
+end
+
+-- Returns nil if the provider signed the token.
+local function find_signature_problem(txn, provider, header, token)
+  if string_member(header, "alg") ~= provider.algorithm then return "algorithm is not " .. provider.algorithm end
+  local kid = string_member(header, "kid")
+  local digest = kid ~= "" and R.sha256(txn, kid):sub(1, 8)
+  if is_signed(candidates(provider.keys, digest), token) then return nil end
+  if not digest or provider.keys:find(":" .. digest, 1, true) then return "wrong signature" end
+  request_refresh(txn, provider)
+  return "unknown key id"
+end
+
+local function accepts_issuer(step, provider, issuer)
+  if step.issuer ~= "" and step.issuer ~= issuer then return false end
+  return not provider.issuers or issuer:find("^%S+$") and R.has_word(provider.issuers, issuer)
+end
+
+-- Returns the result of R.evaluate_claims, or else fills in `failure`. So only signed tokens enter the cache.
+local evaluate_token = R.memoize(function(_, txn, step, token, failure)
+  local header, payload = token:match("^([%w_-]+)%.([%w_-]+)%.[%w_-]+$")
+  header = header and decode_object(txn, header)
+  -- No extension is understood, so a critical one makes the token invalid (RFC 7515, section 4.1.11).
+  local claims = header and not header.members.crit and decode_object(txn, payload)
+  failure.invalid = claims and "claim iss is not an accepted issuer" or "malformed token"
+  if not claims then return nil end
+  local result
+  for _, provider in ipairs(step.signers) do
+    if accepts_issuer(step, provider, string_member(claims, "iss")) then
+      failure.lacks_keys = failure.lacks_keys or provider.keys == ""
+      failure.invalid = find_signature_problem(txn, provider, header, token)
+      if not failure.invalid then result = R.evaluate_claims(claims, step, provider) end
+      if result and not result.invalid then break end
+    end
+  end
+  return result
 end)
 
--- A dot is part of a name, or selects a nested claim, as in kubernetes.io.namespace. null counts as absent.
-local function claim(object, name)
-  if not object or object.type ~= "object" then return nil end
-  local node = object.members[name]
-  if node then return node.type ~= "null" and node or nil end
-  for dot in name:gmatch("()%.") do
-    node = claim(object.members[name:sub(1, dot - 1)], name:sub(dot + 1))
-    if node then return node end
-  end
+local function find_time_problem(result, step)
+  local now = R.milliseconds() / 1000
+  return now - step.late >= result.expires and "token has expired"
+    or now + step.early < result.starts and "token is not valid yet"
 end
 
-local function is_current(claims, step)
-  local function date(name, default)
-    local node = claims.members[name]
-    if not node then return default end
-    return tonumber(node.text)
-  end
-  local expires, starts, now = date("exp", math.huge), date("nbf", 0), R.milliseconds() / 1000
-  return expires and starts and now - step.late < expires and now + step.early >= starts
-end
-
-local function is_text(node, text) return node and node.type == "string" and node.text == text end
-
--- Whether the claim is the text, or a list that has it.
-local function includes(node, text)
-  for _, member in ipairs(node and node.type == "array" and node.members or { node }) do
-    if is_text(member, text) then return true end
+local function has_header_token(txn, name)
+  for i = 1, txn.f:req_fhdr_cnt(name) do
+    if name ~= "authorization" or txn.sf:req_fhdr(name, i):lower():find("^bearer%f[%W]") then return true end
   end
   return false
 end
 
--- An item of a policy is one name, even with spaces or commas. Stored policies may also list several in one item.
-local function has_required(claims, item)
-  if claim(claims, item) then return true end
-  for name in item:gmatch("[^,%s]+") do
-    if not claim(claims, name) then return false end
-  end
-  return item:find("[^,%s]") ~= nil
+local function count_cookies(txn, step) return (step.cookie or "") ~= "" and txn.f:req_cook_cnt(step.cookie) or 0 end
+
+function R.has_token(txn, step)
+  return has_header_token(txn, step.header or "authorization") or count_cookies(txn, step) > 0
 end
 
-local function satisfies(claims, step)
-  for item in step.required:gmatch("%S+") do
-    if not has_required(claims, R.decode_query(item)) then return false end
-  end
-  return is_current(claims, step)
-    and (step.issuer == "" or is_text(claims.members.iss, step.issuer))
-    and (step.audience == "" or includes(claims.members.aud, step.audience))
+local function header_token(txn, name)
+  if name == "authorization" then return R.authorization(txn, "bearer") end
+  if txn.f:req_fhdr_cnt(name) ~= 1 then return nil end
+  local value = txn.sf:req_fhdr(name)
+  return value:sub(value:lower():match("^bearer +()") or 1)
 end
 
-local function has_group(claims, step)
-  for _, group in ipairs(step.groups) do
-    if includes(claim(claims, step.claim), group) then return true end
-  end
-  return #step.groups == 0
-end
-
--- RFC 9068 has the words of `scope`. Some issuers send `scp` instead, or a list.
-local function has_scopes(claims, step)
-  local granted = claim(claims, "scope") or claim(claims, "scp")
-  for scope in step.scopes:gmatch("%S+") do
-    local is_word = granted and granted.type == "string" and R.has_word(granted.text, scope)
-    if not is_word and not includes(granted, scope) then return false end
-  end
-  return true
+-- With two tokens, the application might read the one that was not checked.
+local function find_token(txn, step)
+  local header, cookies = step.header or "authorization", count_cookies(txn, step)
+  if cookies == 0 then return header_token(txn, header) end
+  local token = txn.sf:req_cook(step.cookie)
+  if cookies == 1 and (not has_header_token(txn, header) or header_token(txn, header) == token) then return token end
 end
 
 -- RFC 6750 defines the error codes, and RFC 9728 the link to the metadata.
-local function challenge(context, step, code)
+local function challenge(context, step, detail, code)
   local parameters = { code and 'error="' .. code .. '"' }
   if code == "insufficient_scope" and step.scopes ~= "" then
     table.insert(parameters, 'scope="' .. step.scopes .. '"')
@@ -142,33 +163,44 @@ local function challenge(context, step, code)
     local url = R.encode(R.expand(context, "$scheme://$http_host") .. step.metadata, '["\\%c ]')
     table.insert(parameters, 'resource_metadata="' .. url .. '"')
   end
-  return R.challenge(#parameters == 0 and "Bearer" or "Bearer " .. table.concat(parameters, ", "))
+  local reply = R.challenge(#parameters == 0 and "Bearer" or "Bearer " .. table.concat(parameters, ", "))
+  reply.status, reply.detail = code == "insufficient_scope" and 403 or 401, detail
+  return reply
 end
 
--- As sign-in sends a list. The application would read an item with a comma as two.
-local function join_items(node)
-  local items = {}
-  for _, item in ipairs(node.members) do
-    if item.type ~= "string" or not item.text:find(",", 1, true) then items[#items + 1] = item.text end
+-- A step can exceed the buffer of HAProxy's converters.
+local function digest_of(txn, text)
+  local digest = ""
+  for at = 1, #text, 4096 do digest = R.sha256(txn, digest .. text:sub(at, at + 4095)) end
+  return digest
+end
+
+local function has_keys(step)
+  for _, provider in ipairs(step.signers) do
+    if provider.keys ~= "" then return true end
   end
-  return table.concat(items, ",")
+  return false
 end
 
 function R.check.jwt(context, step)
-  if step.keys == "" then return { status = 503, reason = "no_token_keys" } end
   local txn = context.txn
-  local token = R.authorization(txn, "bearer")
-  if not token then return challenge(context, step) end
-  local claims = verified_claims(step.keys .. R.sha256(txn, token), txn, step, token)
-  if not claims or not satisfies(claims, step) then return challenge(context, step, "invalid_token") end
-  if not has_group(claims, step) or not has_scopes(claims, step) then
-    return { status = 403, headers = challenge(context, step, "insufficient_scope").headers }
+  if not step.digest then
+    step.signers = decode_providers(step)
+    step.digest = digest_of(txn, step.text)
   end
-  local subject = claim(claims, "sub")
-  R.identify(txn, subject and "subject " .. subject.text or "token " .. token, not subject)
-  for name, header, comma in step.forwarded:gmatch("(%S+):([^%s,]+)(,?)") do
-    local node = claim(claims, R.decode_query(name))
-    local value = node and (comma ~= "" and node.type == "array" and join_items(node) or node.text)
-    if value then table.insert(context.identity, { header, value }) end
-  end
+  local token, failure = find_token(txn, step), {}
+  local result = token and evaluate_token(step.digest .. R.sha256(txn, token), txn, step, token, failure) or failure
+  if result.lacks_keys or not has_keys(step) then return { status = 503, reason = "no_token_keys" } end
+  if not token then return challenge(context, step, "no token, or several") end
+  local invalid = result.invalid or find_time_problem(result, step)
+  if invalid then return challenge(context, step, invalid, "invalid_token") end
+  if result.denied then return challenge(context, step, result.denied, "insufficient_scope") end
+  R.identify(txn, result.consumer or "token " .. token, not result.consumer)
+  table.move(result.headers, 1, #result.headers, #context.identity + 1, context.identity)
+end
+
+function R.check.extended_jwt(context, step)
+  local reply = R.check.jwt(context, step)
+  if reply then reply.reason = reply.reason or "jwt" end
+  return reply
 end

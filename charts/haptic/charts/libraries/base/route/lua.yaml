@@ -102,6 +102,7 @@ templateSnippets:
         show LoadLua("route-limits.lua", render "route-limits.lua")
         show LoadLua("route-passwords.lua", render "route-passwords.lua")
         show LoadLua("route-json.lua", render "route-json.lua")
+        show LoadLua("route-claims.lua", render "route-claims.lua")
         show LoadLua("route-tokens.lua", render "route-tokens.lua")
         show LoadLua("route-request-body.lua", render "route-request-body.lua")
         show LoadLua("route-auth-services.lua", render "route-auth-services.lua")

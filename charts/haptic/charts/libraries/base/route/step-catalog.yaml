@@ -279,6 +279,15 @@ templatingSettings:
         guard: true
         check: true
         credential: authorization
+      extended_jwt:
+        doc: Checks a token
+        label: JWT
+        fields: header:token cookie providers values emails algorithm keys source issuer audience early:int late:int
+          required scopes forwarded identity metadata claim groups:rest
+        public: header cookie source issuer audience scopes
+        guard: true
+        check: true
+        credential: $header
       sign_in:
         doc: "Checks an OpenID Connect session, and sends browsers without one to the provider"
         label: sign-in

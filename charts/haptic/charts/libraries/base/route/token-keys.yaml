@@ -3,7 +3,7 @@
 templateSnippets:
   util-route-token-keys:
     template: |
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-filters" for Filter, Step -%}
       {%- import "util-route-rules" for Rule -%}
       {%%
         // Makes a PEM public key available to route-tokens.lua, and returns its id.
@@ -21,11 +21,45 @@ templateSnippets:
           return id
         }
 
+        // A key is ID or ID:DIGEST OF ITS KID.
+        var publishKeys = func(algorithm string, found []map[string]string) string {
+          ids := []string{}
+          for key in found {
+            id := publishKey(algorithm, key["pem"])
+            if key["id"] != "" {
+              id += ":" + sha256(key["id"])[:8]
+            }
+            ids = append(ids, id)
+          }
+          return join(ids, " ")
+        }
+
+        var encodeList = func(items []string) string {
+          return join(items | map(item => queryEscape(item)), " ")
+        }
+
+        // Its keys verify only the tokens of its issuers. JWT describes the other fields.
+        type TokenProvider struct {
+          Algorithm, Source string
+          Keys []map[string]string
+          Issuers []string
+          Audience, AudienceClaim string
+          // Addresses count whatever email_verified says.
+          TrustsEmails bool
+        }
+
+        var encodeProvider = func(provider TokenProvider) string {
+          return encodeList([]string{
+            provider.Algorithm, publishKeys(provider.Algorithm, provider.Keys), provider.Source,
+            join(provider.Issuers, " "), provider.Audience, provider.AudienceClaim, tostring(provider.TrustsEmails),
+          })
+        }
+
         type JWT struct {
           Algorithm string
           // From jwt_keys. Without any, the check answers 503.
           Keys []map[string]string
-          // Where the keys come from, for `haptic explain`.
+          // Where the keys come from, for `haptic explain`. An unknown kid refreshes a URL, given without its query.
           Source string
           Issuer, Audience string
           // In seconds: how long before nbf and after exp a token is accepted.
@@ -42,18 +76,18 @@ templateSnippets:
           MetadataPath string
           // Forwards a list with commas between its items, instead of as JSON.
           JoinsLists bool
+          // They replace Algorithm, Keys and Audience.
+          Providers []TokenProvider
+          // As CLAIM=VALUE. Each claim needs one of its values.
+          ClaimValues []string
+          // Addresses, and domains as @DOMAIN. If there are any, the verified address must match one.
+          Emails []string
+          // Where the token is. The default is the Authorization header.
+          Header, Cookie string
         }
 
         var JWTStep = func(jwt JWT) string {
-          // A key is ID or ID:DIGEST OF ITS KID.
-          ids, forwarded, headers := []string{}, []string{}, []string{}
-          for key in jwt.Keys {
-            id := publishKey(jwt.Algorithm, key["pem"])
-            if key["id"] != "" {
-              id += ":" + sha256(key["id"])[:8]
-            }
-            ids = append(ids, id)
-          }
+          forwarded, headers := []string{}, []string{}
           for pair in jwt.ForwardedClaims {
             parts := regexp(`^(.+):(.+)$`).FindSubmatch(pair)
             entry := queryEscape(parts[1]) + ":" + parts[2]
@@ -62,16 +96,30 @@ templateSnippets:
             }
             forwarded, headers = append(forwarded, entry), append(headers, parts[2])
           }
-          required := jwt.RequiredClaims | map(name => queryEscape(name))
           fields := []any{
-            jwt.Algorithm, join(ids, " "), jwt.Source, jwt.Issuer, jwt.Audience, jwt.Early, jwt.Late,
-            join(required, " "), join(jwt.Scopes, " "), join(forwarded, " "), join(headers, " "),
+            jwt.Algorithm, publishKeys(jwt.Algorithm, jwt.Keys), jwt.Source, jwt.Issuer, jwt.Audience,
+            jwt.Early, jwt.Late,
+            encodeList(jwt.RequiredClaims), join(jwt.Scopes, " "), join(forwarded, " "), join(headers, " "),
             jwt.MetadataPath, jwt.GroupsClaim,
           }
           for group in jwt.Groups {
             fields = append(fields, group)
           }
-          return Filter("jwt", fields...)
+          if not (jwt.Providers or jwt.ClaimValues or jwt.Emails or jwt.Header or jwt.Cookie) {
+            return Filter("jwt", fields...)
+          }
+          header := toLower(jwt.Header)
+          if header == "" {
+            header = "authorization"
+          }
+          providers := join(jwt.Providers | map(provider => encodeProvider(provider)), ";")
+          extras := []any{header, jwt.Cookie, providers, encodeList(jwt.ClaimValues), toLower(join(jwt.Emails, " "))}
+          return Filter("extended_jwt", append(extras, fields...)...)
+        }
+
+        // Whether the step passes only requests with a token in the Authorization header.
+        var NeedsBearerHeader = func(step Step) bool {
+          return step.Name == "jwt" or hasPrefix(step.Text, "extended_jwt,authorization,,")
         }
       %%}
 

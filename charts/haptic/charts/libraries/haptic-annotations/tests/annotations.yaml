@@ -5,7 +5,7 @@ _canary: &canary {paths: [{path: /, pathType: Prefix, backend: {service: {name: 
 validationTests:
   haptic-annotations-coverage:
     description: Every implemented annotation takes effect, and an invalid access rule closes its route
-    extraContext: {ssoAuth: {enabled: true, allowedIssuers: ['https://id.test']}, jwt: {allowedJWKSURLs: ['https://id.test/keys']}, classlessIngresses: serve, externalName: {enabled: true}, annotations: {allowSnippets: true, ignore: []}, sharedCache: {enabled: true}}
+    extraContext: {ssoAuth: {enabled: true, allowedIssuers: ['https://id.test']}, jwt: {allowedJWKSURLs: ['https://id.test/keys']}, identityProviders: {haptic-test: {issuer: i, jwksURL: 'https://id.test/keys', namespaces: [haptic-test]}}, classlessIngresses: serve, externalName: {enabled: true}, annotations: {allowSnippets: true, ignore: []}, sharedCache: {enabled: true}}
     fixtures:
       services:
         - {metadata: {namespace: haptic-test, name: web}, spec: {ports: [{port: 80}, {name: plain, port: 81}]}}
@@ -276,6 +276,17 @@ validationTests:
           spec: {rules: [{host: identity.test, http: *root}]}
         - metadata:
             namespace: haptic-test
+            name: provider
+            annotations:
+              haproxy-haptic.org/jwt-providers: haptic-test=api
+              haproxy-haptic.org/jwt-claim-values: tier=gold
+              haproxy-haptic.org/jwt-allowed-emails: a@a.test
+              haproxy-haptic.org/jwt-allowed-domains: b.test
+              haproxy-haptic.org/jwt-token-header: X-Token
+              haproxy-haptic.org/jwt-token-cookie: token
+          spec: {rules: [{host: provider.test, http: *root}]}
+        - metadata:
+            namespace: haptic-test
             name: cache
             annotations:
               haproxy-haptic.org/cache-enable: 'true'
@@ -338,6 +349,7 @@ validationTests:
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*optional,cn,.*%3fto%3d.*,back,x-map,m!.*authorize,any!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*api_key,[-\w]+,X-K,k,X-C!.*jwt,ES256,[-\w]+,[^,]+,i,a,60,0,exp,,sub%3aX-U,X-U,,roles,staff!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/identity/.*jwt,RS256,[^!]*,7,7,[^!]*read'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/provider/.*extended_jwt,x-token,token,[^,]*api[^,]*,tier[^,]*gold,[^,]*b.test[^,]*a.test,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/identity/.*sign_in,[^!]*crew'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/identity/.*,2048'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'cache.test/ .*cache,60,1,2,3,4,1024,true,src,%2fx,text%2fcsv,\w{12},false!'}

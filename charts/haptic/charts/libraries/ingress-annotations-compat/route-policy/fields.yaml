@@ -24,6 +24,13 @@ templateSnippets:
             return pair, ""
           case "claims":
             return tostring(object.claim) + ":" + tostring(object.header), ""
+          case "claim-values":
+            return tostring(object.claim) + "=" + tostring(object.value), ""
+          case "providers":
+            if not object.audience {
+              return tostring(object.name), ""
+            }
+            return tostring(object.name) + "=" + tostring(object.audience), ""
           case "pair":
             return tostring(object.from) + " " + tostring(object.to), ""
           case "service":
@@ -146,7 +153,7 @@ templateSnippets:
       {%%-
         authentication := spec.authentication
         if authentication and not HasGuardThat(s, "authenticates") {
-          report("spec.authentication needs oidc, basic, apiKey or jwt, with a secretRef or jwksURL")
+          report("spec.authentication needs oidc, basic, apiKey or jwt, with providers, a secretRef or jwksURL")
         }
         // A header that carries an identity must not replace a credential or another identity.
         taken := []string{"host", "authorization", "proxy-authorization", "cookie"}

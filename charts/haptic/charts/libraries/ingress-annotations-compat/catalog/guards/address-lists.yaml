@@ -33,7 +33,8 @@ templatingSettings:
         kinds: [Ingress, HTTPRoute, GRPCRoute]
         field: authentication.satisfy
         enabledBy:
-          [allowlist-source-range, auth-secret, api-key-secret, jwt-secret, jwt-jwks-url, sso-auth, auth-url, oauth]
+          [allowlist-source-range, auth-secret, api-key-secret, jwt-secret, jwt-jwks-url, jwt-providers, sso-auth,
+           auth-url, oauth]
         doc: Whether the allow list and every authentication must pass or just one.
 
 _policySchema:

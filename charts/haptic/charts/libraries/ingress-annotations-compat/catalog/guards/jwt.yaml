@@ -8,6 +8,20 @@ templatingSettings:
     annotationTypes:
       scopes: {pattern: '[!#-\[\]-~]+', separator: '[,\s]+', expected: a list of scopes}
       leeway: {pattern: '\d{1,3}s?|\d{1,2}m', expected: "a time from 0s to 999s, or up to 99m"}
+      providers:
+        pattern: '\w[-.\w]*(=\S+)?'
+        separator: '[,\s]+'
+        expected: a list of providers, each as NAME or NAME=AUDIENCE
+        members:
+          name: {pattern: '\w[-.\w]*', expected: the name of an identity provider}
+          audience: {pattern: '.*', expected: one line of text}
+      claim-values:
+        pattern: '[^=]*[^=\s]=\S.*'
+        separator: '\n'
+        expected: CLAIM=VALUE on each line
+        members:
+          claim: {pattern: '[^=\n]+', expected: the name of a claim without an equals sign}
+          value: {pattern: '.+', expected: one line of text}
     routeFeatures:
       jwt:
         title: JSON Web Tokens
@@ -32,8 +46,18 @@ templatingSettings:
         security: true
         defaults: {jwt-algorithm: RS256}
         guard: true
+        alternative: jwt-providers
         field: authentication.jwt.jwksURL
         doc: URL of the issuer's key set, instead of a Secret. It must be one of `extraContext.jwt.allowedJWKSURLs`.
+      jwt-providers:
+        feature: jwt
+        type: providers
+        security: true
+        defaults: {jwt-algorithm: RS256}
+        guard: true
+        field: authentication.jwt.providers
+        doc: The operator's identity providers whose tokens pass, instead of a Secret or URL. Each needs an audience,
+          its own or the route's.
       jwt-algorithm:
         feature: jwt
         values: [RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512]
@@ -54,7 +78,7 @@ templatingSettings:
         security: true
         needs: jwt-secret
         field: authentication.jwt.audience
-        doc: Required in `aud`.
+        doc: Required in `aud`. Of several, separated by commas, one is enough.
       jwt-leeway:
         feature: jwt
         type: leeway
@@ -111,9 +135,48 @@ templatingSettings:
         needs: jwt-allowed-groups
         field: authentication.jwt.groupsClaim
         doc: Claim with a group or a list of them. The default is `groups`.
+      jwt-claim-values:
+        feature: jwt
+        type: claim-values
+        security: true
+        needs: jwt-secret
+        field: authentication.jwt.claimValues
+        doc: Tokens get 403 unless each of these claims has one of the values given for it.
+      jwt-allowed-emails:
+        feature: jwt
+        type: emails
+        security: true
+        needs: jwt-secret
+        field: authentication.jwt.allowedEmails
+        doc: Tokens get 403 unless their verified address is one of these, or is in an allowed domain.
+      jwt-allowed-domains:
+        feature: jwt
+        type: domains
+        security: true
+        needs: jwt-secret
+        field: authentication.jwt.allowedDomains
+        doc: Domains whose verified addresses are allowed. Subdomains are not included.
+      jwt-token-header:
+        feature: jwt
+        type: header
+        security: true
+        needs: jwt-secret
+        field: authentication.jwt.tokenHeader
+        doc: Header with the token, instead of `Authorization`. The prefix `Bearer` is optional there.
+      jwt-token-cookie:
+        feature: jwt
+        type: token
+        security: true
+        needs: jwt-secret
+        field: authentication.jwt.tokenCookie
+        doc: Cookie that may carry the token instead of the header.
 
 _policySchema:
-  authentication.jwt: {description: Bearer tokens. Set either secretRef or jwksURL.}
+  authentication.jwt: {description: Bearer tokens. Set providers or secretRef or jwksURL.}
+  authentication.jwt.providers:
+    items: {type: object, required: [name], properties: {name: {type: string}, audience: {type: string}}}
+  authentication.jwt.claimValues:
+    items: {type: object, required: [claim, value], properties: {claim: {type: string}, value: {type: string}}}
   authentication.jwt.secretRef:
     description: An immutable Secret in the policy's namespace. It has the entry pubkey.pem or jwks.json.
     required: [name]
@@ -155,82 +218,10 @@ templateSnippets:
         }
       -%%}
 
-  util-jwt-keys:
-    template: |
-      {%- import "util-annotation-references" for SecretData -%}
-      {%%
-        const URLNotAllowed = "the URL is not one of extraContext.jwt.allowedJWKSURLs. Ask the operator to add it"
-
-        var IsAllowedURL = func(url any) bool {
-          return toStringSlice(extraContext.jwt.allowedJWKSURLs) contains tostring(url)
-        }
-
-        var SecretKeys = func(a map[string]any) []map[string]string {
-          data, algorithm := SecretData(a, "jwt-secret"), tostring(a.settings["jwt-algorithm"])
-          return append(jwt_keys(data["pubkey.pem"], algorithm), jwt_keys(data["jwks.json"], algorithm)...)
-        }
-
-        // A route's step has room for 32 keys, and route-tokens.lua tries at most 8 for one token.
-        var LimitKeys = func(a map[string]any, source string, found []map[string]string) []map[string]string {
-          kept, unnamed := []map[string]string{}, 0
-          for key in found {
-            if key["id"] == "" {
-              unnamed++
-            }
-            if len(kept) < 32 and (key["id"] != "" or unnamed <= 8) {
-              kept = append(kept, key)
-            }
-          }
-          if surplus := len(found) - len(kept); surplus > 0 {
-            problem := sprintf("%d of the keys of %s are ignored, so their tokens get 401.", surplus, source)
-            recordEvent(a.object, "TooManyJWTKeys", problem + " Keep at most 32, and 8 without a kid.")
-          }
-          return kept
-        }
-
-        // Without keys, only this check fails. The object is valid, and `satisfy: any` may offer another way in.
-        var FetchedKeys = func(a map[string]any, source string) []map[string]string {
-          jwt, algorithm := extraContext.jwt, tostring(a.settings["jwt-algorithm"])
-          options := map[string]any{"interval": jwt.refreshInterval, "timeout": "10s", "redirects": jwt.allowedJWKSURLs}
-          document := http.KeySet(tostring(a.settings["jwt-jwks-url"]), options)
-          found := jwt_keys(document, algorithm)
-          problem := " has no usable key for " + algorithm + ". Check the algorithm."
-          if document == "" {
-            problem = " has not sent its keys yet. If this lasts, see the Events of the HAProxyTemplateConfig."
-          }
-          if not found and renderMode != "admission" {
-            recordEvent(a.object, "JWTKeysUnavailable", source + problem + " Requests that need a token get 503.")
-          }
-          return found
-        }
-
-        // The setting that supplies the keys, or "" if two contradict each other. A route's own overrides a default.
-        var KeySetting = func(a map[string]any) string {
-          byDistance := map[int][]string{}
-          for name in []string{"jwt-secret", "jwt-jwks-url"} | filter(each => a.settings[each]) {
-            distance := 1
-            if layer := a.sources[name].layer; not layer {
-              distance = 0
-            } else if layer == "extraContext.routeDefaults" {
-              distance = 2
-            }
-            byDistance[distance] = append(byDistance[distance], name)
-          }
-          for distance in seq(3) {
-            if names := byDistance[distance]; len(names) == 1 {
-              return names[0]
-            } else if names {
-              break
-            }
-          }
-          return ""
-        }
-      %%}
-
   route-guard-auth-300-jwt:
     template: |
       {%%-
-        if s["jwt-secret"] or s["jwt-jwks-url"] {
+        if s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"] {
           show render "route-jwt-check" inherit_context
         }
       -%%}
@@ -239,16 +230,26 @@ templateSnippets:
     template: |
       {%- import "util-annotation-references" for UnusableSecret -%}
       {%- import "util-annotations" for Report -%}
-      {%- import "util-jwt-keys" for FetchedKeys, IsAllowedURL, KeySetting, LimitKeys, SecretKeys, URLNotAllowed -%}
-      {%- import "util-route-token-keys" for JWT, JWTStep -%}
+      {%- import "util-jwt-keys" for FetchedKeys, IsAllowedURL, KeySettings, LimitKeys, SecretKeys, URLNotAllowed -%}
+      {%- import "util-jwt-providers" for ProviderProblem, TokenProviders -%}
+      {%- import "util-route-token-keys" for JWT, JWTStep, TokenProvider -%}
       {%%-
         a, source := guard.Context, ""
         var found []map[string]string
-        switch setting := KeySetting(a); {
-        case setting == "":
-          problem := "it contradicts " + a.sources["jwt-secret"].key + ". Remove one of the two"
-          Report(a, a.sources["jwt-jwks-url"], "InvalidAnnotationValue", problem, false)
+        var providers []TokenProvider
+        settings := KeySettings(a)
+        switch setting := settings[0]; {
+        case len(settings) > 1:
+          problem := "it contradicts " + a.sources[setting].key + ". Remove one of the two"
+          Report(a, a.sources[settings[1]], "InvalidAnnotationValue", problem, false)
           return
+        case setting == "jwt-providers":
+          if problem := ProviderProblem(s, guard.Namespace); problem != "" {
+            Report(a, a.sources[setting], "InvalidAnnotationValue", problem, false)
+            return
+          }
+          providers = TokenProviders(a, guard.Namespace)
+          source = "providers " + join(s[setting], ", ")
         case setting == "jwt-secret":
           source, found = "Secret " + s[setting], SecretKeys(a)
           if not found {
@@ -258,7 +259,7 @@ templateSnippets:
         case IsAllowedURL(s[setting]):
           // The query could hold a credential.
           source = split(s[setting], "?")[0]
-          found = FetchedKeys(a, source)
+          found = FetchedKeys(a, s[setting], s["jwt-algorithm"], false)
         default:
           Report(a, a.sources[setting], "AnnotationNotAllowed", URLNotAllowed, false)
           return
@@ -271,6 +272,15 @@ templateSnippets:
           }
           early = late
         }
+        const framing = `(?i):(host|connection|content-length|transfer-encoding|keep-alive|upgrade|te|trailer|expect)$`
+        forwarded := toStringSlice(s["jwt-forward-claims"])
+        for pair in forwarded | filter(each => regex_search(each, framing)) {
+          // The token is still checked, so the route stays open.
+          origin := merge(a.sources["jwt-forward-claims"], map[string]any{"security": false})
+          problem := toJSON(pair) + " names a header that HTTP reserves. Give that claim another header"
+          Report(a, origin, "InvalidAnnotationValue", problem, false)
+        }
+        domains := toStringSlice(s["jwt-allowed-domains"]) | map(each => "@" + each)
         show JWTStep(JWT{
           Algorithm: s["jwt-algorithm"],
           Keys: LimitKeys(a, source, found),
@@ -281,11 +291,16 @@ templateSnippets:
           Late: late,
           RequiredClaims: toStringSlice(s["jwt-required-claims"]),
           Scopes: toStringSlice(s["jwt-required-scopes"]),
-          ForwardedClaims: toStringSlice(s["jwt-forward-claims"]),
+          ForwardedClaims: forwarded | reject(each => regex_search(each, framing)),
           Groups: toStringSlice(s["jwt-allowed-groups"]),
           GroupsClaim: s["jwt-groups-claim"] | fallback("groups"),
           MetadataPath: guard.MetadataPath,
           JoinsLists: s["jwt-list-format"] == "commas",
+          Providers: providers,
+          ClaimValues: toStringSlice(s["jwt-claim-values"]),
+          Emails: append(domains, toStringSlice(s["jwt-allowed-emails"])...),
+          Header: s["jwt-token-header"],
+          Cookie: s["jwt-token-cookie"],
         })
       -%%}
 
@@ -295,8 +310,8 @@ templateSnippets:
       {%%-
         switch jwt := spec.authentication.jwt; {
         case isNil(jwt):
-        case isNil(jwt.secretRef) == isNil(jwt.jwksURL):
-          report("spec.authentication.jwt needs either secretRef or jwksURL")
+        case len([]any{jwt.providers, jwt.secretRef, jwt.jwksURL} | reject(each => isNil(each))) != 1:
+          report("spec.authentication.jwt needs exactly one of providers, secretRef or jwksURL")
         case jwt.jwksURL and not IsAllowedURL(jwt.jwksURL):
           report("spec.authentication.jwt.jwksURL: " + URLNotAllowed)
         case jwt.groupsClaim and not jwt.allowedGroups:
