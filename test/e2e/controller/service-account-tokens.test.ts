@@ -49,7 +49,7 @@ const statusOf = async (path, token) =>
 
 test("service account tokens pass a route that names the cluster's own API server", async () => {
   await cluster.open(await startRealPlane(addresses.api));
-  const common = { issuer: ISSUER, namespaces: ["default"] };
+  const common = { issuer: ISSUER, algorithm: "ES256", namespaces: ["default"] };
   const identityProviders = {
     own: { ...common, apiServer: true },
     remote: {
@@ -58,7 +58,7 @@ test("service account tokens pass a route that names the cluster's own API serve
       ca: cluster.plane.ca,
       tokenSecret: "default/reader",
     },
-    other: { ...common, issuer: "other", jwksURL: jwksUrl("/even"), algorithm: "ES256" },
+    other: { ...common, issuer: "other", jwksURL: jwksUrl("/even") },
   };
   const { config, libraries } = withBundledLibraries([], {
     ...EMPTY_CONFIG,

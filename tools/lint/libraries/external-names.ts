@@ -42,7 +42,7 @@ export const EXTERNAL_LUA_FIELDS: readonly string[] = [
   // Variables that NGINX snippets read.
   ...words("http_origin ssl_client_escaped_cert ssl_client_i_dn ssl_client_s_dn upstream_status"),
   // Members of a JWT.
-  ...words("alg aud crit email_verified iss kid"),
+  ...words("alg aud crit email_verified exp nbf iss kid"),
   // Keys that are computed: traits of steps, NGINX instructions, a route flag, a header and a backend.
   ...words("calls_service data_only edits_response enforced_by_rules prepares"),
   ...words("closed grpc internal limit_except proxy_pass"),

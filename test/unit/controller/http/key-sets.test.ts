@@ -33,7 +33,7 @@ function replica(options = {}) {
     keys: () => store.accepted.get(request.source)?.body.data,
     hasCandidate: () => sources.hasCandidate(store, request.source),
     /** Downloads and accepts the response. Returns the error, or else the keys. */
-    async refresh(response) {
+    refresh: async (response) => {
       server.routes["/keys"] = response;
       now += 300_000;
       sources.schedule(store);
