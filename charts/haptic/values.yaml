@@ -185,6 +185,12 @@ gatewayClass:
   # Defaults to haproxy-haptic.org/controller, or to ingressClass.controller if you changed that.
   controllerName: ""
 
+sharedAddress:
+  # Namespaces whose Gateways may share ports 80 and 443 with the Ingresses. Listing one turns the feature on.
+  namespaces: []
+  # The class of those Gateways. Defaults to the name of the GatewayClass with the suffix -shared.
+  className: ""
+
 haproxy:
   # Deployment or DaemonSet.
   kind: Deployment

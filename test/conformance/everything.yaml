@@ -18,3 +18,4 @@ rateLimit:
 cache:
   varnish: {enabled: true}
 networkPolicy: {enabled: true}
+sharedAddress: {namespaces: [default]}

@@ -15,5 +15,6 @@ classes:
     setting: gatewayClass.controllerName
     enabledSetting: gatewayClass.enabled
     nameSetting: gatewayClass.name
+    secondNameSetting: sharedAddress.className
     releaseLabels: {haproxy-haptic.org/managed-by: "*"}
     usedBy: {kind: Gateway, resource: gateways, field: spec.gatewayClassName}

@@ -151,6 +151,14 @@ templatingSettings:
       enabled: {{ .Values.gatewayClass.enabled }}
       name: {{ .Values.gatewayClass.name | default .Values.ingressClass.name | quote }}
       controllerName: {{ .Values.gatewayClass.controllerName | default $controller | quote }}
+    {{- if has "shared-address" .haptic.libraries }}
+    {{- $class := .Values.gatewayClass.name | default .Values.ingressClass.name }}
+    {{- $sharedClass := (.Values.sharedAddress).className | default (print $class "-shared") }}
+    {{- if eq $class $sharedClass }}{{ fail "sharedAddress.className is the name of the release's other GatewayClass. Choose another." }}{{ end }}
+    sharedAddress:
+      className: {{ quote $sharedClass }}
+      namespaces: {{ (.Values.sharedAddress).namespaces | default list | toJson }}
+    {{- end }}
     gateway:
       sidecarPorts:
         agent: {{ int $haproxy.agent.port }}

@@ -2,6 +2,9 @@
 {{- define "haptic.addLibraries" -}}
 {{- $catalog := (.Subcharts.libraries.Files.Get "libraries.yaml" | fromYaml).libraries -}}
 {{- $switches := default dict .Values.controller.templateLibraries -}}
+{{- if (.Values.sharedAddress).namespaces -}}
+  {{- $switches = mustMergeOverwrite (dict "sharedAddress" (dict "enabled" true)) $switches -}}
+{{- end -}}
 {{- $known := list -}}
 {{- $requiredBy := dict -}}
 {{- $enabled := list -}}

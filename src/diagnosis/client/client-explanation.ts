@@ -215,7 +215,8 @@ export async function explainForClient(
     sendRedirected(context, request, next),
   );
   const explanation = await assess(context, { request, explanation: { ...first, cause: loop ?? first.cause } });
-  const entry = first.listener.owner === undefined ? findBrokenEntry(subject.objects, request.port) : undefined;
+  const isOnReleaseAddress = first.listener.owner === undefined || ["http", "https"].includes(first.listener.frontend);
+  const entry = isOnReleaseAddress ? findBrokenEntry(subject.objects, request.port) : undefined;
   if (entry !== undefined) return withBrokenEntry(explanation, entry);
   if (destination === undefined) return { ...explanation, redirects };
   const { outcome, status, findings } = await assess(context, destination);

@@ -15,6 +15,7 @@ import { decodeRoute } from "../../common/route-format.ts";
 import { RouteData, type Step, stepsOfFlags } from "../route-maps/route-data.ts";
 import { listRules, type Rule } from "./rules.ts";
 import type { Observation, Probe, Sandbox } from "./sandbox.ts";
+import { gatewayOfServer } from "../route-maps/shared-hosts.ts";
 import { stepDescription } from "../route-maps/step-descriptions.ts";
 import { findPolicies, findStepSources, type RenderWith } from "./step-sources.ts";
 
@@ -128,6 +129,14 @@ function outcomeOf({ forwarded, status }: Observation, cause: Cause | undefined)
   return cause === undefined ? "passthrough" : "closed";
 }
 
+function describeInactive(object: string, hostServer: string | undefined): string {
+  const gateway = gatewayOfServer(hostServer);
+  if (gateway !== undefined && object.startsWith("Ingress ")) return `${gateway} serves the host on the shared address`;
+  if (hostServer === "Ingress" && /^(HTTP|GRPC)Route /.test(object))
+    return "Ingresses serve the host on the shared address";
+  return "it names the host, but none of its rules was considered on this listener";
+}
+
 export async function explain(
   { outcome, objects, facts, renderWith, locate }: Subject,
   sandbox: Sandbox,
@@ -135,7 +144,11 @@ export async function explain(
   probe: Probe,
 ): Promise<Explanation> {
   const trials: (Listener & { observed: Observation })[] = [];
-  for (const listener of listeners) trials.push({ ...listener, observed: await sandbox.send(listener.bind, probe) });
+  for (const listener of listeners) {
+    const observed = await sandbox.send(listener.bind, probe);
+    const owner = gatewayOfServer(observed.log.host_server);
+    trials.push({ ...listener, ...(owner !== undefined && { owner }), observed });
+  }
   trials.sort((a, b) => relevance(b.observed) - relevance(a.observed));
   const { bind, owner: listenerOwner, observed } = trials[0]!;
   const { log } = observed;
@@ -156,7 +169,7 @@ export async function explain(
   const inactive = mentions
     .map(nameOf)
     .filter((object) => !active.has(object))
-    .map((object) => ({ object, reason: "it names the host, but none of its rules was considered on this listener" }));
+    .map((object) => ({ object, reason: describeInactive(object, log.host_server) }));
 
   const name = data.podBackend(routeBackendOf(log) ?? "");
   const section = sandbox.config.backends.get(name);

@@ -49,6 +49,7 @@ export const STUB_HEADERS = { target: "haptic-explain-target", host: "haptic-exp
 export const VARIABLES = [
   "host",
   "host_match",
+  "host_server",
   "path",
   "path_match",
   "route_id",

@@ -1,6 +1,8 @@
 /** Finds the HAProxy binds that a URL's port leads to. */
 import { UsageError } from "../../common/errors.ts";
 import type { RenderResult } from "../../render/index.ts";
+import { RouteData } from "../route-maps/route-data.ts";
+import { listSharedGateways } from "../route-maps/shared-hosts.ts";
 import type { Bind } from "./isolate.ts";
 
 export interface Listener {
@@ -47,8 +49,11 @@ export function findListeners(
   // Custom templates may not say which Service port leads to which bind, so fall back to all binds for this scheme.
   if (found.length === 0 && port === (tls ? 443 : 80))
     found = binds.filter((bind) => bind.tls === tls && !/^stat(s|us)$/.test(bind.frontend)).map((bind) => ({ bind }));
-  if (gateway !== undefined)
-    found = found.filter(({ owner }) => owner?.endsWith(gateway.includes("/") ? ` ${gateway}` : `/${gateway}`));
+  if (gateway !== undefined) {
+    const isWanted = (name: string): boolean => name.endsWith(gateway.includes("/") ? ` ${gateway}` : `/${gateway}`);
+    const data = new RouteData(result.plan);
+    found = found.filter(({ owner, bind }) => (owner ? [owner] : listSharedGateways(data, bind.port)).some(isWanted));
+  }
   if (found.length > 0) return found.filter((each, i) => found.findIndex(({ bind }) => bind === each.bind) === i);
   if (gateway !== undefined) {
     const gateways = owned.map((each) => `${each.port} (${each.owner})`).join(", ");

@@ -22,6 +22,9 @@ const ROUTES = {
   LiteralPath: warns("Use a plain path, or turn on regular expressions for the Ingress."),
   RouteConflict: warns("Remove the host and path from one of the two objects."),
   HostReserved: fails("Use another host, or move the route to the namespace that owns the host."),
+  HostServedByIngress: warns("Hand the host over with the route's annotation gateway.haproxy-haptic.org/hand-over."),
+  HandOverPending: warns("Correct what the message reports. The Ingresses serve the host until then."),
+  HostHandedOver: warns("Delete the Ingress's rules for the host once you need no way back."),
   HostDefaultsConflict: warns("Move the host's settings to the Ingress that provides them."),
   ServiceNotFound: fails(CREATE_SERVICE),
   BackendNotFound: fails(CREATE_SERVICE),
@@ -60,6 +63,7 @@ export const UNUSABLE_SECRET = new Set(["CertificateNotFound", "InvalidCertifica
 
 const GATEWAY_API = {
   ParentNotFound: fails("Correct the name and namespace in spec.parentRefs, or create the Gateway."),
+  AddressNotShared: warns("Create a Gateway with another name for the shared address, or restore this one's class."),
   GatewayClassNotFound: fails("Correct the Gateway's spec.gatewayClassName, or create the class."),
   NoMatchingParent: fails("Correct the sectionName and port in parentRefs."),
   NoMatchingListenerHostname: fails(

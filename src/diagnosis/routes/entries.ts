@@ -3,7 +3,16 @@ import { isEncodedRoute } from "../../common/route-format.ts";
 import { baseName, type PlanFile, type RenderPlan } from "../../plan/index.ts";
 import { patternOf, type RouteData, type Step } from "../route-maps/route-data.ts";
 import { hostOfScope, readMapRoutes } from "../route-maps/map-routes.ts";
+import { serverOfSocket } from "../route-maps/shared-hosts.ts";
 import { forEachSliced, mapEntries } from "./plan-text.ts";
+
+interface ListenerEntry {
+  readonly port: number;
+  /** Absent on the shared address. */
+  readonly podPort?: number;
+  /** On the shared address, the key of its Gateway. */
+  readonly server?: string;
+}
 
 export interface RouteEntry {
   /** `*.example.com` for a wildcard, and "" for any host. */
@@ -13,7 +22,7 @@ export interface RouteEntry {
   readonly match: "prefix" | "exact" | "regex" | "key" | "stream";
   readonly conditions: readonly Step[];
   /** The Gateway listener that the route is attached to. Absent for routes on the ports that all hosts share. */
-  readonly listener?: { readonly port: number; readonly podPort: number } | undefined;
+  readonly listener?: ListenerEntry | undefined;
   /** An encoded route, or the name of a backend. */
   readonly value: string;
 }
@@ -27,7 +36,9 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
     await forEachSliced(read(name), ({ key, value }) => {
       const [host = "", parent = ""] = key.split("|");
       const [, id, port] = /^([\da-f]{24}):(\d+):/.exec(value) ?? [];
-      if (id !== undefined) listeners.set(id, { port: Number(port), podPort: Number(parent) });
+      const server = serverOfSocket(parent);
+      const socket = server === undefined ? { podPort: Number(parent) } : { server };
+      if (id !== undefined) listeners.set(id, { port: Number(port), ...socket });
       else if (isEncodedRoute(value)) streams.push([hostOfScope(host), parent, value]);
     });
   for (const [host, id, value] of streams)
@@ -50,7 +61,15 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
   await forEachSliced(read("path-regex"), ({ key: path, value }) => {
     entries.push({ host: "", path, match: "regex", conditions: [], value });
   });
-  return entries;
+
+  // On the shared address, the maps also have the routes that wait for a host or have handed it over.
+  const servers = new Map<string, string>();
+  for (const name of ["shared-hosts", "shared-challenges"])
+    await forEachSliced(read(name), ({ key, value }) => void servers.set(key, value));
+  return entries.filter(({ host, path, listener }) => {
+    const own = listener === undefined ? "Ingress" : listener.server;
+    return own === undefined || (servers.get(host + path) ?? servers.get(host) ?? own) === own;
+  });
 }
 
 /** A host, a path or both. Other keys are not shown, because they could be tokens. */

@@ -6,7 +6,8 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { WebSocketServer } from "ws";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
-import { endpointSlice, ingress, secret, startBackend, workload } from "../../libraries/harness/index.ts";
+import { solverIngress, solverRoute } from "../../libraries/acme/solvers.ts";
+import { endpointSlice, secret, startBackend } from "../../libraries/harness/index.ts";
 import { xdsProtosPython } from "../../parts/xds-protos.ts";
 
 /** Stands in for a public CA, which curl trusts by default. */
@@ -114,11 +115,13 @@ export async function createDependents(
     ];
   }
   if (annotations?.["cert-manager.io/cluster-issuer"] === undefined) return [];
-  const [{ hosts, secretName }] = spec.tls;
+  const secure = spec.listeners?.find(({ tls }) => tls !== undefined);
+  const host = secure?.hostname ?? spec.tls[0].hosts[0];
+  const secretName = secure?.tls.certificateRefs[0].name ?? spec.tls[0].secretName;
   const solver = `${name}-solver`;
+  const challenge = { host, token: "TOKEN", pod: await startBackend(solver) };
   return [
-    secret(secretName, await publicAuthority.issue(hosts, "server")),
-    ...workload(await startBackend(solver)),
-    ingress(solver, { [`~${hosts[0]}/.well-known/acme-challenge/TOKEN`]: solver }),
+    secret(secretName, await publicAuthority.issue([host], "server")),
+    ...(kind === "Ingress" ? solverIngress(challenge, "default") : solverRoute(challenge, "default", spec.parentRef ?? { name })),
   ];
 }

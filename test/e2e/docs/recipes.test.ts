@@ -73,7 +73,8 @@ function formatCurlConfig(objects, rendered, address: string): string {
   const gatewayRules = objects
     .filter(({ kind }) => kind.endsWith("Route"))
     .flatMap(({ spec: { hostnames, parentRefs } }) => {
-      const { name } = parentRefs[0];
+      const set = objects.find(({ kind, metadata }) => kind === "ListenerSet" && metadata.name === parentRefs[0].name);
+      const { name } = set?.spec.parentRef ?? parentRefs[0];
       const { spec } = objects.find(({ kind, metadata }) => kind === "Gateway" && metadata.name === name);
       return spec.listeners.map(({ port }) => `${hostnames[0]}:${port}:${address}:${podPort(rendered, port, name)}`);
     });

@@ -42,6 +42,8 @@ export interface SystemOptions {
   readonly reloadIntervalMs?: number;
   /** How long `withChecksHeld` blocks one check at most. */
   readonly holdSeconds?: number;
+  /** Bundled libraries besides the default ones. */
+  readonly libraries?: readonly string[];
   readonly extraContext?: object;
   /** Further options of every controller. */
   readonly controller?: object;
@@ -96,7 +98,7 @@ export class System {
       templatingSettings: { extraContext: { jwt: JWT_SETTINGS, ...signInContext, ...this.#options.extraContext } },
     };
     const own = { ...EMPTY_CONFIG, metadata: { name: CONFIG.name, namespace: "default" }, spec };
-    const { config, libraries } = withBundledLibraries([], own);
+    const { config, libraries } = withBundledLibraries(this.#options.libraries ?? [], own);
     const withoutTests = (object) => ({ ...object, spec: { ...object.spec, validationTests: undefined } });
     this.put(...libraries.map(({ object }) => withoutTests(object)), config);
   }

@@ -63,15 +63,16 @@ export async function startBackend(
   return { name, address, port, server, requests };
 }
 
-/** Responds to every query with the A record 127.0.0.1. */
-export async function startDns(): Promise<string> {
+/** Responds to every query with an A record for this address. */
+export async function startDns(address = "127.0.0.1"): Promise<string> {
   const socket = createSocket("udp4", (query, peer) => {
     const question = query.subarray(12, query.indexOf(0, 12) + 5);
     const [header, answer] = [
       Buffer.from("81800001000100000000", "hex"),
-      Buffer.from("c00c000100010000003c00047f000001", "hex"),
+      Buffer.from("c00c000100010000003c0004", "hex"),
     ];
-    socket.send([query.subarray(0, 2), header, question, answer], peer.port, peer.address);
+    const data = Buffer.from(address.split(".").map(Number));
+    socket.send([query.subarray(0, 2), header, question, answer, data], peer.port, peer.address);
   });
   await once(socket.bind(0, "127.0.0.1").unref(), "listening");
   return `127.0.0.1:${socket.address().port}`;

@@ -65,6 +65,7 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
     send(address, { host, ...(more.tls === undefined && { port: portOf(host) }), ...more });
   return {
     ...pod,
+    address,
     libraries,
     portOf,
     get,

@@ -6,9 +6,10 @@ import * as assert from "uvu/assert";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { native } from "../annotations/fixtures.ts";
 import { filter, rule } from "../gateway/objects.ts";
+import { handingOver, sharedParent, withSharedAddress } from "../gateway/shared-objects.ts";
 import { ingress, startBackend, explainedSuite, workload } from "../harness/index.ts";
 import { policy, routeTarget } from "../policies/fixtures.ts";
-import { annotated, httpRoute, onBothApis, site, withEdge } from "./site.ts";
+import { annotated, clientOf, httpRoute, onBothApis, site, withEdge } from "./site.ts";
 
 const GUARDS = [{ "allowlist-source-range": "10.0.0.0/8" }, { "require-headers": "X-Never" }];
 /** The same guards as fields of a policy. */
@@ -122,19 +123,23 @@ const published = [
 
 const web = await startBackend("web");
 
-explainedSuite(
-  "spellings",
-  (version) =>
-    withEdge({ version }).put(
-      workload(web),
-      published,
-      ...hosts.map((each, number) => [
-        site(`h${number}`),
-        ...each.map((one, index) => objectsOf(one, `h${number}.test`, `h${number}-${index}`)),
-      ]),
-    ),
-  (test) => {
-    onBothApis(test)(
+const objects = [
+  ...published,
+  ...hosts.flatMap((each, number) => [
+    site(`h${number}`),
+    ...each.map((one, index) => objectsOf(one, `h${number}.test`, `h${number}-${index}`)),
+  ]),
+].flat();
+
+/** Hands a host over. Its Ingresses lose their guards, so a request that reached them would show. */
+function onSharedAddress(object) {
+  if (object.kind === "Ingress") return annotated(object, {});
+  if (object.kind !== "HTTPRoute") return object;
+  return handingOver({ ...object, spec: { ...object.spec, parentRefs: [sharedParent] } });
+}
+
+function defineTests(test) {
+    test(
       "no randomly generated encoding of an access-controlled path lets an unauthorized request reach a backend pod",
       async (get) => {
         const counts = { served: 0, guarded: 0, ambiguous: 0 };
@@ -155,7 +160,7 @@ explainedSuite(
       },
     );
 
-    onBothApis(test)(
+    test(
       "no random path traversal reaches a pod outside the route's path prefix or its rewrite target",
       async (get) => {
         for (const [start, prefix] of Object.entries({ "public/public": "/public/", "rewritten/img": "/static/" })) {
@@ -173,7 +178,7 @@ explainedSuite(
       },
     );
 
-    onBothApis(test)(
+    test(
       "an unauthorized request for the unencoded path of an access-controlled route reaches no pod",
       async (get) => {
         for (const [number, each] of hosts.entries())
@@ -181,5 +186,12 @@ explainedSuite(
             assert.is((await get(`h${number}${path}${match === "regex" ? "/zz" : ""}`)).echo, undefined, path);
       },
     );
-  },
+}
+
+explainedSuite("spellings", (version) => withEdge({ version }).put(workload(web), objects), (test) => defineTests(onBothApis(test)));
+
+explainedSuite(
+  "spellings on the shared address",
+  (version) => withSharedAddress({ version, libraries: ["nginx-ingress"] }).put(workload(web), objects.map(onSharedAddress)),
+  (test) => defineTests((name, run) => test(`${name} (shared address)`, (context) => run(clientOf(context, "Ingress")))),
 );

@@ -25,6 +25,7 @@ export const PARTS = [
   "oauth2-proxy",
   "actionlint",
   "registry",
+  "pebble",
 ] as const;
 export type Part = (typeof PARTS)[number];
 

@@ -6,6 +6,7 @@ import { installableVersions, locateHaproxy } from "../../../src/haproxy/index.t
 import { provideAioquic } from "../../parts/aioquic.ts";
 import { provideCoraza } from "../../parts/coraza.ts";
 import { provideNginx } from "../../parts/nginx.ts";
+import { providePebble } from "../../parts/pebble.ts";
 import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
 import { provideNode } from "../../parts/real-node.ts";
 import { provideRegistry } from "../../parts/registry.ts";
@@ -64,6 +65,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     coraza: () => provideCoraza(console.log),
     varnish: () => provideVarnish(console.log),
     nginx: () => provideNginx(console.log),
+    pebble: () => providePebble(console.log),
     registry: () => provideRegistry(console.log),
     aioquic: () => provideAioquic(console.log),
     "xds-protos": () => provideXdsProtos(console.log),

@@ -88,6 +88,10 @@ libraries:
     valuesKey: nodeAddresses
     enabled: false
     requires: [base]
+  - name: shared-address
+    valuesKey: sharedAddress
+    enabled: false
+    requires: [ingress, gateway]
   - name: governance
     valuesKey: governance
     enabled: false

@@ -20,6 +20,8 @@ interface ClassRule extends Reference {
   readonly setting: string;
   readonly enabledSetting?: string;
   readonly nameSetting: string;
+  /** Names another class of the release, whatever `enabledSetting` says. */
+  readonly secondNameSetting?: string;
   readonly releaseLabels: Readonly<Record<string, string>>;
   readonly defaultAnnotation?: string;
   readonly usedBy: Reference;
@@ -35,11 +37,11 @@ function* checkOwners(
   rule: ClassRule,
   classes: readonly KubeObject[],
   controller: string,
-  ownName: unknown,
+  ownNames: readonly unknown[],
 ): Generator<Finding> {
   const { kind, field, usedBy } = rule;
   for (const each of classes.filter((candidate) => isOfRelease(candidate, rule))) {
-    const [isOwn, named] = [each.metadata.name === ownName, String(fieldOf(each, field))];
+    const [isOwn, named] = [ownNames.includes(each.metadata.name), String(fieldOf(each, field))];
     if (!isOwn && named === controller)
       yield error(
         "ClassOfAnotherRelease",
@@ -77,8 +79,9 @@ export async function* checkClasses(release: Release): AsyncGenerator<Finding> {
     const ours = classes.filter((each) => fieldOf(each, field) === controller);
     const isEnabled = enabledSetting === undefined || settingAt(settings, enabledSetting) !== false;
     const ownName = isEnabled ? settingAt(settings, rule.nameSetting) : undefined;
+    const secondName = rule.secondNameSetting && settingAt(settings, rule.secondNameSetting);
     const isChecked = settingAt(settings, "classCheck.enabled") === true;
-    const conflicts = isChecked ? [...checkOwners(rule, classes, controller, ownName)] : [];
+    const conflicts = isChecked ? [...checkOwners(rule, classes, controller, [ownName, secondName])] : [];
     yield* conflicts;
     if (ours.length === 0 && conflicts.length === 0 && isEnabled)
       yield warning(

@@ -41,7 +41,8 @@ export class TestedSystem extends System {
 
   constructor(version: HaproxyVersion, options: SystemOptions) {
     const start = Date.now();
-    super({ version, now: () => start, ...options });
+    const extraContext = { sharedAddress: { namespaces: ["mover"] } };
+    super({ version, now: () => start, libraries: ["shared-address"], extraContext, ...options });
   }
 
   async hasPendingReload(): Promise<boolean> {

@@ -6,6 +6,7 @@ import { clusterObjects, gateway, ingress, workload } from "../objects.ts";
 import { describeViolations } from "./check.ts";
 import { conditionObjects, CONDITIONS, type Edits, type Round, ROUNDS } from "./conditions.ts";
 import { type Pick, SITE_EDITS, type Steps, VAULT_EDITS } from "./edits.ts";
+import { Mover } from "./mover.ts";
 import { probe, type Probe, probesOf } from "./probes.ts";
 import { Recording, TestedSystem } from "./recording.ts";
 import { type Answers, replay } from "./reference.ts";
@@ -28,7 +29,7 @@ function shuffle<T>(items: readonly T[], pick: Pick): T[] {
 }
 
 /** Runs an edit, and writes the site's changed objects after each of its steps. Deletions come last. */
-async function applyEdit(recording: Recording, site: Site | Vault, cause: string, steps: Steps, pick: Pick) {
+async function applyEdit(recording: Recording, site: Site | Vault | Mover, cause: string, steps: Steps, pick: Pick) {
   // A pod whose agent is down gets no change before the round ends.
   const isDelayed = recording.conditions.includes("lag");
   const snapshot = () => new Map(site.objects().map((object) => [keyOf(object), JSON.stringify(object)]));
@@ -46,8 +47,14 @@ async function applyEdit(recording: Recording, site: Site | Vault, cause: string
   }
 }
 
-/** Makes different kinds of edit, each on a random site, under one of the round's choices of conditions. */
-async function runRound(recording: Recording, sites: readonly Site[], vault: Vault, round: Round, pick: Pick) {
+interface Tenants {
+  readonly sites: readonly Site[];
+  readonly vault: Vault;
+  readonly mover: Mover;
+}
+
+/** Makes different kinds of edit on random sites, and moves a host, under one of the round's choices of conditions. */
+async function runRound(recording: Recording, { sites, vault, mover }: Tenants, round: Round, pick: Pick) {
   const names = pick(round.choices);
   const edits = shuffle(Object.entries({ ...SITE_EDITS, ...VAULT_EDITS }), pick).slice(0, round.edits);
   const { system } = recording;
@@ -62,6 +69,7 @@ async function runRound(recording: Recording, sites: readonly Site[], vault: Vau
       const site = cause in VAULT_EDITS ? vault : pick(sites);
       await applyEdit(recording, site, cause, edit(site, pick), pick);
     }
+    await applyEdit(recording, mover, "moveHost", mover.move(pick), pick);
   };
   recording.conditions = names;
   await withConditions(0, []);
@@ -84,10 +92,11 @@ export async function runTransitions(seed: number, version: HaproxyVersion): Pro
   const sites = [await Site.start("ann", "ingress"), await Site.start("bob", "gateway")];
   sites.push(await Site.start("cat", pick(["ingress", "gateway"])));
   const vault = await Vault.start();
+  const mover = new Mover(await Workloads.start("mover"));
   const objects = [
     ...(await clusterObjects()),
     gateway(sites.map(({ name }) => name)),
-    ...[...sites, vault, await Workloads.start("late")].flatMap((site) => site.objects()),
+    ...[...sites, vault, mover, await Workloads.start("late")].flatMap((site) => site.objects()),
     ...conditionObjects(),
     ...workload("marker"),
     ingress("marker", "site", ["/"]),
@@ -103,11 +112,12 @@ export async function runTransitions(seed: number, version: HaproxyVersion): Pro
     probes = [
       ...sites.flatMap((site) => probesOf(site, port)),
       ...vault.probes(await system.gatewayPort(vault.name)),
+      ...mover.probes(),
       probe("late", "late.test/", [], 0),
     ];
     await recording.settle();
     recording.startClients(probes);
-    for (const round of shuffle(ROUNDS, pick)) await runRound(recording, sites, vault, round, pick);
+    for (const round of shuffle(ROUNDS, pick)) await runRound(recording, { sites, vault, mover }, round, pick);
     logs = system.pods.map(({ logFile }) => readFileSync(logFile, "utf8"));
   } finally {
     await recording.stopClients();

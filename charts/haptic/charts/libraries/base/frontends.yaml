@@ -31,7 +31,9 @@ templateSnippets:
       {{ render "frontend-connection" }}
           http-request set-var(txn.listener_port) int({{ extraContext.publicPorts.http }})
       {{ render "frontend-request" }}
+      {{- on_own_lines(render_glob "frontend-before-routing-*") }}
       {{ render "frontend-routing" }}
+      {{- on_own_lines(render_glob "frontend-after-routing-*") }}
       {{ render "frontend-dispatch" }}
 
   # Binds whose name starts with "quic" or is "internal" are not behind the load balancer's PROXY protocol.

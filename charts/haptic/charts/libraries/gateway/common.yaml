@@ -4,6 +4,7 @@ templateSnippets:
     template: |
       {%%
         const Group = "gateway.networking.k8s.io"
+        const SharedClassLabel = "haproxy-haptic.org/shared-address"
 
         // The reason and message of a false condition. nil stands for no problem.
         var Problem = func(reason string, message string) any {
@@ -38,9 +39,17 @@ templateSnippets:
           return ref.Kind + "/" + ref.Namespace + "/" + ref.Name
         }
 
+        // "" without the shared-address library.
+        var SharedClassName = func() string {
+          return extraContext | dig_string("", "sharedAddress", "className")
+        }
+
         var IsOurs = func(gateway any) bool {
           var class any = resources.gatewayClasses.GetSingle(tostring(gateway.spec.gatewayClassName))
           // The controller creates its own class again at once, so deleting it must not interrupt traffic.
+          if isNil(class) and gateway.spec.gatewayClassName and gateway.spec.gatewayClassName == SharedClassName() {
+            return true
+          }
           if isNil(class) and extraContext.gatewayClass.enabled {
             return gateway.spec.gatewayClassName == extraContext.gatewayClass.name
           }

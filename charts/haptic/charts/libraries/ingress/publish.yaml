@@ -43,6 +43,7 @@ templateSnippets:
           if hostKey != "" {
             MapEntry("host.map", hostKey, hostKey, rank)
           }
+          _ = render_glob "ingress-published-*" inherit_context
           cell, key := "path-prefix.map", hostKey + pathKey(route.Match, path)
           if route.Match == "exact" {
             cell = "path-exact.map"

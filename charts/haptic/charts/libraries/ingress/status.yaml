@@ -28,12 +28,30 @@ templateSnippets:
         }
       -%%}
 
+  util-ingress-addresses:
+    template: |
+      {%%
+        var IngressAddresses = func() []any {
+          addresses := toSlice(extraContext.statusAddresses)
+          if not addresses and templateSnippets contains "routes-050-node-addresses" {
+            addresses = toSlice(sort_strings(shared.SelectValues("routes", "node-addresses")))
+          } else if not addresses {
+            addresses = shared.SelectValues("route-inputs", "ingress-addresses")
+          }
+          if not addresses {
+            addresses = toSlice(extraContext.fallbackAddresses)
+          }
+          return addresses
+        }
+      %%}
+
   ingress-conflicts:
     template: |
+      {%- import "util-ingress-certificate-cell" for CertificateCell -%}
       {%- import "util-route" for ReadRoute -%}
       {%%
         var ReportConflict = func(ingress resources.ingresses.T, claim any, winner string) {
-          if claim.cell == "certificates.list" {
+          if claim.cell == CertificateCell() {
             message := "An older TLS entry already provides the certificate for %s. Remove one of the two."
             recordEvent(ingress, "CertificateConflict", sprintf(message, toJSON(claim.key)))
             return
@@ -62,6 +80,7 @@ templateSnippets:
       effects: [recordEvent, statusPatch]
     template: |
       {%- import "ingress-conflicts" for ReportConflict -%}
+      {%- import "util-ingress-addresses" for IngressAddresses -%}
       {%- import "util-names" for IsIP -%}
       {%%-
         claims, served := shared.Select("routes", "ingress-claims", item.metadata.namespace + "/" + item.metadata.name)
@@ -74,17 +93,8 @@ templateSnippets:
           }
         }
 
-        addresses := toSlice(extraContext.statusAddresses)
-        if not addresses and templateSnippets contains "routes-050-node-addresses" {
-          addresses = toSlice(sort_strings(shared.SelectValues("routes", "node-addresses")))
-        } else if not addresses {
-          addresses = shared.SelectValues("route-inputs", "ingress-addresses")
-        }
-        if not addresses {
-          addresses = toSlice(extraContext.fallbackAddresses)
-        }
         entries := []any{}
-        for _, address := range addresses {
+        for _, address := range IngressAddresses() {
           if IsIP(address) {
             entries = append(entries, map[string]any{"ip": address})
           } else {

@@ -1,8 +1,29 @@
 templateSnippets:
+  util-ingress-certificate-cell:
+    template: |
+      {%%
+        // The shared-address library passes on the certificates of the hosts that no Gateway serves.
+        var CertificateCell = func() string {
+          if templateSnippets contains "ssl-certificates-500-shared-address" {
+            return "ingress-certificates"
+          }
+          return "certificates.list"
+        }
+
+        var ClaimCertificates = func(ingress any, host string, rank string, lines string) {
+          shared.PublishRanked(CertificateCell(), host, rank, lines)
+          if CertificateCell() != "certificates.list" {
+            cell := join_key("/", "certificate-hosts/Ingress", ingress.metadata.namespace, ingress.metadata.name)
+            shared.Publish(cell, host, host)
+          }
+        }
+      %%}
+
   ingress-certificates:
     template: |
       {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-certificates" -%}
+      {%- import "util-ingress-certificate-cell" for CertificateCell, ClaimCertificates -%}
       {%- import "util-names" for IsHostname -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
       {%%
@@ -90,7 +111,7 @@ templateSnippets:
               _ = render_glob "ingress-tls-*" inherit_context
               lines += CertificateLine(certificate, host, tls.options, variant)
             }
-            shared.PublishRanked("certificates.list", host, rank, lines)
+            ClaimCertificates(ingress, host, rank, lines)
             return lines
           }
 
@@ -103,7 +124,7 @@ templateSnippets:
               continue
             }
             warnOfOtherHost(ingress, host, selected[0], byHost)
-            claims = append(claims, map[string]any{"cell": "certificates.list", "key": host, "line": lines})
+            claims = append(claims, map[string]any{"cell": CertificateCell(), "key": host, "line": lines})
             if len(selected) < len(unique(listed | map(each => each.PEM))) {
               problem := "spec.tls has certificates for " + toJSON(host) + " that are not served."
               recordEvent(ingress, "CertificateConflict", problem + " List one matching certificate per key algorithm.")

@@ -24,5 +24,8 @@ templateSnippets:
           acl health_check path -- {{ Quote(path) }}
           acl on_gateway var(txn.matcher) -m str gateway
           http-request return status 200 if health_check !on_gateway !{ var(txn.host_match) -m len gt 0 }
-          http-request return status 200 if health_check !routed { var(txn.host) -m reg '^[0-9.]+$|:' }
+          acl names_address var(txn.host) -m reg '^[0-9.]+$|:'
+          http-request return status 200 if health_check names_address !routed
+          # A route for all hosts must not take the probes of the shared address.
+          http-request return status 200 if health_check names_address { var(txn.host_server) -m beg Gateway/ }
       {% end %}

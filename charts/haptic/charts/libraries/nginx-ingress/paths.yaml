@@ -74,7 +74,7 @@ templateSnippets:
     template: |
       {# Only an encoded ASCII character can change the route. #}
           {% isEncoded := "{ var(txn.ambiguous_path) -m found } { var(txn.path) -m reg '%(?!20)[2-7]' }" %}
-          http-request lua.nginx_route_decoded if {{ isEncoded }}
+          http-request lua.nginx_route_decoded if {{ isEncoded }} !{ var(txn.matcher) -m found }
 
   annotation-policy-710-nginx-rewrite:
     template: |

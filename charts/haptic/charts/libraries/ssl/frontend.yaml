@@ -29,7 +29,9 @@ templateSnippets:
       {%- import "util-certificates" for LoadCertificate -%}
       {%- import "util-stapling" for StaplingOption -%}
       {%%-
-        lines := incremental_ranked_text_fragment("routes", "certificates.list")
+        crtList := map[string]string{"lines": incremental_ranked_text_fragment("routes", "certificates.list")}
+        _ = render_glob "ssl-certificates-*" inherit_context
+        lines := crtList["lines"]
         standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
         if standard.Reason == "" {
           line := fileRegistry.Register("cert", "default.pem", standard.PEM)
@@ -79,7 +81,9 @@ templateSnippets:
       {{ render "frontend-connection" }}
           http-request set-var(txn.listener_port) int({{ extraContext.publicPorts.https }})
       {{ render "frontend-request" }}
+      {{- on_own_lines(render_glob "frontend-before-routing-*") }}
       {{ render "frontend-routing" }}
+      {{- on_own_lines(render_glob "frontend-after-routing-*") }}
       {% if acceptsUntrusted %}
           # The handshake accepts an untrusted certificate, so that a route can answer it with its error page.
           acl checks_certificate var(txn.path_match),field(4,:) -m sub ,client-certificate,

@@ -49,15 +49,15 @@ templateSnippets:
           tcp-request session set-var(sess.gateway_port) so_name,field(-1,-)
       {% end %}
 
-      {# Sets a variable to the entry of the most specific hostname below `parent`. #}
-      {% macro LookUpHost(rule string, variable string, host string, parent string) %}
+      {# Sets a variable to the entry of the most specific hostname below `parent`. `only` is "" or " ACL". #}
+      {% macro LookUpHost(rule string, variable string, host string, parent string, only string) %}
           {% set := sprintf("%s set-var(%s) %s,concat(|,%s)", rule, variable, host, parent) %}
-          {{ set }},map_str({{ MapPath("gateway-hosts") }})
-          {{ set }},map_end({{ MapPath("gateway-wildcards") }}) unless { var({{ variable }}) -m found }
+          {{ set }},map_str({{ MapPath("gateway-hosts") }}){% if only %} if{{ only }}{% end %}
+          {{ set }},map_end({{ MapPath("gateway-wildcards") }}) if{{ only }} !{ var({{ variable }}) -m found }
       {%- end %}
 
       {% macro SelectListener(rule string) %}
-      {{ LookUpHost(rule, "txn.gateway_listener", "var(txn.host,-)", "sess.gateway_port") }}
+      {{ LookUpHost(rule, "txn.gateway_listener", "var(txn.host,-)", "sess.gateway_port", "") }}
           {{ rule }} set-var(txn.gateway_listener_id) var(txn.gateway_listener),field(1,:)
       {%- end %}
 
@@ -77,8 +77,25 @@ templateSnippets:
           http-request deny deny_status 503 if has_unchecked_cas !has_loaded_cas
       {%- end %}
 
+      {# Sets txn.path_match for the listener in txn.gateway_listener_id. #}
+      {% macro MatchRoute(only string) %}
+      {{ LookUpHost("http-request", "txn.gateway_scope", "var(txn.host,-)", "txn.gateway_listener_id", only) }}
+          {% paths, match := MapPath("gateway-paths"), "http-request set-var(txn.path_match)" %}
+          {% exact := "str(=),concat(,txn.gateway_scope),concat(,txn.path)" %}
+          {% prefix := "var(txn.gateway_scope),concat(,txn.path,/)" %}
+          {% const needsLua = "BACKEND:internal_error:unmatched" -%}
+          acl routed var(txn.path_match) -m found
+          {{ match }} {{ exact }},regsub(^,grpc|),map_str({{ paths }}) if{{ only }} grpc
+          {{ match }} {{ exact }},map_str({{ paths }}) if{{ only }} !routed
+          {% longest := prefix + ",map_beg_key(" + paths + ")" %}
+          {{ match }} {{ longest }},regsub(^,grpc|),map_str({{ paths }}) if{{ only }} grpc !routed
+          {{ match }} {{ prefix }},map_beg({{ paths }}) if{{ only }} !routed
+          {{ match }} str({{ needsLua }}) if{{ only }} !routed { var(txn.gateway_scope) -m found }
+          http-request lua.gateway_match if{{ only }} { var(txn.path_match) -m str {{ needsLua }} }
+      {%- end %}
+
       {% macro RouteStream() %}
-      {{ LookUpHost("tcp-request content", "txn.path_match", "var(txn.host,-)", "txn.gateway_listener_id") }}
+      {{ LookUpHost("tcp-request content", "txn.path_match", "var(txn.host,-)", "txn.gateway_listener_id", "") }}
           acl has_steps var(txn.policy) -m found
           tcp-request content set-var(txn.backend_name) var(txn.path_match),field(2,:)
           tcp-request content set-var(txn.route_id) var(txn.path_match),field(3,:)
@@ -120,23 +137,12 @@ templateSnippets:
           http-request deny deny_status 503 if {{ AwaitsTLS }}
       {{ CheckClientCAs() }}
           # A connection that was opened for one listener must not carry requests for another.
-      {{ LookUpHost("http-request", "txn.gateway_sni_listener", "ssl_fc_sni,lower", "sess.gateway_port") }}
+      {{ LookUpHost("http-request", "txn.gateway_sni_listener", "ssl_fc_sni,lower", "sess.gateway_port", "") }}
           acl has_listener var(txn.gateway_listener) -m found
           acl same_listener var(txn.gateway_sni_listener),field(1,:),strcmp(txn.gateway_listener_id) eq 0
           http-request return status 421 if { var(txn.gateway_sni_listener) -m found } has_listener !same_listener
-      {{ LookUpHost("http-request", "txn.gateway_scope", "var(txn.host,-)", "txn.gateway_listener_id") }}
-          {% paths, match := MapPath("gateway-paths"), "http-request set-var(txn.path_match)" %}
-          {% exact := "str(=),concat(,txn.gateway_scope),concat(,txn.path)" %}
-          {% prefix := "var(txn.gateway_scope),concat(,txn.path,/)" %}
-          {% const needsLua = "BACKEND:internal_error:unmatched" -%}
-          acl routed var(txn.path_match) -m found
           http-request set-var(txn.matcher) str(gateway)
-          {{ match }} {{ exact }},regsub(^,grpc|),map_str({{ paths }}) if grpc
-          {{ match }} {{ exact }},map_str({{ paths }}) if !routed
-          {{ match }} {{ prefix }},map_beg_key({{ paths }}),regsub(^,grpc|),map_str({{ paths }}) if grpc !routed
-          {{ match }} {{ prefix }},map_beg({{ paths }}) if !routed
-          {{ match }} str({{ needsLua }}) if !routed { var(txn.gateway_scope) -m found }
-          http-request lua.gateway_match if { var(txn.path_match) -m str {{ needsLua }} }
+      {{ MatchRoute("") }}
       {{ render "frontend-dispatch" }}
       {% end %}
 

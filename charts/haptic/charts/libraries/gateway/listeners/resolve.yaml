@@ -108,6 +108,7 @@ templateSnippets:
       {%- import "util-gateway-certificates" for ResolveCertificate -%}
       {%- import "util-gateway-conflicts" -%}
       {%- import "util-gateway-ports" for PodPort -%}
+      {%- import "util-gateway-shared-address" for SharedGatewayProblem, SharedListenerProblem, SharesAddress -%}
       {%- import "util-serve-certificate" for RegisterCertificate -%}
       {%%-
         var object any = item
@@ -115,6 +116,10 @@ templateSnippets:
           return
         }
         gateway := map[string]any{"key": ObjectKey(object), "rejected": GatewayProblem(object)}
+        if SharesAddress(object) {
+          gateway["isShared"], gateway["rejected"] = true, SharedGatewayProblem(object)
+          gateway["created"] = object | dig_string("9999", "metadata", "creationTimestamp")
+        }
         if ref := object.spec.tls.backend.clientCertificateRef; ref {
           if certificate, problem := ResolveCertificate(object, ref, "InvalidClientCertificateRef"); problem {
             gateway["unresolved"] = problem
@@ -124,8 +129,12 @@ templateSnippets:
         }
 
         allocate := func(listener map[string]any) {
-          listener["podPort"] = PodPort(object, listener.port)
-          if listener.podPort == 0 {
+          if gateway.isShared {
+            listener["rejected"] = fallback(SharedListenerProblem(listener), listener.rejected)
+          } else {
+            listener["podPort"] = PodPort(object, listener.port)
+          }
+          if not gateway.isShared and listener.podPort == 0 {
             message := "The HAProxy pods have no free port for this listener within extraContext.gateway.podPorts"
             listener["rejected"] = Problem("PortUnavailable", message)
           } else if gateway.rejected {
@@ -149,6 +158,14 @@ templateSnippets:
           parents = append(parents, merge(owner, map[string]any{"gateway": gateway, "listeners": listeners}))
         }
         MarkOverlaps(taken)
+        if object.metadata.annotations["gateway.haproxy-haptic.org/listener-set-challenges"] == "true" {
+          // Only one listener can have a hostname on port 443, so that port decides whose host it is.
+          for _, listener := range taken {
+            if listener.mode == "HTTPS" and listener.port == 443 {
+              shared.Publish("https-namespaces", gateway.key + " " + listener.hostname, split(listener.parent, "/")[1])
+            }
+          }
+        }
         for _, parent := range parents {
           shared.Publish("parents", parent.key, parent)
         }

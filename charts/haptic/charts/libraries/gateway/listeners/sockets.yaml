@@ -68,6 +68,9 @@ templateSnippets:
       {%- import "util-gateway-sockets" for PublishClaim, PublishSockets -%}
       {%%-
         parents, _ := shared.Select("gateway-parents", "gateways", ObjectKey(item))
+        if not parents or parents[0].gateway.isShared {
+          return
+        }
         ports := map[string]map[string]any{}
         for _, parent := range parents {
           for _, listener := range toSlice(parent.listeners) | filter(each => IsValid(each)) {

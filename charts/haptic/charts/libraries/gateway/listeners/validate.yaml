@@ -8,6 +8,7 @@ templateSnippets:
       {%- import "util-gateway" -%}
       {%- import "util-gateway-certificates" for RegisterCAs, ResolveCertificate -%}
       {%- import "util-gateway-ports" for ClaimPodPort -%}
+      {%- import "util-gateway-shared-address" for SharesAddress -%}
       {%- import "util-names" for AgeRank, IsHostname -%}
       {%%
         var routeKinds = map[string][]string{
@@ -116,7 +117,9 @@ templateSnippets:
           } else if spec.protocol == "TLS" {
             listener["mode"] = "Terminate"
           }
-          ClaimPodPort(gateway, listener.port)
+          if not SharesAddress(gateway) {
+            ClaimPodPort(gateway, listener.port)
+          }
           readKinds(listener, spec)
           if listener.mode == "HTTPS" or listener.mode == "Terminate" {
             readCertificates(listener, owner, spec)

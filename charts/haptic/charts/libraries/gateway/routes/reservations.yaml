@@ -51,13 +51,22 @@ templateSnippets:
     template: |
       {%- import "util-acme" for IsSolverRoute -%}
       {%- import "util-gateway-attach" for Attachment -%}
-      {%- import "util-gateway-hostnames" for CoveringHostnames -%}
+      {%- import "util-gateway-hostnames" for CoveringHostnames, IsWildcard -%}
       {%- import "util-host-reservation" for IsReservedForOthers -%}
       {%%
         // cert-manager creates its route in the listener's namespace, whichever namespace uses the host.
         var IsListenersSolver = func(attachment Attachment) bool {
           namespace := split(attachment.Listener.parent, "/")[1]
           return attachment.Route.metadata.namespace == namespace and IsSolverRoute(attachment.Route)
+        }
+
+        // A ListenerSet without an HTTP listener has its challenges on the Gateway's, if the Gateway allows that.
+        var isListenerSetsSolver = func(attachment Attachment, hostname string) bool {
+          if IsWildcard(hostname) or not IsSolverRoute(attachment.Route) {
+            return false
+          }
+          namespace, _ := shared.Select("gateway-parents", "https-namespaces", attachment.Gateway.key + " " + hostname)
+          return namespace == attachment.Route.metadata.namespace
         }
 
         var WithoutReservedHosts = func(attachment Attachment) Attachment {
@@ -70,6 +79,15 @@ templateSnippets:
               key := attachment.Listener.id + " " + covering
               reservation, _ := shared.Select("gateway-reservations", "host-reservations", key)
               reservations = append(reservations, reservation)
+            }
+            if isListenerSetsSolver(attachment, hostname) {
+              reservations = reservations[:1]
+            }
+            if attachment.Gateway.isShared and hostname != "" {
+              for name in []string{hostname, regexp(`^[^.]+`).ReplaceAll(hostname, "*")} {
+                reservation, _ := shared.Select("route-inputs", "host-reservations", "ingress " + name)
+                reservations = append(reservations, reservation)
+              }
             }
             return IsReservedForOthers(attachment.Route, hostname, reservations)
           })

@@ -141,6 +141,10 @@ templateSnippets:
           PatchStatusEntries(route, "parents", entries)
         }
 
+        var runPublishedHooks = func(route any, attachments []Attachment, isFaulty bool) {
+          _ = render_glob "gateway-published-*" inherit_context
+        }
+
         var PublishRoute = func(route any) {
           WarnOfMissingParents(route)
           parents := Parents(route)
@@ -158,6 +162,7 @@ templateSnippets:
             _ = render_glob "gateway-targeted-route-*" inherit_context
           }
           if not parents {
+            runPublishedHooks(route, nil, false)
             return
           }
           for _, attachment := range attachments {
@@ -210,6 +215,8 @@ templateSnippets:
               shared.Publish("gateway-attached/" + attachment.Listener.id, ObjectKey(route), true)
             }
           }
+          unattached := parents | filter(parent => not isNil(parent.Rejected))
+          runPublishedHooks(route, attachments, rejected or unresolved or errors or unattached)
           patchStatus(route, parents, rejected, unresolved, errors, warnings)
         }
       %%}

@@ -104,6 +104,24 @@ templateSnippets:
           return Problem("AddressNotAssigned", message)
         }
 
+        var statusAddresses = func(values []any) []any {
+          types := map[bool]string{true: "IPAddress", false: "Hostname"}
+          addresses := []any{}
+          for _, value := range unique(values) {
+            addresses = append(addresses, map[string]any{"type": types[IsIP(value)], "value": value})
+          }
+          return addresses[:min(len(addresses), MaxAddresses)]
+        }
+
+        var SharedAddresses = func() ([]any, any) {
+          found := map[string]any{}
+          _ = render_glob "gateway-shared-addresses-*" inherit_context
+          if not found.addresses {
+            return []any{}, Problem("AddressNotAssigned", "Waiting for the release's Service to get an address")
+          }
+          return statusAddresses(toSlice(found.addresses)), nil
+        }
+
         // Returns status.addresses, and a problem if a requested address is missing.
         var Addresses = func(services []GatewayService) ([]any, any) {
           values := []any{}
@@ -120,12 +138,7 @@ templateSnippets:
               problem = Problem("AddressNotUsable", "The load balancer has not assigned the address " + requested)
             }
           }
-          types := map[bool]string{true: "IPAddress", false: "Hostname"}
-          addresses := []any{}
-          for _, value := range unique(values) {
-            addresses = append(addresses, map[string]any{"type": types[IsIP(value)], "value": value})
-          }
-          return addresses[:min(len(addresses), MaxAddresses)], problem
+          return statusAddresses(values), problem
         }
 
         // A problem if a Service lacks configured settings because they would replace its load balancer.
@@ -161,10 +174,13 @@ templateSnippets:
 
   status-patches-510-gateways:
     requires: [gatewayClasses, gateways, referenceGrants]
-    incremental: {source: gateways, consumes: [gateway-parents, routes], effects: [statusPatch, recordEvent]}
+    incremental:
+      source: gateways
+      consumes: [gateway-parents, route-inputs, routes]
+      effects: [statusPatch, recordEvent]
     template: |
       {%- import "util-gateway" -%}
-      {%- import "util-gateway-addresses" for Addresses, OutdatedService, PatchStatusWithoutClass -%}
+      {%- import "util-gateway-addresses" for Addresses, OutdatedService, PatchStatusWithoutClass, SharedAddresses -%}
       {%- import "util-gateway-ignored" for WarnOfGatewayFields -%}
       {%- import "util-gateway-service-names" for GatewayServices -%}
       {%- import "util-gateway-status" -%}
@@ -186,6 +202,9 @@ templateSnippets:
         }
         services := GatewayServices(item)
         addresses, unusable := Addresses(services)
+        if own.gateway.isShared and not own.gateway.rejected {
+          addresses, unusable = SharedAddresses()
+        }
         if rejected {
           unusable = Problem("Invalid", rejected.message)
         }

@@ -8,7 +8,8 @@ templateSnippets:
         if extraContext.classCheck.enabled {
           for _, class := range resources.gatewayClasses.List() {
             owner := dig_string(class, "", "metadata", "labels", "haproxy-haptic.org/managed-by")
-            isOwn := own.enabled and dig_string(class, "", "metadata", "name") == own.name
+            name := dig_string(class, "", "metadata", "name")
+            isOwn := own.enabled and name == own.name or name == dig(extraContext, "sharedAddress", "className")
             namesUs := dig_string(class, "", "spec", "controllerName") == own.controllerName
             if owner != "" and namesUs and not isOwn {
               recordEvent(class, "ClassOfAnotherRelease", sprintf(

@@ -145,6 +145,7 @@ templateSnippets:
       {%- import "util-certificates" for Covers -%}
       {%- import "util-client-cas" for ClientCAFile, ClientCAID -%}
       {%- import "util-publish" for MapEntry -%}
+      {%- import "util-ingress-certificate-cell" for ClaimCertificates -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
       {%%-
         s, words := options.ownAnnotations.settings, tostring(tls.options)
@@ -180,7 +181,7 @@ templateSnippets:
           if covering and not IsReserved(ingress, other) {
             ranks[other] = "~" + rank
             lines := covering | map(each => CertificateLine(each, other, tls.options, ""))
-            shared.PublishRanked("certificates.list", other, ranks[other], join(lines, ""))
+            ClaimCertificates(ingress, other, ranks[other], join(lines, ""))
           }
         }
         ranks[tls.host] = rank
@@ -258,6 +259,7 @@ templateSnippets:
     template: |
       {%- import "util-annotations" for Unresolved -%}
       {%- import "util-certificates" for Certificate, LoadCertificate -%}
+      {%- import "util-ingress-certificate-cell" for ClaimCertificates -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
       {%%-
         standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
@@ -269,7 +271,7 @@ templateSnippets:
           certificates, tls := []Certificate{standard}, map[string]any{"host": route.host, "options": ""}
           _ = render_glob "ingress-tls-*" inherit_context
           line := CertificateLine(standard, route.host, tls.options, "")
-          shared.PublishRanked("certificates.list", route.host, rank, line)
+          ClaimCertificates(ingress, route.host, rank, line)
         }
         serve("~~" + rank)
       -%%}

@@ -1,0 +1,135 @@
+# The cells of the group "routes" that ownership.yaml reads. OBJECT is KIND/NAMESPACE/NAME.
+#   shared-ingresses/HOST     the Ingresses with a path on the host
+#   shared-routes/HOST        the routes on the host, once for each listener
+#   shared-first-routes       by host, the oldest of those
+#   shared-attachments        a key for each route, Gateway and host
+#   shared-faults/HOST        the routes that name the host and do not work
+#   shared-hosts/OBJECT       the object's hosts
+#   shared-challenges/OBJECT  its ACME challenges, which claim no host
+templateSnippets:
+  util-shared-claims:
+    template: |
+      {%%
+        const HandOverAnnotation = "gateway.haproxy-haptic.org/hand-over"
+
+        // In the annotation, * stands for the rules without a host.
+        var HandedOverHosts = func(object any) []string {
+          text := object | dig_string("", "metadata", "annotations", HandOverAnnotation)
+          return regexp(`[^,\s]+`).FindAll(toLower(text), -1) | map(host => regexp(`^\*$`).ReplaceAll(host, ""))
+        }
+
+        var CreationTime = func(object any) string {
+          return object | dig_string("9999", "metadata", "creationTimestamp")
+        }
+
+        var IngressKey = func(ingress any) string {
+          return "Ingress/" + ingress.metadata.namespace + "/" + ingress.metadata.name
+        }
+
+        // `server` is "Ingress" or the key of a Gateway.
+        var ClaimChallenge = func(key string, server string, host string, path string) {
+          challenge := map[string]any{"server": server, "host": host, "path": path}
+          shared.Publish("shared-challenges/" + key, join_key(" ", server, host, path), challenge)
+        }
+      %%}
+
+  # Inherits `ingress`, and the `route` that it has published.
+  ingress-published-500-shared-address:
+    template: |
+      {%- import "ingress-certificates" for HasTLS -%}
+      {%- import "util-acme" for IsChallengePath, IsSolverIngress -%}
+      {%- import "util-shared-claims" -%}
+      {%%-
+        key := IngressKey(ingress)
+        if route.Match == "exact" and IsChallengePath(route.Path) {
+          ClaimChallenge(key, "Ingress", route.Host, route.Path)
+        } else if not IsSolverIngress(ingress) {
+          shared.Publish("shared-hosts/" + key, "host " + route.Host, route.Host)
+          shared.Publish("shared-ingresses/" + route.Host, key, map[string]any{
+            "namespace": ingress.metadata.namespace, "host": route.Host, "hasTLS": HasTLS(ingress, route.Host),
+            "since": CreationTime(ingress), "handedOver": HandedOverHosts(ingress),
+          })
+        }
+      -%%}
+
+  util-shared-route-claims:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-acme" for IsChallengeRule, IsSolverRoute -%}
+      {%- import "util-gateway" for Group, ObjectKey, ReadReference, ReferenceKey -%}
+      {%- import "util-gateway-attach" for Attachment -%}
+      {%- import "util-shared-claims" -%}
+      {%%
+        var LacksParent = func(route any) bool {
+          for _, ref := range route.spec.parentRefs {
+            target := ReadReference(route, ref, Group, "Gateway")
+            if _, ours := shared.Select("gateway-parents", "parents", ReferenceKey(target)); ours {
+              continue
+            }
+            exists := not isNil(resources.gateways.GetSingle(target.Namespace, target.Name))
+            if target.Kind == "ListenerSet" or target.Kind == "Gateway" and not exists {
+              return true
+            }
+          }
+          return false
+        }
+
+        var ClaimHost = func(attachment Attachment, host string) {
+          route, listener := attachment.Route, attachment.Listener
+          key := ObjectKey(route)
+          for _, rule := range toSlice(route.spec.rules) | filter(each => IsChallengeRule(each)) {
+            for _, match := range rule.matches {
+              ClaimChallenge(key, attachment.Gateway.key, host, match.path.value)
+            }
+          }
+          if IsSolverRoute(route) {
+            return
+          }
+          // An old route that moves to a new Gateway does not bring its age.
+          since := sort_strings([]any{CreationTime(route), attachment.Gateway.created})[1]
+          claim := map[string]any{
+            "key": key, "namespace": route.metadata.namespace, "since": since, "gateway": attachment.Gateway.key,
+            "listener": listener.id, "isHandedOver": HandedOverHosts(route) contains host,
+          }
+          shared.Publish("shared-hosts/" + key, "host " + host, host)
+          shared.Publish("shared-routes/" + host, key + " " + listener.id, claim)
+          shared.Publish("shared-attachments", join_key(" ", key, attachment.Gateway.key, host), true)
+          shared.PublishRanked("shared-first-routes", "host " + host, join_key(" ", since, key), claim)
+        }
+      %%}
+
+  # Inherits `route`, its `attachments` and `isFaulty`. An invalid listener's routes keep their hosts.
+  gateway-published-500-shared-address:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-acme" for IsSolverRoute -%}
+      {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-conflicts" for IsValid -%}
+      {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
+      {%- import "util-shared-route-claims" for ClaimHost, LacksParent -%}
+      {%%-
+        own := attachments | filter(each => each.Gateway.isShared == true)
+        if attachments and not own {
+          return
+        }
+        faulty := []string{}
+        if isFaulty or LacksParent(route) {
+          faulty = append(own | flat_map(each => each.Hostnames), toStringSlice(route.spec.hostnames)...)
+        }
+        for _, attachment := range own {
+          if not IsValid(attachment.Listener) {
+            faulty = append(faulty, attachment.Hostnames...)
+          }
+          if not attachment.Gateway.rejected and not attachment.Listener.rejected {
+            for host in WithoutReservedHosts(attachment).Hostnames {
+              ClaimHost(attachment, host)
+            }
+          }
+        }
+        if not IsSolverRoute(route) {
+          fault := map[string]any{"key": ObjectKey(route), "namespace": route.metadata.namespace}
+          for host in faulty {
+            shared.Publish("shared-faults/" + host, ObjectKey(route), fault)
+          }
+        }
+      -%%}

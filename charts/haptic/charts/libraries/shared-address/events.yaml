@@ -1,0 +1,62 @@
+# An object's age does not tell when it gained a host. So if a route displaces another namespace's Ingress, admission
+# denies whichever of the two is written.
+templateSnippets:
+  status-patches-600-shared-ingresses:
+    requires: [ingresses]
+    incremental: {source: ingresses, consumes: [routes, shared-hosts], effects: [recordEvent]}
+    template: |
+      {%- import "util-shared-claims" for IngressKey -%}
+      {%%-
+        for _, host := range shared.SelectValues("routes", "shared-hosts/" + IngressKey(item)) {
+          decision, found := shared.Select("shared-hosts", "decisions", "host " + host)
+          if toSlice(decision.displaced) contains item.metadata.namespace {
+            message := sprintf("A Gateway serves the host %q for another namespace. Use another host.", host)
+            if renderMode == "admission" {
+              fail(message)
+            }
+            recordEvent(item, "HostReserved", message)
+          } else if found and not decision.obstacle {
+            const format = "A Gateway serves the host %q, so its rules here get no requests. You can delete them."
+            recordEvent(item, "HostHandedOver", sprintf(format, host))
+          }
+        }
+      -%%}
+
+  status-patches-601-shared-http-routes:
+    requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
+    incremental: {source: httpRoutes, consumes: [routes, shared-hosts], effects: [recordEvent]}
+    template: &report |
+      {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-shared-claims" for HandedOverHosts, HandOverAnnotation -%}
+      {%%-
+        hosts, listed := shared.SelectValues("routes", "shared-hosts/" + ObjectKey(item)), HandedOverHosts(item)
+        for host in listed | reject(each => hosts contains each) {
+          const format = "%s lists %q, which is no host of this route on the shared address. List its hostnames."
+          recordEvent(item, "HandOverPending", sprintf(format, HandOverAnnotation, abbreviate(host, 253)))
+        }
+        for _, host := range hosts {
+          decision, _ := shared.Select("shared-hosts", "decisions", "host " + host)
+          key := join_key(" ", ObjectKey(item), decision.gateway, host)
+          // A dry run must not reveal the objects of other namespaces.
+          gateway, obstacle := "another Gateway", "it is not ready. See this route's Events"
+          if renderMode != "admission" {
+            gateway, obstacle = tostring(decision.gateway), tostring(decision.obstacle)
+          }
+          if _, isAttached := shared.Select("routes", "shared-attachments", key); not isAttached {
+            const format = "The host %q belongs to %s, which has its oldest route. Attach this route to that Gateway."
+            recordEvent(item, "HostReserved", sprintf(format, host, gateway))
+          } else if decision.obstacle and listed contains tostring(host) {
+            recordEvent(item, "HandOverPending", sprintf("Ingresses keep the host %q, because %s.", host, obstacle))
+          } else if decision.obstacle and host != "" {
+            const format = "Ingresses serve the host %q until their namespace lists it in a route's annotation %s."
+            recordEvent(item, "HostServedByIngress", sprintf(format, host, HandOverAnnotation))
+          } else if decision.displaced and renderMode == "admission" {
+            fail(sprintf("An Ingress of another namespace has the host %q. Its owner must hand it over.", host))
+          }
+        }
+      -%%}
+
+  status-patches-602-shared-grpc-routes:
+    requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes]
+    incremental: {source: grpcRoutes, consumes: [routes, shared-hosts], effects: [recordEvent]}
+    template: *report

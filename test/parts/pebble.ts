@@ -1,0 +1,52 @@
+/** The ACME test server Pebble on loopback: Debian's `pebble`, installed or unpacked into the cache. */
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { until } from "../support/poll.ts";
+import { cacheFolder } from "./programs.ts";
+
+const unpacked = cacheFolder("pebble", "debian");
+const findPebble = () => [unpacked, "/"].map((root) => join(root, "usr/bin/pebble")).find(existsSync);
+
+export const missingPebble = (): string | undefined => (findPebble() ? undefined : "needs pebble (Debian: pebble)");
+
+export async function providePebble(log: (line: string) => void): Promise<void> {
+  if (findPebble()) return;
+  mkdirSync(unpacked, { recursive: true });
+  const unpack = "apt-get download pebble && dpkg-deb -x ./*.deb . && rm ./*.deb";
+  await promisify(execFile)("sh", ["-c", unpack], { cwd: unpacked }).catch((error: Error) =>
+    log(`pebble is unavailable: ${error.message}`),
+  );
+}
+
+interface Options {
+  /** `ADDRESS:PORT` of the ACME API. */
+  readonly listenAddress: string;
+  readonly identity: { readonly certificate: string; readonly key: string };
+  /** `ADDRESS:PORT` of the only DNS server that Pebble uses. */
+  readonly resolver: string;
+  /** The port on which it fetches challenges. */
+  readonly httpPort: number;
+}
+
+/** Returns the function that stops it. */
+export async function startPebble({ listenAddress, identity, resolver, httpPort }: Options) {
+  const cwd = mkdtempSync(join(tmpdir(), "haptic-pebble-"));
+  const pebble = { listenAddress, httpPort, certificate: "tls.pem", privateKey: "tls.pem" };
+  writeFileSync(join(cwd, "tls.pem"), `${identity.certificate}\n${identity.key}`);
+  writeFileSync(join(cwd, "config.json"), JSON.stringify({ pebble }));
+  const env = { PEBBLE_VA_NOSLEEP: "1", PEBBLE_WFE_NONCEREJECT: "0", PEBBLE_AUTHZREUSE: "0" };
+  const child = spawn(findPebble()!, ["-config", "config.json", "-dnsserver", resolver], { cwd, env });
+  const exited = once(child, "exit");
+  let log = "";
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (log += chunk));
+  await until(() => `Pebble starts:\n${log}`, () => log.includes("ACME directory available"), 60_000);
+  return async (): Promise<void> => {
+    child.kill();
+    await exited;
+    rmSync(cwd, { recursive: true, force: true });
+  };
+}
