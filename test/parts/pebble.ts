@@ -43,7 +43,11 @@ export async function startPebble({ listenAddress, identity, resolver, httpPort 
   const exited = once(child, "exit");
   let log = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (log += chunk));
-  await until(() => `Pebble starts:\n${log}`, () => log.includes("ACME directory available"), 60_000);
+  await until(
+    () => `Pebble starts:\n${log}`,
+    () => log.includes("ACME directory available"),
+    60_000,
+  );
   return async (): Promise<void> => {
     child.kill();
     await exited;

@@ -112,4 +112,15 @@ test("with Gateway API disabled, RBAC lets the controller delete leftover Servic
   assert.equal(grants(strict.get("Role", "haptic"), "statefulsets"), "");
 });
 
+test("listing a namespace in sharedAddress adds its library and names its class after the release's", async () => {
+  const specOf = async (values) => (await renderChart(values)).get("HAProxyTemplateConfig").spec;
+  const spec = await specOf({ sharedAddress: { namespaces: ["infra"] }, gatewayClass: { name: "public" } });
+  assert.deepEqual(spec.templatingSettings.extraContext.sharedAddress, {
+    className: "public-shared",
+    namespaces: ["infra"],
+  });
+  assert.match(JSON.stringify(spec.libraryRefs), /shared-address/);
+  assert.doesNotMatch(JSON.stringify(await specOf({})), /shared-?address/i);
+});
+
 test.run();

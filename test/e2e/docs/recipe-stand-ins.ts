@@ -122,6 +122,8 @@ export async function createDependents(
   const challenge = { host, token: "TOKEN", pod: await startBackend(solver) };
   return [
     secret(secretName, await publicAuthority.issue([host], "server")),
-    ...(kind === "Ingress" ? solverIngress(challenge, "default") : solverRoute(challenge, "default", spec.parentRef ?? { name })),
+    ...(kind === "Ingress"
+      ? solverIngress(challenge, "default")
+      : solverRoute(challenge, "default", spec.parentRef ?? { name })),
   ];
 }

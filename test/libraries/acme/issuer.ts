@@ -21,7 +21,10 @@ async function createAccount(origin: string, dispatcher: Agent) {
     const nonce = (await fetch(directory.newNonce, { method: "HEAD", dispatcher })).headers.get("replay-nonce");
     const header = encode({ alg: "ES256", nonce, url, ...account });
     const payload = content === undefined ? "" : encode(content);
-    const signature = sign("sha256", Buffer.from(`${header}.${payload}`), { key: privateKey, dsaEncoding: "ieee-p1363" });
+    const signature = sign("sha256", Buffer.from(`${header}.${payload}`), {
+      key: privateKey,
+      dsaEncoding: "ieee-p1363",
+    });
     const body = JSON.stringify({ protected: header, payload, signature: signature.toString("base64url") });
     const headers = { "content-type": "application/jose+json" };
     const response = await fetch(url, { method: "POST", headers, body, dispatcher });
@@ -37,7 +40,12 @@ async function createRequest(host: string) {
   const signingAlgorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
   const keys = await crypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);
   const extensions = [new SubjectAlternativeNameExtension([{ type: "dns", value: host }])];
-  const request = await Pkcs10CertificateRequestGenerator.create({ name: `CN=${host}`, keys, signingAlgorithm, extensions });
+  const request = await Pkcs10CertificateRequestGenerator.create({
+    name: `CN=${host}`,
+    keys,
+    signingAlgorithm,
+    extensions,
+  });
   const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" });
   return { csr: Buffer.from(request.rawData).toString("base64url"), key };
 }

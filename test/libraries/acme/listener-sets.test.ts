@@ -8,8 +8,15 @@ import { solverRoute } from "./solvers.ts";
 const HOST = "x.apps.test";
 const parent = { name: "edge", namespace: "default" };
 
-async function admit({ consent = "true", set = httpsListenerSet("team/set", HOST, parent), reserved = "*.apps.test", token = "token" } = {}) {
-  const edge = gateway("edge", [listener("http", "HTTP", 80, everyNamespace)], { allowedListeners: { namespaces: { from: "All" } } });
+async function admit({
+  consent = "true",
+  set = httpsListenerSet("team/set", HOST, parent),
+  reserved = "*.apps.test",
+  token = "token",
+} = {}) {
+  const edge = gateway("edge", [listener("http", "HTTP", 80, everyNamespace)], {
+    allowedListeners: { namespaces: { from: "All" } },
+  });
   edge.metadata.annotations = { "gateway.haproxy-haptic.org/listener-set-challenges": consent };
   const platform = sharedRoute("platform", reserved, [{}], [parent]);
   const solver = solverRoute({ host: HOST, token, pod: { address: "127.0.0.1", port: 8089 } }, "team", parent);
@@ -19,7 +26,8 @@ async function admit({ consent = "true", set = httpsListenerSet("team/set", HOST
     .then(() => "admitted", String);
 }
 
-test("a solver for a ListenerSet's exact hostname is admitted if the Gateway consents", async () => assert.is(await admit(), "admitted"));
+test("a solver for a ListenerSet's exact hostname is admitted if the Gateway consents", async () =>
+  assert.is(await admit(), "admitted"));
 
 for (const [name, options] of Object.entries({
   "without the Gateway's consent": { consent: "false" },

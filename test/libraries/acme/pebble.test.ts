@@ -5,7 +5,14 @@ import { X509Certificate } from "node:crypto";
 import * as assert from "uvu/assert";
 import { missingPebble } from "../../parts/pebble.ts";
 import { certificates, filter, gateway, listener, podPort, rule } from "../gateway/objects.ts";
-import { everyNamespace, handingOver, httpsListenerSet, sharedGateway, sharedParent, sharedRoute } from "../gateway/shared-objects.ts";
+import {
+  everyNamespace,
+  handingOver,
+  httpsListenerSet,
+  sharedGateway,
+  sharedParent,
+  sharedRoute,
+} from "../gateway/shared-objects.ts";
 import { ingress, issue, secret, startBackend, workload } from "../harness/index.ts";
 import { podSuite } from "../lifecycle/pod.ts";
 import { startIssuer } from "./issuer.ts";
@@ -51,7 +58,12 @@ async function assertIssued(pod, host: string, id: string, solver) {
     const port = host.endsWith(".gateway.test") ? podPort(await pod.libraries.render(), 443) : 8443;
     const { fingerprint } = new X509Certificate(identity.certificate);
     const checkServerIdentity = (_, peer) => (peer.fingerprint === fingerprint ? undefined : new Error("outdated"));
-    const tls = { ca: identity.certificate, allowPartialTrustChain: true, rejectUnauthorized: true, checkServerIdentity };
+    const tls = {
+      ca: identity.certificate,
+      allowPartialTrustChain: true,
+      rejectUnauthorized: true,
+      checkServerIdentity,
+    };
     assert.is(await pod.outcome(host, { port, tls }), id.replace(/[^/]+$/, "web"));
   } finally {
     pod.libraries.remove(solverObjects);
@@ -62,9 +74,11 @@ async function assertIssued(pod, host: string, id: string, solver) {
 const extraContext = { reserveHosts: true, sslRedirect: { enabled: true }, sharedAddress: { namespaces: ["infra"] } };
 
 podSuite("Pebble", { missing: missingPebble(), libraries: ["shared-address"], extraContext }, (test) => {
-  test("an Ingress gets a certificate", (pod) => assertIssued(pod, "shop.test", "team/shop", (each) => solverIngress(each, "team")));
+  test("an Ingress gets a certificate", (pod) =>
+    assertIssued(pod, "shop.test", "team/shop", (each) => solverIngress(each, "team")));
 
-  test("a Gateway gets a certificate", (pod) => assertIssued(pod, "own.gateway.test", "own", (each) => solverRoute(each, "default", edge)));
+  test("a Gateway gets a certificate", (pod) =>
+    assertIssued(pod, "own.gateway.test", "own", (each) => solverRoute(each, "default", edge)));
 
   test("a ListenerSet below a reserved wildcard gets a certificate", (pod) =>
     assertIssued(pod, "set.gateway.test", "team/set", (each) => solverRoute(each, "team", edge)));

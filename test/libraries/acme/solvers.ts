@@ -16,7 +16,10 @@ function solverParts({ token, pod }: Challenge, namespace: string) {
   const labels = { "acme.cert-manager.io/http01-solver": "true" };
   const ports = [{ name: "http", port: PORT, targetPort: PORT }];
   const front = service(id, { type: "NodePort", ports }, { labels });
-  const slice = endpointSlice(id, { ports: [{ name: "http", port: pod.port }], endpoints: [{ addresses: [pod.address] }] });
+  const slice = endpointSlice(id, {
+    ports: [{ name: "http", port: pod.port }],
+    endpoints: [{ addresses: [pod.address] }],
+  });
   return { name, metadata: front.metadata, path: `/.well-known/acme-challenge/${token}`, workload: [front, slice] };
 }
 
@@ -25,7 +28,10 @@ export function solverIngress(challenge: Challenge, namespace: string, ingressCl
   const paths = [{ path, pathType: "Exact", backend: { service: { name, port: { number: PORT } } } }];
   const annotations = { "nginx.ingress.kubernetes.io/whitelist-source-range": "0.0.0.0/0,::/0" };
   const spec = { ingressClassName, rules: [{ host: challenge.host, http: { paths } }] };
-  return [...workload, { apiVersion: "networking.k8s.io/v1", kind: "Ingress", metadata: { ...metadata, annotations }, spec }];
+  return [
+    ...workload,
+    { apiVersion: "networking.k8s.io/v1", kind: "Ingress", metadata: { ...metadata, annotations }, spec },
+  ];
 }
 
 export function solverRoute(challenge: Challenge, namespace: string, parentRef: object): object[] {

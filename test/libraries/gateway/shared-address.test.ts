@@ -6,9 +6,34 @@ import { RouteData } from "../../../src/diagnosis/route-maps/route-data.ts";
 import { listEntries } from "../../../src/diagnosis/routes/entries.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { native } from "../annotations/fixtures.ts";
-import { assertRoutes, explainedSuite, ingress, issue, reasons, secret, startBackend, workload } from "../harness/index.ts";
-import { gateway, listener, listenerProblems, problems, rule, serviceOf, statusOf, withGatewayClass } from "./objects.ts";
-import { handingOver, httpsListenerSet, sharedGateway, sharedParent, sharedRoute, withSharedAddress } from "./shared-objects.ts";
+import {
+  assertRoutes,
+  explainedSuite,
+  ingress,
+  issue,
+  reasons,
+  secret,
+  startBackend,
+  workload,
+} from "../harness/index.ts";
+import {
+  gateway,
+  listener,
+  listenerProblems,
+  problems,
+  rule,
+  serviceOf,
+  statusOf,
+  withGatewayClass,
+} from "./objects.ts";
+import {
+  handingOver,
+  httpsListenerSet,
+  sharedGateway,
+  sharedParent,
+  sharedRoute,
+  withSharedAddress,
+} from "./shared-objects.ts";
 
 const TOKEN = "/.well-known/acme-challenge/token";
 const pods = await Promise.all(["old", "new", "solver", "other/old", "other/new"].map((name) => startBackend(name)));
@@ -19,7 +44,10 @@ const oldSite = (id, spec = {}, annotations = {}) => ingress(id, { [`${hostOf(id
 const newSite = (id, parents?) => sharedRoute(id, hostOf(id), [rule("/", "new")], parents);
 const withTls = (name) => ({ tls: [{ hosts: [hostOf(name)], secretName: "ingress" }] });
 const onOwnListener = (name) => [sharedParent, { kind: "ListenerSet", name }];
-const missingPolicy = { type: "ExtensionRef", extensionRef: { group: "haproxy-haptic.org", kind: "HAProxyRoutePolicy", name: "absent" } };
+const missingPolicy = {
+  type: "ExtensionRef",
+  extensionRef: { group: "haproxy-haptic.org", kind: "HAProxyRoutePolicy", name: "absent" },
+};
 const names = ["kept.test", "moved.test", "uncertified.test", "plain.test", "fresh.test", "passed.test"];
 const [ofIngress, ofGateway] = [await issue(["ingress", ...names]), await issue(["gateway", ...names])];
 const ownListener = (name) => [secret(name, ofGateway), httpsListenerSet(name, hostOf(name))];
@@ -28,7 +56,10 @@ const objects = [
   [secret("ingress", ofIngress), secret("other/ingress", ofIngress), ingress("fallback", { "/fallback": "old" })],
   [oldSite("kept", withTls("kept")), ...ownListener("kept")],
   sharedRoute("kept", "kept.test", [rule("/only-new", "new")], onOwnListener("kept")),
-  [oldSite("moved", withTls("moved"), { "nginx.ingress.kubernetes.io/ssl-redirect": "false" }), ...ownListener("moved")],
+  [
+    oldSite("moved", withTls("moved"), { "nginx.ingress.kubernetes.io/ssl-redirect": "false" }),
+    ...ownListener("moved"),
+  ],
   handingOver(sharedRoute("moved", "moved.test", [rule("/app", "new")], onOwnListener("moved"))),
   [oldSite("passed", {}, native({ "ssl-passthrough": "true" })), ...ownListener("passed")],
   handingOver(newSite("passed", onOwnListener("passed"))),
@@ -63,7 +94,15 @@ explainedSuite("the shared address", build, (test) => {
   });
 
   test("a host that is handed over has no Ingress paths", async ({ proxy, rendered }) => {
-    const expected = { "moved.test/app": "new", "moved.test/app/%40x": "new", "MOVED.test./app": "new", "moved.test/": 404, "moved.test/%40x": 404, "moved.test/fallback": 404, "passed.test/": "new" };
+    const expected = {
+      "moved.test/app": "new",
+      "moved.test/app/%40x": "new",
+      "MOVED.test./app": "new",
+      "moved.test/": 404,
+      "moved.test/%40x": 404,
+      "moved.test/fallback": 404,
+      "passed.test/": "new",
+    };
     for (const tls of [false, true]) await assertRoutes(proxy, expected, tls);
     assert.equal(reasons(rendered, "Ingress default/moved"), ["HostHandedOver"]);
   });
@@ -81,7 +120,12 @@ explainedSuite("the shared address", build, (test) => {
   });
 
   test("another namespace cannot take a host with either API", async ({ proxy, rendered }) => {
-    await assertRoutes(proxy, { "wanted.test/": "old", "alias.test/": "old", "a.wild.test/": "old", "fresh.test/": "new" });
+    await assertRoutes(proxy, {
+      "wanted.test/": "old",
+      "alias.test/": "old",
+      "a.wild.test/": "old",
+      "fresh.test/": "new",
+    });
     assert.equal(reasons(rendered, "Ingress other/fresh"), ["HostReserved"]);
   });
 
@@ -89,7 +133,12 @@ explainedSuite("the shared address", build, (test) => {
     assertRoutes(proxy, { "free.wild.test/": "other/new", "b.wild.test/": "old" }));
 
   test("a wildcard route gets the hosts that no Ingress names", ({ proxy }) =>
-    assertRoutes(proxy, { "a.apps.test/": "old", "b.apps.test/": "new", "c.b.apps.test/": "new", "x.test/fallback": "old" }));
+    assertRoutes(proxy, {
+      "a.apps.test/": "old",
+      "b.apps.test/": "new",
+      "c.b.apps.test/": "new",
+      "x.test/fallback": "old",
+    }));
 
   test("a host belongs to one Gateway", async ({ proxy, rendered }) => {
     await assertRoutes(proxy, { "fresh.test/rival": "new", "second.test/": "new" });
@@ -97,7 +146,13 @@ explainedSuite("the shared address", build, (test) => {
   });
 
   test("a challenge of the other API is served only for a namespace that serves the host", ({ proxy }) =>
-    assertRoutes(proxy, { [`fresh.test${TOKEN}`]: "solver", [`fresh.test${TOKEN}/x`]: "new", [`kept.test${TOKEN}`]: "solver", [`moved.test${TOKEN}`]: 404, [`wanted.test${TOKEN}`]: "old" }));
+    assertRoutes(proxy, {
+      [`fresh.test${TOKEN}`]: "solver",
+      [`fresh.test${TOKEN}/x`]: "new",
+      [`kept.test${TOKEN}`]: "solver",
+      [`moved.test${TOKEN}`]: 404,
+      [`wanted.test${TOKEN}`]: "old",
+    }));
 
   test("explain names the API that serves a host, and the objects that do not", async ({ rendered }) => {
     const { result, version } = rendered;
@@ -113,8 +168,16 @@ explainedSuite("the shared address", build, (test) => {
       return [found.listener.owner, found.rule.object, `${object}: ${reason}`];
     };
     try {
-      assert.equal(await describe("http://moved.test/app"), ["Gateway infra/shared", "HTTPRoute default/moved", "Ingress default/moved: Gateway infra/shared serves the host on the shared address"]);
-      assert.equal(await describe("http://kept.test/"), [undefined, "Ingress default/kept", "HTTPRoute default/kept: Ingresses serve the host on the shared address"]);
+      assert.equal(await describe("http://moved.test/app"), [
+        "Gateway infra/shared",
+        "HTTPRoute default/moved",
+        "Ingress default/moved: Gateway infra/shared serves the host on the shared address",
+      ]);
+      assert.equal(await describe("http://kept.test/"), [
+        undefined,
+        "Ingress default/kept",
+        "HTTPRoute default/kept: Ingresses serve the host on the shared address",
+      ]);
     } finally {
       await sandbox.close();
     }
@@ -143,7 +206,10 @@ renderTest("admission denies both an Ingress and a route that would displace it"
 renderTest("a hand-over holds whichever Ingress is deleted, and one edit reverses it", async () => {
   const ingresses = [oldSite("shop"), ingress("other/shop", { "shop.test/other": "old" })];
   const routes = [newSite("shop"), sharedRoute("other/shop", "shop.test", [rule("/other", "new")])];
-  const libraries = withSharedAddress().put(workloads, routes.map((each) => handingOver(each)));
+  const libraries = withSharedAddress().put(
+    workloads,
+    routes.map((each) => handingOver(each)),
+  );
   for (const deleted of [[], ...ingresses, ingresses]) {
     const rendered = await libraries.put(ingresses).remove(deleted).render();
     assert.equal(rendered.map("shared-hosts.map"), ["shop.test Gateway/infra/shared"]);
@@ -151,7 +217,10 @@ renderTest("a hand-over holds whichever Ingress is deleted, and one edit reverse
   const before = await libraries.put(ingresses).render();
   const after = await libraries.put(routes[0]).render();
   assert.equal(after.map("shared-hosts.map"), ["shop.test Ingress"]);
-  assert.equal([...after.files.keys()].filter((path) => after.files.get(path) !== before.files.get(path)), ["maps/shared-hosts.map"]);
+  assert.equal([...after.files.keys()].filter((path) => after.files.get(path) !== before.files.get(path)).sort(), [
+    "maps/shared-hand-overs.map",
+    "maps/shared-hosts.map",
+  ]);
 });
 
 renderTest("with reserveHosts, an Ingress reserves its host against routes", async () => {
@@ -194,7 +263,10 @@ renderTest("a Gateway that has a Service keeps it and does not join", async () =
   const service = structuredClone(serviceOf(await libraries.render(), "shared"));
   const rendered = await libraries.put(service, sharedGateway()).render();
   assert.equal(serviceOf(rendered, "shared").spec, service.spec);
-  assert.equal([reasons(rendered, "Gateway infra/shared"), rendered.map("shared-hosts.map")], [["AddressNotShared"], []]);
+  assert.equal(
+    [reasons(rendered, "Gateway infra/shared"), rendered.map("shared-hosts.map")],
+    [["AddressNotShared"], []],
+  );
 });
 
 renderTest("turning the feature off leaves no rules, and gives its Gateways no load balancer", async () => {

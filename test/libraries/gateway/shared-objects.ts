@@ -2,7 +2,7 @@
 import { issue, secret } from "../harness/index.ts";
 import { gateway, listener, resource, route, withGatewayClass } from "./objects.ts";
 
-export const HAND_OVER = "gateway.haproxy-haptic.org/hand-over";
+const HAND_OVER = "gateway.haproxy-haptic.org/hand-over";
 export const everyNamespace = { allowedRoutes: { namespaces: { from: "All" } } };
 export const sharedParent = { name: "shared", namespace: "infra" };
 const defaultCertificate = secret("default-certificate", await issue(["default"]));

@@ -13,7 +13,13 @@ import {
 } from "../../../src/config/index.ts";
 import { capabilitiesOf } from "../../../src/haproxy/index.ts";
 import { joinBlocks } from "../../../src/plan/index.ts";
-import { createRenderService, type RenderResult, type RenderService } from "../../../src/render/index.ts";
+import {
+  createRenderService,
+  type DeployedState,
+  deployedStateFromPlan,
+  type RenderResult,
+  type RenderService,
+} from "../../../src/render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore } from "../../../src/stores/index.ts";
 import { openCompileCache } from "../../../src/templating/index.ts";
 import { mockHttp } from "../../../src/validation/http-mocks.ts";
@@ -72,6 +78,8 @@ export class Libraries {
   readonly #watches: { resource: string; labelSelector: string; store: ObjectStore }[] = [];
   readonly #service: RenderService;
   readonly #version: HaproxyVersion;
+  /** The last render, which templates see as `currentFiles`. */
+  #deployed: DeployedState | undefined;
   readonly #features: readonly string[] | undefined;
   readonly #external: ReturnType<typeof mockHttp>;
 
@@ -158,6 +166,7 @@ export class Libraries {
         snapshot: this.#stores.snapshot(),
         haproxyPods: this.#stores.snapshot().alias(PODS_ALIAS),
         external: this.#external,
+        deployed: this.#deployed,
         capabilities: capabilitiesOf(this.#version, this.#features),
         ...(subject ? { renderMode: "admission", subjects: [subject] } : { renderMode: "reconcile" }),
       },
@@ -166,6 +175,7 @@ export class Libraries {
     const failures = [...problems, ...isolated.map(({ problem }) => problem)];
     if (result === undefined || failures.length > 0)
       throw new Error([...new Set(failures.map(({ text }) => text))].join("\n"));
+    if (subject === undefined) this.#deployed = deployedStateFromPlan(result.plan);
     const files = new Map(
       [...result.plan.files.entries()].map(([path, file]) => [path, joinBlocks(file.blocks).toString()]),
     );

@@ -139,59 +139,56 @@ function onSharedAddress(object) {
 }
 
 function defineTests(test) {
-    test(
-      "no randomly generated encoding of an access-controlled path lets an unauthorized request reach a backend pod",
-      async (get) => {
-        const counts = { served: 0, guarded: 0, ambiguous: 0 };
-        const unguarded = new Set();
-        const property = fc.asyncProperty(requests, async ({ name, path, host, isAbsolute }) => {
-          const { echo, status } = await get(name, { host, path: isAbsolute ? `http://${host}${path}` : path });
-          counts[echo ? "served" : status === 403 ? "guarded" : "ambiguous"]++;
-          assert.ok([200, 400, 403].includes(status), `status ${status}`);
-          // The proxy's answer to the plain spelling says whether a path is guarded.
-          for (const reading of echo ? readings(echo.url) : []) {
-            if (!/^[\w/@:+.]+$/.test(reading) || unguarded.has(name + reading)) continue;
-            assert.is((await get(name + reading)).outcome, "web", reading);
-            unguarded.add(name + reading);
-          }
-        });
-        await fc.assert(property, { numRuns: isFullTier ? 10_000 : 400 });
-        assert.ok(Math.min(...Object.values(counts)) > 10, JSON.stringify(counts));
-      },
-    );
+  test("no randomly generated encoding of an access-controlled path lets an unauthorized request reach a backend pod", async (get) => {
+    const counts = { served: 0, guarded: 0, ambiguous: 0 };
+    const unguarded = new Set();
+    const property = fc.asyncProperty(requests, async ({ name, path, host, isAbsolute }) => {
+      const { echo, status } = await get(name, { host, path: isAbsolute ? `http://${host}${path}` : path });
+      counts[echo ? "served" : status === 403 ? "guarded" : "ambiguous"]++;
+      assert.ok([200, 400, 403].includes(status), `status ${status}`);
+      // The proxy's answer to the plain spelling says whether a path is guarded.
+      for (const reading of echo ? readings(echo.url) : []) {
+        if (!/^[\w/@:+.]+$/.test(reading) || unguarded.has(name + reading)) continue;
+        assert.is((await get(name + reading)).outcome, "web", reading);
+        unguarded.add(name + reading);
+      }
+    });
+    await fc.assert(property, { numRuns: isFullTier ? 10_000 : 400 });
+    assert.ok(Math.min(...Object.values(counts)) > 10, JSON.stringify(counts));
+  });
 
-    test(
-      "no random path traversal reaches a pod outside the route's path prefix or its rewrite target",
-      async (get) => {
-        for (const [start, prefix] of Object.entries({ "public/public": "/public/", "rewritten/img": "/static/" })) {
-          assert.is((await get(`${start}/../admin`)).status, 400);
-          let served = 0;
-          const property = fc.asyncProperty(climbs, async (rest) => {
-            const { echo, status } = await get(`${start}/${rest}`);
-            assert.ok([200, 400].includes(status), `status ${status}`);
-            if (echo) served++;
-            for (const reading of echo ? readings(echo.url) : []) assert.ok(`${reading}/`.startsWith(prefix), reading);
-          });
-          await fc.assert(property, { numRuns: isFullTier ? 2000 : 150 });
-          assert.ok(served > 5, `${served} served`);
-        }
-      },
-    );
+  test("no random path traversal reaches a pod outside the route's path prefix or its rewrite target", async (get) => {
+    for (const [start, prefix] of Object.entries({ "public/public": "/public/", "rewritten/img": "/static/" })) {
+      assert.is((await get(`${start}/../admin`)).status, 400);
+      let served = 0;
+      const property = fc.asyncProperty(climbs, async (rest) => {
+        const { echo, status } = await get(`${start}/${rest}`);
+        assert.ok([200, 400].includes(status), `status ${status}`);
+        if (echo) served++;
+        for (const reading of echo ? readings(echo.url) : []) assert.ok(`${reading}/`.startsWith(prefix), reading);
+      });
+      await fc.assert(property, { numRuns: isFullTier ? 2000 : 150 });
+      assert.ok(served > 5, `${served} served`);
+    }
+  });
 
-    test(
-      "an unauthorized request for the unencoded path of an access-controlled route reaches no pod",
-      async (get) => {
-        for (const [number, each] of hosts.entries())
-          for (const { path, match } of each.filter(({ guard }) => guard))
-            assert.is((await get(`h${number}${path}${match === "regex" ? "/zz" : ""}`)).echo, undefined, path);
-      },
-    );
+  test("an unauthorized request for the unencoded path of an access-controlled route reaches no pod", async (get) => {
+    for (const [number, each] of hosts.entries())
+      for (const { path, match } of each.filter(({ guard }) => guard))
+        assert.is((await get(`h${number}${path}${match === "regex" ? "/zz" : ""}`)).echo, undefined, path);
+  });
 }
 
-explainedSuite("spellings", (version) => withEdge({ version }).put(workload(web), objects), (test) => defineTests(onBothApis(test)));
+explainedSuite(
+  "spellings",
+  (version) => withEdge({ version }).put(workload(web), objects),
+  (test) => defineTests(onBothApis(test)),
+);
 
 explainedSuite(
   "spellings on the shared address",
-  (version) => withSharedAddress({ version, libraries: ["nginx-ingress"] }).put(workload(web), objects.map(onSharedAddress)),
-  (test) => defineTests((name, run) => test(`${name} (shared address)`, (context) => run(clientOf(context, "Ingress")))),
+  (version) =>
+    withSharedAddress({ version, libraries: ["nginx-ingress"] }).put(workload(web), objects.map(onSharedAddress)),
+  (test) =>
+    defineTests((name, run) => test(`${name} (shared address)`, (context) => run(clientOf(context, "Ingress")))),
 );

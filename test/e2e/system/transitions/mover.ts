@@ -41,7 +41,12 @@ export class Mover {
   objects(): object[] {
     const { name } = this;
     const route = (id: string, paths: string[], more = {}) => {
-      const object = httpRoute(name, id, paths.map((value) => ({ type: "PathPrefix", value })), more);
+      const object = httpRoute(
+        name,
+        id,
+        paths.map((value) => ({ type: "PathPrefix", value })),
+        more,
+      );
       return { ...object, spec: { ...object.spec, parentRefs: [{ name }], hostnames: [`${name}.test`] } };
     };
     const home = route("home", ["/app", "/new"]);

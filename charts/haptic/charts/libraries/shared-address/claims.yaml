@@ -3,6 +3,7 @@
 #   shared-routes/HOST        the routes on the host, once for each listener
 #   shared-first-routes       by host, the oldest of those
 #   shared-attachments        a key for each route, Gateway and host
+#   shared-hand-overs         a key for each line of the deployed shared-hand-overs.map
 #   shared-faults/HOST        the routes that name the host and do not work
 #   shared-hosts/OBJECT       the object's hosts
 #   shared-challenges/OBJECT  its ACME challenges, which claim no host
@@ -131,5 +132,20 @@ templateSnippets:
           for host in faulty {
             shared.Publish("shared-faults/" + host, ObjectKey(route), fault)
           }
+        }
+      -%%}
+
+  # Reads back the hand-overs that have taken effect.
+  routes-512-shared-hand-overs:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    incremental:
+      bindingsTemplate: '{"gateways": {"lines": {{ toJSON(currentFiles["shared-hand-overs.map"]) }} } }'
+      group: routes
+      effects: [publishValue]
+    template: |
+      {%- import "util-gateway" for ObjectKey -%}
+      {%%-
+        for line in split(tostring(props.lines), "\n") | filter(each => hasSuffix(each, " " + ObjectKey(item))) {
+          shared.Publish("shared-hand-overs", line, true)
         }
       -%%}

@@ -3,13 +3,15 @@
 #   shared-hosts.map       HOST, or else *.DOMAIN for one label
 #   shared-wildcards.map   .DOMAIN| for several labels, or | for any host
 # These names sort after those of the route maps, so a host changes its API after the routes have been added.
+# Only the next render reads shared-hand-overs.map. It has HOST| for each Gateway's host that still has Ingresses.
 templateSnippets:
   global-settings-510-shared-address:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-register-map" for RegisterMap -%}
       {%%-
-        for name in []string{"shared-challenges.map", "shared-hosts.map", "shared-wildcards.map"} {
+        for subject in []string{"challenges", "hosts", "wildcards", "hand-overs"} {
+          name := "shared-" + subject + ".map"
           planRegistry.MapFields(name, map[string]any{"plain": true})
           RegisterMap(name, incremental_ranked_text_fragment("shared-hosts", name), name == "shared-wildcards.map")
         }

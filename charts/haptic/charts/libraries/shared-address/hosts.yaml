@@ -86,6 +86,7 @@ templateSnippets:
       runsWhenRejected: true
     template: &decide |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-publish" for MapEntry -%}
       {%- import "util-shared-hosts" for PublishChallenges, PublishGatewayHost -%}
       {%- import "util-shared-ownership" for DecideOwnership -%}
       {%%-
@@ -97,6 +98,9 @@ templateSnippets:
             })
             if ownership.Obstacle == "" {
               PublishGatewayHost(host, ownership.Server)
+            }
+            if ownership.IsHandedOver {
+              MapEntry("shared-hand-overs.map", host + "|", ownership.Server, host + "|")
             }
           }
         }

@@ -15,6 +15,8 @@ templateSnippets:
           Displaced []any
           // Why the Ingresses keep a host that has routes.
           Obstacle string
+          // Whether the Gateway serves a host that still has Ingresses.
+          IsHandedOver bool
         }
 
         // The listener that gets a host's requests, or nil. The mode is HTTP or HTTPS.
@@ -88,12 +90,15 @@ templateSnippets:
               owners = append(owners, first.namespace)
             }
           }
-          if owners {
+          // A later fault must not return the host, because the Ingress with a guard may be deleted already.
+          _, isInEffect := shared.Select("routes", "shared-hand-overs", host + "| " + first.gateway)
+          if owners and not isInEffect {
             if kept.Obstacle = findObstacle(host, routes, owners, hasTLS); kept.Obstacle != "" {
               return kept
             }
           }
-          return Ownership{first.gateway, append(map_extract(routes, "namespace"), owners...), displaced, ""}
+          namespaces := append(map_extract(routes, "namespace"), owners...)
+          return Ownership{first.gateway, namespaces, displaced, "", len(owners) > 0}
         }
 
         // Rules without a host own no name, so they keep nobody from a certificate.
