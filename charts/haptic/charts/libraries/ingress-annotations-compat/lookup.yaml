@@ -132,6 +132,10 @@ templateSnippets:
           if entry := sharedEntry(key, annotations); entry {
             return entry
           }
+          // cert-manager gives every solver this list, which restricts nothing.
+          if key == "nginx.ingress.kubernetes.io/whitelist-source-range" and annotations[key] == "0.0.0.0/0,::/0" {
+            return nil
+          }
           isShared := prefix == "ingress.kubernetes.io/"
           library := extraContext.annotations.libraries[prefix]
           if library and (not isShared or looksProtective(name)) {
