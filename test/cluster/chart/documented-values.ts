@@ -71,7 +71,7 @@ const allBut = (...keys) => ({
 
 /** Libraries that extend one that is off. */
 export const combinations = [
-  allBut("gateway"),
+  allBut("gateway", "sharedAddress"),
   switched({ ingress: false, hapticAnnotations: false, zoneAwareRouting: true }),
 ];
 

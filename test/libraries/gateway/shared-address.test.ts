@@ -196,6 +196,27 @@ explainedSuite("the shared address", build, (test) => {
   });
 });
 
+const extraContext = { nginxIngress: { healthCheckPath: "/healthz" }, ports: { offload: 8081 } };
+const withCatchAll = (version) =>
+  withSharedAddress({ version, libraries: ["nginx-ingress"], extraContext }).put(
+    workloads,
+    [sharedRoute("all", "", [rule("/", "solver")]), oldSite("kept")],
+    [...ownListener("fresh"), newSite("fresh", [{ kind: "ListenerSet", name: "fresh" }])],
+  );
+
+explainedSuite("a route for all hosts", withCatchAll, (test) => {
+  test("it gets neither an Ingress's host nor the load balancer's probe", ({ proxy }) =>
+    assertRoutes(proxy, {
+      "x.test/": "solver",
+      "fresh.test/": "solver",
+      "kept.test/": "old",
+      "10.0.0.1/healthz": 200,
+    }));
+
+  test("a request with offloaded TLS uses the HTTPS listener", async ({ proxy }) =>
+    assert.is((await proxy.request({ host: "fresh.test", port: 8081 })).outcome, "new"));
+});
+
 renderTest("admission denies both an Ingress and a route that would displace it", async () => {
   const libraries = withSharedAddress().put(workloads, newSite("shop"), oldSite("other/shop"));
   const denial = (alias, id) => libraries.render({ alias, id }).then(() => "admitted", String);
@@ -234,6 +255,11 @@ renderTest("with reserveHosts, an Ingress reserves its host against routes", asy
 renderTest("a Gateway is rejected outside the listed namespaces, or with its own address or restrictions", async () => {
   const cases = [
     ["other", {}, "NotAllowed"],
+    [
+      "infra",
+      { infrastructure: { parametersRef: { group: "", kind: "ConfigMap", name: "own" } } },
+      "InvalidParameters",
+    ],
     ["infra", { addresses: [{ value: "192.0.2.7" }] }, "UnsupportedAddress"],
     ["infra", { infrastructure: { annotations: { internal: "true" } } }, "InvalidParameters"],
     ["infra", { tls: { frontend: { default: { validation: { caCertificateRefs: [{ name: "ca" }] } } } } }, "Invalid"],
