@@ -385,6 +385,8 @@ signIn:
   enabled: false
   # Issuer URLs of the identity providers that routes may use. The HAProxy pods connect to them.
   allowedIssuers: []
+  # Domains that a Secret may name in `cookie-domain`. Every server below such a domain gets the session cookie.
+  cookieDomains: []
   # ConfigMap whose key `ca.crt` has further CAs for the providers' certificates.
   caConfigMap: ""
   # Port of /metrics.

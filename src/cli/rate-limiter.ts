@@ -1,39 +1,10 @@
 /** `haptic rate-limiter`: the sidecar that keeps shared rate limits in Valkey. */
 import { pino } from "pino";
-import { UsageError } from "../common/errors.ts";
-import { runRateLimiter, type StoreOptions } from "../ratelimit/index.ts";
+import { runRateLimiter } from "../ratelimit/index.ts";
 import { defineCommand } from "./program/command.ts";
 import { milliseconds } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
-
-const PASSWORD_VARIABLE = "HAPTIC_STORE_PASSWORD";
-const PRIMARY_NAME = "haptic";
-
-const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, "");
-
-/** The errors leave out the URL, which may contain a password. */
-function parseStore(text: string): StoreOptions["connection"] {
-  const url = URL.parse(text);
-  if (url === null || !/^(redis|valkey)s?:$/.test(url.protocol) || !url.hostname || !/^\/?\d*$/.test(url.pathname))
-    throw new UsageError("--store is not a Valkey URL", "use redis://[USER@]HOST[:PORT][/DB], or rediss:// for TLS");
-  if (url.password !== "") throw new UsageError("--store contains a password", `set ${PASSWORD_VARIABLE} instead`);
-  return {
-    host: hostOf(url),
-    port: Number(url.port || 6379),
-    db: Number(url.pathname.slice(1)),
-    ...(url.username !== "" && { username: decodeURIComponent(url.username) }),
-    // TLS does not allow an IP address as the server name.
-    ...(/^(redis|valkey)s:$/.test(url.protocol) && {
-      tls: /^[\d.]+$|^\[/.test(url.hostname) ? {} : { servername: url.hostname },
-    }),
-  };
-}
-
-function parseSentinel(text: string): { host: string; port: number } {
-  const url = URL.parse(`redis://${text}`);
-  if (!url?.port) throw new UsageError(`--sentinel: ${JSON.stringify(text)} is not HOST:PORT`);
-  return { host: hostOf(url), port: Number(url.port) };
-}
+import { readStoreFlags, STORE_FLAGS, STORE_PASSWORD_HELP } from "./program/store-flags.ts";
 
 export const command = defineCommand({
   description: "Answer HAProxy's shared rate limit checks from Valkey, until SIGTERM, SIGUSR1 or SIGINT.",
@@ -43,23 +14,13 @@ export const command = defineCommand({
       default: "/etc/haproxy/haproxy-worker.sock.limiter",
       help: "Socket on which HAProxy connects with SPOP",
     },
-    store: { value: "url", help: "Valkey or Redis server: redis://[USER@]HOST[:PORT][/DB], or rediss:// for TLS" },
-    "store-ca-file": { value: "file", help: "PEM file with the CAs of a rediss:// store (default: the public CAs)" },
-    sentinel: { value: "host:port", multiple: true, help: `Sentinel that monitors the primary "${PRIMARY_NAME}"` },
+    ...STORE_FLAGS,
     timeout: { value: "duration", default: "50ms", parse: milliseconds, help: "Time to wait for the store" },
   },
-  epilog: `Give either --store or --sentinel. ${PASSWORD_VARIABLE} holds the password of the store and its Sentinels.`,
-  async run({ socket, store, "store-ca-file": caFile, sentinel, timeout }) {
-    if ((store === undefined) === (sentinel.length === 0)) throw new UsageError("give either --store or --sentinel");
-    const password = process.env[PASSWORD_VARIABLE];
-    const connection: StoreOptions["connection"] = {
-      ...(store === undefined ? { name: PRIMARY_NAME, sentinels: sentinel.map(parseSentinel) } : parseStore(store)),
-      ...(password && { password, sentinelPassword: password }),
-    };
-    if (caFile !== undefined && connection.tls === undefined)
-      throw new UsageError("--store-ca-file needs a store with TLS", "give --store a rediss:// URL");
+  epilog: `Give either --store or --sentinel. ${STORE_PASSWORD_HELP}`,
+  async run({ socket, timeout, ...flags }) {
     const log = pino({ level: process.env["LOG_LEVEL"]?.toLowerCase() ?? "info" });
-    const limiter = await runRateLimiter(socket, { connection, caFile, timeoutMs: timeout, log });
+    const limiter = await runRateLimiter(socket, { ...readStoreFlags(flags), timeoutMs: timeout, log });
     await stopSignal();
     limiter.close();
     return 0;

@@ -262,8 +262,8 @@ export class DevSession {
       say: (line: string) => this.#listener.say(line),
       start: (source: string, spec: Omit<ProcessSpec, "onLine">) => this.#startService(source, spec),
     };
-    startSharedLimits(config["spec"] as object, { ...services, pods: this.pods });
-    startSignIn(config["spec"] as object, { ...services, pods: this.pods });
+    const store = startSharedLimits(config["spec"] as object, { ...services, pods: this.pods });
+    startSignIn(config["spec"] as object, { ...services, store, pods: this.pods });
     startSharedCache(config["spec"] as object, {
       ...services,
       originAddress: this.#required(this.#addresses).pod(0),

@@ -1,4 +1,5 @@
 /** Turns a user's claims into the groups and request headers of a session. */
+import type { TokenEndpointResponse } from "openid-client";
 import { isRecord } from "../common/json.ts";
 import type { Settings } from "./request.ts";
 
@@ -32,17 +33,24 @@ export const namedClaims = ({ groupsClaim, claims }: Settings): string[] => [
 ];
 
 /** Some providers send the flag as a string. */
-export const hasVerifiedEmail = (claims: Claims): boolean => String(claims["email_verified"]) === "true";
+export const hasVerifiedEmail = (claims: Claims, { provider }: Settings): boolean =>
+  provider?.trustEmails === true || String(claims["email_verified"]) === "true";
 
 /** The ID token takes precedence. Anyone can register an unverified address, so it is dropped for all uses. */
-export function mergeClaims(subject: string, idToken: Claims | undefined, userInfo: Claims | undefined): Claims {
+export function mergeClaims(
+  subject: string,
+  idToken: Claims | undefined,
+  userInfo: Claims | undefined,
+  { provider }: Settings,
+): Claims {
   const { email, ...claims }: Claims = { ...userInfo, ...idToken, sub: subject };
   // A flag says nothing about another address.
   const flag = [idToken, userInfo]
     .filter((source) => (source?.["email"] ?? email) === email)
     .map((source) => source?.["email_verified"])
     .find((each) => each !== undefined);
-  return { ...claims, email: flag === false || flag === "false" ? undefined : email, email_verified: flag };
+  const isUnverified = (flag === false || flag === "false") && !provider?.trustEmails;
+  return { ...claims, email: isUnverified ? undefined : email, email_verified: flag };
 }
 
 /** The headers that carry these named claims. */
@@ -55,7 +63,19 @@ export const groupsOf = (claims: Claims, { groupsClaim }: Settings): string[] =>
   ...new Set([readClaim(claims, groupsClaim) ?? []].flat().map(formatClaim)),
 ];
 
-export function headersOf(claims: Claims, accessToken: string, settings: Settings): Map<string, string> {
+/** The headers whose commas separate the items of a list. */
+export const listHeadersOf = (claims: Claims, settings: Settings): string[] =>
+  settings.claims.flatMap(({ claim, header }) => {
+    const value = readClaim(claims, claim);
+    return Array.isArray(value) && value.every((item) => typeof item !== "object") ? [header.toLowerCase()] : [];
+  });
+
+const tokenHeader = (name: string, token: string | undefined): [string, string | undefined] => [
+  name,
+  name === "authorization" && token !== undefined ? `Bearer ${token}` : token,
+];
+
+export function headersOf(claims: Claims, tokens: TokenEndpointResponse, settings: Settings): Map<string, string> {
   // The application would read a name with a comma as two groups.
   const groups = groupsOf(claims, settings).filter((group) => !group.includes(","));
   const hasShortGroups = groups.length > 0 && Buffer.byteLength(groups.join(",")) <= MAX_GROUPS_HEADER_BYTES;
@@ -65,7 +85,9 @@ export function headersOf(claims: Claims, accessToken: string, settings: Setting
     ["x-auth-request-preferred-username", readClaim(claims, "preferred_username")],
     [GROUPS_HEADER, hasShortGroups ? groups : undefined],
     ...settings.claims.map(({ claim, header }) => [header.toLowerCase(), readClaim(claims, claim)] as const),
-    ["x-auth-request-access-token", settings.passToken ? accessToken : undefined],
   ];
+  if (settings.passToken)
+    headers.push(tokenHeader(settings.tokenHeader ?? "x-auth-request-access-token", tokens.access_token));
+  if (settings.idTokenHeader) headers.push(tokenHeader(settings.idTokenHeader, tokens.id_token));
   return new Map(headers.filter(([, value]) => value !== undefined).map(([name, value]) => [name, formatClaim(value)]));
 }

@@ -1,12 +1,14 @@
 /** The authorization code flow: the redirect to the provider, and its callback. A cookie holds all state between them. */
 import * as oidc from "openid-client";
-import { PolicyCookies } from "./cookies.ts";
+import { CookieGroup, deleteCookie, SUFFIXES } from "./cookies.ts";
 import { describeFailure, ProviderUnavailableError } from "./failures.ts";
 import { createGrant, grantCookies, SessionTooLargeError } from "./grant.ts";
 import type { Providers } from "./providers.ts";
 import { formatPage, type Reply, unavailable } from "./reply.ts";
 import type { ClientRequest, Settings } from "./request.ts";
 import { Sealer } from "./sealing.ts";
+import { openSession } from "./session.ts";
+import { slotsOf } from "./slots.ts";
 import { collectUser } from "./user.ts";
 
 const FLOW_SECONDS = 600;
@@ -14,6 +16,8 @@ const FLOW_SECONDS = 600;
 const MAX_FLOWS = 10;
 const MAX_FLOW_BYTES = 5_000;
 const MAX_URI_BYTES = 2_400;
+/** Providers limit the length of `state`. */
+const MAX_STATE_URI_BYTES = 256;
 
 interface Flow {
   readonly state: string;
@@ -24,15 +28,17 @@ interface Flow {
 }
 
 const flowSealer = ({ keys }: Settings, host: string): Sealer<Flow> => new Sealer(keys, "flow", host);
+/** `state` outlives the flow cookie. It holds the URI, and whether this flow already replaces a stale one. */
+const stateSealer = ({ keys }: Settings, host: string): Sealer<[string, boolean]> => new Sealer(keys, "state", host);
 const flowSuffix = (state: string): string => `-f${state.slice(-8)}`;
 const callbackUrl = (origin: string, { callbackPath }: Settings): URL => new URL(origin + callbackPath);
 
-/** A URI that does not fit into the cookie loses its query, and if necessary its path. */
-const shortenUri = (uri: string): string =>
-  [uri, uri.split("?")[0]!].find((each) => Buffer.byteLength(JSON.stringify(each)) <= MAX_URI_BYTES) ?? "/";
+/** A URI that does not fit loses its query, and if necessary its path. */
+const shortenUri = (uri: string, maxBytes: number): string =>
+  [uri, uri.split("?")[0]!].find((each) => Buffer.byteLength(JSON.stringify(each)) <= maxBytes) ?? "/";
 
 /** Deletes the oldest flow cookies, to make room for a new one. */
-function pruneFlows(cookies: PolicyCookies, newBytes: number): string[] {
+function pruneFlows(cookies: CookieGroup, newBytes: number): string[] {
   let bytes = newBytes;
   return [...cookies.received]
     .filter(([suffix]) => suffix.startsWith("-f"))
@@ -41,16 +47,26 @@ function pruneFlows(cookies: PolicyCookies, newBytes: number): string[] {
     .map(([suffix]) => cookies.delete(suffix));
 }
 
-export async function startFlow(providers: Providers, request: ClientRequest, settings: Settings): Promise<Reply> {
+export async function startFlow(
+  providers: Providers,
+  request: ClientRequest,
+  settings: Settings,
+  isRetry = false,
+): Promise<Reply> {
+  const uri = shortenUri(request.uri, MAX_URI_BYTES);
+  // The cookie holds both.
+  const room = Math.min(MAX_STATE_URI_BYTES, MAX_URI_BYTES - Buffer.byteLength(JSON.stringify(uri)));
+  const sealedState = stateSealer(settings, request.host).seal([shortenUri(uri, room), isRetry]);
   const flow: Flow = {
     // HAProxy finds the policy of a callback by this prefix.
-    state: `haptic-sso.${settings.id}.${oidc.randomState()}`,
+    state: `haptic-sso.${settings.id}.${sealedState}`,
     nonce: oidc.randomNonce(),
     verifier: oidc.randomPKCECodeVerifier(),
-    uri: shortenUri(request.uri),
+    uri,
     expires: request.now + FLOW_SECONDS,
   };
   const parameters = {
+    ...settings.provider?.parameters,
     redirect_uri: callbackUrl(request.origin, settings).href,
     scope: settings.scopes,
     state: flow.state,
@@ -60,11 +76,11 @@ export async function startFlow(providers: Providers, request: ClientRequest, se
   };
   let location: URL;
   try {
-    location = await providers.use(settings, (config) => oidc.buildAuthorizationUrl(config, parameters));
+    location = await providers.use(settings, ({ config }) => oidc.buildAuthorizationUrl(config, parameters));
   } catch (error) {
     return unavailable(describeFailure(error));
   }
-  const cookies = new PolicyCookies(request, settings);
+  const cookies = new CookieGroup(request, settings.id);
   const sealed = flowSealer(settings, request.host).seal(flow);
   return {
     status: 302,
@@ -87,29 +103,44 @@ function failedCallback(error: unknown, retryUrl: string): Reply {
   return { status: 403, reason, page, problem };
 }
 
+/** After the Back button or a slow sign-in. The code is ignored, because another browser may have obtained it. */
+async function resumeStaleFlow(providers: Providers, request: ClientRequest, settings: Settings): Promise<Reply> {
+  const { origin, host, query, now } = request;
+  const [uri, isRetry] = stateSealer(settings, host).open(query.get("state")?.split(".")[2]) ?? ["/", true];
+  const isSignedIn = slotsOf(request, settings).some(({ cookies, keys, scope }) => {
+    const session = openSession(keys, cookies.read(SUFFIXES.session));
+    return session?.host === scope && session.expires > now;
+  });
+  if (isSignedIn) return { status: 302, reason: "already_signed_in", location: origin + uri };
+  if (!isRetry) return startFlow(providers, { ...request, uri }, settings, true);
+  const text = "This sign-in has expired or was already used, or your browser blocks cookies.";
+  return { status: 400, reason: "unknown_flow", page: formatPage("Sign-in failed", text, origin + uri) };
+}
+
 export async function finishFlow(providers: Providers, request: ClientRequest, settings: Settings): Promise<Reply> {
   const { origin, host, query } = request;
-  const cookies = new PolicyCookies(request, settings);
+  const cookies = new CookieGroup(request, settings.id);
   const state = query.get("state") ?? "";
   const flow = flowSealer(settings, host).open(cookies.received.get(flowSuffix(state)));
-  if (flow?.state !== state || flow.expires <= request.now) {
-    const text = "This sign-in has expired or was already used, or your browser blocks cookies.";
-    return { status: 400, reason: "unknown_flow", page: formatPage("Sign-in failed", text, `${origin}/`) };
-  }
+  // Keycloak reports a login page that has expired, or that another tab has completed.
+  const hasExpired = query.get("error_description") === "authentication_expired";
+  if (flow?.state !== state || flow.expires <= request.now || hasExpired)
+    return resumeStaleFlow(providers, request, settings);
   const url = callbackUrl(origin, settings);
   url.search = query.toString();
   const [location, usedFlow] = [origin + flow.uri, cookies.delete(flowSuffix(state))];
   try {
-    const grant = await providers.use(settings, async (config) => {
+    const grant = await providers.use(settings, async (client) => {
       const checks = { expectedState: flow.state, expectedNonce: flow.nonce, pkceCodeVerifier: flow.verifier };
-      const tokens = await oidc.authorizationCodeGrant(config, url, checks);
-      return createGrant(settings, request, tokens, await collectUser(config, tokens, tokens.claims()!.sub, settings));
+      const tokens = await client.exchange((config) => oidc.authorizationCodeGrant(config, url, checks));
+      return createGrant(settings, request, tokens, await collectUser(client, tokens, tokens.claims()!.sub, settings));
     });
+    const orphans = request.details.getAll("orphan").flatMap((name) => deleteCookie(name, host));
     return {
       status: 302,
       reason: "signed_in",
       location,
-      cookies: [...grantCookies(grant, cookies, request.now), usedFlow],
+      cookies: [...grantCookies(grant, slotsOf(request, settings), request.now), usedFlow, ...orphans],
     };
   } catch (error) {
     return { ...failedCallback(error, location), cookies: [usedFlow] };

@@ -1,11 +1,14 @@
-/** Calls to OpenID providers, with a timeout, size and concurrency limits, and a `signInProvider` actor for each issuer. */
+/** Calls to OpenID providers, with a timeout, size and concurrency limits, and a `signInProvider` actor for each. */
 import { LRUCache } from "lru-cache";
-import * as oidc from "openid-client";
+import type * as oidc from "openid-client";
 import type { Logger } from "pino";
-import { Agent, request } from "undici";
+import { Agent, type Dispatcher, Pool, ProxyAgent, request } from "undici";
 import { type Actor, createActor, fromPromise, waitFor } from "xstate";
 import { signInProviderMachine } from "../../machines/signin/signInProvider.ts";
 import { exponentialBackoff } from "../common/backoff.ts";
+import { AccessTokenVerifier } from "./access-token.ts";
+import { ProviderClient } from "./client.ts";
+import { discover, type Location } from "./discovery.ts";
 import { describeFailure, findOutage, ProviderUnavailableError } from "./failures.ts";
 import type { SignInMetrics } from "./metrics.ts";
 import type { Settings } from "./request.ts";
@@ -13,8 +16,6 @@ import type { Settings } from "./request.ts";
 const MAX_PROVIDERS = 256;
 const MAX_CALLS_PER_CLIENT = 64;
 const MAX_RESPONSE_BYTES = 1 << 20;
-
-type Client = Pick<Settings, "issuer" | "clientId" | "clientSecret">;
 
 interface ProviderOptions {
   /** For all calls that one request causes. */
@@ -25,30 +26,34 @@ interface ProviderOptions {
 
 type ProviderActor = Actor<typeof signInProviderMachine>;
 
-/** Only an issuer that the operator has allowed with `http://` may use plain HTTP. */
-const extensionsFor = (issuer: string): ((config: oidc.Configuration) => void)[] =>
-  issuer.startsWith("http://") ? [oidc.allowInsecureRequests] : [];
+interface Connection {
+  readonly issuer: string;
+  readonly actor: ProviderActor;
+  readonly dispatcher: Dispatcher;
+  readonly verifier: AccessTokenVerifier;
+}
 
-const withoutSlash = (url: string): string => url.replace(/\/$/, "");
-
-function configure({ issuer, clientId, clientSecret }: Client, metadata: oidc.ServerMetadata): oidc.Configuration {
-  // The form is preferred, because some providers do not decode the percent-encoding that Basic authentication needs.
-  const acceptsForm = metadata.token_endpoint_auth_methods_supported?.includes("client_secret_post");
-  const authentication = (acceptsForm ? oidc.ClientSecretPost : oidc.ClientSecretBasic)(clientSecret);
-  const config = new oidc.Configuration(metadata, clientId, undefined, authentication);
-  for (const extend of extensionsFor(issuer)) extend(config);
-  return config;
+function createDispatcher({ provider }: Location): Dispatcher {
+  const factory = (origin: string | URL, options: object): Pool =>
+    new Pool(origin, { ...options, maxResponseSize: MAX_RESPONSE_BYTES });
+  const tls = provider?.ca ? { ca: provider.ca, allowPartialTrustChain: true } : {};
+  if (provider?.proxy) return new ProxyAgent({ factory, uri: provider.proxy, requestTls: tls });
+  return new Agent({ factory, connect: tls });
 }
 
 export class Providers {
   readonly #options: ProviderOptions;
-  readonly #dispatcher = new Agent({ maxResponseSize: MAX_RESPONSE_BYTES });
   readonly #calls = new Map<string, number>();
-  readonly #actors = new LRUCache<string, ProviderActor>({
+  readonly #connections = new LRUCache<string, Connection, Location>({
     max: MAX_PROVIDERS,
-    memoMethod: (issuer) => this.#startActor(issuer),
-    dispose: (actor, issuer) => {
+    memoMethod: (_key, _stale, { context }) => {
+      const dispatcher = createDispatcher(context);
+      const actor = this.#startActor(context, dispatcher);
+      return { issuer: context.issuer, actor, dispatcher, verifier: new AccessTokenVerifier() };
+    },
+    dispose: ({ issuer, actor, dispatcher }) => {
       actor.stop();
+      void dispatcher.destroy();
       this.#options.metrics.providerUp.remove({ issuer });
     },
   });
@@ -58,20 +63,20 @@ export class Providers {
   }
 
   /** Runs `call` once the provider is discovered. Throws ProviderUnavailableError if it is down or the client is busy. */
-  async use<T>(client: Client, call: (config: oidc.Configuration) => T | Promise<T>): Promise<T> {
-    const key = `${client.issuer} ${client.clientId}`;
+  async use<T>(settings: Settings, call: (client: ProviderClient) => T | Promise<T>): Promise<T> {
+    const { issuer, provider = null } = settings;
+    const route = JSON.stringify([issuer, provider?.discoveryURL, provider?.ca, provider?.proxy]);
+    const { actor, dispatcher, verifier } = this.#connections.memo(route, { context: { issuer, provider } });
+    const key = `${issuer} ${settings.clientId}`;
     const running = this.#calls.get(key) ?? 0;
     if (running >= MAX_CALLS_PER_CLIENT) throw new ProviderUnavailableError("too many calls are waiting for it");
     this.#calls.set(key, running + 1);
-    const actor = this.#actors.memo(client.issuer);
-    const fetch = this.#createFetch();
+    const fetch = this.#createFetch(dispatcher);
     try {
       actor.send({ type: "PROVIDER.NEEDED" });
       const snapshot = await waitFor(actor, (state) => !state.matches("discovering"));
       if (!snapshot.matches("ready")) throw new ProviderUnavailableError("its discovery failed");
-      const config = configure(client, snapshot.context.metadata!);
-      config[oidc.customFetch] = fetch;
-      return await call(config);
+      return await call(new ProviderClient(settings, snapshot.context.metadata!, fetch, verifier));
     } catch (error) {
       const outage = findOutage(error);
       if (outage !== undefined) actor.send({ type: "CALL.FAILED" });
@@ -83,17 +88,16 @@ export class Providers {
     }
   }
 
-  async close(): Promise<void> {
-    this.#actors.clear();
-    await this.#dispatcher.destroy();
+  close(): void {
+    this.#connections.clear();
   }
 
   /**
    * All calls of the returned function share one timeout. It reads the whole response, so that every way for a provider
    * to be down ends in ProviderUnavailableError.
    */
-  #createFetch(): oidc.CustomFetch {
-    const options = { dispatcher: this.#dispatcher, signal: AbortSignal.timeout(this.#options.timeoutMs) };
+  #createFetch(dispatcher: Dispatcher): oidc.CustomFetch {
+    const options = { dispatcher, signal: AbortSignal.timeout(this.#options.timeoutMs) };
     return async (url, { method, headers, body }) => {
       try {
         // Unlike fetch, request does not decompress, which would escape the size limit. It follows no redirect.
@@ -109,29 +113,17 @@ export class Providers {
     };
   }
 
-  async #discover(issuer: string): Promise<oidc.ServerMetadata> {
-    const url = new URL(`${withoutSlash(issuer)}/.well-known/openid-configuration`);
-    const options = { [oidc.customFetch]: this.#createFetch(), execute: extensionsFor(issuer) };
-    // The document is the same for all clients of the issuer.
-    const metadata = (await oidc.discovery(url, "any", undefined, undefined, options)).serverMetadata();
-    // An issuer that was derived from a discovery URL has lost its trailing slash.
-    if (withoutSlash(metadata.issuer) !== withoutSlash(issuer))
-      throw new ProviderUnavailableError(`its document names the issuer ${metadata.issuer.slice(0, 200)}`);
-    if (!metadata.authorization_endpoint || !metadata.token_endpoint)
-      throw new ProviderUnavailableError("its document lacks authorization_endpoint or token_endpoint");
-    return metadata;
-  }
-
-  #startActor(issuer: string): ProviderActor {
+  #startActor(location: Location, dispatcher: Dispatcher): ProviderActor {
+    const { issuer } = location;
     const { log, metrics } = this.#options;
     let [reason, reported] = ["", ""];
-    const discover = (): Promise<oidc.ServerMetadata> =>
-      this.#discover(issuer).catch((error: unknown) => {
+    const download = (): Promise<oidc.ServerMetadata> =>
+      discover(location, this.#createFetch(dispatcher)).catch((error: unknown) => {
         reason = describeFailure(error);
         throw error;
       });
     const machine = signInProviderMachine.provide({
-      actors: { discover: fromPromise(discover) },
+      actors: { discover: fromPromise(download) },
       actions: {
         reportReady: () => {
           metrics.providerUp.set({ issuer }, 1);

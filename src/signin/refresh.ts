@@ -1,77 +1,86 @@
 /** Renews an expired session with its refresh token. */
-import { hash } from "node:crypto";
-import { LRUCache } from "lru-cache";
 import * as oidc from "openid-client";
-import { PolicyCookies, SUFFIXES } from "./cookies.ts";
+import { SUFFIXES } from "./cookies.ts";
 import { describeFailure, ProviderUnavailableError } from "./failures.ts";
-import { createGrant, type Grant, grantCookies, hintSealer, refreshSealer } from "./grant.ts";
+import { createGrant, findRefreshable, grantCookies, type Refreshable, refreshSealer, sessionIdOf } from "./grant.ts";
 import type { Providers } from "./providers.ts";
+import { type Outcome, Renewals } from "./renewals.ts";
 import { type Reply, unavailable } from "./reply.ts";
 import type { ClientRequest, Settings } from "./request.ts";
+import { slotsOf } from "./slots.ts";
+import type { Store } from "./store.ts";
 import { collectUser } from "./user.ts";
-
-/**
- * A provider that rotates refresh tokens accepts each only once, but all requests that a page has already sent carry
- * the old one. They share one result for this long.
- */
-const SHARE_MS = 30_000;
-const MAX_SHARED = 1_000;
-
-interface SharedResult {
-  readonly grant: Promise<Grant>;
-  expires: number;
-}
 
 export class Refresher {
   readonly #providers: Providers;
-  readonly #shared = new LRUCache<string, SharedResult>({ max: MAX_SHARED, ttl: SHARE_MS });
+  readonly #store: Store;
+  readonly #timeoutMs: number;
+  readonly #running = new Map<string, Promise<Outcome>>();
 
-  constructor(providers: Providers) {
+  constructor(providers: Providers, store: Store, timeoutMs: number) {
     this.#providers = providers;
+    this.#store = store;
+    this.#timeoutMs = timeoutMs;
   }
 
   /** A failure deletes no cookie, because another pod may just have set a new one. */
   async refresh(request: ClientRequest, settings: Settings): Promise<Reply> {
-    const { host, now } = request;
-    const cookies = new PolicyCookies(request, settings);
-    const sealed = cookies.read(SUFFIXES.refresh);
-    const state = refreshSealer(settings, host).open(sealed);
-    if (state === undefined) return { status: 401, reason: "invalid_cookie" };
-    if (state.signedInAt + settings.lifetimeSeconds <= now) return { status: 401, reason: "lifetime_ended" };
+    const { now } = request;
+    const slots = slotsOf(request, settings);
+    const found = findRefreshable(slots);
+    if (found === undefined) return { status: 401, reason: "invalid_cookie" };
+    const { slot, state } = found;
+    const secondsLeft = state.signedInAt + settings.lifetimeSeconds - now;
+    if (secondsLeft <= 0) return { status: 401, reason: "lifetime_ended" };
 
-    const renew = async (config: oidc.Configuration): Promise<Grant> => {
-      const tokens = await oidc.refreshTokenGrant(config, state.token);
-      const user = await collectUser(config, tokens, state.subject, settings, state.sources);
-      const hint = hintSealer(settings, host).open(cookies.read(SUFFIXES.hint));
-      return createGrant(settings, request, tokens, user, {
-        ...state,
-        hint,
-        sealedSession: cookies.read(SUFFIXES.session),
-      });
-    };
-    const key = hash("sha256", `${settings.keys[0]} ${sealed}`);
+    const renewals = new Renewals(this.#store, settings, state, now);
     try {
-      const grant = await this.#share(key, now, () => this.#providers.use(settings, renew));
-      return { status: 204, reason: "refreshed", cookies: grantCookies(grant, cookies, now) };
-    } catch (error) {
-      if (error instanceof ProviderUnavailableError) return unavailable(error.message);
-      const problem = describeFailure(error);
+      const outcome = await this.#share(renewals, now, () => this.#renew(request, settings, found, renewals));
+      if ("grant" in outcome)
+        return { status: 204, reason: "refreshed", cookies: grantCookies(outcome.grant, slots, now) };
+      const problem = outcome.rejection;
       // An expired or revoked token is the normal end of a session.
       return { status: 401, reason: "refresh_rejected", ...(problem !== "invalid_grant" && { problem }) };
+    } catch (error) {
+      if (!(error instanceof ProviderUnavailableError)) throw error;
+      const { token, generation } = await renewals.readToken();
+      if (token === state.token) return unavailable(error.message);
+      // The provider failed after it had replaced the token, and the next request may reach another pod.
+      const sealed = refreshSealer(slot).seal({ ...state, id: sessionIdOf(state), token, generation });
+      return { ...unavailable(error.message), cookies: slot.cookies.write(SUFFIXES.refresh, sealed, secondsLeft) };
     }
   }
 
-  /** Forgets an outage at once, and a session no later than it expires. */
-  async #share(key: string, now: number, renew: () => Promise<Grant>): Promise<Grant> {
-    const known = this.#shared.get(key);
-    if (known !== undefined && known.expires > now) return known.grant;
-    const result = { grant: renew(), expires: Infinity };
-    this.#shared.set(key, result);
+  #share(renewals: Renewals, now: number, renew: () => Promise<Outcome>): Promise<Outcome> {
+    const key = renewals.outcomeKey;
+    const renewOnce = async (): Promise<Outcome> => {
+      const known = await renewals.readOutcome(now);
+      if (known !== undefined) return known;
+      const outcome = await renew();
+      await renewals.writeOutcome(outcome);
+      return outcome;
+    };
+    const running =
+      this.#running.get(key) ?? renewals.withLock(this.#timeoutMs, renewOnce).finally(() => this.#running.delete(key));
+    this.#running.set(key, running);
+    return running;
+  }
+
+  async #renew(request: ClientRequest, settings: Settings, found: Refreshable, renewals: Renewals): Promise<Outcome> {
+    const { slot, state } = found;
+    const { token, generation } = await renewals.readToken();
     try {
-      result.expires = (await result.grant).expires;
+      return await this.#providers.use(settings, async (client) => {
+        const tokens = await client.exchange((config) => oidc.refreshTokenGrant(config, token));
+        const issued = { token: tokens.refresh_token ?? token, generation: generation + 1 };
+        await renewals.writeToken(issued);
+        const user = await collectUser(client, tokens, state.subject, settings, state.sources);
+        const previous = { slot, state: { ...state, id: sessionIdOf(state), ...issued } };
+        return { grant: createGrant(settings, request, tokens, user, previous) };
+      });
     } catch (error) {
-      if (error instanceof ProviderUnavailableError) this.#shared.delete(key);
+      if (error instanceof ProviderUnavailableError) throw error;
+      return { rejection: describeFailure(error) };
     }
-    return result.grant;
   }
 }

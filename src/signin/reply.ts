@@ -14,8 +14,8 @@ export interface Reply {
 const escapeHtml = (text: string): string => text.replaceAll(/[&<>"']/g, (match) => `&#${match.charCodeAt(0)};`);
 
 /** A failure offers a link instead of redirecting, so that it cannot cause a loop. */
-export function formatPage(title: string, text: string, retryUrl?: string): string {
-  const link = retryUrl === undefined ? "" : `<p><a href="${escapeHtml(retryUrl)}">Try again</a></p>\n`;
+export function formatPage(title: string, text: string, url?: string, label = "Try again"): string {
+  const link = url === undefined ? "" : `<p><a href="${escapeHtml(url)}">${label}</a></p>\n`;
   const head = `<!doctype html>\n<html lang="en">\n<meta charset="utf-8">\n<title>${title}</title>\n`;
   return `${head}<h1>${title}</h1>\n<p>${escapeHtml(text)}</p>\n${link}`;
 }

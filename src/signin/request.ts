@@ -1,6 +1,17 @@
 /** Reads the requests of HAProxy's Lua code. Clients cannot reach the sidecar, but they choose the origin, URI and cookies. */
 import type { IncomingHttpHeaders } from "node:http";
 
+/** What the operator has declared for a provider. Unused fields are empty. */
+interface NamedProvider {
+  readonly tenants: readonly string[] | null;
+  readonly discoveryURL: string;
+  readonly ca: string;
+  readonly proxy: string;
+  readonly trustEmails: boolean;
+  readonly parameters: Readonly<Record<string, string>> | null;
+  readonly signOutURL: string;
+}
+
 /** One sign-in policy, as the template library renders it. It holds secrets, so log only `name` and `issuer`. */
 export interface Settings {
   readonly id: string;
@@ -17,6 +28,14 @@ export interface Settings {
   readonly passToken: boolean;
   readonly callbackPath: string;
   readonly lifetimeSeconds: number;
+  /** Like `keys`, for the session that equal clients share. Templates of version 0.3 lack this and the fields below. */
+  readonly sharedKeys?: readonly string[];
+  readonly cookieDomain?: string;
+  /** Header names in lower case. */
+  readonly tokenHeader?: string;
+  readonly idTokenHeader?: string;
+  readonly authMethod?: "" | "client_secret_basic" | "client_secret_post";
+  readonly provider?: NamedProvider | null;
 }
 
 export interface ClientRequest {
@@ -28,12 +47,14 @@ export interface ClientRequest {
   readonly uri: string;
   readonly query: URLSearchParams;
   readonly cookies: ReadonlyMap<string, string>;
+  /** What HAProxy has found: the cause of a denial, or the cookies that belong to no client. */
+  readonly details: URLSearchParams;
   /** When the request arrived, as Unix time in seconds. */
   readonly now: number;
 }
 
 const ORIGIN = /^https?:\/\/([\w.-]+|\[[\da-f:.]+\])(:\d*)?$/i;
-const COOKIE = /(?<=^|;) *((?:__Host-)?haptic-sso-[\w-]+)=([^;]*)/g;
+const COOKIE = /(?<=^|;) *((?:__Host-|__Secure-)?haptic-sso-[\w-]+)=([^;]*)/g;
 
 /** Returns undefined if the client's Host header is no valid host. */
 export function parseRequest(headers: IncomingHttpHeaders, nowMs: number): ClientRequest | undefined {
@@ -47,6 +68,7 @@ export function parseRequest(headers: IncomingHttpHeaders, nowMs: number): Clien
     uri,
     now: Math.floor(nowMs / 1_000),
     query: new URL(origin + uri).searchParams,
+    details: new URLSearchParams(read("x-haptic-details")),
     cookies: new Map(Array.from(read("cookie").matchAll(COOKIE), ([, name, value]) => [name!, value!])),
   };
 }

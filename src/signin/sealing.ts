@@ -29,7 +29,7 @@ export function open(key: Uint8Array, sealed: string): string | undefined {
 export class Sealer<T> {
   readonly #keys: readonly Uint8Array[];
 
-  constructor(keys: readonly string[], purpose: "flow" | "refresh" | "hint", host: string) {
+  constructor(keys: readonly string[], purpose: "flow" | "refresh" | "hint" | "state" | "renewal", host: string) {
     this.#keys = keys.map((key) => new Uint8Array(hkdfSync("sha256", Buffer.from(key, "hex"), host, purpose, 32)));
   }
 

@@ -4,6 +4,8 @@ import { open, seal } from "./sealing.ts";
 
 /** Follows the digests, which are shorter. */
 const VERIFIED_EMAIL = "email-verified";
+/** Precedes the name of each header that holds a list, in which a route may look for one item. */
+const LIST = "list:";
 
 /** Digests keep 200 groups within one cookie. The salt is secret, so nobody can search for a name with another's digest. */
 interface GroupDigests {
@@ -16,6 +18,7 @@ export interface Identity {
   readonly hasVerifiedEmail: boolean;
   /** Request headers for the application, with names in lower case. */
   readonly headers: ReadonlyMap<string, string>;
+  readonly listHeaders: readonly string[];
 }
 
 interface Session extends Identity {
@@ -32,19 +35,30 @@ export function digestGroups(groups: readonly string[]): GroupDigests {
 
 /** The lines are the host, the expiry, the subject, the salt, the groups' digests and one line for each header. */
 export function sealSession(hexKey: string, session: Session): string {
-  const { host, expires, subject, groups, hasVerifiedEmail, headers } = session;
-  const words = hasVerifiedEmail ? [...groups.digests, VERIFIED_EMAIL] : groups.digests;
+  const { host, expires, subject, groups, hasVerifiedEmail, headers, listHeaders } = session;
+  const words = [
+    ...groups.digests,
+    ...listHeaders.map((name) => LIST + name),
+    ...(hasVerifiedEmail ? [VERIFIED_EMAIL] : []),
+  ];
   const headerLines = Array.from(headers, ([name, value]) => `${name}: ${value}`);
   const lines = [host, String(expires), subject, groups.salt, words.join(" "), ...headerLines];
   return seal(Buffer.from(hexKey, "hex"), lines.map((line) => `${line.replaceAll(/\p{Cc}/gu, " ")}\n`).join(""));
 }
 
 /** Also opens an expired session. */
-export function openSession(hexKeys: readonly string[], sealed: string): Identity | undefined {
+export function openSession(hexKeys: readonly string[], sealed: string): Session | undefined {
   const text = hexKeys.map((key) => open(Buffer.from(key, "hex"), sealed)).find((each) => each !== undefined);
   if (text === undefined) return undefined;
-  const [salt = "", words = "", ...headerLines] = text.split("\n").slice(3, -1);
-  const digests = words.split(" ").filter((word) => word !== "" && word !== VERIFIED_EMAIL);
-  const headers = headerLines.map((line) => line.split(/: (.*)/s, 2) as [string, string]);
-  return { groups: { salt, digests }, hasVerifiedEmail: words.endsWith(VERIFIED_EMAIL), headers: new Map(headers) };
+  const [host = "", expires, subject = "", salt = "", wordLine = "", ...headerLines] = text.split("\n").slice(0, -1);
+  const words = wordLine.split(" ").filter((word) => word !== "");
+  return {
+    host,
+    expires: Number(expires),
+    subject,
+    groups: { salt, digests: words.filter((word) => word !== VERIFIED_EMAIL && !word.startsWith(LIST)) },
+    hasVerifiedEmail: words.includes(VERIFIED_EMAIL),
+    headers: new Map(headerLines.map((line) => line.split(/: (.*)/s, 2) as [string, string])),
+    listHeaders: words.filter((word) => word.startsWith(LIST)).map((word) => word.slice(LIST.length)),
+  };
 }

@@ -1,12 +1,13 @@
 /**
  * The sidecar that HAProxy calls over a Unix socket for the steps of an OpenID Connect sign-in. Each request carries its
- * policy, and cookies hold all state, so any pod can serve any step. HAProxy checks sessions without the sidecar.
+ * policy, and cookies hold the sessions, so any pod can serve any step. HAProxy checks sessions without the sidecar.
  */
 import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from "node:http";
 import type { Logger } from "pino";
 import { startMetricsServer } from "../common/metrics-server.ts";
+import { explainDenial } from "./denial.ts";
 import { describeFailure } from "./failures.ts";
 import { finishFlow, startFlow } from "./flow.ts";
 import { SignInMetrics } from "./metrics.ts";
@@ -15,6 +16,7 @@ import { Refresher } from "./refresh.ts";
 import { formatPage, type Reply } from "./reply.ts";
 import { type ClientRequest, parseRequest, parseSettings, type Settings } from "./request.ts";
 import { signOut } from "./sign-out.ts";
+import { Store, type ValkeyOptions } from "./store.ts";
 
 const MAX_HEADER_BYTES = 65_536;
 
@@ -22,19 +24,21 @@ interface SidecarOptions {
   readonly socket: string;
   readonly timeoutMs: number;
   readonly metricsAddress?: { readonly host?: string; readonly port: number };
+  readonly valkey?: ValkeyOptions | undefined;
   readonly log: Logger;
   readonly wallClock: () => number;
 }
 
-type Step = (request: ClientRequest, policies: readonly Settings[]) => Promise<Reply>;
+type Step = (request: ClientRequest, policies: readonly Settings[]) => Reply | Promise<Reply>;
 
-function createSteps(providers: Providers): ReadonlyMap<string, Step> {
-  const refresher = new Refresher(providers);
+function createSteps(providers: Providers, store: Store, timeoutMs: number): ReadonlyMap<string, Step> {
+  const refresher = new Refresher(providers, store, timeoutMs);
   return new Map<string, Step>([
     ["start", (request, [settings]) => startFlow(providers, request, settings!)],
     ["callback", (request, [settings]) => finishFlow(providers, request, settings!)],
     ["refresh", (request, [settings]) => refresher.refresh(request, settings!)],
-    ["sign-out", (request, policies) => signOut(providers, request, policies)],
+    ["sign-out", (request, policies) => signOut(providers, store, request, policies)],
+    ["deny", (request, [settings]) => explainDenial(request, settings!)],
   ]);
 }
 
@@ -73,7 +77,8 @@ export async function runSignIn(options: SidecarOptions): Promise<{ close(): Pro
   const { socket, timeoutMs, metricsAddress, log, wallClock } = options;
   const metrics = new SignInMetrics();
   const providers = new Providers({ timeoutMs, log, metrics });
-  const steps = createSteps(providers);
+  const store = new Store(options.valkey, log);
+  const steps = createSteps(providers, store, timeoutMs);
 
   async function handle({ url = "", headers }: IncomingMessage, response: ServerResponse): Promise<void> {
     const step = url.slice(1);
@@ -92,7 +97,9 @@ export async function runSignIn(options: SidecarOptions): Promise<{ close(): Pro
   const close = async (): Promise<void> => {
     // Running steps finish first, because a lost refresh response signs its user out.
     await new Promise((resolve) => server.close(resolve));
-    await Promise.all([providers.close(), metricsServer?.close()]);
+    store.close();
+    providers.close();
+    await metricsServer?.close();
   };
   // A killed container leaves its socket file behind.
   rmSync(socket, { force: true });

@@ -1,11 +1,14 @@
 /** Ends the sessions of all policies on a host. The cookies are deleted even if no provider responds. */
 import * as oidc from "openid-client";
-import { deleteCookie, PolicyCookies, SUFFIXES } from "./cookies.ts";
+import { deleteCookie } from "./cookies.ts";
 import { describeFailure } from "./failures.ts";
-import { hintSealer, refreshSealer } from "./grant.ts";
+import { findRefreshable, readHint } from "./grant.ts";
 import type { Providers } from "./providers.ts";
+import { Renewals } from "./renewals.ts";
 import { formatPage, type Reply } from "./reply.ts";
 import type { ClientRequest, Settings } from "./request.ts";
+import { slotsOf } from "./slots.ts";
+import type { Store } from "./store.ts";
 
 /** The `rd` parameter, if it is a path. The host is always the request's own. */
 function returnUrl({ origin, query }: ClientRequest): string | undefined {
@@ -13,8 +16,21 @@ function returnUrl({ origin, query }: ClientRequest): string | undefined {
   return /^\/(?![/\\])/.test(path) ? new URL(origin + path).href : undefined;
 }
 
+/** Returns the newest refresh token. */
+async function endRenewals(store: Store, request: ClientRequest, settings: Settings): Promise<string | undefined> {
+  const found = findRefreshable(slotsOf(request, settings));
+  if (found === undefined) return undefined;
+  const renewals = new Renewals(store, settings, found.state, request.now);
+  await renewals.end();
+  return (await renewals.readToken()).token;
+}
+
+const fillUrl = (template: string, values: Readonly<Record<string, string>>): string =>
+  template.replaceAll(/\{(clientID|returnURL|idToken)\}/g, (_, name: string) => encodeURIComponent(values[name]!));
+
 export async function signOut(
   providers: Providers,
+  store: Store,
   request: ClientRequest,
   policies: readonly Settings[],
 ): Promise<Reply> {
@@ -23,13 +39,21 @@ export async function signOut(
   const recordProblem = (error: unknown): undefined => void problems.push(describeFailure(error));
 
   /** Revokes the refresh token, and returns the URL that ends the provider's own session. */
-  async function leaveProvider(config: oidc.Configuration, settings: Settings): Promise<string | undefined> {
-    const cookies = new PolicyCookies(request, settings);
-    const token = refreshSealer(settings, request.host).open(cookies.read(SUFFIXES.refresh))?.token;
-    const hint = hintSealer(settings, request.host).open(cookies.read(SUFFIXES.hint));
+  async function leaveProvider(
+    config: oidc.Configuration,
+    settings: Settings,
+    token?: string,
+  ): Promise<string | undefined> {
+    const hint = slotsOf(request, settings)
+      .map(readHint)
+      .find((each) => each !== undefined);
     const metadata = config.serverMetadata();
     if (token !== undefined && metadata.revocation_endpoint)
       await oidc.tokenRevocation(config, token, { token_type_hint: "refresh_token" }).catch(recordProblem);
+    if (settings.provider?.signOutURL) {
+      const returnURL = target ?? `${request.origin}/`;
+      return fillUrl(settings.provider.signOutURL, { clientID: settings.clientId, returnURL, idToken: hint ?? "" });
+    }
     if (!metadata.end_session_endpoint) return undefined;
     return oidc.buildEndSessionUrl(config, {
       ...(hint !== undefined && { id_token_hint: hint }),
@@ -38,14 +62,15 @@ export async function signOut(
   }
 
   const urls = await Promise.all(
-    policies.map((settings) =>
-      providers.use(settings, (config) => leaveProvider(config, settings)).catch(recordProblem),
-    ),
+    policies.map(async (settings) => {
+      const token = await endRenewals(store, request, settings);
+      return providers.use(settings, ({ config }) => leaveProvider(config, settings, token)).catch(recordProblem);
+    }),
   );
   const location = urls.find((url) => url !== undefined) ?? target;
   const reply = {
     reason: "signed_out",
-    cookies: [...request.cookies.keys()].map(deleteCookie),
+    cookies: [...request.cookies.keys()].flatMap((name) => deleteCookie(name, request.host)),
     ...(problems.length > 0 && { problem: problems.join("; ") }),
   };
   if (location !== undefined) return { ...reply, status: 302, location };

@@ -327,6 +327,21 @@ spec:
                             type: string
                             maxLength: 256
                             pattern: ^\S(.*\S)?$
+                        claimValues:
+                          type: array
+                          description: Signed-in users get 403 unless each claim has one of its values. The Secret must extract these claims.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: object
+                            required:
+                              - claim
+                              - value
+                            properties:
+                              claim:
+                                type: string
+                              value:
+                                type: string
                         secretRef:
                           type: object
                           description: An immutable Secret in the policy's namespace, with issuer, client-id, client-secret and cookie-secret.

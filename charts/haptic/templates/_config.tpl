@@ -137,7 +137,7 @@ templatingSettings:
     sharedRateLimit: {{ pick (include "haptic.rateLimitValues" . | fromYaml) "enabled" "failClosed" "timeoutMs" | toJson }}
     {{- end }}
     {{- with .haptic.signIn }}
-    ssoAuth: {{ pick . "enabled" "allowedIssuers" | toJson }}
+    ssoAuth: {{ pick . "enabled" "allowedIssuers" (ternary "" "cookieDomains" (empty .cookieDomains)) | toJson }}
     {{- end }}
     {{- with include "haptic.cacheValues" . | fromYaml }}
     sharedCache: {{ merge (dict "enabled" true "service" .name "originPort" .varnish.loopbackPort) .haproxy | toJson }}

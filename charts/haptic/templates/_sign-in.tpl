@@ -16,23 +16,25 @@
 {{- $settings := default dict .haptic.context.ssoAuth -}}
 {{- if and $settings.enabled (not .haptic.signIn) -}}
   {{- fail "extraContext.ssoAuth.enabled does not add the sign-in sidecar. Set signIn.enabled instead." -}}
-{{- else if and .haptic.signIn (not $settings.allowedIssuers) -}}
-  {{- fail "signIn.allowedIssuers is empty, so no route could use sign-in. List the issuer URLs of your providers." -}}
+{{- else if and .haptic.signIn (not $settings.allowedIssuers) (not .haptic.context.identityProviders) -}}
+  {{- fail "signIn.allowedIssuers is empty, so no route could use sign-in. List the issuer URLs of your providers, or declare extraContext.identityProviders." -}}
 {{- end -}}
 {{- end -}}
 
 {{/* A native sidecar, so that it outlives HAProxy. It has no probes, because sessions work without it. */}}
 {{- define "haptic.signInContainer" -}}
 {{- $values := .haptic.signIn -}}
+{{- $store := include "haptic.storeClient" . | fromJson -}}
 - name: sign-in
   restartPolicy: Always
   image: {{ include "haptic.image" . }}
   imagePullPolicy: {{ .Values.image.pullPolicy }}
-  args: [sign-in, --metrics-port={{ int $values.metricsPort }}]
+  args: [sign-in, --metrics-port={{ int $values.metricsPort }}{{ range $store.args }}, {{ quote . }}{{ end }}]
   {{- $env := default list $values.extraEnv }}
   {{- if $values.caConfigMap }}
   {{- $env = prepend $env (dict "name" "NODE_EXTRA_CA_CERTS" "value" "/etc/haptic/sign-in-ca/ca.crt") }}
   {{- end }}
+  {{- range $store.env }}{{ $env = append $env . }}{{ end }}
   env: {{ toJson $env }}
   ports:
     - {name: sign-in-metrics, containerPort: {{ int $values.metricsPort }}}
@@ -40,6 +42,9 @@
   securityContext: {{ toJson .Values.haproxy.securityContext }}
   volumeMounts:
     - {name: tree, mountPath: /etc/haproxy}
+    {{- range $store.volumeMounts }}
+    - {{ toJson . }}
+    {{- end }}
     {{- if $values.caConfigMap }}
     - {name: sign-in-ca, mountPath: /etc/haptic/sign-in-ca, readOnly: true}
     {{- end }}

@@ -26,18 +26,26 @@ interface SharedLimitOptions {
   readonly start: (name: string, process: Omit<ProcessSpec, "onLine">) => void;
 }
 
-export function startSharedLimits(spec: ConfigSpec, options: SharedLimitOptions): void {
+export interface DevStore {
+  readonly url: string;
+  readonly password: string;
+}
+
+export function startSharedLimits(spec: ConfigSpec, options: SharedLimitOptions): DevStore | undefined {
   const { folder, address, pods, environment, say, start } = options;
   const { enabled = false, timeoutMs = 50 } = spec.templatingSettings?.extraContext?.sharedRateLimit ?? {};
-  if (!enabled) return;
+  if (!enabled) return undefined;
   const server = ["valkey-server", "redis-server"]
     .flatMap((name) => (environment["PATH"] ?? "").split(delimiter).map((each) => join(each, name)))
     .find((path) => existsSync(path));
-  if (server === undefined)
-    return say(
+  if (server === undefined) {
+    say(
       "Shared rate limits need valkey-server on PATH. Install it with `apt install valkey-server` or `brew install valkey`, then restart.",
     );
+    return undefined;
+  }
 
+  const url = `redis://${address}:${PORT}`;
   const password = randomUUID();
   const config = join(folder, "valkey.conf");
   writeFileSync(config, `bind ${address}\nport ${PORT}\nrequirepass ${password}\nsave ""\n`, { mode: 0o600 });
@@ -47,7 +55,7 @@ export function startSharedLimits(spec: ConfigSpec, options: SharedLimitOptions)
     const [command, ...args] = hapticCommand([
       "rate-limiter",
       `--socket=${join(pod.baseDir, "haproxy-worker.sock.limiter")}`,
-      `--store=redis://${address}:${PORT}`,
+      `--store=${url}`,
       `--timeout=${timeoutMs}ms`,
     ]);
     start(`${pod.spec.name}/rate-limiter`, {
@@ -57,4 +65,5 @@ export function startSharedLimits(spec: ConfigSpec, options: SharedLimitOptions)
       environment: { ...environment, HAPTIC_STORE_PASSWORD: password },
     });
   }
+  return { url, password };
 }

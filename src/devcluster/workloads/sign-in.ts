@@ -3,23 +3,34 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { ProcessSpec } from "../host/process-supervisor.ts";
 import { hapticCommand } from "../host/self-command.ts";
+import type { DevStore } from "./shared-limits.ts";
 
 interface ConfigSpec {
   readonly templatingSettings?: { readonly extraContext?: { readonly ssoAuth?: { readonly enabled?: boolean } } };
 }
 
 interface SignInOptions {
+  readonly store: DevStore | undefined;
   readonly pods: readonly { readonly spec: { readonly name: string }; readonly baseDir: string }[];
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly start: (name: string, process: Omit<ProcessSpec, "onLine">) => void;
 }
 
-export function startSignIn(spec: ConfigSpec, { pods, environment, start }: SignInOptions): void {
+export function startSignIn(spec: ConfigSpec, { store, pods, environment, start }: SignInOptions): void {
   if (!spec.templatingSettings?.extraContext?.ssoAuth?.enabled) return;
   for (const pod of pods) {
     mkdirSync(pod.baseDir, { recursive: true });
     const socket = join(pod.baseDir, "haproxy-worker.sock.sign-in");
-    const [command, ...args] = hapticCommand(["sign-in", `--socket=${socket}`]);
-    start(`${pod.spec.name}/sign-in`, { command, args, channel: true, environment });
+    const [command, ...args] = hapticCommand([
+      "sign-in",
+      `--socket=${socket}`,
+      ...(store ? [`--store=${store.url}`] : []),
+    ]);
+    start(`${pod.spec.name}/sign-in`, {
+      command,
+      args,
+      channel: true,
+      environment: { ...environment, HAPTIC_STORE_PASSWORD: store?.password },
+    });
   }
 }

@@ -37,6 +37,7 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
     "To follow a signed-in request, send the browser's haptic-sso- cookies with -H.",
   ],
   group_denied: ["The signed-in user has none of the route's groups.", "Change the allowed groups, or the user's."],
+  claim_denied: ["The signed-in user lacks a claim value of the route.", "Change the claim values, or the user's."],
   email_denied: [
     "The signed-in user has no verified address that the route allows.",
     "Change the allowed addresses or domains, or verify the address at the provider.",

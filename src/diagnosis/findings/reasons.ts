@@ -115,6 +115,7 @@ const FEATURES = {
   UnsupportedGuard: fails("Remove the guard, or attach it to an HTTP route."),
   TokensNotRestricted: warns("Limit tokens by group or scope, or confirm that all may pass."),
   AmbiguousClaim: warns("Give the claim a header of its own in the Secret's extract-claims."),
+  AmbiguousGroup: warns("Put each group on its own line."),
   AuthenticationConflict: warns("Use one of the two methods, or read the token from another header."),
   UnsupportedAPIKey: warns("Correct the Secret's lines, and give each consumer its own key."),
   UnsupportedPasswordHash: warns("Hash the passwords in a supported format."),

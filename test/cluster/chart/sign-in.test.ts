@@ -39,4 +39,12 @@ test("the chart rejects OIDC settings with no issuers, without signIn.enabled or
   await assert.rejects(renderChart({ signIn: { ...signIn, metricsPort: 8404 } }), /signIn.metricsPort/);
 });
 
+test("the OIDC sidecar reaches Valkey as the rate limiter does, and the templates get the cookie domains", async () => {
+  const values = { ...signIn, cookieDomains: ["shop.test"] };
+  const release = await renderChart({ signIn: values, rateLimit: { shared: { enabled: true } } });
+  const limiter = release.pod("haproxy").initContainers.find(({ name }) => name === "rate-limiter");
+  const { args, env } = sidecar(release);
+  assert.deepEqual([args.slice(2), env, settings(release)], [limiter.args.slice(2), limiter.env, values]);
+});
+
 test.run();

@@ -41,6 +41,7 @@ const SPECS = [
         allowedGroups: or(["a"], ["b"]),
         allowedEmails: or(["a@a.test"], ["b@a.test"]),
         allowedDomains: or(["a.test"], ["b.test"]),
+        claimValues: [{ claim: or("unit", "team"), value: or("a", "b") }],
       },
       jwt: {
         secretRef,
@@ -197,7 +198,7 @@ const credentials = (name) =>
     auth: `${name}:${BCRYPT}`,
     ann: BCRYPT,
     keys: name,
-    ...clientEntries({ "client-id": name }),
+    ...clientEntries({ "client-id": name, "extract-claims": "unit, team" }),
     "pubkey.pem": publicKey().export({ type: "spki", format: "pem" }),
   });
 const configMaps = (name, text) => [1, 2].map((n) => immutableMap(`${name}-${n}`, { a: text(n), b: text(n + 2) }));

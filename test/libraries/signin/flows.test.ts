@@ -252,20 +252,24 @@ test("unfinished OIDC sign-ins leave at most ten cookies and 5 kB in the browser
   assert.is((await visitor.visit(APP, "alice")).outcome, "web");
 });
 
-test("an OIDC callback gets 400 if it comes too late, or from a browser or hostname that did not start the sign-in", async () => {
+test("a stale OIDC callback ignores its code, and starts one new sign-in or enters the site", async () => {
   const visitor = newVisitor();
-  const callback = await toCallback(visitor);
+  const callback = await toCallback(visitor, `${APP}deep?x=1`);
   const calls = provider.count("/token");
-  assert.is((await newVisitor().request(callback)).status, 400);
+  // This browser blocks the site's cookies.
+  const second = await toCallback(newVisitor(), callback);
+  assert.is((await newVisitor().request(second)).status, 400);
   assert.is((await visitor.request(callback.replace(/(state=haptic-sso\.\w+\.)/, "$1x"))).status, 400);
   for (const pair of visitor.jar("app.test")) visitor.jar("other.test").set(...pair);
   assert.is((await visitor.request(callback.replace("app.test", "other.test"))).status, 400);
   clockShiftMs = 601_000;
-  assert.is((await visitor.request(callback)).status, 400);
+  const { next } = await visitor.request(callback);
+  assert.is(new URL(next).origin, provider.issuer);
   assert.is(provider.count("/token"), calls);
   clockShiftMs = 0;
-  assert.is((await visitor.visit(callback)).outcome, "web");
-  assert.is((await visitor.request(callback)).status, 400);
+  assert.is((await visitor.visit(next)).echo.url, "/deep?x=1");
+  assert.is((await visitor.request(second)).next, `${APP}deep?x=1`);
+  assert.is(provider.count("/token"), calls + 1);
 });
 
 test("an authorization code issued for another nonce or PKCE challenge gets 403 and no session", async () => {

@@ -3,10 +3,14 @@ import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { createServer as createHttpsServer } from "node:https";
+import { SignJWT } from "jose";
 import { Provider } from "oidc-provider";
 
 export const CLIENT_SECRET = "client+secret/of the:portal";
 const jwk = generateKeyPairSync("rsa", { modulusLength: 2_048 }).privateKey.export({ format: "jwk" });
+
+export const signToken = (claims, key = { ...jwk }, kid?: string) =>
+  new SignJWT(claims).setProtectedHeader({ alg: "RS256", kid }).sign(key);
 
 export const groupIds = (count) =>
   Array.from({ length: count }, (_, i) => `${String(i).padStart(8, "0")}-7f3a-4c1e-9b52-6d0e8a41c7f9`);
@@ -32,6 +36,8 @@ export async function startProvider(origins, { tls, configuration, issuerPath = 
     tokenSeconds: 3_600,
     /** A request listener that takes the provider's place. */
     fault: undefined,
+    /** Gets the Koa context of each response before it is sent. */
+    editResponse: undefined,
     /** The path of each request. */
     paths: [],
     /** Every code and token that the token endpoint has seen. */
@@ -86,6 +92,7 @@ export async function startProvider(origins, { tls, configuration, issuerPath = 
 
   provider.use(async (context, next) => {
     await next();
+    await state.editResponse?.(context);
     if (!state.refreshesIdToken && context.oidc?.params?.grant_type === "refresh_token") delete context.body.id_token;
   });
 

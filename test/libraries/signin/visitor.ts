@@ -43,7 +43,7 @@ export function createVisitor(sendToSite) {
     script: (url) => request(url, SCRIPT),
     /** Deletes the session, which leaves the same cookies that count after its expiry. */
     dropSession(host) {
-      for (const name of jar(host).keys()) if (/^haptic-sso-\w+(-\d)?$/.test(name)) jar(host).delete(name);
+      for (const name of jar(host).keys()) if (/haptic-sso-\w+(-\d)?$/.test(name)) jar(host).delete(name);
     },
   };
 }

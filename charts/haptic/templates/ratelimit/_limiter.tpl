@@ -48,12 +48,36 @@
 {{- end -}}
 {{- end -}}
 
+{{/* The args, env and volumeMounts with which a sidecar reaches the store, if there is one. */}}
+{{- define "haptic.storeClient" -}}
+{{- $args := list }}{{ $env := list }}{{ $mounts := list -}}
+{{- if ((.Values.rateLimit).shared).enabled -}}
+  {{- $values := include "haptic.rateLimitValues" . | fromYaml -}}
+  {{- $secret := $values.existingSecret -}}
+  {{- if include "haptic.storeCAVolume" . -}}
+    {{- $args = list "--store-ca-file=/etc/haptic/store-ca/ca.crt" -}}
+    {{- $mounts = list (dict "name" "store-ca" "mountPath" "/etc/haptic/store-ca" "readOnly" true) -}}
+  {{- end -}}
+  {{- range $values.externalStore.urls -}}
+    {{- $args = append $args (print "--store=" .) -}}
+  {{- else -}}
+    {{- $secret = $secret | default (include "haptic.valkeyName" .) -}}
+    {{- range include "haptic.valkeyHosts" . | splitList " " -}}
+      {{- $args = append $args (printf "--sentinel=%s:%d" . (int $values.managedStore.sentinel.port)) -}}
+    {{- end -}}
+  {{- end -}}
+  {{- with $secret -}}
+    {{- $env = list (dict "name" "HAPTIC_STORE_PASSWORD" "valueFrom" (dict "secretKeyRef" (dict "name" . "key" "password"))) -}}
+  {{- end -}}
+{{- end -}}
+{{- dict "args" $args "env" $env "volumeMounts" $mounts | toJson -}}
+{{- end -}}
+
 {{/* A native sidecar, so that it outlives HAProxy. It has no probe: a store outage must not take pods out of service. */}}
 {{- define "haptic.rateLimiter" -}}
 {{- if ((.Values.rateLimit).shared).enabled -}}
 {{- $values := include "haptic.rateLimitValues" . | fromYaml -}}
-{{- $secret := $values.existingSecret -}}
-{{- $hasCA := include "haptic.storeCAVolume" . -}}
+{{- $store := include "haptic.storeClient" . | fromJson -}}
 - name: rate-limiter
   restartPolicy: Always
   image: {{ include "haptic.image" . }}
@@ -61,28 +85,18 @@
   args:
     - rate-limiter
     - --timeout={{ int $values.timeoutMs }}ms
-    {{- if $hasCA }}
-    - --store-ca-file=/etc/haptic/store-ca/ca.crt
+    {{- range $store.args }}
+    - {{ quote . }}
     {{- end }}
-    {{- range $values.externalStore.urls }}
-    - {{ print "--store=" . | quote }}
-    {{- else }}
-    {{- $secret = $secret | default (include "haptic.valkeyName" .) }}
-    {{- range include "haptic.valkeyHosts" . | splitList " " }}
-    - --sentinel={{ . }}:{{ int $values.managedStore.sentinel.port }}
-    {{- end }}
-    {{- end }}
-  {{- with $secret }}
-  env:
-    - name: HAPTIC_STORE_PASSWORD
-      valueFrom: {secretKeyRef: {name: {{ quote . }}, key: password}}
+  {{- with $store.env }}
+  env: {{ toJson . }}
   {{- end }}
   resources: {{ toJson $values.resources }}
   securityContext: {{ toJson .Values.haproxy.securityContext }}
   volumeMounts:
     - {name: tree, mountPath: /etc/haproxy}
-    {{- if $hasCA }}
-    - {name: store-ca, mountPath: /etc/haptic/store-ca, readOnly: true}
+    {{- range $store.volumeMounts }}
+    - {{ toJson . }}
     {{- end }}
 {{- end -}}
 {{- end -}}

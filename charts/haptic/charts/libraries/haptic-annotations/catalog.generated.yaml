@@ -210,6 +210,7 @@ templatingSettings:
           sso-auth-allowed-groups: {}
           sso-auth-allowed-emails: {}
           sso-auth-allowed-domains: {}
+          sso-auth-claim-values: {}
           config-backend: {}
           config-frontend: {}
           config-defaults: {}

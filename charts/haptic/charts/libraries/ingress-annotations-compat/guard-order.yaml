@@ -13,6 +13,9 @@ templateSnippets:
           return keys(among) | filter(name => catalog[name].guard and catalog[name].feature == feature)
         }
         for name in keys(s) | filter(name => s[name] and FeatureOf(catalog[name]).authenticates) {
+          if catalog[name].narrows {
+            continue
+          }
           origin, feature := a.sources[name], catalog[name].feature
           isDefault := origin.layer or s["host-defaults"]
           if origin.setting == name and not isDefault and not a.closed and not guardsOf(feature, a.sources) {

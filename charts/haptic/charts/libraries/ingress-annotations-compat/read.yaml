@@ -158,7 +158,9 @@ templateSnippets:
           }
           for _, setting := range keys(s) | filter(name => s[name] and a.sources[name].setting == name) {
             origin := a.sources[setting]
-            if needed := tostring(origin.needs); needed != "" and not s[needed] {
+            // Only the route's rules know whether a Gateway's policy has the guard that the setting narrows.
+            mayNarrow := origin.narrows and (a.kind == "HTTPRoute" or a.kind == "GRPCRoute")
+            if needed := tostring(origin.needs); needed != "" and not s[needed] and not mayNarrow {
               choices := []string{}
               for needed != "" and choices not contains needed {
                 choices = append(choices, needed)

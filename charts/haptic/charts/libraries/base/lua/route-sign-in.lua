@@ -2,7 +2,8 @@
 -- route/sign-in.yaml describes the map, and moves the cookies from the request to txn.sign_in_cookies.
 --
 -- A session is sealed with AES-256-GCM. Its lines are the host, the expiry in Unix seconds, the subject, a salt, the
--- salted digests of the user's groups, and then headers for the pod. A word among the digests marks a verified address.
+-- salted digests of the user's groups, and then headers for the pod. Words among the digests mark a verified address,
+-- and the headers that hold lists.
 
 local R = Routes
 local clients_file, sidecar = ...
@@ -10,6 +11,8 @@ local clients = Map.new(clients_file, Map._str)
 local MAX_PARTS, MAX_CACHED_LENGTH, MAX_SIGN_OUTS, MAX_PAGE_BYTES = 3, 3800, 4, 8192
 local DIGEST_LENGTH, GROUPS_HEADER = 8, "x-auth-request-groups"
 local VERIFIED_EMAIL, EMAIL_HEADER = "email-verified", "x-auth-request-email"
+local USER_NAME_HEADER = "x-auth-request-preferred-username"
+local ID_LENGTH, MAX_DETAIL_LENGTH, MAX_ORPHANS = 16, 300, 10
 R.features["sign-in"] = true
 
 -- The native rules read only one Cookie header.
@@ -43,9 +46,10 @@ local function open_session(_, txn, keys, sealed)
       :match("^([^\n]*)\n(%d+)\n([^\n]*)\n([^\n]*)\n([^\n]*)\n(.*)")
     if host then
       local session = { host = host, expires = tonumber(expires), salt = salt, digests = digests, headers = {} }
+      session.subject, session.values, session.reported = subject, {}, {}
       for name, value in ("\n" .. lines):gmatch("\n([%w._-]+): ([^\n]*)") do
         table.insert(session.headers, { name, value })
-        session.names_groups = session.names_groups or name == GROUPS_HEADER
+        session.values[name] = value
         if name == EMAIL_HEADER and R.has_word(digests, VERIFIED_EMAIL) then session.email = value:lower() end
       end
       session.consumer, session.groups_by_step = R.sha256(txn, "subject " .. subject), {}
@@ -56,28 +60,74 @@ end
 
 local open_cached_session = R.memoize(open_session)
 
-local function valid_session(txn, keys, cookies, name)
-  local sealed = find_session(cookies, name)
-  if not sealed then return nil end
-  local open = #sealed <= MAX_CACHED_LENGTH and open_cached_session or open_session
-  local session = open(keys .. "," .. sealed, txn, keys, sealed)
-  return session and session.host == txn:get_var("txn.host") and core.now().sec < session.expires and session or nil
+-- The cookies that may hold a client's session, as in the sidecar's slots.ts.
+local list_slots = R.memoize(function(_, txn, client, entry, is_https, domain)
+  local own_keys, shared_keys = entry:match("^([^;]*);?([^;]*)")
+  local prefix, slots = is_https and "__Host-haptic-sso-" or "haptic-sso-", {}
+  for key in shared_keys:gmatch("%x+") do
+    local name = (domain and "__Secure-haptic-sso-" or prefix) .. R.sha256(txn, key):sub(1, ID_LENGTH)
+    slots[#slots + 1] = { name = name, keys = key, scope = domain and "domain " .. domain }
+  end
+  slots[#slots + 1] = { name = prefix .. client, keys = own_keys }
+  return slots
+end)
+
+local function slots_of(txn, client)
+  local entry = clients:lookup(client) or R.fail("route_changed", 503)
+  entry = entry:sub(1, entry:find(",", 1, true) - 1)
+  local is_https = txn:get_var("txn.scheme") == "https"
+  local domain = is_https and entry:sub(-1) ~= ";" and entry:match("^[^;]*;[^;]*;(.+)")
+  if domain and ("." .. txn:get_var("txn.host")):sub(-#domain - 1) ~= "." .. domain then domain = nil end
+  local variant = domain and ",domain" or is_https and ",https" or ""
+  return list_slots(entry .. variant, txn, client, entry, is_https, domain)
 end
 
--- The last fields of the step are groups, and after an empty one, addresses and @domains.
+local function valid_session(txn, slots, cookies)
+  for _, slot in ipairs(slots) do
+    local sealed = find_session(cookies, slot.name)
+    local open = sealed and #sealed <= MAX_CACHED_LENGTH and open_cached_session or open_session
+    local session = sealed and open(slot.keys .. "," .. sealed, txn, slot.keys, sealed)
+    local is_in_scope = session and session.host == (slot.scope or txn:get_var("txn.host"))
+    if is_in_scope and core.now().sec < session.expires then return session end
+  end
+end
+
+local function can_refresh(slots, cookies)
+  for _, slot in ipairs(slots) do
+    if find_cookie(cookies, slot.name .. "-r") then return true end
+  end
+end
+
+-- The last fields of the step are three lists, with an empty field between them: groups, addresses and @domains, and
+-- "HEADER CLAIM VALUE" for each allowed value of a claim.
 local allow_lists = R.memoize(function(_, step)
-  local lists = { groups = {} }
+  local lists, position = { groups = {}, claims = {} }, 1
   for _, entry in ipairs(step.groups) do
     if entry == "" then
+      position = position + 1
+    elseif position == 1 then
+      table.insert(lists.groups, entry)
+    elseif position == 2 then
       lists.emails = lists.emails or {}
-    elseif lists.emails then
       lists.emails[entry] = true
     else
-      table.insert(lists.groups, entry)
+      local header, claim, value = entry:match("^(%S+) (%S+) (.*)")
+      lists.claims[header] = lists.claims[header] or { name = claim }
+      table.insert(lists.claims[header], value)
     end
   end
   return lists
 end)
+
+local function has_claim_value(session, header, allowed)
+  local pattern = R.has_word(session.digests, "list:" .. header) and "[^,]+" or ".+"
+  for item in (session.values[header] or ""):gmatch(pattern) do
+    for _, value in ipairs(allowed) do
+      if item == value then return true end
+    end
+  end
+  return false
+end
 
 local function has_allowed_email(session, emails)
   local domain = session.email and session.email:match("^[^@]+(@[^@]+)$")
@@ -99,15 +149,19 @@ end
 
 local function settings_of(id) return (clients:lookup(id) or ""):match(",(.*)") end
 
--- Returns the sidecar's response as a reply.
-local function ask_sidecar(context, path, settings)
+-- A cookie's name has the ID of a shared session or of a client.
+local function client_of(id) return clients:lookup("session/" .. id) or id end
+
+-- Returns the sidecar's response as a reply. The details are a query string.
+local function ask_sidecar(context, path, settings, details)
   local cookies = {}
   for cookie in request_cookies(context.txn):gmatch("[^;%s]+") do
-    if cookie:find("^haptic%-sso%-") or cookie:find("^__Host%-haptic%-sso%-") then cookies[#cookies + 1] = cookie end
+    if cookie:find("^haptic%-sso%-") or cookie:find("^__%a+%-haptic%-sso%-") then cookies[#cookies + 1] = cookie end
   end
   local lines = R.expand(context, "host: sign-in\r\nconnection: close\r\nx-haptic-origin: $scheme://$http_host\r\n"
     .. "x-haptic-host: $host\r\nx-haptic-uri: $request_uri\r\n")
   if settings ~= "" then lines = lines .. "x-haptic-settings: " .. settings .. "\r\n" end
+  if details then lines = lines .. "x-haptic-details: " .. details .. "\r\n" end
   if cookies[1] then lines = lines .. "cookie: " .. table.concat(cookies, "; ") .. "\r\n" end
   local response, body = R.open_request(sidecar, "GET", path, lines)
   if not response then return { status = 503, reason = "sign_in_unavailable" } end
@@ -123,14 +177,19 @@ end
 -- Returns the cookies that the sidecar has set, or else a reply if it cannot tell whether the user is still signed in.
 local function refresh(context, settings)
   local reply, cookies = ask_sidecar(context, "/refresh", settings), ""
-  if reply.status >= 500 then return nil, reply end
-  if reply.status ~= 204 then return "" end
-  for _, header in ipairs(reply.headers) do
+  if reply.status ~= 204 and reply.status < 500 then return "" end
+  -- Even a failure may bring a new refresh token, which must reach the browser whichever check answers.
+  local other_headers = {}
+  for _, header in ipairs(reply.headers or {}) do
     if header[1] == "set-cookie" then
       cookies = cookies .. "; " .. header[2]:match("^[^;]*")
       R.add_session_cookie(context.txn, header[2])
+    else
+      other_headers[#other_headers + 1] = header
     end
   end
+  reply.headers = other_headers
+  if reply.status >= 500 then return nil, reply end
   R.restrict_caching(context.txn, "no-store")
   R.require_cookie_room(context.txn)
   return cookies
@@ -142,6 +201,31 @@ local function is_page_load(txn)
   local mode = txn.f:req_fhdr("sec-fetch-mode")
   if mode then return mode == "navigate" end
   return txn.sf:req_fhdr("accept"):find("text/html", 1, true) ~= nil
+end
+
+-- Returns the reason, whether the user lacks the claim altogether, and the values that would pass.
+local function find_denial(txn, session, step, lists)
+  if lists.emails and not has_allowed_email(session, lists.emails) then return "email_denied", not session.email, {} end
+  if lists.groups[1] and not shared_groups(txn, session, step)[1] then
+    local first = session.digests:match("^%S*")
+    return "group_denied", #first ~= DIGEST_LENGTH or R.has_prefix(first, "list:"), lists.groups
+  end
+  for header, allowed in pairs(lists.claims) do
+    if not has_claim_value(session, header, allowed) then return "claim_denied", not session.values[header], allowed end
+  end
+end
+
+-- The sidecar logs the cause and writes the page. A script's repeated requests do not reach it.
+local function deny(context, session, step, reason, is_absent, wanted)
+  local bare = { status = 403, reason = reason }
+  if session.reported[step.text] and not is_page_load(context.txn) then return bare end
+  session.reported[step.text] = true
+  local function encode(text) return R.encode(text:sub(1, MAX_DETAIL_LENGTH)) end
+  local account = session.values[EMAIL_HEADER] or session.values[USER_NAME_HEADER] or session.subject
+  local details = ("reason=%s&absent=%s&claim=%s&wanted=%s&subject=%s&account=%s"):format(reason, is_absent,
+    encode(wanted.name or ""), encode(table.concat(wanted, " | ")), encode(session.subject), encode(account))
+  local reply = ask_sidecar(context, "/deny", settings_of(step.client) or "", details)
+  return reply.status == 403 and reply or bare
 end
 
 local function reject(context, step)
@@ -157,40 +241,49 @@ function R.check.sign_in(context, step)
   if step.jwt and R.has_token(txn, step.jwt) then return R.check.jwt(context, step.jwt) end
   local cookies = request_cookies(txn)
   if cookies == "; " then return reject(context, step) end
-  local keys = (clients:lookup(step.client) or R.fail("route_changed", 503)):match("^[^,]*")
-  local name = (txn:get_var("txn.scheme") == "https" and "__Host-haptic-sso-" or "haptic-sso-") .. step.client
-  local session = valid_session(txn, keys, cookies, name)
-  if not session and find_cookie(cookies, name .. "-r") then
+  local slots = slots_of(txn, step.client)
+  local session = valid_session(txn, slots, cookies)
+  if not session and can_refresh(slots, cookies) then
     local renewed, failure = refresh(context, settings_of(step.client) or "")
     if not renewed then return failure end
     -- A later check of the same client must not refresh again.
     R.set_var(txn, "txn.sign_in_cookies", renewed .. cookies)
-    session = valid_session(txn, keys, renewed, name)
+    session = valid_session(txn, slots, renewed)
   end
   if not session then return reject(context, step) end
   local lists = allow_lists(step.text, step)
-  if lists.emails and not has_allowed_email(session, lists.emails) then
-    return { status = 403, reason = "email_denied" }
-  end
-  if lists.groups[1] then
-    local groups = shared_groups(txn, session, step)
-    if not groups[1] then return { status = 403, reason = "group_denied" } end
-    if not session.names_groups then table.insert(context.identity, { GROUPS_HEADER, table.concat(groups, ",") }) end
+  local reason, is_absent, wanted = find_denial(txn, session, step, lists)
+  if reason then return deny(context, session, step, reason, is_absent, wanted) end
+  if lists.groups[1] and not session.values[GROUPS_HEADER] then
+    table.insert(context.identity, { GROUPS_HEADER, table.concat(shared_groups(txn, session, step), ",") })
   end
   R.set_consumer(txn, session.consumer)
   table.move(session.headers, 1, #session.headers, #context.identity + 1, context.identity)
 end
 
+-- A changed setting renames a session's cookies, and the old ones would fill the request. A cookie for a whole domain
+-- may belong to another cluster.
+local function list_orphans(txn)
+  local orphans = {}
+  for name in request_cookies(txn):gmatch("; *([%w_-]+)=") do
+    local id = name:match("^haptic%-sso%-(%x+)") or name:match("^__Host%-haptic%-sso%-(%x+)")
+    local is_orphan = id and not settings_of(client_of(id))
+    if is_orphan and #orphans < MAX_ORPHANS then table.insert(orphans, "orphan=" .. name) end
+  end
+  return table.concat(orphans, "&")
+end
+
 function R.request.sign_in_callback(context)
   local id = context.txn.sf:url_param("state"):match("^[^.]*%.(%x*)")
-  return ask_sidecar(context, "/callback", settings_of(id) or R.fail("route_changed", 503))
+  return ask_sidecar(context, "/callback", settings_of(id) or R.fail("route_changed", 503), list_orphans(context.txn))
 end
 
 function R.request.sign_out(context)
   local seen, all = {}, {}
   for id in request_cookies(context.txn):gmatch("haptic%-sso%-(%x+)") do
-    if not seen[id] and #all < MAX_SIGN_OUTS then all[#all + 1] = settings_of(id) end
-    seen[id] = true
+    local client = client_of(id)
+    if not seen[client] and #all < MAX_SIGN_OUTS then all[#all + 1] = settings_of(client) end
+    seen[client] = true
   end
   return ask_sidecar(context, "/sign-out", table.concat(all, ","))
 end

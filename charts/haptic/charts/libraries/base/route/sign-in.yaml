@@ -1,11 +1,12 @@
 # OpenID Connect sign-in. route-sign-in.lua checks sessions, and asks the sidecar `haptic sign-in` for everything else.
 # ADR 39 has the contract. annotation-sign-in.map is sensitive:
-#   ID                 KEY KEY…,SETTINGS   the session keys in hex, and the sidecar's settings as base64 of JSON
+#   ID                 KEY…;SHARED KEY…;COOKIE DOMAIN,SETTINGS   keys in hex; the sidecar's settings as base64 of JSON
 #   ID/CALLBACK PATH   1
+#   session/SESSION    ID                                        one of the clients that share this session
 templatingSettings:
   extraContext:
     # The Helm chart sets these from signIn.
-    ssoAuth: {enabled: false, allowedIssuers: []}
+    ssoAuth: {enabled: false, allowedIssuers: [], cookieDomains: []}
 
 templateSnippets:
   util-route-sign-in:
@@ -13,10 +14,12 @@ templateSnippets:
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-route-filters" for Filter -%}
       {%%
-        // A client of a provider. Routes with the same one share their sessions.
+        // A client of a provider.
         type OIDCClient struct {
-          // Such as "Secret NAMESPACE/NAME". It decides the names of the cookies.
+          // Such as "Secret NAMESPACE/NAME". It stays the same when the secrets change.
           Name string
+          // Equal clients of one namespace share their sessions. Without a namespace, the client shares none.
+          Namespace string
           Issuer, ID, Secret, Scopes, GroupsClaim, CallbackPath string
           // The first seals new sessions.
           CookieSecrets []string
@@ -24,30 +27,78 @@ templateSnippets:
           Claims []any
           PassToken bool
           LifetimeSeconds int
+          AuthMethod, CookieDomain string
+          // In lower case.
+          TokenHeader, IDTokenHeader string
+          // A named provider's settings for the sidecar.
+          Provider map[string]any
         }
 
-        // If there are groups, the user must have one of them. The same holds for `emails`: addresses or @domains.
-        var SignInStep = func(client OIDCClient, groups []string, emails ...string) string {
+        // The user needs an entry of each list that has any, and a value of each claim.
+        type AllowedUsers struct {
+          Groups []string
+          // Addresses or @domains.
+          Emails []string
+          // "HEADER CLAIM VALUE", with the lower-case header of an extracted claim.
+          ClaimValues []string
+        }
+
+        // Returns the client's ID.
+        var publishClient = func(client OIDCClient) string {
           id := sha256(client.Name)[:16]
           // A session ends when a setting changes that has decided its content.
           scope := toJSON([]any{
             "haptic-sso-1", client.Name, client.Issuer, client.ID, client.GroupsClaim, client.Claims, client.PassToken,
           })
           sessionKeys := client.CookieSecrets | map(secret => sha256(hmacSHA256(scope, secret)))
+          tokenHeader := "x-auth-request-access-token"
+          if client.TokenHeader != "" {
+            tokenHeader = client.TokenHeader
+          }
+          owner, provider := client.Namespace, client.Provider
+          if owner == "" {
+            owner = client.Name
+          }
+          sharedScope := toJSON([]any{
+            "haptic-sso-2", owner, client.Issuer, client.ID, sort_strings(toSlice(split(client.Scopes, " "))),
+            client.GroupsClaim, client.Claims, client.PassToken, tokenHeader, client.IDTokenHeader,
+            client.LifetimeSeconds, client.CookieDomain, provider.tenants, provider.trustEmails, provider.parameters,
+          })
+          sharedKeys := client.CookieSecrets | map(secret => sha256(hmacSHA256(sharedScope, secret)))
+          for i, key := range sharedKeys {
+            MapEntry("annotation-sign-in.map", "session/" + sha256(key)[:16], id, sprintf("%d %s", i, id))
+          }
           settings := toJSON(map[string]any{
             "id": id, "name": client.Name, "issuer": client.Issuer, "clientId": client.ID,
             "clientSecret": client.Secret, "keys": sessionKeys, "scopes": client.Scopes,
             "groupsClaim": client.GroupsClaim, "claims": client.Claims, "passToken": client.PassToken,
-            "callbackPath": client.CallbackPath, "lifetimeSeconds": client.LifetimeSeconds,
+            "callbackPath": client.CallbackPath, "lifetimeSeconds": client.LifetimeSeconds, "sharedKeys": sharedKeys,
+            "cookieDomain": client.CookieDomain, "tokenHeader": tokenHeader, "idTokenHeader": client.IDTokenHeader,
+            "authMethod": client.AuthMethod, "provider": provider,
           })
-          MapEntry("annotation-sign-in.map", id, join(sessionKeys, " ") + "," + base64(settings), id)
+          slots := sprintf("%s;%s;%s", join(sessionKeys, " "), join(sharedKeys, " "), client.CookieDomain)
+          MapEntry("annotation-sign-in.map", id, slots + "," + base64(settings), id)
           MapEntry("annotation-sign-in.map", id + client.CallbackPath, "1", id)
+          return id
+        }
+
+        var RestrictedSignInStep = func(client OIDCClient, allowed AllowedUsers) string {
           headers := append(toStringSlice(map_extract(client.Claims, "header")), "x-auth-request-*")
-          fields := append([]any{id, join(headers, " ")}, toSlice(groups)...)
-          if emails {
-            fields = append(append(fields, ""), toSlice(emails | map(each => toLower(each)))...)
+          // A session overwrites Authorization. A client that passes with its own bearer token keeps that.
+          tokenHeaders := []string{client.TokenHeader, client.IDTokenHeader}
+          headers = append(headers, (tokenHeaders | reject(each => each == "" or each == "authorization"))...)
+          fields := append([]any{publishClient(client), join(headers, " ")}, toSlice(allowed.Groups)...)
+          if allowed.Emails or allowed.ClaimValues {
+            fields = append(append(fields, ""), toSlice(allowed.Emails | map(each => toLower(each)))...)
+          }
+          if allowed.ClaimValues {
+            fields = append(append(fields, ""), toSlice(allowed.ClaimValues)...)
           }
           return Filter("sign_in", fields...)
+        }
+
+        var SignInStep = func(client OIDCClient, groups []string) string {
+          return RestrictedSignInStep(client, AllowedUsers{Groups: groups})
         }
       %%}
 
@@ -76,7 +127,7 @@ templateSnippets:
   frontend-extra-005-sign-in:
     template: |
       {% if extraContext.ssoAuth.enabled %}
-          {% const withoutOwn = `regsub('(?<![^; ])(__Host-)?haptic-sso-[^;]*;? *','',g),rtrim('; ')` %}
+          {% const withoutOwn = `regsub('(?<![^; ])(__Host-|__Secure-)?haptic-sso-[^;]*;? *','',g),rtrim('; ')` %}
           acl has_sign_in_cookies var(txn.sign_in_cookies) -m found
           http-request lua.join_cookies if { req.fhdr(cookie,2) -m found }
           http-request set-var(txn.sign_in_cookies) req.fhdr(cookie) if { req.fhdr(cookie) -m sub haptic-sso- }

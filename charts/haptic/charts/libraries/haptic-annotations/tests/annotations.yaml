@@ -29,6 +29,7 @@ validationTests:
             issuer: aHR0cHM6Ly9pZC50ZXN0
             client-id: dGVzdA==
             client-secret: dGVzdA==
+            extract-claims: dW5pdA==
             cookie-secret: dGVzdHRlc3R0ZXN0dGVzdHRlc3R0ZXN0dGVzdHRlc3Q=
             pubkey.pem: LS0tLS1CRUdJTiBQVUJMSUMgS0VZLS0tLS0KTUZrd0V3WUhLb1pJemowQ0FRWUlLb1pJemowREFRY0RRZ0FFZWt5ZXJRNXFoQzhSclhocEFZK0VLOG5tL3pnSgpGTFRSVC9IOXNuQnBmVGZ1eUQ2MkcrdjdQVTVNcklOV1k2M2dzOWFoYlF3cFhDM0RBanJleUVySm1nPT0KLS0tLS1FTkQgUFVCTElDIEtFWS0tLS0tCg==
       ingresses:
@@ -265,6 +266,7 @@ validationTests:
             annotations:
               haproxy-haptic.org/sso-auth: credentials
               haproxy-haptic.org/sso-auth-allowed-groups: crew
+              haproxy-haptic.org/sso-auth-claim-values: unit=ops
               haproxy-haptic.org/sso-auth-allowed-emails: a@a.test
               haproxy-haptic.org/sso-auth-allowed-domains: b.test
               haproxy-haptic.org/jwt-allow-all-tokens: 'true'

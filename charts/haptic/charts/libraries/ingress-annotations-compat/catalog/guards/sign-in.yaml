@@ -17,13 +17,14 @@ templatingSettings:
         security: true
         guard: true
         field: authentication.oidc.secretRef.name
-        doc: Secret with `issuer`, `client-id`, `client-secret` and `cookie-secret`. If the route also checks JWTs, that
-          check alone decides about requests with a bearer token.
+        doc: Secret with `issuer` or `provider`, `client-id`, `client-secret` and `cookie-secret`. If the route also
+          checks JWTs, that check alone decides about requests with a bearer token.
       sso-auth-allowed-groups:
         feature: sign-in
         type: groups
         security: true
         needs: sso-auth
+        narrows: true
         field: authentication.oidc.allowedGroups
         doc: Signed-in users with none of them get 403.
       sso-auth-allowed-emails:
@@ -31,6 +32,7 @@ templatingSettings:
         type: emails
         security: true
         needs: sso-auth
+        narrows: true
         field: authentication.oidc.allowedEmails
         doc: Signed-in users get 403 unless their verified address is one of these, or is in an allowed domain.
       sso-auth-allowed-domains:
@@ -38,115 +40,58 @@ templatingSettings:
         type: domains
         security: true
         needs: sso-auth
+        narrows: true
         field: authentication.oidc.allowedDomains
         doc: Domains whose verified addresses are allowed. Subdomains are not included.
+      sso-auth-claim-values:
+        feature: sign-in
+        type: claim-values
+        security: true
+        needs: sso-auth
+        narrows: true
+        field: authentication.oidc.claimValues
+        doc: Signed-in users get 403 unless each claim has one of its values. The Secret must extract these claims.
 
 _policySchema:
   authentication.oidc: {description: Sign-in with OpenID Connect., required: [secretRef]}
   authentication.oidc.secretRef:
     description: An immutable Secret in the policy's namespace, with issuer, client-id, client-secret and cookie-secret.
     required: [name]
+  authentication.oidc.claimValues:
+    items: {type: object, required: [claim, value], properties: {claim: {type: string}, value: {type: string}}}
   authentication.oidc.allowedGroups: {items: {type: string, maxLength: 256, pattern: '^\S(.*\S)?$'}}
 
 templateSnippets:
-  # A problem names the Secret's entry, never its value.
-  util-oidc-client:
+  util-sign-in-users:
     template: |
-      {%- import "util-route-filters" for IsModifiableHeader -%}
-      {%- import "util-route-sign-in" for OIDCClient -%}
+      {%- import "util-route-sign-in" for AllowedUsers, OIDCClient -%}
       {%%
-        const SignInDisabled = "sign-in is not enabled. The operator must set the Helm value signIn.enabled"
-
-        // The issuer as the operator has allowed it, or "". A discovery URL does not tell whether it ends with a slash.
-        var allowedIssuer = func(data map[string]string) string {
-          named := data["issuer"]
-          if named == "" {
-            named = trimSuffix(data["discovery-url"], "/.well-known/openid-configuration")
+        // Returns the users whom the settings admit, or else what the client's Secret lacks.
+        var ReadAllowedUsers = func(s any, client OIDCClient) (AllowedUsers, string) {
+          domains := toStringSlice(s["sso-auth-allowed-domains"]) | map(each => "@" + each)
+          allowed := AllowedUsers{
+            Groups: toStringSlice(s["sso-auth-allowed-groups"]),
+            Emails: append(domains, toStringSlice(s["sso-auth-allowed-emails"])...),
           }
-          for issuer in toStringSlice(extraContext.ssoAuth.allowedIssuers) {
-            if trimSuffix(issuer, "/") == trimSuffix(named, "/") {
-              return issuer
+          for pair in toStringSlice(s["sso-auth-claim-values"]) {
+            parts := regexp(`^([^=]*)=(.*)`).FindSubmatch(pair)
+            extracted := client.Claims | filter(each => each.claim == parts[1])
+            if not extracted {
+              return allowed, "lacks the claim " + toJSON(parts[1]) + " in extract-claims. Add it to require a value"
             }
+            header := toLower(tostring(extracted[0].header))
+            allowed.ClaimValues = append(allowed.ClaimValues, sprintf("%s %s %s", header, parts[1], parts[2]))
           }
-          return ""
-        }
-
-        // Reads a list of CLAIM or CLAIM:HEADER. The flag tells whether all headers can be used.
-        var readClaims = func(text string) ([]any, bool) {
-          const standard = `^x-auth-request-(user|email|groups|preferred-username|access-token)$`
-          const reserved = `^(host|cookie|connection|upgrade|te|expect|(proxy-)?authorization|x-(forwarded|haptic)-.*)$`
-          claims := []any{}
-          for each in regexp(`[^,\s]+`).FindAll(text, -1) {
-            claim, header := each, "X-Auth-Request-" + regexp(`[^a-zA-Z\d]`).ReplaceAll(each, "-")
-            if parts := regexp(`^(.+):(\w[-.\w]*)$`).FindSubmatch(each); parts {
-              claim, header = parts[1], parts[2]
-            } else if regex_search(toLower(header), standard) {
-              continue
-            }
-            isTaken := regex_search(replace(toLower(header), "_", "-"), standard + "|" + reserved)
-            if isTaken or not IsModifiableHeader(header) {
-              return nil, false
-            }
-            claims = append(claims, map[string]any{"claim": claim, "header": header})
-          }
-          return claims, true
-        }
-
-        // Returns the client, or else what is wrong with the Secret.
-        var ReadOIDCClient = func(name string, secret map[string]string) (OIDCClient, string) {
-          data := map[string]string{
-            "scopes": "openid email profile", "groups-claim": "groups", "callback-path": "/oauth2/callback",
-            "session-lifetime": "24h", "pass-token": "false",
-          }
-          for key, value := range secret {
-            if strip(value) != "" {
-              data[key] = strip(value)
-            }
-          }
-          claims, hasUsableClaims := readClaims(data["extract-claims"])
-          client := OIDCClient{
-            Name: name,
-            Issuer: allowedIssuer(data),
-            ID: data["client-id"],
-            Secret: data["client-secret"],
-            Scopes: join(unique(regexp(`[^,\s]+`).FindAll("openid " + data["scopes"], -1)), " "),
-            GroupsClaim: data["groups-claim"],
-            CallbackPath: data["callback-path"],
-            CookieSecrets: []string{data["cookie-secret"], data["previous-cookie-secret"]} | filter(each => each != ""),
-            Claims: claims,
-            PassToken: data["pass-token"] == "true",
-          }
-          if lifetime, err := parseDuration(data["session-lifetime"]); err == nil {
-            client.LifetimeSeconds = int(lifetime.Seconds())
-          }
-          sent := []any{client.ID, client.Secret, client.Scopes, client.GroupsClaim, client.CallbackPath, client.Claims}
-          problem := ""
-          switch {
-          case data["issuer"] + data["discovery-url"] == "" or client.ID == "" or client.Secret == "":
-            problem = "lacks issuer, client-id or client-secret. Add all three"
-          case client.Issuer == "":
-            problem = "names an issuer that is not allowed. The operator must add it to signIn.allowedIssuers"
-          case data["cookie-secret"] == "" or len(client.CookieSecrets | filter(each => len(each) < 32)) > 0:
-            problem = "needs a cookie-secret of at least 32 characters. Make one with: openssl rand -hex 32"
-          case not regex_search(client.CallbackPath, `^(/[-~\w][-.~\w]*)+$`):
-            problem = "has an invalid callback-path. Use a plain path such as /oauth2/callback"
-          case not hasUsableClaims:
-            problem = "has a reserved header in extract-claims. Give each claim a header of its own"
-          case not client.PassToken and data["pass-token"] != "false":
-            problem = "has an invalid pass-token. Use true or false"
-          case client.LifetimeSeconds < 60:
-            problem = "has an invalid session-lifetime. Use at least a minute, such as 8h"
-          case len(toJSON(sent)) > 4096:
-            problem = "has more than 4096 bytes of settings. Shorten them"
-          }
-          return client, problem
+          return allowed, ""
         }
 
         // Warns of settings that are valid, but probably do not do what their author expects.
-        var ReportSignInRisks = func(object any, s map[string]any, client OIDCClient) {
+        var ReportSignInRisks = func(object any, s map[string]any, client OIDCClient, secret map[string]string) {
           limitsUsers := s["sso-auth-allowed-groups"] or s["sso-auth-allowed-emails"] or s["sso-auth-allowed-domains"]
           limitsTokens := s["jwt-allowed-groups"] or s["jwt-required-scopes"] or s["jwt-allow-all-tokens"]
-          if limitsUsers and not limitsTokens and (s["jwt-secret"] or s["jwt-jwks-url"]) {
+          limitsUsers = limitsUsers or s["sso-auth-claim-values"]
+          limitsTokens = limitsTokens or s["jwt-claim-values"] or s["jwt-allowed-emails"] or s["jwt-allowed-domains"]
+          if limitsUsers and not limitsTokens and (s["jwt-secret"] or s["jwt-jwks-url"] or s["jwt-providers"]) {
             problem := "Sign-in admits only some groups or addresses, but any user's valid bearer token passes."
             advice := " Set jwt-allowed-groups or jwt-required-scopes, or confirm this with jwt-allow-all-tokens."
             advice += " A policy's authentication.jwt has allowedGroups, requiredScopes and allowAllTokens."
@@ -156,6 +101,11 @@ templateSnippets:
             problem := "Secret " + s["sso-auth"] + ": in extract-claims, the text after the last colon is a header."
             advice := " Give a claim with a colon its own header, as in cognito:groups:X-Groups."
             recordEvent(object, "AmbiguousClaim", problem + advice + " If you meant a header, capitalize it.")
+          }
+          discovery := strip(secret["discovery-url"])
+          if discovery != "" and not hasPrefix(discovery, trimSuffix(client.Issuer, "/")) {
+            problem := "Secret " + s["sso-auth"] + ": discovery-url is ignored beside issuer."
+            recordEvent(object, "AnnotationUnused", problem + " For an internal address, use a named provider.")
           }
         }
       %%}
@@ -169,12 +119,66 @@ templateSnippets:
         }
       -%%}
 
+  # A distinguished name has commas too.
+  annotation-policy-011-sign-in-groups:
+    template: |
+      {%%-
+        for group in toStringSlice(s["sso-auth-allowed-groups"]) {
+          if group contains "," and group not contains "=" {
+            problem := tostring(a.sources["sso-auth-allowed-groups"].key) + ": " + toJSON(group) + " is one group."
+            recordEvent(a.object, "AmbiguousGroup", problem + " To allow several, put each on its own line.")
+          }
+        }
+      -%%}
+
+  # Lists without sso-auth narrow the sign-in of the Gateway's policy, whose guards have just run.
+  annotation-policy-191-narrow-sign-in:
+    template: |
+      {%%-
+        lists := keys(s) | filter(name => s[name] and extraContext.annotationSettings[name].narrows)
+        if lists and not s["sso-auth"] {
+          show render "route-narrow-sign-in" inherit_context
+        }
+      -%%}
+
+  route-narrow-sign-in:
+    template: |
+      {%- import "util-annotation-references" for SecretData -%}
+      {%- import "util-annotations" for Report, Unresolved -%}
+      {%- import "util-oidc-client" for ClientFor, ReadOIDCClient -%}
+      {%- import "util-route-access" for AuthorizeStep -%}
+      {%- import "util-route-sign-in" for RestrictedSignInStep -%}
+      {%- import "util-sign-in-users" for ReadAllowedUsers -%}
+      {%%-
+        for id in reverse(append([]string{}, rulePolicies.Inherited...)) {
+          policy, _ := shared.Select("route-inputs", "route-policies", id)
+          if not policy.guards["sso-auth"] {
+            continue
+          }
+          data := SecretData(map[string]any{"settings": policy.guards}, "sso-auth")
+          client, unusable := ReadOIDCClient("HAProxyRoutePolicy " + id, split(id, "/")[0], data)
+          allowed, problem := ReadAllowedUsers(s, client)
+          if unusable != "" {
+            problem = "cannot be used"
+          }
+          if problem == "" {
+            show RestrictedSignInStep(ClientFor(client, a.object.metadata.namespace), allowed) + AuthorizeStep("all")
+          } else {
+            Unresolved(a, lists[0], "the Secret of HAProxyRoutePolicy " + id + " " + problem)
+          }
+          return
+        }
+        advice := "it needs a valid annotation for sso-auth, or a Gateway whose policy has sign-in"
+        Report(a, a.sources[lists[0]], "InvalidAnnotationValue", advice, false)
+      -%%}
+
   route-sign-in:
     template: |
       {%- import "util-annotation-references" for SecretData, UnusableSecret -%}
       {%- import "util-annotations" for Once, Report, Unresolved -%}
-      {%- import "util-oidc-client" for ReadOIDCClient, ReportSignInRisks, SignInDisabled -%}
-      {%- import "util-route-sign-in" for SignInStep -%}
+      {%- import "util-oidc-client" for ClientFor, ReadOIDCClient, SignInDisabled -%}
+      {%- import "util-route-sign-in" for AllowedUsers, RestrictedSignInStep -%}
+      {%- import "util-sign-in-users" for ReadAllowedUsers, ReportSignInRisks -%}
       {%%-
         a := guard.Context
         show Once(a, "sso-auth", func() string {
@@ -183,7 +187,11 @@ templateSnippets:
           if guard.Scope != "" {
             name = "HAProxyRoutePolicy " + guard.Scope
           }
-          client, problem := ReadOIDCClient(name, data)
+          client, problem := ReadOIDCClient(name, guard.Namespace, data)
+          allowed := AllowedUsers{}
+          if problem == "" {
+            allowed, problem = ReadAllowedUsers(s, client)
+          }
           switch {
           case not extraContext.ssoAuth.enabled:
             Report(a, a.sources["sso-auth"], "AnnotationNotAllowed", SignInDisabled, false)
@@ -192,10 +200,8 @@ templateSnippets:
           case problem != "":
             Unresolved(a, "sso-auth", "Secret " + s["sso-auth"] + " " + problem)
           default:
-            ReportSignInRisks(a.object, s, client)
-            domains := toStringSlice(s["sso-auth-allowed-domains"]) | map(each => "@" + each)
-            emails := append(domains, toStringSlice(s["sso-auth-allowed-emails"])...)
-            return SignInStep(client, toStringSlice(s["sso-auth-allowed-groups"]), emails...)
+            ReportSignInRisks(a.object, s, client, data)
+            return RestrictedSignInStep(ClientFor(client, a.object.metadata.namespace), allowed)
           }
           return ""
         })
@@ -206,7 +212,8 @@ templateSnippets:
     template: |
       {%- import "util-annotation-references" for SecretData -%}
       {%- import "util-gateway" for Problem -%}
-      {%- import "util-oidc-client" for ReadOIDCClient, ReportSignInRisks, SignInDisabled -%}
+      {%- import "util-oidc-client" for ReadOIDCClient, SignInDisabled -%}
+      {%- import "util-sign-in-users" for ReadAllowedUsers, ReportSignInRisks -%}
       {%%-
         name := tostring(object.spec.authentication.oidc.secretRef.name)
         if name == "" or policy.unresolved {
@@ -217,7 +224,11 @@ templateSnippets:
           return
         }
         var secret any = resources.secrets.GetSingle(object.metadata.namespace, name)
-        client, problem := ReadOIDCClient("", SecretData(map[string]any{"settings": policy.guards}, "sso-auth"))
+        data := SecretData(map[string]any{"settings": policy.guards}, "sso-auth")
+        client, problem := ReadOIDCClient(policy.guards["sso-auth"], object.metadata.namespace, data)
+        if problem == "" {
+          _, problem = ReadAllowedUsers(policy.guards, client)
+        }
         if isNil(secret) {
           problem = "does not exist. Create it first"
         } else if secret.immutable != true {
@@ -228,5 +239,5 @@ templateSnippets:
           policy["unresolved"] = Problem("InvalidCredentialRef", subject + " " + problem)
           return
         }
-        ReportSignInRisks(object, merge(policy.guards, nil), client)
+        ReportSignInRisks(object, merge(policy.guards, nil), client, data)
       -%%}
