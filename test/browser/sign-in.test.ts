@@ -1,12 +1,8 @@
 // runner: open realm
 /** Chromium signs in at a real provider, over HTTPS and through the two pods and sidecars that `haptic dev` starts. */
-import { once } from "node:events";
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { pipeline } from "node:stream";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { startDevCluster } from "../../src/devcluster/cluster.ts";
@@ -15,6 +11,7 @@ import { CLIENT_SECRET, signInSecret, startProvider } from "../libraries/signin/
 import { missingHaproxy, testHaproxy } from "../support/parts.ts";
 import { eventually, until } from "../support/poll.ts";
 import { needing } from "../support/skip.ts";
+import { startBalancer } from "./balancer.ts";
 import { findChromium, launch } from "./chromium.ts";
 
 const chromium = findChromium();
@@ -23,28 +20,6 @@ const HOST = "portal.test";
 const SITE = `https://${HOST}`;
 let manifests, provider, cluster, browser, balancer;
 let output = "";
-
-/** The browser's proxy. It tunnels the site to the current pod, and nothing else but the provider. */
-async function startBalancer() {
-  const tunnels = new Set();
-  let pod = 0;
-  const server = createServer((_, response) => response.writeHead(403).end()).on("connect", ({ url }, client) => {
-    const isSite = url === `${HOST}:443`;
-    if (!isSite && `https://${url}` !== provider.issuer) return client.destroy();
-    const target = isSite ? connect(8443, addresses()[pod]) : connect(provider.server.address().port, "127.0.0.1");
-    if (isSite) tunnels.add(client);
-    client.write("HTTP/1.1 200 OK\r\n\r\n");
-    pipeline(client, target, client, () => tunnels.delete(client));
-  });
-  await once(server.listen(0, "127.0.0.1").unref(), "listening");
-  return {
-    url: `http://127.0.0.1:${server.address().port}`,
-    switchTo(index) {
-      pod = index;
-      for (const tunnel of tunnels) tunnel.destroy();
-    },
-  };
-}
 
 const addresses = () => cluster.session.pods.map(({ spec }) => spec.address);
 const writeObjects = (name, ...objects) =>
@@ -91,7 +66,11 @@ test.before(async () => {
   const sink = { line: (line) => (output += `${line}\n`) };
   cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: 180_000 }, sink, true);
   await cluster.live;
-  [browser, balancer] = await Promise.all([launch(chromium), startBalancer(), untilStatus(302)]);
+  balancer = await startBalancer([HOST], addresses(), {
+    origin: provider.issuer,
+    port: provider.server.address().port,
+  });
+  [browser] = await Promise.all([launch(chromium), untilStatus(302)]);
 });
 test.after.each(async () => {
   [provider.tokenSeconds, provider.fault] = [3_600, undefined];

@@ -21,6 +21,7 @@ export const PARTS = [
   "coraza",
   "valkey",
   "varnish",
+  "keycloak",
   "nginx",
   "oauth2-proxy",
   "actionlint",

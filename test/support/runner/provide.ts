@@ -5,6 +5,7 @@
 import { installableVersions, locateHaproxy } from "../../../src/haproxy/index.ts";
 import { provideAioquic } from "../../parts/aioquic.ts";
 import { provideCoraza } from "../../parts/coraza.ts";
+import { provideKeycloak } from "../../parts/keycloak.ts";
 import { provideNginx } from "../../parts/nginx.ts";
 import { providePebble } from "../../parts/pebble.ts";
 import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
@@ -64,6 +65,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     spop: () => provideSpop(console.log),
     coraza: () => provideCoraza(console.log),
     varnish: () => provideVarnish(console.log),
+    keycloak: () => provideKeycloak(console.log),
     nginx: () => provideNginx(console.log),
     pebble: () => providePebble(console.log),
     registry: () => provideRegistry(console.log),
