@@ -10,8 +10,8 @@ templateSnippets:
     template: |
       {%- import "util-register-map" for RegisterMap -%}
       {%%-
-        for subject in []string{"challenges", "hosts", "wildcards", "hand-overs"} {
-          name := "shared-" + subject + ".map"
+        names := []string{"shared-challenges.map", "shared-hosts.map", "shared-wildcards.map", "shared-hand-overs.map"}
+        for name in names {
           planRegistry.MapFields(name, map[string]any{"plain": true})
           RegisterMap(name, incremental_ranked_text_fragment("shared-hosts", name), name == "shared-wildcards.map")
         }
