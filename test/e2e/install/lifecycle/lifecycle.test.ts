@@ -14,20 +14,11 @@ import { needing } from "../../../support/skip.ts";
 import { chart, Release } from "../release.ts";
 import { Features, settles } from "./features.ts";
 
-const PREVIOUS = "dc5e03d0";
+const PREVIOUS = "812e85f8";
 const VALUES = `--values=${join(import.meta.dirname, "values.yaml")}`;
 /** The chart's default. The shorter one of the other tests is too little for a node with this many pods. */
 const QUIET_PERIOD = "--set=haproxy.drain.quietPeriod=5s";
-const RELEASED_FEATURES = ["ingress", "gateway", "cache", "rateLimit", "waf", "telemetry"];
-const NEW_FEATURES = {
-  signIn: { enabled: true, allowedIssuers: ["http://provider.default.svc"] },
-  "controller.templateLibraries.zoneAwareRouting.enabled": true,
-};
-/**
- * The two pods of the previous release may stop with its agent and its configuration. If their drain reaches its time
- * limit, the last request on a keep-alive connection to a cached route fails.
- */
-const PREVIOUS_DRAIN_FAULT = { pattern: /^http\/1\.1 keep-alive cached\.test: .* status 503$/, count: 2 };
+const RELEASED_FEATURES = ["ingress", "gateway", "cache", "rateLimit", "waf", "telemetry", "signIn"];
 const CONTEXT = "controller.config.templatingSettings.extraContext";
 const OF_GATEWAYS = "--selector=gateway.networking.k8s.io/gateway-name";
 const POLICY = {
@@ -44,7 +35,7 @@ const features = new Features(release);
 const { kubectl, get, helm } = release;
 const upgrade = (values) => release.upgrade(values, chart, VALUES, QUIET_PERIOD);
 /** The statuses that each route of the Service may answer with. */
-const expected = { cached: [200], limited: [200], inspected: [200], edited: [200], intranet: [503] };
+const expected = { cached: [200], limited: [200], inspected: [200], edited: [200], intranet: [401] };
 let node, previous, gateways, installed;
 
 const gatewayServices = () =>
@@ -94,7 +85,7 @@ async function assertNoRestarts() {
 }
 
 /** Runs `change` under load on all routes, until the pods are replaced and the `working` features work. */
-async function transition(change, working, tolerated) {
+async function transition(change, working) {
   const address = await release.address();
   const routes = Object.entries(expected).map(([name, expect]) => ({ address, host: `${name}.test`, expect }));
   if (working.includes("gateway")) routes.push(...gateways);
@@ -103,7 +94,7 @@ async function transition(change, working, tolerated) {
     await rolledOut();
     await features.assertWorking(working);
   };
-  await release.withoutLoss(action, { routes, pauseMs: 400, least: 0, tolerated });
+  await release.withoutLoss(action, { routes, pauseMs: 400, least: 0 });
   await assertNoRestarts();
 }
 
@@ -170,7 +161,7 @@ test("an Ingress edit that HAProxy rejects gets an Event, and the previous revis
 });
 
 test("helm upgrade under load keeps serving, and keeps Service addresses and generated credentials", async () => {
-  await transition(() => upgrade({}), RELEASED_FEATURES, PREVIOUS_DRAIN_FAULT);
+  await transition(() => upgrade({}), RELEASED_FEATURES);
   assert.deepEqual(await identity(), installed);
 });
 
@@ -179,10 +170,8 @@ test("helm rollback under load loses no request, and keeps Service addresses and
   assert.deepEqual(await identity(), installed);
 });
 
-test("a Helm upgrade that enables OIDC sign-in and zone-aware routing under load keeps serving", async () => {
-  expected.intranet = [503, 401];
-  await transition(() => upgrade(NEW_FEATURES), [...RELEASED_FEATURES, "signIn"], PREVIOUS_DRAIN_FAULT);
-  expected.intranet = [401];
+test("helm upgrade after a rollback loses no request", async () => {
+  await transition(() => upgrade({}), RELEASED_FEATURES);
   assert.deepEqual(await identity(), installed);
 });
 
@@ -193,7 +182,7 @@ const isGone = (...selection) =>
 const componentIsGone = (name) =>
   isGone("all,secrets,configmaps,pdb,networkpolicies", `--selector=app.kubernetes.io/component=${name}`);
 // The upgrades above have run the preflight Job.
-const values = { ...NEW_FEATURES, "preRolloutValidation.enabled": false };
+const values = { "preRolloutValidation.enabled": false };
 
 test("a Helm upgrade that disables Varnish, shared rate limits and telemetry loses no request", async () => {
   Object.assign(values, {
@@ -232,7 +221,7 @@ test("a Helm upgrade that disables Gateway API deletes the Gateways' Services an
 
 test("a Helm upgrade that re-enables Gateway API, cache, WAF and OIDC under load loses no request", async () => {
   Object.assign(expected, { intranet: [503, 401], inspected: [503, 200] });
-  await transition(() => upgrade({ ...NEW_FEATURES, "preRolloutValidation.enabled": false }), ["ingress"]);
+  await transition(() => upgrade({ "preRolloutValidation.enabled": false }), ["ingress"]);
   await features.assertWorking(Object.keys(features.checks));
 });
 
@@ -255,7 +244,7 @@ test("helm uninstall leaves only CRDs, user objects, GatewayClass, Gateway Servi
 test("a reinstall under another Helm release name serves the existing Ingresses and Gateways", async () => {
   const services = await gatewayServices();
   release.name = "haptic-moved";
-  await upgrade(NEW_FEATURES);
+  await upgrade({});
   await rolledOut();
   await features.assertWorking(Object.keys(features.checks));
   await assertNoRestarts();

@@ -1,4 +1,4 @@
-# Every optional feature of commit dc5e03d0. Small CPU requests let a rollout fit a node with two cores, and long timeouts
+# Every optional feature of commit 812e85f8. Small CPU requests let a rollout fit a node with two cores, and long timeouts
 # keep the verdicts independent of the machine's load.
 controller:
   resources: {requests: {cpu: 80m}}
@@ -8,6 +8,7 @@ controller:
     nginxIngress: {enabled: true}
     spoaHub: {enabled: true}
     governance: {enabled: true}
+    zoneAwareRouting: {enabled: true}
   webhook:
     objectSelector:
       matchExpressions: [{key: skip-webhook, operator: DoesNotExist}]
@@ -37,3 +38,4 @@ spoaHub:
     resources: {requests: {cpu: 20m}}
     volumeMounts: [{name: coraza, mountPath: /etc/coraza}, {name: coraza-tmp, mountPath: /tmp}]
 networkPolicy: {enabled: true}
+signIn: {enabled: true, allowedIssuers: ["http://provider.default.svc"]}
