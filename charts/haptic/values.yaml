@@ -162,6 +162,11 @@ defaultCertificate:
   dnsNames: [default.invalid]
   # Lifetime of the generated certificate.
   validityDays: 3650
+  certManager:
+    # Have cert-manager issue the certificate instead of Helm, whatever `create` says.
+    enabled: false
+    # If empty, the certificate is self-signed. It must not be the issuer of tls.certManager.
+    issuerRef: {}
 
 ingressClass:
   # Create the IngressClass.
@@ -528,6 +533,8 @@ rbac:
 preRolloutValidation:
   # Run `haptic preflight` in a Job before an install or upgrade changes anything.
   enabled: true
+  # If Helm stores the release elsewhere, give the Job copies of the bundled libraries. Needed if they differ from the image's.
+  copyLibraries: false
   # Retries of the Job.
   backoffLimit: 0
   # Time limit of the Job.

@@ -9,6 +9,7 @@ import { withCluster } from "./input/cluster.ts";
 import { loadObjects } from "./input/loading.ts";
 import { listing } from "./output/errors.ts";
 import { say } from "./output/print.ts";
+import { resolveBundledReferences } from "./preflight/bundled-references.ts";
 import { findConfig, readClusterInputs, renderRelease } from "./preflight/release.ts";
 import { checkResources } from "./preflight/resources.ts";
 import { readStoredRelease } from "./preflight/stored-release.ts";
@@ -62,7 +63,7 @@ function readRelease(flags: FlagValues<typeof flagSpecs>): LoadedFiles | undefin
   const stored = flags["stored-release"];
   if ([hasValues, flags.rendered.length > 0, stored !== undefined].filter(Boolean).length !== 1)
     throw new UsageError("pass either Helm values (-f, --set) or --rendered or --stored-release");
-  if (stored === undefined) return hasValues ? renderRelease(flags) : loadFiles(flags.rendered);
+  if (stored === undefined) return hasValues ? renderRelease(flags) : resolveBundledReferences(loadFiles(flags.rendered));
   if (existsSync(stored)) return readStoredRelease(stored);
   if (!flags["skip-if-missing"]) throw new UsageError(`--stored-release: ${stored} does not exist`);
   return undefined;

@@ -125,14 +125,25 @@ function selectLibraries(names: readonly string[]): string[] {
   return known.filter((name) => wanted.has(name));
 }
 
+const listFiles = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .filter((file) => /\.(yaml|lua)$/.test(file))
+    .sort()
+    .map((file) => join(folder, file));
+
+/** The spec of a bundled library, if its files have the checksum that the chart's _libraries.tpl computed. */
+export function findBundledSpec(name: string, checksum: string): JsonMap | undefined {
+  if (!readCatalog().some((entry) => entry.name === name)) return undefined;
+  const { folder, spec } = loadLibrary(name);
+  const checksums = listFiles(folder).map((file) => hash("sha256", readFileSync(file)));
+  return hash("sha256", checksums.join("")) === checksum ? spec : undefined;
+}
+
 function loadLibrary(name: string): Library {
   const cached = loaded.get(name);
   if (cached !== undefined) return cached;
   const folder = packagePath(`${FOLDER}/${name}`);
-  const fragments = readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter((file) => /\.(yaml|lua)$/.test(file))
-    .sort()
-    .flatMap((file) => readFragment(join(folder, file)));
+  const fragments = listFiles(folder).flatMap(readFragment);
   const {
     watchedResources = {},
     watchedResourcesIgnoreFields = [],

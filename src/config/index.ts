@@ -9,7 +9,7 @@ export {
   type Override,
   type TemplateField,
 } from "./assemble.ts";
-export { EMPTY_CONFIG, mergeAll, readCatalog, withBundledLibraries } from "./bundled.ts";
+export { EMPTY_CONFIG, findBundledSpec, mergeAll, readCatalog, withBundledLibraries } from "./bundled.ts";
 export {
   compressionThresholdOf,
   type Dataplane,

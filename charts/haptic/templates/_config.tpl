@@ -2,6 +2,7 @@
 Every template starts with this. It computes .haptic once:
   objects    the HAProxyTemplateLibraries and the HAProxyTemplateConfig
   libraries  names of the enabled libraries
+  bundled    by object name, how the preflight Job rebuilds a library from its image
   spec       the HAProxyTemplateConfig's spec
   context    the effective extraContext
   rules      ClusterRole rules that follow from the above
@@ -13,7 +14,7 @@ Every template starts with this. It computes .haptic once:
 */}}
 {{- define "haptic.init" -}}
 {{- if not .haptic -}}
-  {{- $_ := set . "haptic" (dict "objects" list "libraries" list "spec" dict "context" dict "rules" list "webhook" list) -}}
+  {{- $_ := set . "haptic" (dict "objects" list "libraries" list "bundled" dict "spec" dict "context" dict "rules" list "webhook" list) -}}
   {{- include "haptic.fillDefaults" . -}}
   {{- include "haptic.moveWebhookPort" . -}}
   {{- include "haptic.initTelemetry" . -}}
@@ -198,6 +199,7 @@ https-proxy: {{ $settings.httpsPort | default 8444 | int }}
 {{- $root := first . -}}
 {{- /* The bundled tests assert on the libraries' defaults. */ -}}
 {{- $annotations := ternary (dict "haproxy-haptic.org/isolated-tests" "true") (dict "haproxy-haptic.org/controller-revision" $root.haptic.controllerRevision) (eq (index . 1) "HAProxyTemplateLibrary") -}}
+{{- $annotations = merge $annotations (include "haptic.largeObjectAnnotations" $root | fromYaml) -}}
 {{- $metadata := include "haptic.metadata" (list $root (index . 2) "configuration" (dict "annotations" $annotations)) | fromYaml -}}
 {{- $object := dict "apiVersion" "haproxy-haptic.org/v1alpha1" "kind" (index . 1) "metadata" $metadata "spec" (last .) -}}
 {{- $_ := set $root.haptic "objects" (append $root.haptic.objects $object) -}}

@@ -39,5 +39,10 @@ its own for an internal load balancer.
   {{- end -}}
   {{- $settings := dict "inherited" $inherited "podSelector" (deepCopy .haptic.spec.podSelector.matchLabels) -}}
   {{- $_ := mustMergeOverwrite .haptic.spec (dict "templatingSettings" (dict "extraContext" (dict "gateway" (dict "service" $settings)))) -}}
+  {{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
+    {{- /* OpenShift blocks the ports of its machine config server. */ -}}
+    {{- $gateway := .haptic.spec.templatingSettings.extraContext.gateway -}}
+    {{- $_ := set $gateway "excludedPodPorts" (concat (default list $gateway.excludedPodPorts) (list 22623 22624)) -}}
+  {{- end -}}
 {{- end -}}
 {{- end -}}

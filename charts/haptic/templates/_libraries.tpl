@@ -35,10 +35,13 @@
 {{- $state := $root.haptic -}}
 {{- $spec := dict -}}
 {{- $files := $root.Subcharts.libraries.Files -}}
-{{- range $path, $_ := $files.Glob (printf "%s/**" $library.name) -}}
+{{- $checksums := "" -}}
+{{- $omitted := list -}}
+{{- range $path, $_ := $files.Glob (printf "%s/**.{lua,yaml}" $library.name) -}}
+  {{- $checksums = print $checksums ($files.Get $path | sha256sum) -}}
   {{- if hasSuffix ".lua" $path -}}
     {{- $_ := mustMergeOverwrite $spec (dict "templateSnippets" (dict (base $path) (dict "template" ($files.Get $path)))) -}}
-  {{- else if hasSuffix ".yaml" $path -}}
+  {{- else -}}
     {{- $fragment := $files.Get $path | fromYaml -}}
     {{- with $fragment.Error }}{{ fail (printf "%s: %s" $path .) }}{{ end -}}
     {{- range keys $fragment }}{{ if hasPrefix "_" . }}{{ $_ := unset $fragment . }}{{ end }}{{ end -}}
@@ -48,18 +51,22 @@
 {{- $_ := mustMergeOverwrite $state.spec (pick $spec "watchedResources") -}}
 {{- $_ := set $state.spec "watchedResourcesIgnoreFields" (concat (default list $state.spec.watchedResourcesIgnoreFields) (default list $spec.watchedResourcesIgnoreFields)) -}}
 {{- $spec = omit $spec "watchedResources" "watchedResourcesIgnoreFields" -}}
-{{- if not (last .) }}{{ $_ := unset $spec "validationTests" }}{{ end -}}
+{{- if not (last .) }}{{ $_ := unset $spec "validationTests" }}{{ $omitted = append $omitted (list "validationTests") }}{{ end -}}
 {{- /* A library may extend an earlier one that is off, as annotations extend Gateway routes. Those parts are left out. */ -}}
-{{- range $entries := pick $spec "templateSnippets" "validationTests" -}}
+{{- range $field, $entries := pick $spec "templateSnippets" "validationTests" -}}
   {{- range $name, $entry := $entries -}}
     {{- range $entry.requires }}{{ if not (hasKey $state.spec.watchedResources .) }}{{ $_ := unset $entries $name }}{{ end }}{{ end -}}
+    {{- if not (hasKey $entries $name) }}{{ $omitted = append $omitted (list $field $name) }}{{ end -}}
   {{- end -}}
 {{- end -}}
+{{- $reference := dict "name" $library.name "checksum" (sha256sum $checksums) "omit" $omitted -}}
+{{- include "haptic.recordNulls" (list $reference $spec $root.Values.controller.config list) -}}
 {{- include "haptic.removeNulls" (list $spec $root.Values.controller.config) -}}
 {{- $_ := mustMergeOverwrite $state.context (dig "templatingSettings" "extraContext" dict $spec | deepCopy) -}}
 {{- $_ := set $spec "revision" (printf "%s-%s" $library.name (toJson $spec | sha256sum | trunc 16)) -}}
 {{- $name := printf "%s-%s" (include "haptic.configName" $root) $library.name -}}
 {{- $_ := set $state.spec "libraryRefs" (append (default list $state.spec.libraryRefs) (dict "name" $name "revision" $spec.revision)) -}}
+{{- $_ := set $state.bundled $name $reference -}}
 {{- $_ := set $state "libraries" (append $state.libraries $library.name) -}}
 {{- $_ := set $state "rules" (concat $state.rules (default list $library.rbac)) -}}
 {{- include "haptic.addObject" (list $root "HAProxyTemplateLibrary" $name $spec) -}}

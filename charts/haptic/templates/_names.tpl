@@ -35,6 +35,11 @@ helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace 
 {{- end }}
 {{- end -}}
 
+{{/* Without the chart's version, which Flux can change with each commit. A changed label replaces the pods. */}}
+{{- define "haptic.podLabels" -}}
+{{- omit (include "haptic.labels" . | fromYaml) "helm.sh/chart" | toYaml -}}
+{{- end -}}
+
 {{/* (list . NAME COMPONENT [EXTRA]). EXTRA may hold further labels and annotations. */}}
 {{- define "haptic.clusterMetadata" -}}
 {{- $root := first . -}}
@@ -109,4 +114,11 @@ namespace: {{ (first .).Release.Namespace | quote }}
 {{/* PromQL label matchers for the release's pods. */}}
 {{- define "haptic.metricSelector" -}}
 namespace="{{ .Release.Namespace }}", pod=~"{{ include "haptic.fullname" . }}-(controller|haproxy)-.*"
+{{- end -}}
+
+{{/* Has Argo CD use server-side apply for an object that may exceed the annotation limit of client-side apply. */}}
+{{- define "haptic.largeObjectAnnotations" -}}
+{{- $key := "argocd.argoproj.io/sync-options" -}}
+{{- $options := get (default dict .Values.commonAnnotations) $key | splitList "," -}}
+{{- dict $key (append $options "ServerSideApply=true" | compact | uniq | join ",") | toYaml -}}
 {{- end -}}

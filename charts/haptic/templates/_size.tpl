@@ -9,7 +9,7 @@
 {{- end -}}
 {{- $estimate := include "haptic.releaseSize" . | int -}}
 {{- if and $limits.release (gt $estimate (int $limits.release)) -}}
-  {{- $copies := ternary " Or disable preRolloutValidation: it needs a second copy of the templates, because Helm does not store this release in a Secret of its namespace." "" (not (empty (include "haptic.storesCopies" .))) -}}
+  {{- $copies := ternary " Or disable preRolloutValidation: it needs a second copy of your templates, because Helm does not store this release in a Secret of its namespace." "" (not (empty (include "haptic.storesCopies" .))) -}}
   {{- fail (printf "The release needs about %d bytes, more than sizeLimits.release (%d). Disable unused libraries or their tests, or keep large templates in a HAProxyTemplateLibrary outside the release.%s" $estimate (int $limits.release) $copies) -}}
 {{- end -}}
 {{- end -}}
@@ -22,12 +22,13 @@ compress, so the size is estimated. test/cluster/chart/size.test.ts compares the
 {{- /* The chart's templates, default values and schema, and the workloads of all features. */ -}}
 {{- $size := 100000 -}}
 {{- range .Files }}{{ $size = addf $size (mulf (len .) 0.45) }}{{ end -}}
-{{- $copies := ternary 2 1 (not (empty (include "haptic.storesCopies" .))) -}}
-{{- range .haptic.objects -}}
+{{- $objects := .haptic.objects -}}
+{{- if include "haptic.storesCopies" . }}{{ $objects = concat $objects (include "haptic.preflightObjects" . | fromJsonArray) }}{{ end -}}
+{{- range $objects -}}
   {{- if eq .kind "HAProxyTemplateLibrary" -}}
-    {{- $size = addf $size (mulf (len (toRawJson .)) 0.345 $copies) -}}
+    {{- $size = addf $size (mulf (len (toRawJson .)) 0.345) -}}
   {{- else -}}
-    {{- $size = addf $size (mulf (include "haptic.storedSize" .) $copies) -}}
+    {{- $size = addf $size (include "haptic.storedSize" .) -}}
   {{- end -}}
 {{- end -}}
 {{- addf $size (include "haptic.storedSize" .Values) (include "haptic.storedSize" .Values.extraObjects) | int -}}

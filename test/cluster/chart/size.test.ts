@@ -10,7 +10,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test as base } from "uvu";
 import { parse } from "yaml";
-import { withBundledLibraries } from "../../../src/config/bundled.ts";
+import { resolveBundledReferences } from "../../../src/cli/preflight/bundled-references.ts";
+import { parseObjects, withBundledLibraries } from "../../../src/config/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { HelmCluster, HELMS, missingParts } from "./helm-cluster.ts";
@@ -137,6 +138,43 @@ test("with HELM_DRIVER=configmap, the chart's preflight Job skips validating the
     release.upgrade(values, ["--no-hooks"]);
     assert.match(preflightJob("elsewhere").containers[0].args.at(-1), /^--rendered=/);
     assert.throws(() => release.upgrade({ ...values, sizeLimits: { release: 1 } }), /second copy/);
+    release.uninstall();
+  } finally {
+    delete process.env.HELM_DRIVER;
+  }
+});
+
+test("stored elsewhere, a release with all features is under 700 kB, and preflight rebuilds its libraries exactly", () => {
+  const release = cluster.release("helm", "flux");
+  const read = (part, kind) =>
+    parseObjects(cluster.run("helm", ["get", part, "flux", "--namespace=flux"]), part)
+      .objects.map(({ object }) => object)
+      .filter((object) => object.kind === kind);
+  const hookText = () => read("hooks", "ConfigMap").flatMap(({ data }) => Object.values(data)).join("\n---\n");
+  const specs = (objects) =>
+    Object.fromEntries(objects.filter(({ spec }) => spec.revision).map(({ metadata, spec }) => [metadata.name, spec]));
+  const resolve = (text) => specs(resolveBundledReferences(parseObjects(text, "hook")).objects.map(({ object }) => object));
+  const assertRebuilt = () => assert.deepEqual(resolve(hookText()), specs(read("manifest", "HAProxyTemplateLibrary")));
+  const controller = {
+    templateLibraries: { gateway: { enabled: false }, ssl: { tests: false } },
+    config: { templateSnippets: { "global-settings-300-ssl": null } },
+  };
+  process.env.HELM_DRIVER = "configmap";
+  try {
+    release.upgrade(all, ["--no-hooks"]);
+    release.upgrade(all, ["--no-hooks"]);
+    const size = release.get("configmap/sh.helm.release.v1.flux.v2").data.release.length;
+    console.log(`\n  note: the release has ${size} bytes`);
+    assertRebuilt();
+    assert.throws(() => resolve(hookText().replace('"checksum":"', "$&0")), /differs between the chart and this image/);
+    release.upgrade({ ...withPreflight, controller }, ["--no-hooks"]);
+    assertRebuilt();
+    const args = [join(chart, "../../bin/haptic.mjs"), "preflight", "--offline", "--rendered=-", "--namespace=flux"];
+    const { output } = spawnSync(process.execPath, [...args, `--haproxy=${testHaproxy("3.4")}`], { input: hookText() });
+    assert.match(output.join(""), /\d+ passed, 0 failed/);
+    release.upgrade({ preRolloutValidation: { enabled: true, copyLibraries: true }, controller }, ["--no-hooks"]);
+    assert.doesNotMatch(hookText(), /"bundled":/);
+    assert.ok(size < 700_000);
   } finally {
     delete process.env.HELM_DRIVER;
   }

@@ -58,7 +58,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "haptic.labels" (list $ "cache") | nindent 8 }}
+        {{- include "haptic.podLabels" (list $ "cache") | nindent 8 }}
       annotations:
         checksum/config: {{ sha256sum $files | quote }}
     spec:

@@ -6,7 +6,7 @@ the Secret, outside the manifest (ADR 0042). Returns, as YAML:
 */}}
 {{- define "haptic.defaultCertificatePlan" -}}
 {{- $values := .Values.defaultCertificate -}}
-{{- if and .Values.config.create $values.create -}}
+{{- if and .Values.config.create $values.create (not ($values.certManager).enabled) -}}
 {{- $stored := lookup "v1" "Secret" .Release.Namespace (include "haptic.defaultCertificate" .) -}}
 {{- /* Unless issuer and subject have the same common name, someone put a real certificate here. Never replace that. */ -}}
 {{- $commonNames := regexFindAll "(?s)U\\x04\\x03..[\\w.*-]+" (include "haptic.der" $stored) 2 -}}

@@ -18,7 +18,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "haptic.labels" (list . "controller") | nindent 8 }}
+        {{- include "haptic.podLabels" (list . "controller") | nindent 8 }}
         {{- with $values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

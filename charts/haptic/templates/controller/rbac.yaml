@@ -86,6 +86,12 @@ rules:
   {{- with .haptic.rules }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
+  {{- if and (.Capabilities.APIVersions.Has "security.openshift.io/v1") (has "gateway" .haptic.libraries) ((.haptic.context.gateway).service).enabled }}
+  # OpenShift requires this to write the HAProxy pods' addresses into a Gateway's EndpointSlices.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices/restricted]
+    verbs: [create]
+  {{- end }}
   # Objects are adopted only from a configuration that no longer exists.
   - apiGroups: [haproxy-haptic.org]
     resources: [haproxytemplateconfigs]

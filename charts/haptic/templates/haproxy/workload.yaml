@@ -33,7 +33,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "haptic.labels" (list . "loadbalancer") | nindent 8 }}
+        {{- include "haptic.podLabels" (list . "loadbalancer") | nindent 8 }}
         {{- with $values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -1,11 +1,12 @@
-{{/* (list . NAME COMPONENT WEIGHT) */}}
+{{/* (list . NAME COMPONENT WEIGHT [ANNOTATIONS]) */}}
 {{- define "haptic.hookMetadata" -}}
 {{- $annotations := dict
   "helm.sh/hook" "pre-install,pre-upgrade"
-  "helm.sh/hook-weight" (toString (last .))
+  "helm.sh/hook-weight" (toString (index . 3))
   "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded"
   "helm.sh/hook-output-log-policy" "hook-failed" -}}
-{{- include "haptic.metadata" (append (initial .) (dict "annotations" $annotations)) -}}
+{{- if eq (len .) 5 }}{{ $annotations = merge $annotations (last .) }}{{ end -}}
+{{- include "haptic.metadata" (append (slice . 0 3) (dict "annotations" $annotations)) -}}
 {{- end -}}
 
 {{/* A Job that runs the image where controllers may run. (dict root, component, weight, values, account, args, env, mounts, volumes) */}}

@@ -1,8 +1,9 @@
 {{- include "haptic.init" . }}
 {{- $haproxy := .Values.haproxy }}
 {{- $env := include "haptic.checkEnv" . }}
-{{- /* On a first install, the objects behind volumes and variables may be part of this release and not exist yet. */}}
-{{- $mayWait := and .Release.IsInstall (or $haproxy.extraVolumes (contains "KeyRef" $env)) }}
+{{- /* On a first install, the objects behind volumes and variables may be part of this release and not exist yet.
+`helm template` reports every render as an install. */}}
+{{- $mayWait := and .Release.IsInstall (or $haproxy.extraVolumes (contains "KeyRef" $env)) (include "haptic.seesCluster" .) }}
 {{- if and .Values.preRolloutValidation.enabled .haptic.objects (not $mayWait) }}
 {{- $name := printf "%s-preflight" (include "haptic.fullname" .) }}
 {{- $sources := list }}
@@ -13,7 +14,7 @@
 {{- $args = append $args "--stored-release=/etc/haptic/release/release" }}
 {{- if $.Release.IsInstall }}{{ $args = append $args "--skip-if-missing" }}{{ end }}
 {{- else }}
-{{- range $index, $object := .haptic.objects }}
+{{- range $index, $object := include "haptic.preflightObjects" . | fromJsonArray }}
 {{- $file := print .metadata.name ".json" }}
 {{- $sources = append $sources (dict "configMap" (dict "name" (printf "%s-%d" $name $index))) }}
 {{- $args = append $args (print "--rendered=/etc/haptic/release/" $file) }}
@@ -21,7 +22,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "haptic.hookMetadata" (list $ (printf "%s-%d" $name $index) "preflight" -30) | nindent 2 }}
+  {{- include "haptic.hookMetadata" (list $ (printf "%s-%d" $name $index) "preflight" -30 (include "haptic.largeObjectAnnotations" $ | fromYaml)) | nindent 2 }}
 data:
   {{ $file }}: |
     {{ toRawJson $object }}

@@ -33,7 +33,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "haptic.labels" (list . "rate-limit-store") | nindent 8 }}
+        {{- include "haptic.podLabels" (list . "rate-limit-store") | nindent 8 }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -1,7 +1,8 @@
 /** Checks the certificates of the controller, the agents and the webhook, and those that HAProxy serves. */
+import { isRecord } from "../../../common/json.ts";
 import { readPublishedCertificates } from "../../../publish/index.ts";
 import { checkCertificate, readCertificate, secretOfCertificateFile } from "../../../diagnosis/certificates/index.ts";
-import { distinctFindings, error, type Finding } from "../../../diagnosis/findings/index.ts";
+import { distinctFindings, error, type Finding, warning } from "../../../diagnosis/findings/index.ts";
 import type { Release } from "../release.ts";
 import { isTrusted, readTlsSecret, type TlsSecret } from "../tls-secret.ts";
 import { controllerFlag, mountedSecret } from "../workloads.ts";
@@ -33,6 +34,21 @@ async function* checkServed(release: Release): AsyncGenerator<Finding> {
   for (const finding of distinctFindings(findings)) yield { ...finding, severity: "warning" };
 }
 
+async function* checkDefault(release: Release): AsyncGenerator<Finding> {
+  if ((await release.published()) === undefined) return;
+  const setting = (await release.resolved()).assembled.spec.templatingSettings?.extraContext?.["defaultCertificate"];
+  if (!isRecord(setting)) return;
+  const { name, namespace } = setting;
+  if (typeof name !== "string" || name === "" || typeof namespace !== "string") return;
+  if ((await release.get({ apiVersion: "v1", resource: "secrets", namespace }, name)) !== undefined) return;
+  yield warning(
+    "DefaultCertificateMissing",
+    `Secret ${namespace}/${name}`,
+    "It does not exist, so TLS handshakes fail for hosts without their own certificate.",
+    "Create the Secret, or set defaultCertificate.certManager.enabled=true.",
+  );
+}
+
 function* checkMutualTls(controller: TlsSecret, agent: TlsSecret, agentName: string): Generator<Finding> {
   if (controller.chain[0] === undefined || agent.chain[0] === undefined) return;
   const report = (object: string, problem: string): Finding =>
@@ -52,6 +68,7 @@ function* checkMutualTls(controller: TlsSecret, agent: TlsSecret, agentName: str
 
 export async function* checkCertificates(release: Release): AsyncGenerator<Finding> {
   yield* checkServed(release);
+  yield* checkDefault(release);
 
   const { spec } = (await release.controller()).spec.template;
   const [pod] = await release.haproxyPods();

@@ -2,6 +2,8 @@ templatingSettings:
   extraContext:
     # How long Ingresses keep their address after the load balancer has lost it. DNS records follow this status.
     addressGracePeriod: 5m
+    # Deny an Ingress at admission if an older one has the same host and path.
+    denyDuplicateIngresses: false
 
 templateSnippets:
   # Ingresses depend on the published addresses only, not on the rest of the Service.
@@ -48,7 +50,7 @@ templateSnippets:
   ingress-conflicts:
     template: |
       {%- import "util-ingress-certificate-cell" for CertificateCell -%}
-      {%- import "util-route" for ReadRoute -%}
+      {%- import "util-route" for HidesUnguarded, ReadRoute -%}
       {%%
         var ReportConflict = func(ingress resources.ingresses.T, claim any, winner string) {
           if claim.cell == CertificateCell() {
@@ -68,7 +70,15 @@ templateSnippets:
             }
           }
           message := "%s already serves %s, and the oldest rule wins. Remove one of the two."
+          isDuplicate := ReadRoute(winner).Kind == "ingress" and ReadRoute(claim.line).Suffix != "default"
+          if isDuplicate and extraContext.denyDuplicateIngresses and renderSubject.mode == "admission" {
+            fail(sprintf(message, owner, toJSON(claim.key)))
+          }
           recordEvent(ingress, "RouteConflict", sprintf(message, owner, toJSON(claim.key)))
+          if renderMode != "admission" and HidesUnguarded(winner, claim.line) {
+            message = "%s has no guard here, unlike in the older route. A restore can reverse their order. Remove one."
+            recordEvent(ingress, "UnguardedRouteHidden", sprintf(message, toJSON(claim.key)))
+          }
         }
       %%}
 

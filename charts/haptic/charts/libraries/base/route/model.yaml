@@ -44,6 +44,11 @@ templateSnippets:
           return isClosed or route.Flags contains ",waf=" or route.Phases contains "a"
         }
 
+        // Takes two encoded routes with the same match. True if only its age keeps an unguarded route from serving.
+        var HidesUnguarded = func(winner string, loser string) bool {
+          return isGuarded(ReadRoute(winner)) and not isGuarded(ReadRoute(loser))
+        }
+
         // An application takes /%40team and /@team for the same path, so a guarded route must have both. Returns the
         // decoded form of a normalized path, or "" if the encoded route needs none.
         var GuardedSpelling = func(path string, route string) string {

@@ -49,6 +49,9 @@ templateSnippets:
           for _, each := range extraContext.gateway.sidecarPorts {
             reserved = append(reserved, toint(each))
           }
+          for _, each := range extraContext.gateway.excludedPodPorts {
+            reserved = append(reserved, toint(each))
+          }
           if proxied := extraContext.proxyProtocol; proxied.enabled and (proxied.httpPort or proxied.httpsPort) {
             reserved = append(reserved, ProxyPort("httpPort"), ProxyPort("httpsPort"))
           }
