@@ -63,7 +63,8 @@ function readRelease(flags: FlagValues<typeof flagSpecs>): LoadedFiles | undefin
   const stored = flags["stored-release"];
   if ([hasValues, flags.rendered.length > 0, stored !== undefined].filter(Boolean).length !== 1)
     throw new UsageError("pass either Helm values (-f, --set) or --rendered or --stored-release");
-  if (stored === undefined) return hasValues ? renderRelease(flags) : resolveBundledReferences(loadFiles(flags.rendered));
+  if (stored === undefined)
+    return hasValues ? renderRelease(flags) : resolveBundledReferences(loadFiles(flags.rendered));
   if (existsSync(stored)) return readStoredRelease(stored);
   if (!flags["skip-if-missing"]) throw new UsageError(`--stored-release: ${stored} does not exist`);
   return undefined;

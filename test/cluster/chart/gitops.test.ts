@@ -1,24 +1,50 @@
 /** `helm template`, as Argo CD runs it: without a cluster to look into. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { test as base } from "uvu";
+import { mergeAll } from "../../../src/config/index.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { chart, everything, helm } from "./render.ts";
+import { argoValues } from "./gitops-guide.ts";
+import { chart, everything, helm, renderChart } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 
 test("with the documented Argo CD values, helm template gives the same output twice and no Secret", async () => {
-  const [row] = /^\| Argo CD.*/m.exec(readFileSync(join(chart, "../../docs/guides/install.md"), "utf8"));
-  const settings = row
-    .match(/(?<=`)[a-z][\w.]+=\w+(?=`)/g)
-    .map((setting) => `--set=${setting.replace("=SECRET", "=mine")}`);
+  const secrets = "--set=cache.varnish.existingSecret=mine,rateLimit.shared.existingSecret=mine";
   const [first, second] = await Promise.all(
-    [1, 2].map(() => helm(["template", "haptic", chart, ...settings], everything)),
+    [1, 2].map(() => helm(["template", "haptic", chart, secrets], mergeAll([everything, argoValues]))),
   );
   assert.ok(first === second);
   assert.doesNotMatch(first, /^kind: Secret$/m);
+  assert.doesNotMatch(first, /(^|\\n) {8}helm\.sh\/chart/m, "a pod template has the chart's version");
+});
+
+test("helm template keeps the preflight Job with extra volumes, and passes it the libraries in extraObjects", async () => {
+  const { get } = await renderChart({
+    haproxy: { extraVolumes: [{ name: "rules", configMap: { name: "rules" } }] },
+    extraObjects: [
+      { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateLibrary", metadata: { name: "mine" } },
+    ],
+  });
+  const { containers, volumes } = get("Job", "haptic-preflight").spec.template.spec;
+  assert.equal(volumes[0].name, "rules");
+  assert.match(containers[0].args.at(-1), /\/mine\.json$/);
+});
+
+test("cert-manager issues the default certificate, but never from the agents' CA", async () => {
+  const { get } = await renderChart(argoValues);
+  const { secretName, issuerRef } = get("Certificate", "haptic-default-certificate").spec;
+  assert.equal(secretName, get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.defaultCertificate.name);
+  assert.deepEqual(get("Issuer", issuerRef.name).spec, { selfSigned: {} });
+  await assert.rejects(
+    renderChart(argoValues, "--set=defaultCertificate.certManager.issuerRef.name=haptic-ca"),
+    /Use another issuer/,
+  );
+});
+
+test("with defaultCertificate.create=false alone, nothing writes the default certificate", async () => {
+  const { get } = await renderChart({ ...argoValues, defaultCertificate: { create: false } });
+  for (const kind of ["Secret", "Certificate"]) assert.equal(get(kind, "haptic-default-certificate"), undefined);
 });
 
 test.run();

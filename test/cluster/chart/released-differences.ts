@@ -5,10 +5,17 @@
 export const RELEASE = "812e85f8";
 
 /** New objects, fields and permissions. These patterns do not excuse a fact that is changed or removed. */
-export const ADDITIONS = [];
+export const ADDITIONS = [
+  /\.argocd\.argoproj\.io\/sync-options = "ServerSideApply=true"/,
+  /\.watchedResources\.routePolicies\.failClosedOnNew\[\]/,
+  // With extra volumes, `helm template` had no preflight Job.
+  /^(Job|ServiceAccount)\/haptic-preflight /,
+];
 
 /** Different text with the same effect. */
 export const EQUIVALENTS = [];
 
 /** `note` quotes the upgrade guide or the changelog. */
-export const CHANGES = [];
+export const CHANGES = [
+  { note: "Pods no longer have that label", facts: [/\.spec\.template\.metadata\.labels\.helm\.sh\/chart /] },
+];

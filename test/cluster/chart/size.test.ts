@@ -150,10 +150,14 @@ test("stored elsewhere, a release with all features is under 700 kB, and preflig
     parseObjects(cluster.run("helm", ["get", part, "flux", "--namespace=flux"]), part)
       .objects.map(({ object }) => object)
       .filter((object) => object.kind === kind);
-  const hookText = () => read("hooks", "ConfigMap").flatMap(({ data }) => Object.values(data)).join("\n---\n");
+  const hookText = () =>
+    read("hooks", "ConfigMap")
+      .flatMap(({ data }) => Object.values(data))
+      .join("\n---\n");
   const specs = (objects) =>
     Object.fromEntries(objects.filter(({ spec }) => spec.revision).map(({ metadata, spec }) => [metadata.name, spec]));
-  const resolve = (text) => specs(resolveBundledReferences(parseObjects(text, "hook")).objects.map(({ object }) => object));
+  const resolve = (text) =>
+    specs(resolveBundledReferences(parseObjects(text, "hook")).objects.map(({ object }) => object));
   const assertRebuilt = () => assert.deepEqual(resolve(hookText()), specs(read("manifest", "HAProxyTemplateLibrary")));
   const controller = {
     templateLibraries: { gateway: { enabled: false }, ssl: { tests: false } },

@@ -175,6 +175,13 @@ test("`haptic doctor` fails on a warning only with --strict", async () => {
 });
 
 fault(
+  "a missing default certificate",
+  () => remove(SECRETS, "haptic-default-certificate"),
+  ["DefaultCertificateMissing"],
+  /^warning Secret edge\/haptic-default-certificate/,
+);
+
+fault(
   "an outdated CRD",
   () =>
     edit(CRDS, "haproxytemplateconfigs.haproxy-haptic.org", ({ spec }) => {

@@ -94,17 +94,13 @@ export class Release {
       (await this.get("pods", "{.items[*].spec.containers[0].image}")).split(" ").every((each) => each === image),
     );
 
-  /**
-   * Runs `action` under HTTP/1.1 and HTTP/2 load and asserts that no request fails, except for up to `tolerated.count`
-   * HTTP/1.1 failures that match `tolerated.pattern`.
-   */
-  withoutLoss = async (action, { tolerated, ...settings } = {}) => {
+  /** Runs `action` under HTTP/1.1 and HTTP/2 load and asserts that no request fails. */
+  withoutLoss = async (action, settings = {}) => {
     const options = { address: await this.address(), host: HOST, pauseMs: isThorough ? 2 : 25, least: MIN_REQUESTS };
     const { h1, h2 } = await underLoad(this.node, { ...options, ...settings }, action);
     console.log(
       `\n  note: HTTP/1.1: ${h1.requests} requests, ${h1.failed} failed; HTTP/2: ${h2.requests}, ${h2.failed} failed, ${h2.repeated} retried`,
     );
-    const excused = h1.failures.filter((failure) => tolerated?.pattern.test(failure)).slice(0, tolerated?.count);
-    assert.is(h1.failed + h2.failed - excused.length, 0, [...h1.failures, ...h2.failures].join("\n"));
+    assert.is(h1.failed + h2.failed, 0, [...h1.failures, ...h2.failures].join("\n"));
   };
 }

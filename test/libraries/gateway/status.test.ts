@@ -195,6 +195,14 @@ test("a target port that one Gateway's Service already uses is not reassigned to
   assert.match(listenerProblems(rendered, "edge").http, "Accepted=False/PortUnavailable");
 });
 
+test("no listener gets a port of gateway.excludedPodPorts", async () => {
+  const settings = { podPorts: { first: 22_623, last: 22_624 }, excludedPodPorts: [22_623, 22_624] };
+  const rendered = await withGatewayClass({ extraContext: { gateway: settings } })
+    .put(edge)
+    .render();
+  assert.match(listenerProblems(rendered, "edge").http, "Accepted=False/PortUnavailable");
+});
+
 test("a listener on a port that the HAProxy pods already use gets PortUnavailable", async () => {
   const ports = [9101, 5555, 8080, 8081, 8444, 9102];
   const extraContext = {
