@@ -28,7 +28,7 @@ spec:
     metadata:
       # A service mesh proxy would keep the Job from completing.
       labels:
-        {{- merge (dict "sidecar.istio.io/inject" "false") (include "haptic.labels" (list $root .component) | fromYaml) (default dict $controller.podLabels) | toYaml | nindent 8 }}
+        {{- merge (dict "sidecar.istio.io/inject" "false") (include "haptic.podLabels" (list $root .component) | fromYaml) (default dict $controller.podLabels) | toYaml | nindent 8 }}
       annotations: {linkerd.io/inject: disabled}
     spec:
       restartPolicy: Never
