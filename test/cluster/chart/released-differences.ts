@@ -8,6 +8,7 @@ export const RELEASE = "812e85f8";
 export const ADDITIONS = [
   /\.argocd\.argoproj\.io\/sync-options = "ServerSideApply=true"/,
   /\.watchedResources\.routePolicies\.failClosedOnNew\[\]/,
+  /\[sign-in\]\.(args\[\] = "--sentinel=|env\[HAPTIC_STORE_PASSWORD\])/,
   // With extra volumes, `helm template` had no preflight Job.
   /^(Job|ServiceAccount)\/haptic-preflight /,
 ];
