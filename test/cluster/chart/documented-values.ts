@@ -1,6 +1,7 @@
 /** The Helm values that users copy: the examples of the guides on installing, and the library switches. */
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
+import { argoValues } from "./gitops-guide.ts";
 import { catalog, chart } from "./render.ts";
 
 const defaults = parse(readFileSync(`${chart}/values.yaml`, "utf8"));
@@ -35,7 +36,10 @@ function examplesOf(page) {
     .filter(({ values }) => Object.keys(values).length > 0);
 }
 
-export const examples = ["docs/guides/install.md", "docs/guides/expose.md"].flatMap(examplesOf);
+export const examples = [
+  ...["docs/guides/install.md", "docs/guides/expose.md"].flatMap(examplesOf),
+  { name: "the Argo CD Application", values: argoValues },
+];
 
 const entryOf = (name) => catalog.find((entry) => entry.name === name);
 const requirementsOf = ({ requires = [] }) => requires.flatMap((name) => [name, ...requirementsOf(entryOf(name))]);
