@@ -154,7 +154,7 @@ test("an Ingress edit that HAProxy rejects gets an Event, and the previous revis
   await node.kubectl("patch", "ingress/edited", "--patch", patch);
   await node.kubectl("patch", "ingress/edited", "--patch", JSON.stringify({ metadata: { annotations } }));
   await settles("the Event is written", async () =>
-    assert.match(await node.kubectl("events", "--for=ingress/edited"), /no-such-keyword/),
+    assert.match(await node.kubectl("events", "--for=ingress/edited"), /HAProxyValidationFailed.*unknown keyword/),
   );
   await kubectl("wait", "secret/haptic-quarantine", "--for=create");
   assert.equal(await features.status("edited.test"), 200);
