@@ -36,10 +36,13 @@ templateSnippets:
       {% macro Binds(binds []any, alpn string, withQuic bool) %}
           {% for bind in binds %}
           {% options := tlsOptions(bind, alpn) + " # haptic:no-guard" %}
-          {% if bind.relay %}
-          bind {{ InternalSocket(bind.relay) }} name {{ bind.port }} accept-proxy{{ options }}
-          {% else %}
+          {% if not bind.relay %}
           {{ Bind(toint(bind.port)) }} name {{ bind.port }}{{ options }}
+          {% end %}
+          {# After a port's last TLS listener is gone, the old worker still relays the connections that it accepted. #}
+          {% if bind.socket %}
+          {% socket := InternalSocket(bind.socket) %}
+          bind {{ socket }} name {% if not bind.relay %}relay-{% end %}{{ bind.port }} accept-proxy{{ options }}
           {% end %}
           {% if withQuic and bind.crtList %}
       {{ QuicBind(toint(bind.port), "quic-" + bind.port, strip(replace(options, alpn, "alpn h3"))) }}

@@ -23,6 +23,7 @@ templateSnippets:
             if listener.certificates {
               name = "gateway-" + toLower(listener.mode) + "-" + port
               PublishListenerCertificates(name + ".list", listener, byHostname)
+              bind["socket"] = name
               bind["crtList"] = name + ".list"
               bind["hasDefault"] = byHostname[""].mode == listener.mode
               bind["clientCA"] = listener.clientCA

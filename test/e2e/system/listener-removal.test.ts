@@ -1,0 +1,31 @@
+// runner: tier full
+import { once } from "node:events";
+import { connect } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { clusterObjects } from "./objects.ts";
+import { System } from "./system.ts";
+import { Vault } from "./transitions/vault.ts";
+
+test("an accepted connection completes its handshake after the port's last TLS listener is deleted", async () => {
+  const [system, vault] = [new System(), await Vault.start()];
+  try {
+    await system.start([...(await clusterObjects()), ...vault.objects()]);
+    const port = await system.gatewayPort("vault");
+    await system.settle();
+    const socket = connect(port, system.pods[0].address);
+    await once(socket, "connect");
+    vault.hasListener.passthrough = false;
+    system.put(...vault.objects());
+    await system.settle();
+    const secure = connectTls({ socket, servername: "main.vault.test", rejectUnauthorized: false });
+    await once(secure, "secureConnect");
+    assert.match(secure.getPeerCertificate().subjectaltname, "vault.test");
+    secure.destroy();
+  } finally {
+    await system.close();
+  }
+});
+
+test.run();
