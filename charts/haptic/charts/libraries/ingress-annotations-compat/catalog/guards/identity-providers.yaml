@@ -86,7 +86,8 @@ templateSnippets:
           namespaces := toStringSlice(declared["namespaces"])
           if namespaces not contains namespace and namespaces not contains "*" {
             problem := "the namespace " + namespace + " has no identity provider " + toJSON(name)
-            return IdentityProvider{}, problem + ". Ask the operator to allow it in extraContext.identityProviders"
+            advice := ". Correct the name, or ask the operator to allow it in extraContext.identityProviders"
+            return IdentityProvider{}, problem + advice
           }
           issuer, tenants := tostring(declared["issuer"]), toStringSlice(declared["tenants"])
           issuers := []string{issuer}

@@ -122,7 +122,8 @@ templateSnippets:
             case provider.JWKSURL == "" and not provider.IsAPIServer:
               return "the provider " + name + " has no jwksURL. Ask the operator to add it"
             case audiences contains "":
-              return "the provider " + name + " also issues tokens for other applications. Set an audience"
+              advice := "Set an audience, in an annotation as " + name + "=AUDIENCE"
+              return "the provider " + name + " also issues tokens for other applications. " + advice
             }
           }
           return ""
