@@ -4,7 +4,9 @@ const path = require("node:path");
 /** From the top; a layer may import itself and what stands below it. Layers on one line do not see each other. */
 const layers = [
   ["cli"],
+  ["migration"],
   ["diagnosis"],
+  ["input"],
   ["devcluster"],
   ["controller"],
   ["admission", "publish", "agent", "kube", "observe", "telemetry", "ratelimit", "signin"],
@@ -57,10 +59,10 @@ module.exports = {
       to: {
         path: "^src/([^/]+)/",
         pathNot: [
-          "^src/($1|common)/",
+          "^src/($1|common|input)/",
           "^src/[^/]+/(index|types|api|ops|client|generated|[^/]+\\.generated)\\.ts$",
           // Each subfolder has its own index, so that a command loads only the part that it uses.
-          "^src/diagnosis/[^/]+/index\\.ts$",
+          "^src/(diagnosis|migration)/[^/]+/index\\.ts$",
           // The playground has the live page's theme button.
           "^src/observe/live/page/theme\\.js$",
         ],

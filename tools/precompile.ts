@@ -1,5 +1,5 @@
 /** Compiles the bundled libraries for the cache that ships in the package and the image. */
-import { loadOfflineApi, type SchemaSources } from "../src/cli/input/schemas.ts";
+import { loadOfflineApi, type SchemaSources } from "../src/input/schemas.ts";
 import { packagePath } from "../src/common/package-path.ts";
 import {
   assembleAndCheck,

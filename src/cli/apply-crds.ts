@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { packagePath } from "../common/package-path.ts";
 import { parseYaml } from "../manifest/index.ts";
 import type { KubeObject } from "../stores/types.ts";
-import { withCluster } from "./input/cluster.ts";
+import { withCluster } from "../input/cluster.ts";
 import { defineCommand } from "./program/command.ts";
 import { clusterFlags } from "./program/flags.ts";
 

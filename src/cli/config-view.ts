@@ -7,7 +7,7 @@ import { type HAProxyTemplateConfig, objectName } from "../config/index.ts";
 import { ConfigError, messageOf } from "../common/errors.ts";
 import { formatYaml } from "../manifest/index.ts";
 import { MAX_FILE_BYTES } from "../publish/index.ts";
-import { type Cluster, getConfig, getPublished, listLibraries, mergeLibraries, withCluster } from "./input/cluster.ts";
+import { type Cluster, getConfig, getPublished, listLibraries, mergeLibraries, withCluster } from "../input/cluster.ts";
 import { toMergedConfig } from "./output/merged-config.ts";
 import { defineCommand } from "./program/command.ts";
 import { clusterFlags } from "./program/flags.ts";

@@ -1,15 +1,17 @@
 /** `haptic convert`: turns Ingresses into Gateway API objects, and checks that both behave the same. */
 import { UsageError } from "../common/errors.ts";
-import { convert } from "./convert/conversion.ts";
-import { formatObjects, formatReport } from "./convert/format.ts";
-import { readCluster, readFiles } from "./convert/input.ts";
-import { Installation } from "./convert/installation.ts";
-import type { Reference } from "./convert/types.ts";
-import { withCluster } from "./input/cluster.ts";
+import {
+  convert,
+  formatObjects,
+  formatReport,
+  Installation,
+  readCluster,
+  readFiles,
+  type Reference,
+} from "../migration/convert/index.ts";
+import { withCluster } from "../input/cluster.ts";
 import { findHaproxy } from "./input/haproxy.ts";
-import { suggestSettings } from "./migrate/check.ts";
-import { foreignPattern, loadRules } from "./migrate/input.ts";
-import { readSettings } from "./migrate/values.ts";
+import { foreignPattern, loadRules, readSettings, suggestSettings } from "../migration/check/index.ts";
 import { printJson, say } from "./output/print.ts";
 import { progressBar, showProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";

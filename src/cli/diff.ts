@@ -22,9 +22,9 @@ import type { Side } from "./diff/rendering.ts";
 import { agentSide, fileSide, type PodSide, stateSide } from "./diff/sides.ts";
 import { clusterFlags, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
-import { load, loadObjects, type LoadOptions } from "./input/loading.ts";
+import { load, loadObjects, type LoadOptions } from "../input/loading.ts";
 import { printJson, say } from "./output/print.ts";
-import { listLibraries, withCluster } from "./input/cluster.ts";
+import { listLibraries, withCluster } from "../input/cluster.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
 
 const flagSpecs = {

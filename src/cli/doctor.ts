@@ -1,8 +1,6 @@
 /** `haptic doctor`: checks an installed release and suggests a fix for each finding. */
-import { writeBundle } from "./doctor/bundle.ts";
-import { Release } from "./doctor/release.ts";
-import { diagnose, formatReport } from "./doctor/report.ts";
-import { withCluster } from "./input/cluster.ts";
+import { diagnose, formatReport, Release, writeBundle } from "../diagnosis/doctor/index.ts";
+import { withCluster } from "../input/cluster.ts";
 import { printJson, say } from "./output/print.ts";
 import { defineCommand } from "./program/command.ts";
 import { clusterFlags, milliseconds, outputFlag } from "./program/flags.ts";

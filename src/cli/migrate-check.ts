@@ -1,14 +1,21 @@
 /** `haptic migrate-check`: reports what changes when HAPTIC takes over from another controller. */
 import { loadFiles } from "../config/index.ts";
 import { UsageError } from "../common/errors.ts";
-import { withCluster } from "./input/cluster.ts";
-import { checkMigration, deriveProbes } from "./migrate/check.ts";
-import { compareProxies } from "./migrate/compare.ts";
-import { VERDICTS } from "./migrate/findings.ts";
-import { formatComparison, formatHelmValues, formatReport } from "./migrate/format.ts";
-import { fromCluster, fromFiles, loadRules } from "./migrate/input.ts";
-import { parseAddress } from "./migrate/replay.ts";
-import { readSettings } from "./migrate/values.ts";
+import { withCluster } from "../input/cluster.ts";
+import {
+  checkMigration,
+  compareProxies,
+  deriveProbes,
+  formatComparison,
+  formatHelmValues,
+  formatReport,
+  fromCluster,
+  fromFiles,
+  loadRules,
+  parseAddress,
+  readSettings,
+  VERDICTS,
+} from "../migration/check/index.ts";
 import { printJson, say } from "./output/print.ts";
 import { progressBar, showProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";

@@ -5,9 +5,9 @@
 import { existsSync } from "node:fs";
 import { type LoadedFiles, loadFiles } from "../config/index.ts";
 import { KubeConfigError, UsageError } from "../common/errors.ts";
-import { withCluster } from "./input/cluster.ts";
-import { loadObjects } from "./input/loading.ts";
-import { listing } from "./output/errors.ts";
+import { withCluster } from "../input/cluster.ts";
+import { loadObjects } from "../input/loading.ts";
+import { listing } from "../input/input-error.ts";
 import { say } from "./output/print.ts";
 import { resolveBundledReferences } from "./preflight/bundled-references.ts";
 import { findConfig, readClusterInputs, renderRelease } from "./preflight/release.ts";

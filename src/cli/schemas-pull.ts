@@ -2,8 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { candidateVersions } from "../config/index.ts";
-import { withCluster } from "./input/cluster.ts";
-import { load } from "./input/loading.ts";
+import { withCluster } from "../input/cluster.ts";
+import { load } from "../input/loading.ts";
 import { createOutputDirectory } from "./output/directory.ts";
 import { say } from "./output/print.ts";
 import { warnAboutStaleFiles } from "./output/stale-files.ts";

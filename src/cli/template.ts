@@ -14,10 +14,10 @@ import {
   type TemplateSource,
 } from "../templating/index.ts";
 import { outputFlag, schemaDirFlag } from "./program/flags.ts";
-import { loadOfflineApi } from "./input/schemas.ts";
+import { loadOfflineApi } from "../input/schemas.ts";
 import { printJson } from "./output/print.ts";
-import { ofFile, ofTemplate, ofConfig, type ReportedProblem } from "./output/problems.ts";
-import { InputError } from "./output/errors.ts";
+import { ofFile, ofTemplate, ofConfig, type ReportedProblem } from "../input/problems.ts";
+import { InputError } from "../input/input-error.ts";
 import { defineCommand } from "./program/command.ts";
 
 const flagSpecs = {

@@ -2,8 +2,9 @@
 import { ConfigError, UsageError } from "../common/errors.ts";
 import { formatYaml, readDocuments } from "../manifest/index.ts";
 import { Profile } from "../templating/index.ts";
-import { load } from "./input/loading.ts";
-import { reportError, listing } from "./output/errors.ts";
+import { load } from "../input/loading.ts";
+import { listing } from "../input/input-error.ts";
+import { reportError } from "./output/errors.ts";
 import { toMergedConfig } from "./output/merged-config.ts";
 import { printJson, say } from "./output/print.ts";
 import { formatProfile } from "./output/profile.ts";

@@ -9,7 +9,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { compile } from "../../src/cli/input/compile.ts";
+import { compile } from "../../src/input/compile.ts";
 import { capabilitiesOf } from "../../src/haproxy/index.ts";
 import { createMirror } from "../../src/haproxy/binary/mirror.ts";
 import { createFixtureLoader } from "../../src/validation/fixtures.ts";

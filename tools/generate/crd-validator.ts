@@ -1,7 +1,7 @@
 /**
  * Compiles the schemas of the configuration CRDs with ajv, which cannot run in HAPTIC itself because it generates code.
  *
- *     node tools/generate/crd-validator.ts            writes src/cli/input/crd-validator.generated.ts
+ *     node tools/generate/crd-validator.ts            writes src/input/crd-validator.generated.ts
  *     node tools/generate/crd-validator.ts --check    fails if that file is out of date
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -57,9 +57,9 @@ export const specSchemas: Readonly<Record<string, object>> = ${JSON.stringify(sc
 ${code}
 `;
 
-const target = new URL("../../src/cli/input/crd-validator.generated.ts", import.meta.url);
+const target = new URL("../../src/input/crd-validator.generated.ts", import.meta.url);
 if (!process.argv.includes("--check")) writeFileSync(target, text);
 else if (readFileSync(target, "utf8") !== text) {
-  console.error("src/cli/input/crd-validator.generated.ts is out of date; run npm run generate crds");
+  console.error("src/input/crd-validator.generated.ts is out of date; run npm run generate crds");
   process.exitCode = 1;
 }

@@ -1,4 +1,4 @@
-# The requests of `haptic migrate-check --compare`. Their type is Probe in src/cli/migrate/types.ts.
+# The requests of `haptic migrate-check --compare`. Their type is Probe in src/migration/check/types.ts.
 files:
   migration-requests.json:
     template: |

@@ -18,9 +18,9 @@ import { readResourceSchemas } from "../../controller/index.ts";
 import { KubeError } from "../../common/errors.ts";
 import { PLAN_ANNOTATION } from "../../publish/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore } from "../../stores/index.ts";
-import { type Cluster, getConfig, getPublished, mergeLibraries } from "../input/cluster.ts";
-import { allWatches } from "../input/resources.ts";
-import { assertValid } from "../output/problems.ts";
+import { type Cluster, getConfig, getPublished, mergeLibraries } from "../../input/cluster.ts";
+import { allWatches } from "../../input/resources.ts";
+import { assertValid } from "../../input/problems.ts";
 import { RenderedSide, type Side, type SideContent } from "./rendering.ts";
 
 export class ClusterSides {

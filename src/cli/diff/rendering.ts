@@ -9,10 +9,10 @@ import { canonicalJson, type RenderPlan } from "../../plan/index.ts";
 import type { ExternalSource, RenderService } from "../../render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../stores/index.ts";
 import type { Schemas } from "../../templating/index.ts";
-import { compile } from "../input/compile.ts";
-import type { Loaded } from "../input/loading.ts";
-import { InputError } from "../output/errors.ts";
-import { ofTemplate } from "../output/problems.ts";
+import { compile } from "../../input/compile.ts";
+import type { Loaded } from "../../input/loading.ts";
+import { InputError } from "../../input/input-error.ts";
+import { ofTemplate } from "../../input/problems.ts";
 
 /** One side of the comparison. */
 export interface Side {

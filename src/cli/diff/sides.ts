@@ -5,8 +5,8 @@ import { type PodState, podStateOf } from "../../controller/index.ts";
 import { AgentClientError, messageOf, UsageError } from "../../common/errors.ts";
 import { readText } from "../../manifest/index.ts";
 import { decodePlan } from "../../plan/index.ts";
-import type { Loaded } from "../input/loading.ts";
-import { allWatches, loadStores } from "../input/resources.ts";
+import type { Loaded } from "../../input/loading.ts";
+import { allWatches, loadStores } from "../../input/resources.ts";
 import { RenderedSide, type Side } from "./rendering.ts";
 
 export function fileSide(name: string, loaded: Loaded): Side {

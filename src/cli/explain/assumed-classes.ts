@@ -1,6 +1,6 @@
 /** An application's manifests name an IngressClass that the Helm chart installs, but do not contain it. */
 import type { KubeObject } from "../../stores/index.ts";
-import type { Loaded } from "../input/loading.ts";
+import type { Loaded } from "../../input/loading.ts";
 
 function classOf({ kind, spec, metadata }: KubeObject): unknown {
   if (kind !== "Ingress") return undefined;

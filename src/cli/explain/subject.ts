@@ -7,10 +7,10 @@ import type { RenderPlan } from "../../plan/index.ts";
 import { type ExternalSource, type RenderContext, traceOrigins } from "../../render/index.ts";
 import { ClusterSides } from "../diff/cluster-sides.ts";
 import type { SideContent } from "../diff/rendering.ts";
-import { type Cluster, getConfig, listLibraries, mergeLibraries } from "../input/cluster.ts";
-import { compile } from "../input/compile.ts";
-import { InputError } from "../output/errors.ts";
-import { assertValid, ofTemplate } from "../output/problems.ts";
+import { type Cluster, getConfig, listLibraries, mergeLibraries } from "../../input/cluster.ts";
+import { compile } from "../../input/compile.ts";
+import { InputError } from "../../input/input-error.ts";
+import { assertValid, ofTemplate } from "../../input/problems.ts";
 import { shortenPath } from "../render/explain-lines.ts";
 
 export interface Content extends SideContent {

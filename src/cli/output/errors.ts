@@ -1,21 +1,7 @@
 /** Reports the error that ended a command. */
 import { HapticError } from "../../common/errors.ts";
+import { InputError } from "../../input/input-error.ts";
 import { printJson } from "./print.ts";
-
-/** Invalid input files or templates. Each problem has a `text` for terminals, and more fields for `-o json`. */
-export class InputError extends Error {
-  readonly problems: readonly { readonly text: string }[];
-
-  constructor(problems: InputError["problems"]) {
-    super(listing(problems));
-    this.problems = problems;
-  }
-}
-
-/** One problem per line, with a blank line after multi-line problems. */
-export function listing(problems: InputError["problems"]): string {
-  return problems.map(({ text }) => `${text}\n${text.includes("\n") ? "\n" : ""}`).join("");
-}
 
 /** Only unexpected errors get a stack trace. System errors already name the path and the cause. */
 function formatError(error: unknown): string {

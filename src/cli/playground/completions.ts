@@ -4,8 +4,8 @@
 import { isRecord } from "../../common/json.ts";
 import { providedFamilies, resourceTypes } from "../../render/index.ts";
 import { families, type ObjectType } from "../../templating/index.ts";
-import type { Loaded } from "../input/loading.ts";
-import { guessPlurals } from "../input/schemas.ts";
+import type { Loaded } from "../../input/loading.ts";
+import { guessPlurals } from "../../input/schemas.ts";
 import type { Completions } from "./protocol.ts";
 
 type Option = Completions["options"][number];

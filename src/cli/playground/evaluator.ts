@@ -24,11 +24,11 @@ import {
 import { type LineOrigin, openCompileCache } from "../../templating/index.ts";
 import { listTests, runSuite, type TestResult } from "../../validation/index.ts";
 import { diffText } from "../diff/report.ts";
-import { compile } from "../input/compile.ts";
+import { compile } from "../../input/compile.ts";
 import { httpSources } from "../input/http.ts";
-import { type Loaded, loadObjects, locateField } from "../input/loading.ts";
-import { loadStores } from "../input/resources.ts";
-import { ofTemplate, type ReportedProblem } from "../output/problems.ts";
+import { type Loaded, loadObjects, locateField } from "../../input/loading.ts";
+import { loadStores } from "../../input/resources.ts";
+import { ofTemplate, type ReportedProblem } from "../../input/problems.ts";
 import { listObjects, type Output, selectOutputs } from "../render/outputs.ts";
 import { formatAssertion } from "../validate/summary.ts";
 import { problemsOf, toProblem } from "./problems.ts";

@@ -1,7 +1,7 @@
 /** Converts the commands' problems to those that the editor marks. */
 import { HapticError } from "../../common/errors.ts";
-import { InputError } from "../output/errors.ts";
-import type { ReportedProblem } from "../output/problems.ts";
+import { InputError } from "../../input/input-error.ts";
+import type { ReportedProblem } from "../../input/problems.ts";
 import type { Position, Problem, SourceFile } from "./protocol.ts";
 
 /** An error in a call to a library is located inside the library, so find the call in the user's own files. */

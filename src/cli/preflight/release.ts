@@ -10,10 +10,10 @@ import {
 } from "../../config/index.ts";
 import { ConfigError, UsageError } from "../../common/errors.ts";
 import { packagePath } from "../../common/package-path.ts";
-import { type Cluster, listLibraries } from "../input/cluster.ts";
-import { decodeConfigObject } from "../input/config-schema.ts";
-import type { LoadOptions } from "../input/loading.ts";
-import { assertValid } from "../output/problems.ts";
+import { type Cluster, listLibraries } from "../../input/cluster.ts";
+import { decodeConfigObject } from "../../input/config-schema.ts";
+import type { LoadOptions } from "../../input/loading.ts";
+import { assertValid } from "../../input/problems.ts";
 
 interface HelmOptions {
   readonly release: string;

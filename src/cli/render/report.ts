@@ -11,9 +11,9 @@ import {
 } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import type { Profile } from "../../templating/index.ts";
-import { listing } from "../output/errors.ts";
+import { listing } from "../../input/input-error.ts";
 import { printJson, say } from "../output/print.ts";
-import { ofTemplate, type OutputForm, type ReportedProblem } from "../output/problems.ts";
+import { ofTemplate, type OutputForm, type ReportedProblem } from "../../input/problems.ts";
 import { formatProfile } from "../output/profile.ts";
 import { explainedText } from "./explain-lines.ts";
 import type { ObjectsOutput, Output } from "./outputs.ts";

@@ -5,12 +5,12 @@ import { loadsLua } from "../../haproxy/index.ts";
 import type { RenderServiceOptions } from "../../render/index.ts";
 import { nearestName } from "../../common/spelling.ts";
 import { listTests, runSuite, type SuiteOptions, type SuiteResult } from "../../validation/index.ts";
-import { type Loaded, locateField } from "../input/loading.ts";
-import { compile } from "../input/compile.ts";
+import { type Loaded, locateField } from "../../input/loading.ts";
+import { compile } from "../../input/compile.ts";
 import { findHaproxy } from "../input/haproxy.ts";
 import { matchWildcard } from "../program/wildcard.ts";
 import { say } from "../output/print.ts";
-import { ofTemplate, type ReportedProblem } from "../output/problems.ts";
+import { ofTemplate, type ReportedProblem } from "../../input/problems.ts";
 import { showProgress } from "../output/progress.ts";
 
 export interface RunOptions extends Partial<Pick<SuiteOptions, "workers" | "keepOutput" | "signal">> {

@@ -3,7 +3,7 @@
 // runner: needs helm, haproxy
 import assert from "node:assert/strict";
 import { test as base } from "uvu";
-import { loadObjects } from "../../../src/cli/input/loading.ts";
+import { loadObjects } from "../../../src/input/loading.ts";
 import { runTests } from "../../../src/cli/validate/run-tests.ts";
 import { formatSummary } from "../../../src/cli/validate/summary.ts";
 import { CONFIG_KIND, parseObjects } from "../../../src/config/index.ts";

@@ -4,8 +4,8 @@
 /** The agent's metrics and `haptic doctor` for a release whose store, cache and WAF do not run. */
 import assert from "node:assert/strict";
 import { test as base } from "uvu";
-import { Release } from "../../../src/cli/doctor/release.ts";
-import { diagnose } from "../../../src/cli/doctor/report.ts";
+import { Release } from "../../../src/diagnosis/doctor/release.ts";
+import { diagnose } from "../../../src/diagnosis/doctor/report.ts";
 import { AGENT_METRICS_PORT } from "../../../src/devcluster/workloads/haproxy-pods.ts";
 import { createKubeClient, findConnection } from "../../../src/kube/index.ts";
 import { send } from "../../libraries/harness/proxy.ts";

@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test as base } from "uvu";
-import { Release } from "../../../src/cli/doctor/release.ts";
-import { diagnose } from "../../../src/cli/doctor/report.ts";
+import { Release } from "../../../src/diagnosis/doctor/release.ts";
+import { diagnose } from "../../../src/diagnosis/doctor/report.ts";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { eventually } from "../../support/poll.ts";

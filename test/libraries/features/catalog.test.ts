@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { applyEvents } from "../../../src/cli/migrate/findings.ts";
+import { applyEvents } from "../../../src/migration/check/findings.ts";
 import { runTests } from "../../../src/cli/validate/run-tests.ts";
 import { loadCatalog } from "../../../tools/generate/annotation-coverage.ts";
 import { config, failures, loadText, toYaml } from "../../unit/validation/suite.ts";

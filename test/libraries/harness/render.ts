@@ -1,5 +1,5 @@
 /** Renders the bundled libraries in process, over real stores. */
-import { loadOfflineApi } from "../../../src/cli/input/schemas.ts";
+import { loadOfflineApi } from "../../../src/input/schemas.ts";
 import {
   assertUsable,
   dataplaneOf,

@@ -1,6 +1,6 @@
 /** The objects of an ingress-nginx installation. */
-import { checkMigration } from "../../../src/cli/migrate/check.ts";
-import { fromFiles, loadRules } from "../../../src/cli/migrate/input.ts";
+import { checkMigration } from "../../../src/migration/check/check.ts";
+import { fromFiles, loadRules } from "../../../src/migration/check/input.ts";
 import { parseObjects } from "../../../src/config/index.ts";
 
 export const settings = (name, data) => ({

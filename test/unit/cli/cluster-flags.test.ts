@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { withCluster } from "../../../src/cli/input/cluster.ts";
+import { withCluster } from "../../../src/input/cluster.ts";
 import { commands } from "../../../src/cli/program/commands.ts";
 import { buildProgram, commandPath } from "../../../src/cli/program/program.ts";
 import { findConnection } from "../../../src/kube/index.ts";

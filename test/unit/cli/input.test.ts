@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { loadStores } from "../../../src/cli/input/resources.ts";
+import { loadStores } from "../../../src/input/resources.ts";
 import { config, loadText, toYaml, watch } from "../validation/suite.ts";
 
 function errorOf(text) {

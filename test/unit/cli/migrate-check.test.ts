@@ -1,9 +1,9 @@
 // runner: tier ci
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { checkMigration } from "../../../src/cli/migrate/check.ts";
-import { formatReport } from "../../../src/cli/migrate/format.ts";
-import { fromFiles, loadRules } from "../../../src/cli/migrate/input.ts";
+import { checkMigration } from "../../../src/migration/check/check.ts";
+import { formatReport } from "../../../src/migration/check/format.ts";
+import { fromFiles, loadRules } from "../../../src/migration/check/input.ts";
 import { parseObjects } from "../../../src/config/index.ts";
 import { ingress, service } from "../../libraries/harness/objects.ts";
 

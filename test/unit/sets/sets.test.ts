@@ -9,7 +9,7 @@ import { dirname, join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { fillStores } from "../../../src/cli/input/resources.ts";
+import { fillStores } from "../../../src/input/resources.ts";
 import {
   assertUsable,
   dataplaneOf,

@@ -1,5 +1,5 @@
 /** Runs validation tests in this process, through the same loader as `haptic validate`. */
-import { loadObjects } from "../../../src/cli/input/loading.ts";
+import { loadObjects } from "../../../src/input/loading.ts";
 import { runTests } from "../../../src/cli/validate/run-tests.ts";
 import { parseObjects } from "../../../src/config/index.ts";
 import { formatYaml } from "../../../src/manifest/index.ts";

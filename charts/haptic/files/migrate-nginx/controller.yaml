@@ -1,4 +1,4 @@
-# Finds ingress-nginx in the input and writes migration-values.json. Its type is Translation in src/cli/migrate/types.ts.
+# Finds ingress-nginx in the input and writes migration-values.json. Its type is Translation in src/migration/check/types.ts.
 watchedResources:
   deployments: {apiVersion: apps/v1, resources: deployments, indexBy: [metadata.namespace, metadata.name]}
   daemonSets: {apiVersion: apps/v1, resources: daemonsets, indexBy: [metadata.namespace, metadata.name]}

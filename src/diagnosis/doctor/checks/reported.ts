@@ -1,0 +1,37 @@
+/** Reports the problems that the leader publishes in the HAProxyCfg's status. */
+import { adviceFor, bySeverity, type Finding, fromWarning, warning } from "../../findings/index.ts";
+import type { Release } from "../release.ts";
+
+const MAX_NAMED = 5;
+
+const countObjects = (count: number): string => (count === 1 ? "1 object has" : `${count} objects have`);
+
+/** One finding for all objects, because a large cluster always has some with a warning. */
+export async function* checkObjects(release: Release): AsyncGenerator<Finding> {
+  const summary = (await release.published())?.status?.objectWarnings;
+  if (summary === undefined) return;
+  const reasons = summary.reasons.toSorted((a, b) => bySeverity(adviceFor(a.reason), adviceFor(b.reason)));
+  const worst = reasons
+    .flatMap(({ reason, examples }) => examples.map((example) => fromWarning({ ...example, reason })))
+    .slice(0, MAX_NAMED);
+  const [first] = worst;
+  if (first === undefined) return;
+  const counts = reasons.map(({ reason, objects }) => `${reason} (${objects})`).join(", ");
+  const lines = worst.map(({ object, code, cause }) => `${object}: ${code}: ${cause}`);
+  yield warning(
+    "ObjectWarnings",
+    first.object,
+    [`${countObjects(summary.objects)} standing warnings: ${counts}. The worst first:`, ...lines].join("\n"),
+    `${first.fix} List all with \`kubectl get events -A --field-selector type=Warning,source=haptic\`.`,
+  );
+}
+
+export async function* checkWrites(release: Release): AsyncGenerator<Finding> {
+  yield* ((await release.published())?.status?.failedWrites ?? []).map(fromWarning);
+}
+
+/** A tenant's failing pods do not make the release unhealthy. */
+export async function* checkBackends(release: Release): AsyncGenerator<Finding> {
+  for (const backend of (await release.published())?.status?.failingBackends ?? [])
+    yield { ...fromWarning(backend), severity: "warning" };
+}

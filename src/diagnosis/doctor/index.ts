@@ -1,0 +1,4 @@
+/** Checks an installed release. */
+export { writeBundle } from "./bundle.ts";
+export { Release } from "./release.ts";
+export { diagnose, formatReport } from "./report.ts";

@@ -1,0 +1,14 @@
+/** Invalid input files or templates. Each problem has a `text` for terminals, and more fields for `-o json`. */
+export class InputError extends Error {
+  readonly problems: readonly { readonly text: string }[];
+
+  constructor(problems: InputError["problems"]) {
+    super(listing(problems));
+    this.problems = problems;
+  }
+}
+
+/** One problem per line, with a blank line after multi-line problems. */
+export function listing(problems: InputError["problems"]): string {
+  return problems.map(({ text }) => `${text}\n${text.includes("\n") ? "\n" : ""}`).join("");
+}

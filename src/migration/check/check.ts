@@ -1,0 +1,176 @@
+/** Renders the input with the annotation libraries and builds the report. */
+import { EMPTY_CONFIG, mergeAll, parseObjects, PODS_ALIAS } from "../../config/index.ts";
+import { capabilitiesOf } from "../../haproxy/index.ts";
+import { joinBlocks } from "../../plan/index.ts";
+import type { RenderResult } from "../../render/index.ts";
+import { compile } from "../../input/compile.ts";
+import { type Loaded, loadObjects } from "../../input/loading.ts";
+import { loadStores } from "../../input/resources.ts";
+import { InputError } from "../../input/input-error.ts";
+import { ofFile, ofTemplate } from "../../input/problems.ts";
+import { applyEvents, applyLibraries, describeObject, renderFailure, VERDICTS, worstVerdict } from "./findings.ts";
+import { nothingFound } from "./input.ts";
+import { encodePath } from "./replay.ts";
+import type { Dialect, Finding, Input, Probe, Report, Rules, Subject, Translation } from "./types.ts";
+import {
+  applyValues,
+  extraContextOf,
+  nestValues,
+  oldScopeOf,
+  type Settings,
+  settingsOf,
+  suggestOptIns,
+  suggestValues,
+} from "./values.ts";
+
+interface Options {
+  readonly classes?: readonly string[];
+  readonly accept?: readonly string[];
+  readonly namespace?: string | undefined;
+  /**
+   * Default: the annotations of every supported controller are enabled, with the translated settings of the old
+   * controller.
+   */
+  readonly settings?: Settings | undefined;
+}
+
+function loadWithRules(
+  input: Input,
+  rules: Rules,
+  { classes = [], namespace, settings }: Options,
+  migration: object,
+): Loaded {
+  const extraContext = { ...settings?.extraContext, migration: { classes, ...migration } };
+  const spec = mergeAll([rules.spec, { templatingSettings: { extraContext } }]);
+  const config = parseObjects(JSON.stringify({ ...EMPTY_CONFIG, spec }), "migrate-check.yaml");
+  return loadObjects({ ...input, objects: [...config.objects, ...input.objects] }, "the input", {
+    bundled: [...rules.dialects, ...(settings?.libraries ?? [])],
+    namespace,
+  });
+}
+
+interface Rendered {
+  readonly result: RenderResult;
+  readonly warnings: readonly string[];
+  /** The render errors of the checked objects, by object. */
+  readonly failures: ReadonlyMap<string, string>;
+}
+
+/** The report and the requests of `--compare` are rendered for all objects at once, so their errors name none. */
+function blameLargest({ objects }: Input, kind: string): InputError["problems"] {
+  const sizes = objects
+    .map(({ object }) => object)
+    .filter((object) => object.kind === kind)
+    .map((object) => ({ object, size: JSON.stringify(object).length }));
+  const [largest] = sizes.sort((a, b) => b.size - a.size);
+  if (largest === undefined) return [];
+  const { namespace = "", name } = largest.object.metadata;
+  const advice = `Split it if it has thousands of paths, or check fewer objects with --namespace or --class.`;
+  return [
+    ofFile(
+      describeObject({ kind, namespace, name }),
+      `The input is too large, and this is its largest ${kind}. ${advice}`,
+    ),
+  ];
+}
+
+/**
+ * Throws if anything other than a checked object fails to render, because its missing Events would look like a pass.
+ */
+async function render(loaded: Loaded, { subject }: Rules, input: Input): Promise<Rendered> {
+  const { stores, warnings } = loadStores(loaded);
+  const snapshot = stores.snapshot();
+  const service = (await compile(loaded)).createService();
+  const { result, problems, isolated } = await service.render(
+    { renderMode: "reconcile", capabilities: capabilitiesOf("3.4"), snapshot, haproxyPods: snapshot.alias(PODS_ALIAS) },
+    new AbortController().signal,
+  );
+  if (result !== undefined && isolated.every(({ object }) => object.kind === subject.kind)) {
+    const failures = isolated.map(({ object: { metadata }, problem }): [string, string] => [
+      describeObject({ kind: subject.kind, namespace: metadata.namespace ?? "", name: metadata.name }),
+      problem.message,
+    ]);
+    return { result, warnings: warnings.map(({ text }) => text), failures: new Map(failures) };
+  }
+  throw new InputError([
+    ...(problems.some(({ code }) => code === "HAPTIC_E_TEMPLATE_LIMIT") ? blameLargest(input, subject.kind) : []),
+    ...problems.map(ofTemplate),
+    ...isolated.map(({ source, id, problem }) => ofFile(`${source} ${id}`, problem.message)),
+  ]);
+}
+
+const readJson = ({ plan }: RenderResult, name: string): unknown =>
+  JSON.parse(joinBlocks(plan.files.get(`general/${name}`)!.blocks).toString());
+
+async function translateSettings(input: Input, rules: Rules, options: Options): Promise<Translation> {
+  const { result } = await render(
+    loadWithRules(input, rules, { ...options, settings: undefined }, { translate: true }),
+    rules,
+    input,
+  );
+  return readJson(result, "migration-values.json") as Translation;
+}
+
+export async function deriveProbes(input: Input, rules: Rules, options: Options): Promise<Probe[]> {
+  const { result } = await render(
+    loadWithRules(input, rules, options, { translate: true, probes: true }),
+    rules,
+    input,
+  );
+  const probes = readJson(result, "migration-requests.json") as Probe[];
+  if (probes.length === 0) throw nothingFound(input.objects);
+  return probes.map((probe) => ({ ...probe, path: encodePath(probe.path) }));
+}
+
+export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {
+  const translation = await translateSettings(input, rules, options);
+  const translated = nestValues(translation);
+  const settings = options.settings ?? {
+    libraries: rules.dialects,
+    extraContext: extraContextOf(translated),
+    values: translated,
+  };
+  const loaded = loadWithRules(
+    input,
+    rules,
+    { ...options, settings },
+    { old: oldScopeOf(translated), libraries: settings.libraries },
+  );
+  const { result, warnings, failures } = await render(loaded, rules, input);
+  const subjects = [...(readJson(result, "migration.json") as Subject[]), ...translation.subjects];
+  if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(input.objects);
+
+  const events = Map.groupBy(result.effects.events.values(), ({ object }) => describeObject(object));
+  const accept = (finding: Finding): Finding =>
+    finding.status !== "same" && options.accept?.includes(finding.key) ? { ...finding, accepted: true } : finding;
+  const objects = subjects.map((subject) => {
+    const findings = applyEvents(subject, events, rules, input)
+      .map((finding) => applyValues(applyLibraries(finding, settings.libraries), translation, settings))
+      .map(accept);
+    const failure = failures.get(describeObject(subject));
+    if (failure !== undefined) findings.push(renderFailure(subject, failure));
+    return { ...subject, verdict: worstVerdict(findings), findings };
+  });
+
+  const notes = [...input.notes, ...translation.notes, ...warnings];
+  const classes = [...new Set(subjects.flatMap((subject) => subject.class ?? []))].sort();
+  if (classes.length > 1)
+    notes.push(
+      `The classes ${JSON.stringify(classes)} were checked as one release. Use --class to keep internal and public classes apart.`,
+    );
+  const dialects = loaded.spec.templatingSettings?.extraContext?.["migrationCoverage"] as Record<string, Dialect>;
+  return {
+    objects,
+    summary: Object.fromEntries(
+      VERDICTS.map((each) => [each, objects.filter(({ verdict }) => verdict === each).length]),
+    ),
+    helmValues: mergeAll([suggestValues(objects, dialects), translated]),
+    optInValues: suggestOptIns(objects, new RegExp(rules.events.optIn)),
+    notes,
+  };
+}
+
+/** The libraries and settings of the Helm values that `checkMigration` suggests. */
+export async function suggestSettings(input: Input, rules: Rules, options: Options): Promise<Settings> {
+  return settingsOf((await checkMigration(input, rules, options)).helmValues);
+}

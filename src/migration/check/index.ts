@@ -1,0 +1,8 @@
+/** Reports what changes when HAPTIC takes over from another controller. */
+export { checkMigration, deriveProbes, suggestSettings } from "./check.ts";
+export { compareProxies } from "./compare.ts";
+export { VERDICTS } from "./findings.ts";
+export { formatComparison, formatHelmValues, formatReport } from "./format.ts";
+export { foreignPattern, fromCluster, fromFiles, loadRules } from "./input.ts";
+export { parseAddress } from "./replay.ts";
+export { readSettings } from "./values.ts";

@@ -1,0 +1,209 @@
+/** Keeps the state of each Ingress, and builds the objects for those that can be converted. */
+import { joinBlocks } from "../../plan/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import { listWarnings, nameOf } from "../../diagnosis/explain/index.ts";
+import { classOf } from "../check/input.ts";
+import { covers, GatewayBuilder, intersects } from "./gateway.ts";
+import type { Installation, Rendered } from "./installation.ts";
+import { checkPath, matchesOf, type PathMatch } from "./matches.ts";
+import { isWeighted } from "./probes.ts";
+import { mergeDrafts, Names, SharedPolicies, toObjects } from "./routes.ts";
+import { type Draft, hostsOf, isRoot, redirectingHosts, redirectsToHTTPS, RuleConverter } from "./rules.ts";
+import { idOf, specOf } from "./stand-ins.ts";
+import type { Difference, HostCertificate, IngressRoute, Inventory, Reference, Style } from "./types.ts";
+import { Unconvertible } from "./types.ts";
+
+export interface Candidate {
+  readonly ingress: KubeObject;
+  /** The paths that it wins. */
+  readonly routes: readonly IngressRoute[];
+  readonly hosts: readonly string[];
+  style: Style;
+  /** Empty while it can be converted. */
+  readonly reasons: string[];
+  differences: readonly Difference[];
+  readonly notes: string[];
+}
+
+export interface Output {
+  readonly objects: readonly KubeObject[];
+  readonly byCandidate: ReadonlyMap<Candidate, readonly KubeObject[]>;
+  readonly gateway: GatewayBuilder;
+  readonly usesDefaultCertificate: boolean;
+}
+
+/** Events that say nothing about the conversion. */
+export const IRRELEVANT = /^Certificate(Expiring|Expired|HostMismatch)$/;
+/** Annotations that record how an object was applied. */
+const BOOKKEEPING = /^(kubectl\.kubernetes\.io|meta\.helm\.sh|argocd\.argoproj\.io)\/|^kubernetes\.io\/ingress\.class$/;
+
+/** Of the routes for one path, the oldest serves. A rule for `/` wins over a default backend. */
+function winnersOf(routes: readonly IngressRoute[]): IngressRoute[] {
+  const rankOf = ({ match, rank }: IngressRoute): string => (match === "default" ? `~${rank}` : rank);
+  const keyOf = ({ host, match, path }: IngressRoute): string =>
+    match === "prefix" || match === "default" ? `${host} ${path.replace(/\/$/, "")}` : `${host} ${match} ${path}`;
+  const winners = Map.groupBy(routes, keyOf)
+    .values()
+    .map((same) => same.reduce((a, b) => (rankOf(b) < rankOf(a) ? b : a)));
+  return [...winners].sort((a, b) => (`${a.host} ${a.path}` < `${b.host} ${b.path}` ? -1 : 1));
+}
+
+export class Converter {
+  readonly candidates: readonly Candidate[];
+  /** The routes whose host is a wildcard or absent. */
+  readonly wildcards: readonly IngressRoute[];
+  /** The routes that choose between a canary and their own Service at random. */
+  readonly weighted: readonly IngressRoute[];
+  readonly #installation: Installation;
+  readonly #gateway: Reference;
+  readonly #certificates: readonly HostCertificate[];
+  readonly #rules: RuleConverter;
+  readonly #byHost: ReadonlyMap<string, readonly IngressRoute[]>;
+  readonly #matches: ReadonlyMap<IngressRoute, PathMatch>;
+
+  /** `foreign` matches the annotations of controllers that no library reads. */
+  constructor(installation: Installation, rendered: Rendered, gateway: Reference, foreign: RegExp) {
+    const file = [...rendered.result.plan.files.values()].find(({ path }) => path.endsWith("/conversion.json"))!;
+    const { routes, certificates, unread } = JSON.parse(Buffer.from(joinBlocks(file.blocks)).toString()) as Inventory;
+    const winners = winnersOf(routes);
+    [this.#installation, this.#gateway, this.#certificates] = [installation, gateway, certificates];
+    this.#byHost = Map.groupBy(winners, ({ host }) => host);
+    this.#rules = new RuleConverter(installation, this.#byHost);
+    this.#matches = new Map(this.#byHost.values().flatMap((same) => matchesOf(same)));
+    this.wildcards = winners.filter(({ host }) => /^(\*|$)/.test(host));
+    this.weighted = winners.filter(isWeighted);
+    const byIngress = Map.groupBy(winners, ({ ingress }) => ingress);
+    const warnings = Map.groupBy(
+      listWarnings(rendered, new Set(installation.ingresses.map(nameOf))),
+      ({ object }) => object,
+    );
+    const isolated = new Set(rendered.isolated.map(({ object }) => nameOf(object)));
+
+    this.candidates = installation.ingresses.map((ingress) => {
+      const own = byIngress.get(idOf(ingress)) ?? [];
+      const relevant = (warnings.get(nameOf(ingress)) ?? []).filter(({ reason }) => !IRRELEVANT.test(reason));
+      const events = relevant.map(({ message }) => message);
+      const isBroken = isolated.has(nameOf(ingress)) || own.some(({ isClosed }) => isClosed);
+      const keys = (unread[idOf(ingress)] ?? []).filter((key) => !BOOKKEEPING.test(key));
+      // ingress-nginx ignored the annotations of other controllers.
+      const isStrict = installation.context.nginxIngress?.strictClasses?.includes(classOf(ingress)) === true;
+      const reasons = keys
+        .filter((key) => !isStrict && foreign.test(key))
+        .map((key) => `${key}: no enabled library reads it. Replace it with a haproxy-haptic.org/ annotation first.`);
+      const lacksInput =
+        installation.isFromFiles && relevant.some(({ reason }) => reason === "AnnotationReferenceUnresolved");
+      const advice = lacksInput
+        ? "It cannot be served from these files. If the cluster has what it names, add that to the input."
+        : "It is not served as it is, so repair it first.";
+      if (isBroken) reasons.push([advice, ...events].join(" "));
+      const ruleHosts = specOf(ingress).rules?.map(({ host = "" }) => host) ?? [""];
+      const hosts = [...new Set([...ruleHosts, ...own.flatMap(hostsOf)])];
+      return {
+        ingress,
+        routes: own,
+        hosts,
+        style: "standard",
+        reasons,
+        differences: [],
+        notes: [...events, ...keys.map(noteOnUnread)],
+      };
+    });
+  }
+
+  /** Builds the objects for all candidates without a reason against it, and adds the reasons that it finds. */
+  build(): Output {
+    const drafts = new Map(this.candidates.map((each) => [each, each.reasons.length > 0 ? [] : this.#draftsOf(each)]));
+    this.#excludeNeighbors();
+    const included = this.candidates.filter(({ reasons }) => reasons.length === 0);
+    const { gatewayClass, publicPorts, defaultCertificate } = this.#installation.context;
+    const certificates = this.#certificatesOf(included);
+    const lacksCertificate = (host: string): boolean => !certificates.some((each) => covers(each.host, host));
+    const needsDefault = included.some(({ ingress, routes }) =>
+      routes.some(
+        (route) =>
+          (specOf(ingress).tls !== undefined || redirectsToHTTPS(route)) && hostsOf(route).some(lacksCertificate),
+      ),
+    );
+    const mayUseDefault =
+      this.#installation.hasDefaultCertificate && included.some((each) => allHostsOf(each).some(lacksCertificate));
+    const usesDefaultCertificate = needsDefault || mayUseDefault;
+    const gateway = new GatewayBuilder({
+      gateway: this.#gateway,
+      className: gatewayClass.name,
+      ports: publicPorts,
+      certificates,
+      completeHosts: new Set(included.flatMap(({ routes }) => routes.filter(isRoot).flatMap(hostsOf))),
+      defaultCertificate: usesDefaultCertificate
+        ? { namespace: defaultCertificate.namespace, name: defaultCertificate.name }
+        : undefined,
+    });
+    const names = new Names(this.#installation.ingresses.map(idOf));
+    const shared = new SharedPolicies(this.#gateway.name, names);
+    const byCandidate = new Map(
+      included.map((each) => [each, toObjects(each.ingress, drafts.get(each)!, names, shared, gateway)]),
+    );
+    const routes = [...new Set([...byCandidate.values()].flat())];
+    return {
+      objects: routes.length === 0 ? [] : [...gateway.build(), ...routes],
+      byCandidate,
+      gateway,
+      usesDefaultCertificate,
+    };
+  }
+
+  #draftsOf(candidate: Candidate): Draft[] {
+    try {
+      for (const route of candidate.routes) checkPath(route);
+      return mergeDrafts(
+        candidate.routes.flatMap((route) => this.#rules.convert(route, this.#matches.get(route)!, candidate.style)),
+      );
+    } catch (error) {
+      if (!(error instanceof Unconvertible)) throw error;
+      candidate.reasons.push(error.message);
+      return [];
+    }
+  }
+
+  /** A host moves as a whole. Without one of its Ingresses, that one's paths would fall to the routes of the others. */
+  #excludeNeighbors(): void {
+    const users = Map.groupBy(
+      this.candidates.flatMap((each) => each.hosts.map((host) => ({ host, each }))),
+      ({ host }) => host,
+    );
+    const excluded = new Set(this.candidates.filter(({ reasons }) => reasons.length > 0));
+    for (const { ingress, hosts } of excluded)
+      for (const { host, each } of hosts.flatMap((name) => users.get(name)!)) {
+        if (excluded.has(each)) continue;
+        const shared = host === "" ? "rules without a host" : `the host ${host}`;
+        each.reasons.push(
+          `It shares ${shared} with ${nameOf(ingress)}, which is not converted. Convert that one first.`,
+        );
+        excluded.add(each);
+      }
+  }
+
+  /** An alias or a redirecting host gets the certificate of its main host, if that covers it. */
+  #certificatesOf(included: readonly Candidate[]): HostCertificate[] {
+    const hosts = [...new Set(included.flatMap(allHostsOf))].filter((host) => host !== "");
+    const used = new Map(
+      this.#certificates
+        .filter((each) => hosts.some((host) => intersects(each.host, host)))
+        .map((each) => [each.host, each]),
+    );
+    for (const route of included.flatMap(({ routes }) => routes)) {
+      const main = used.get(route.host);
+      for (const host of [...hostsOf(route), ...redirectingHosts(route)])
+        if (!used.has(host) && main?.names.some((name) => [host, host.replace(/^[^.]+/, "*")].includes(name)))
+          used.set(host, { ...main, host });
+    }
+    return [...used.values()].sort((a, b) => (a.host < b.host ? -1 : 1));
+  }
+}
+
+const allHostsOf = ({ hosts, routes }: Candidate): string[] => [...hosts, ...routes.flatMap(redirectingHosts)];
+
+function noteOnUnread(key: string): string {
+  if (!/^cert-manager\.io\/(cluster-)?issuer$|^kubernetes\.io\/tls-acme$/.test(key))
+    return `${key}: it was not copied. Add it to the routes if a tool needs it.`;
+  return `${key}: deleting the Ingress deletes its Certificate. Create a Certificate for the Secret first, or renewals stop.`;
+}

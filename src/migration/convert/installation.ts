@@ -1,0 +1,179 @@
+/** The configuration that serves both forms, and their renders. */
+import { readFileSync } from "node:fs";
+import { UsageError } from "../../common/errors.ts";
+import { packagePath } from "../../common/package-path.ts";
+import {
+  CONFIG_KIND,
+  EMPTY_CONFIG,
+  type JsonMap,
+  LIBRARY_KIND,
+  type LoadedObject,
+  mergeAll,
+  PODS_ALIAS,
+} from "../../config/index.ts";
+import { capabilitiesOf, type LocatedHaproxy } from "../../haproxy/index.ts";
+import { parseYaml } from "../../manifest/index.ts";
+import type { RenderOutcome, RenderProgram } from "../../render/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import { compile } from "../../input/compile.ts";
+import { type Loaded, loadObjects } from "../../input/loading.ts";
+import { allWatches, loadStores } from "../../input/resources.ts";
+import { classOf, nothingFound } from "../check/input.ts";
+import { asLoaded } from "../check/input.ts";
+import type { Input } from "../check/types.ts";
+import type { Settings } from "../check/values.ts";
+import { InputError } from "../../input/input-error.ts";
+import { ofTemplate } from "../../input/problems.ts";
+import { clusterObjects, endpointSlices, idOf, missingCertificates, missingServices } from "./stand-ins.ts";
+import type { ConversionContext } from "./types.ts";
+
+export interface InstallationOptions {
+  readonly input: Input;
+  /** Files may lack objects that the cluster has. */
+  readonly isFromFiles: boolean;
+  /** A HAProxyTemplateConfig and its libraries. Without one, `settings` configures the bundled libraries. */
+  readonly members: readonly LoadedObject[];
+  readonly settings: Settings;
+  readonly classes: readonly string[];
+  /** For objects without a namespace. */
+  readonly namespace: string;
+  readonly haproxy: LocatedHaproxy;
+}
+
+export type Rendered = RenderOutcome & { readonly result: NonNullable<RenderOutcome["result"]> };
+
+const generated = (object: KubeObject): LoadedObject => asLoaded(object, "haptic convert");
+
+export const isMember = ({ object }: LoadedObject): boolean => [CONFIG_KIND, LIBRARY_KIND].includes(object.kind);
+
+function loadConfiguration({ members, settings, namespace }: InstallationOptions): Loaded {
+  const overlay = parseYaml(readFileSync(packagePath("charts/haptic/files/migrate-convert.yaml"), "utf8"))[0] as object;
+  const own = members.find(({ object }) => object.kind === CONFIG_KIND) ?? generated(EMPTY_CONFIG);
+  const spec = mergeAll([
+    { templatingSettings: { extraContext: settings.extraContext } },
+    own.object.spec ?? {},
+    overlay,
+    // Only the selected Ingresses are rendered, so one without a class is always among them.
+    { templatingSettings: { extraContext: { classlessIngresses: "serve" } } },
+  ]);
+  const config = { ...own, object: { ...own.object, spec }, locate: (field: string) => own.locate(field) };
+  const objects = [...members.filter((member) => member !== own), config];
+  const loaded = loadObjects({ objects, problems: [], notes: [] }, "the input", {
+    bundled: settings.libraries,
+    namespace,
+  });
+  const missing = ["ingresses", "gateways", "routePolicies"].filter((alias) => !loaded.spec.watchedResources?.[alias]);
+  if (missing.length === 0) return loaded;
+  throw new UsageError(
+    `the configuration does not watch ${missing.join(" and ")}`,
+    "Enable the libraries ingress, gateway and haptic-annotations. For a configuration in a file, add --library default.",
+  );
+}
+
+function selectIngresses(all: readonly LoadedObject[], classes: readonly string[]): LoadedObject[] {
+  const selected = all.filter(({ object }) => classes.length === 0 || classes.includes(classOf(object)));
+  if (selected.length === 0) throw nothingFound(all);
+  const found = [...new Set(all.map(({ object }) => classOf(object)))].sort();
+  if (classes.length > 0 || found.length === 1) return selected;
+  throw new UsageError(
+    `the Ingresses have the classes ${JSON.stringify(found)}, and one Gateway would publish them all`,
+    "Name the classes that belong together with --class.",
+  );
+}
+
+export class Installation {
+  readonly context: ConversionContext & JsonMap;
+  readonly ingresses: readonly KubeObject[];
+  /** The configuration's namespace. */
+  readonly namespace: string;
+  readonly hasDefaultCertificate: boolean;
+  readonly isFromFiles: boolean;
+  readonly #options: InstallationOptions;
+  readonly #loaded: Loaded;
+  readonly #sources: readonly LoadedObject[];
+  readonly #others: LoadedObject[];
+  #byId = new Map<string, KubeObject>();
+  #program!: RenderProgram;
+
+  /** Throws UsageError or InputError. */
+  static async open(options: InstallationOptions): Promise<Installation> {
+    const installation = new Installation(options);
+    await installation.#prepare();
+    return installation;
+  }
+
+  private constructor(options: InstallationOptions) {
+    this.#options = options;
+    this.isFromFiles = options.isFromFiles;
+    const objects = options.input.objects.map((each): LoadedObject => {
+      const metadata = { namespace: options.namespace, ...each.object.metadata };
+      return { ...each, object: { ...each.object, metadata }, locate: (field) => each.locate(field) };
+    });
+    const ofKind = (...kinds: string[]): LoadedObject[] => objects.filter(({ object }) => kinds.includes(object.kind));
+    this.#sources = selectIngresses(ofKind("Ingress"), options.classes);
+    this.#others = ofKind("Service", "Secret", "ConfigMap");
+    this.#loaded = loadConfiguration(options);
+    this.context = this.#loaded.spec.templatingSettings!.extraContext as ConversionContext & JsonMap;
+    this.ingresses = this.#sources.map(({ object }) => object);
+    this.namespace = this.#loaded.config.metadata.namespace ?? "default";
+    const { namespace, name } = this.context.defaultCertificate;
+    this.hasDefaultCertificate = ofKind("Secret").some(({ object }) => idOf(object) === `${namespace}/${name}`);
+  }
+
+  async #prepare(): Promise<void> {
+    const { input } = this.#options;
+    const missingDefault = this.hasDefaultCertificate ? undefined : this.context.defaultCertificate;
+    const add = (objects: readonly KubeObject[]): number => this.#others.push(...objects.map(generated));
+    add(missingServices(this.ingresses, input));
+    add(await missingCertificates(this.ingresses, input, missingDefault));
+    add(endpointSlices(this.#others.map(({ object }) => object).filter(({ kind }) => kind === "Service")));
+    this.#byId = new Map(this.#others.map(({ object }) => [`${object.kind} ${idOf(object)}`, object]));
+    this.#program = await compile(this.#loaded);
+  }
+
+  find(kind: string, id: string): KubeObject | undefined {
+    return this.#byId.get(`${kind} ${id}`);
+  }
+
+  /** The Services by the address of their stand-in pod. */
+  get servicesByAddress(): Map<string, string> {
+    const slices = this.#others.map(({ object }) => object).filter(({ kind }) => kind === "EndpointSlice");
+    return new Map(
+      slices.map((slice) => [(slice["endpoints"] as { addresses: string[] }[])[0]!.addresses[0]!, idOf(slice)]),
+    );
+  }
+
+  renderIngresses(): Promise<Rendered> {
+    return this.#render(this.#sources);
+  }
+
+  /** Renders these objects in place of the Ingresses. */
+  renderInstead(objects: readonly KubeObject[]): Promise<Rendered> {
+    // An API server serves a ReferenceGrant in each of its versions.
+    const grants = allWatches(this.#loaded.spec).find(({ target }) => target.resource === "referencegrants")!;
+    const asWatched = (object: KubeObject): KubeObject =>
+      object.kind === "ReferenceGrant" ? { ...object, apiVersion: grants.target.apiVersion } : object;
+    return this.#render(objects.map((object) => generated(asWatched(object))));
+  }
+
+  async #render(objects: readonly LoadedObject[]): Promise<Rendered> {
+    const namespaces = objects.flatMap(({ object }) => object.metadata.namespace ?? []);
+    const cluster = clusterObjects(this.ingresses, namespaces, this.context).map(generated);
+    const snapshot = loadStores({
+      ...this.#loaded,
+      resources: [...objects, ...this.#others, ...cluster],
+    }).stores.snapshot();
+    const { version, features } = this.#options.haproxy;
+    const outcome = await this.#program.createService().render(
+      {
+        renderMode: "reconcile",
+        capabilities: capabilitiesOf(version, features),
+        snapshot,
+        haproxyPods: snapshot.alias(PODS_ALIAS),
+      },
+      new AbortController().signal,
+    );
+    if (outcome.result === undefined) throw new InputError(outcome.problems.map(ofTemplate));
+    return outcome as Rendered;
+  }
+}
