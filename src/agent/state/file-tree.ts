@@ -43,6 +43,8 @@ const NO_FILES: ReadonlyMap<string, StoredFile> = new Map();
 export interface TreeOptions {
   readonly baseDir: string;
   readonly now: () => number;
+  /** The set that a rollback would restore now. A change may choose it while a checkpoint is being written. */
+  readonly rollbackSet: () => string | null;
 }
 
 /** A file set as written to its directory. */
@@ -60,6 +62,7 @@ export interface Checkpoint {
 export class Tree {
   readonly baseDir: string;
   readonly #now: () => number;
+  readonly #rollbackSet: () => string | null;
   #lastCheckpoint: Checkpoint | undefined;
   #lkg: { name: string; planId: string; checksum: string } | undefined;
   /** The sets that HAProxy may be reading, which must not be pruned; undefined outside a reload. */
@@ -79,6 +82,7 @@ export class Tree {
   constructor(options: TreeOptions) {
     this.baseDir = options.baseDir;
     this.#now = options.now;
+    this.#rollbackSet = options.rollbackSet;
     for (const folder of ["sets", "staging"]) mkdirSync(this.#private(folder), { recursive: true, mode: 0o700 });
   }
 
@@ -448,8 +452,9 @@ export class Tree {
   }
 
   /** Deletes all sets except the active one, the last known good one, the rollback target and those being read. */
-  #prune(former: string | null): void {
-    const keep = new Set([this.#lastCheckpoint?.name, this.#lkg?.name, former, ...(this.#read ?? [])]);
+  #prune(storedRollbackSet: string | null): void {
+    const rollbackSets = [storedRollbackSet, this.#rollbackSet()];
+    const keep = new Set([this.#lastCheckpoint?.name, this.#lkg?.name, ...rollbackSets, ...(this.#read ?? [])]);
     // Keep two directories for reuse. A set that becomes the last known good one is unavailable for a while, and the
     // set that it replaces becomes free later.
     this.#obsolete = [...this.#reusable.keys()].filter((name) => !keep.has(name)).slice(-2);

@@ -81,7 +81,7 @@ export class StateStore {
   constructor(options: StateStoreOptions) {
     this.options = options;
     this.removals = new RemovalSchedule(options.now, options.removalGraceMs);
-    this.tree = new Tree({ baseDir: options.baseDir, now: options.now });
+    this.tree = new Tree({ baseDir: options.baseDir, now: options.now, rollbackSet: () => this.model.rollbackSet });
   }
 
   note(note: AgentNote): void {
@@ -333,14 +333,15 @@ export class StateStore {
   async replace(model: Model): Promise<void> {
     while (this.#checkpointing !== undefined) await this.#checkpointing;
     const next = { ...model, seq: this.nextSeq() };
-    await this.#writeCheckpoint(next);
-    this.model = next;
+    await this.#writeCheckpoint(next, () => (this.model = next));
   }
 
-  async #writeCheckpoint(model: Model): Promise<void> {
+  /** `onWritten` runs before any waiting checkpoint continues. */
+  async #writeCheckpoint(model: Model, onWritten?: () => void): Promise<void> {
     this.#checkpointing = this.tree
       .checkpoint(model)
       .then((set) => {
+        onWritten?.();
         this.#pendingEntries = this.#pendingEntries.filter((entry) => entry.seq > set.seq);
         for (const entry of this.#done.keys()) if (entry <= set.seq) this.#done.delete(entry);
         this.#cutJournal(set.seq);

@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { takeForReload } from "../../../../src/agent/apply/steps.ts";
+import { rollBack, takeForReload, writeEntry } from "../../../../src/agent/apply/steps.ts";
 import { rootDigest } from "../../../../src/agent/state/digests.ts";
 import { bootstrapModel } from "../../../../src/agent/lifecycle/bootstrap.ts";
 import { StateStore } from "../../../../src/agent/state/state-store.ts";
@@ -276,6 +276,36 @@ test("the agent writes the new configuration files for an HAProxy reload even wh
   await Promise.all([running, taking]);
   assert.is(store.tree.lastCheckpoint!.planId, "p3");
   assert.is(readFileSync(join(base, "current/maps/b.map"), "utf8"), "third\n");
+  store.close();
+});
+
+test("a change that is accepted during a checkpoint can still be rolled back", async () => {
+  const base = await twoSets();
+  const store = holdingAt(base);
+  await store.recover();
+  store.append({ type: "deleted", seq: store.nextSeq(), names: ["web/one"] });
+  const running = store.checkpoint();
+  const manifest = { plan_id: "p3", token: { leader_epoch: 1, render_seq: 1 }, in_place_ops: [] };
+  const set = { changes: new Map([["maps/b.map", textFile("maps/b.map", "third\n")]]), blocks: [], journal: [] };
+  store.take(await writeEntry(store, manifest, { ...set, removed: [], large: false }, "scheduled"), set.changes);
+  await running;
+  // Obsolete folders are removed in the background.
+  await sleep(50);
+  await rollBack(store);
+  assert.equal([store.model.planId, readFileSync(join(base, "current/maps/b.map"), "utf8")], ["p2", "second\n"]);
+  store.close();
+});
+
+test("a checkpoint that waits for a rollback does not write the replaced files again", async () => {
+  const base = await twoSets();
+  const store = holdingAt(base);
+  await store.recover();
+  // A removed file whose time is over makes a checkpoint write even without a change.
+  store.model.retired.set("general/rules", 0);
+  const replacing = store.replace({ ...store.model, files: store.tree.filesOf(store.tree.lkgName!), planId: "p1" });
+  await Promise.all([replacing, store.checkpoint()]);
+  assert.is(store.tree.lastCheckpoint!.planId, "p1");
+  assert.is(readFileSync(join(base, "current/maps/b.map"), "utf8"), "first\n");
   store.close();
 });
 
