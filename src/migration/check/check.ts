@@ -10,8 +10,8 @@ import { InputError } from "../../input/input-error.ts";
 import { ofFile, ofTemplate } from "../../input/problems.ts";
 import { applyEvents, applyLibraries, describeObject, renderFailure, VERDICTS, worstVerdict } from "./findings.ts";
 import { nothingFound } from "./input.ts";
-import { encodePath } from "./replay.ts";
-import type { Dialect, Finding, Input, Probe, Report, Rules, Subject, Translation } from "./types.ts";
+import { type Probe, probesOf, type Site } from "./probes.ts";
+import type { Dialect, Finding, Input, Report, Rules, Subject, Translation } from "./types.ts";
 import {
   applyValues,
   extraContextOf,
@@ -117,9 +117,9 @@ export async function deriveProbes(input: Input, rules: Rules, options: Options)
     rules,
     input,
   );
-  const probes = readJson(result, "migration-requests.json") as Probe[];
+  const probes = probesOf(readJson(result, "migration-requests.json") as Site[]);
   if (probes.length === 0) throw nothingFound(input.objects);
-  return probes.map((probe) => ({ ...probe, path: encodePath(probe.path) }));
+  return probes;
 }
 
 export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {

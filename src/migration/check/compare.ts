@@ -1,9 +1,11 @@
 /** Replays the same requests against the old and the new proxy, and classifies the differences. */
 import { mapConcurrently } from "../../common/concurrency.ts";
 import { UsageError } from "../../common/errors.ts";
+import { isExposed } from "../exposure.ts";
 import { VERDICTS } from "./findings.ts";
+import type { Probe } from "./probes.ts";
 import { type Address, assertReachable, type Outcome, replay, type Scheme } from "./replay.ts";
-import type { Probe, Verdict } from "./types.ts";
+import type { Verdict } from "./types.ts";
 
 interface Result {
   readonly verdict: Verdict;
@@ -35,12 +37,7 @@ const differingFields = (a: Outcome, b: Outcome): string[] =>
 
 function classify(before: Outcome, after: Outcome, url: string, fields: readonly string[]): Verdict {
   if (before.status === "timeout") return "unverified";
-  // A redirect counts as a denial, because it may lead to a sign-in page or to HTTPS.
-  if (/^([34]|closed)/.test(before.status) && after.status.startsWith("2")) return "exposed";
-  // If the old proxy denied the request, a redirect, 404 or 405 from the new one may mean that the request now reaches
-  // the application. A redirect to HTTPS does not.
-  const isUpgrade = after["location"] === url.replace(/^http:/, "https:");
-  if (/^(40[13]|closed)/.test(before.status) && /^(3|40[45])/.test(after.status) && !isUpgrade) return "exposed";
+  if (isExposed(before, after, url)) return "exposed";
   if (/^[23]/.test(before.status) && !/^[23]/.test(after.status)) return "blocked";
   if (before.status.startsWith("4") && !/^[234]/.test(after.status)) return "blocked";
   if (before["certificate"]?.endsWith(", trusted") && fields.includes("certificate")) return "blocked";
@@ -59,7 +56,7 @@ function withoutVaryingFields(fields: readonly string[], first: Outcome, second:
 }
 
 async function compareOne(old: Address, next: Address, scheme: Scheme, probe: Probe): Promise<Result> {
-  const url = `${scheme}://${probe.host}${probe.path}`;
+  const url = `${scheme}://${probe.host}${probe.target}`;
   const [before, after] = await Promise.all([replay(old, scheme, probe), replay(next, scheme, probe)]);
   let fields = differingFields(before, after);
   if (fields.length > 0 && !fields.includes("status") && !probe.guardOnly)

@@ -5,7 +5,7 @@ import { request as httpsRequest } from "node:https";
 import { connect, isIP } from "node:net";
 import { TLSSocket } from "node:tls";
 import { UsageError } from "../../common/errors.ts";
-import type { Probe } from "./types.ts";
+import type { Probe } from "./probes.ts";
 
 export type Scheme = "http" | "https";
 
@@ -20,9 +20,6 @@ export type Outcome = { readonly status: string } & Readonly<Record<string, stri
 const TIMEOUT_MS = 10_000;
 const COMPARED_HEADERS =
   /^(location|www-authenticate|strict-transport-security|access-control-.*|content-security-policy|x-frame-options|x-content-type-options|(referrer|permissions)-policy)$/;
-
-/** Encodes the characters that a request's path cannot contain. */
-export const encodePath = (path: string): string => path.toWellFormed().replaceAll(/[^!-~]+|[#?]/g, encodeURIComponent);
 
 /** Accepts `HOST`, `HOST:HTTP_PORT`, `HOST:HTTP_PORT:HTTPS_PORT` and a URL without a path. */
 export function parseAddress(text: string): Address {
@@ -80,7 +77,7 @@ export async function replay(address: Address, scheme: Scheme, probe: Probe): Pr
     rejectUnauthorized: false,
     agent: false,
     method: probe.method,
-    path: probe.path,
+    path: probe.target,
     headers: { host: probe.host, "user-agent": "haptic-migrate-check", accept: "*/*", ...probe.headers },
     maxHeaderSize: 1 << 20,
     signal,

@@ -67,18 +67,6 @@ export interface Translation {
   readonly notes: readonly string[];
 }
 
-/** A request that `--compare` sends to both proxies. */
-export interface Probe {
-  /** The object that the request was derived from. */
-  readonly object: string;
-  readonly host: string;
-  readonly method: "GET" | "HEAD" | "OPTIONS";
-  readonly path: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  /** An unusual spelling of a path. It is reported only if it bypasses access control. */
-  readonly guardOnly?: true;
-}
-
 export type Verdict = Finding["status"] | NonNullable<Finding["impact"]>;
 
 export interface Report {

@@ -78,17 +78,3 @@ export function matchesOf(routes: readonly IngressRoute[]): Map<IngressRoute, Pa
   }
   return matches;
 }
-
-/** A path that the route is likely to match. */
-export function examplePath({ match, path }: IngressRoute): string {
-  if (match !== "regex") return path;
-  const text = path
-    .replaceAll(/\(\?(:|P?<\w+>)/g, "(")
-    .replaceAll(/\(\?[^)]*\)/g, "")
-    .replaceAll(/\|[^()]*(\)|$)/g, "$1")
-    .replaceAll(/(\\d|\[0-9\])([*+]|\{[\d,]+\})?/g, "1")
-    .replaceAll(/\[([.])\]/g, "$1")
-    .replaceAll(/(\\w|\[[^\]]*\])([*+]|\{[\d,]+\})?|(?<!\\)\.[*+]/g, "a")
-    .replaceAll(/[\\^$()[\]{}|?*+]/g, "");
-  return `/${text.replace(/^\//, "")}`;
-}

@@ -1,7 +1,6 @@
 /** The requests that both forms get. */
-import { encodePath } from "../check/replay.ts";
+import { encodePath, examplePaths } from "../requests.ts";
 import { covers, intersects } from "./gateway.ts";
-import { examplePath } from "./matches.ts";
 import { hostsOf, listOf, redirectingHosts } from "./rules.ts";
 import type { IngressRoute } from "./types.ts";
 
@@ -59,7 +58,7 @@ const servicesOf = ({ backend, canary }: IngressRoute): string[] =>
 
 /** `weighted` has the Services of the weighted routes that get the requests which miss this path. */
 function probesOfPath(route: IngressRoute, host: string, scheme: Probe["scheme"], weighted: string[]): Probe[] {
-  const path = encodePath(examplePath(route));
+  const path = encodePath(route.match === "regex" ? examplePaths(route.path)[0]! : route.path);
   const base = path.replace(/\/$/, "");
   const allowed = listOf(route, "allowlist-source-range");
   const origin = (listOf(route, "cors-allow-origin")[0] ?? "")
