@@ -61,11 +61,12 @@ export const command = defineCommand({
     const { file, namespace, class: classes, values, library } = flags;
     for (const name of ["kubeconfig", "context", "crd-name"] as const)
       if (file.length > 0 && flags[name] !== undefined) throw new UsageError(`pass either -f or --${name}`);
+    if (flags.recursive && file.length === 0) throw new UsageError("-R needs -f");
     const rules = loadRules();
     const given = values.length === 0 ? undefined : readSettings(values);
     const { input, members } =
       file.length > 0
-        ? readFiles(file, rules, namespace)
+        ? readFiles(file, rules, namespace, flags.recursive)
         : await withCluster(flags, ({ kube }) =>
             readCluster(kube, rules, namespace, given === undefined && flags["crd-name"]),
           );

@@ -1,5 +1,5 @@
 /** `haptic migrate-check`: reports what changes when HAPTIC takes over from another controller. */
-import { loadFiles } from "../config/index.ts";
+import { loadRepository } from "../config/index.ts";
 import { UsageError } from "../common/errors.ts";
 import { withCluster } from "../input/cluster.ts";
 import {
@@ -53,6 +53,7 @@ export const command = defineCommand({
     const { file, namespace, accept } = flags;
     for (const name of ["kubeconfig", "context"] as const)
       if (file.length > 0 && flags[name] !== undefined) throw new UsageError(`pass either -f or --${name}`);
+    if (flags.recursive && file.length === 0) throw new UsageError("-R needs -f");
     if (args.length !== (flags.compare ? 2 : 0)) throw new UsageError("pass two addresses as --compare OLD NEW");
     if (flags.compare && (flags.output === "values" || flags.values.length > 0 || accept.length > 0))
       throw new UsageError("--compare takes none of -o values, --values and --accept");
@@ -62,10 +63,11 @@ export const command = defineCommand({
     const settings = flags.values.length === 0 ? undefined : readSettings(flags.values);
     const input =
       file.length > 0
-        ? fromFiles(loadFiles(file), rules, namespace)
+        ? fromFiles(loadRepository(file, flags.recursive), rules, namespace)
         : await withCluster(flags, ({ kube }) => fromCluster(kube, rules, namespace));
     if (old !== undefined && next !== undefined) {
       const probes = await deriveProbes(input, rules, { classes: flags.class, namespace });
+      for (const note of input.notes) say(`Note: ${note}`);
       const comparison = await compareProxies(old, next, probes, {
         concurrency: flags.concurrency,
         onProgress: (done, total) => showProgress(progressBar(done, total)),

@@ -1,6 +1,13 @@
 /** Kubernetes objects from files, with the source locations of their fields. */
 import { isRecord } from "../common/json.ts";
-import { type Document, type Documents, type FileProblem, parseDocuments, readDocuments } from "../manifest/index.ts";
+import {
+  type Document,
+  type Documents,
+  type FileProblem,
+  parseDocuments,
+  readDocuments,
+  readRepository,
+} from "../manifest/index.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { type ConfigProblem, fieldPath, type SourcePosition } from "./problems.ts";
 
@@ -141,6 +148,13 @@ export function toObjects({ documents, problems: fileProblems }: Documents): Loa
 /** Reads files, directories and `-` (standard input). */
 export function loadFiles(paths: readonly string[], options: { readonly recursive?: boolean } = {}): LoadedFiles {
   return toObjects(readDocuments(paths, options));
+}
+
+/** Like `loadFiles`, but skips the files of a directory that are no manifests. */
+export function loadRepository(paths: readonly string[], recursive: boolean): LoadedFiles {
+  const documents = readRepository(paths, recursive);
+  const files = toObjects(documents);
+  return { ...files, notes: [...documents.notes, ...files.notes] };
 }
 
 /** `file` is the name that positions and problems carry. */

@@ -21,7 +21,14 @@ export {
   logLevelOf,
 } from "./defaults.ts";
 export { parseDuration } from "../common/durations.ts";
-export { type LoadedFiles, type LoadedObject, loadFiles, parseObjects, toConfigProblem } from "./files.ts";
+export {
+  type LoadedFiles,
+  type LoadedObject,
+  loadFiles,
+  loadRepository,
+  parseObjects,
+  toConfigProblem,
+} from "./files.ts";
 export { ANY_URL, API_VERSION, CONFIG_KIND, GLOBAL_TEST, LIBRARY_KIND, PODS_ALIAS } from "./names.ts";
 export { loadSchemaFiles, type SchemaFiles } from "./schemas.ts";
 export {

@@ -58,11 +58,13 @@ export function readText(path: string): string {
   }
 }
 
+export const isDataFile = (name: string): boolean => /\.(ya?ml|json)$/.test(name);
+
 /** Skips hidden entries: editor lock files, `.git`, and the `..data` directories of mounted ConfigMaps. */
 function listFiles(path: string, recursive: boolean): string[] {
   if (path === STDIN || !statSync(path).isDirectory()) return [path];
   return readdirSync(path, { recursive, encoding: "utf8" })
-    .filter((name) => /\.(ya?ml|json)$/.test(name) && !/(^|\/)\./.test(name))
+    .filter((name) => isDataFile(name) && !/(^|\/)\./.test(name))
     .sort()
     .map((name) => join(path, name));
 }

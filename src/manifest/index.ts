@@ -3,3 +3,4 @@ export { type Document, type Documents, type FileProblem, parseDocuments, parseY
 export { splitField } from "./fields.ts";
 export { readDocuments, readText } from "./files.ts";
 export { formatYaml } from "./format.ts";
+export { readRepository } from "./repository.ts";

@@ -23,6 +23,7 @@ export const ingressInputFlags = {
     multiple: true,
     help: "Read this file or directory instead of the cluster; - is standard input",
   },
+  recursive: { short: "R", help: "Also read the subdirectories of -f" },
   ...clusterFlags("Read only this namespace (default: all); with -f, the namespace of objects that have none"),
 } as const;
 

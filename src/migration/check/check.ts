@@ -118,7 +118,7 @@ export async function deriveProbes(input: Input, rules: Rules, options: Options)
     input,
   );
   const probes = probesOf(readJson(result, "migration-requests.json") as Site[]);
-  if (probes.length === 0) throw nothingFound(input.objects);
+  if (probes.length === 0) throw nothingFound(input);
   return probes;
 }
 
@@ -138,7 +138,7 @@ export async function checkMigration(input: Input, rules: Rules, options: Option
   );
   const { result, warnings, failures } = await render(loaded, rules, input);
   const subjects = [...(readJson(result, "migration.json") as Subject[]), ...translation.subjects];
-  if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(input.objects);
+  if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(input);
 
   const events = Map.groupBy(result.effects.events.values(), ({ object }) => describeObject(object));
   const accept = (finding: Finding): Finding =>

@@ -35,13 +35,13 @@ export const classOf = ({ spec, metadata }: KubeObject): string =>
   metadata.annotations?.["kubernetes.io/ingress.class"] ??
   "";
 
-/** The error for a selection without Ingresses. It lists the classes that the input has. */
-export function nothingFound(objects: readonly LoadedObject[]): UsageError {
+/** The error for a selection without Ingresses. It lists the classes that the input has, and what was skipped. */
+export function nothingFound({ objects, notes }: Pick<Input, "objects" | "notes">): UsageError {
   const ingresses = objects.filter(({ object }) => object.kind === "Ingress");
   const classes = [...new Set(ingresses.map(({ object }) => classOf(object)))].sort();
   const hint =
     classes.length === 0 ? "Check -f and --namespace." : `Check --class. The input has ${JSON.stringify(classes)}.`;
-  return new UsageError("no Ingress found", hint);
+  return new UsageError("no Ingress found", [hint, ...notes].join("\n  "));
 }
 
 /** `namespace` applies to objects that have none. Throws InputError for an object that cannot be checked. */

@@ -1,6 +1,6 @@
 /** Reads the Ingresses and the configuration that serves them, from files or from a cluster. */
 import { KubeError, UsageError } from "../../common/errors.ts";
-import { API_VERSION, CONFIG_KIND, LIBRARY_KIND, loadFiles, type LoadedObject } from "../../config/index.ts";
+import { API_VERSION, CONFIG_KIND, LIBRARY_KIND, loadRepository, type LoadedObject } from "../../config/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { listLibraries } from "../../input/cluster.ts";
@@ -15,8 +15,13 @@ export interface Source {
   readonly members: readonly LoadedObject[];
 }
 
-export function readFiles(paths: readonly string[], rules: Rules, namespace: string | undefined): Source {
-  const files = loadFiles(paths);
+export function readFiles(
+  paths: readonly string[],
+  rules: Rules,
+  namespace: string | undefined,
+  recursive = false,
+): Source {
+  const files = loadRepository(paths, recursive);
   return { input: fromFiles(files, rules, namespace), members: files.objects.filter(isMember) };
 }
 

@@ -70,9 +70,13 @@ function loadConfiguration({ members, settings, namespace }: InstallationOptions
   );
 }
 
-function selectIngresses(all: readonly LoadedObject[], classes: readonly string[]): LoadedObject[] {
+function selectIngresses(
+  all: readonly LoadedObject[],
+  classes: readonly string[],
+  notes: readonly string[],
+): LoadedObject[] {
   const selected = all.filter(({ object }) => classes.length === 0 || classes.includes(classOf(object)));
-  if (selected.length === 0) throw nothingFound(all);
+  if (selected.length === 0) throw nothingFound({ objects: all, notes });
   const found = [...new Set(all.map(({ object }) => classOf(object)))].sort();
   if (classes.length > 0 || found.length === 1) return selected;
   throw new UsageError(
@@ -110,7 +114,7 @@ export class Installation {
       return { ...each, object: { ...each.object, metadata }, locate: (field) => each.locate(field) };
     });
     const ofKind = (...kinds: string[]): LoadedObject[] => objects.filter(({ object }) => kinds.includes(object.kind));
-    this.#sources = selectIngresses(ofKind("Ingress"), options.classes);
+    this.#sources = selectIngresses(ofKind("Ingress"), options.classes, options.input.notes);
     this.#others = ofKind("Service", "Secret", "ConfigMap");
     this.#loaded = loadConfiguration(options);
     this.context = this.#loaded.spec.templatingSettings!.extraContext as ConversionContext & JsonMap;

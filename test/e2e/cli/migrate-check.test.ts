@@ -1,5 +1,5 @@
 // runner: tier full
-// runner: needs kubernetes, helm
+// runner: needs kubernetes, helm, haproxy
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "uvu";
@@ -49,6 +49,25 @@ test("`haptic migrate-check -o values` exits with 1 and prints a failure count i
 test("haptic migrate-check exits with 2 for invalid YAML or input without a matching Ingress", async () => {
   await check(["-f", "-"], 2, /:\d+: /, "a: [");
   await check(["-f", "shop.json", "--class", "other"], 2, /no Ingress found.*The input has \["nginx"\]/s);
+});
+
+test("`haptic migrate-check` reads subdirectories with -R, and names them without it", async () => {
+  folder.write({ "repo/renovate.json": "{}", "repo/apps/shop/all.json": manifest });
+  await check(["-f", "repo"], 2, /no Ingress found.*Pass -R to read them: repo\/apps/s);
+  await check(["-R", "-f", "repo"], 0, /Ingress default\/shop.*were skipped: repo\/renovate.json/s);
+  await check(["-R"], 2, /-R needs -f/);
+});
+
+test("`haptic convert` reads subdirectories with -R, and names them without it", async () => {
+  const plain = [ingress("blog", { "blog.test/": "web" }), service("web")];
+  folder.write({
+    "sites/renovate.json": "{}",
+    "sites/blog/all.json": plain.map((each) => JSON.stringify(each)).join(""),
+  });
+  assert.match((await folder.haptic(["convert", "-f", "sites"])).err, /Pass -R to read them: sites\/blog/);
+  const { code, out, err } = await folder.haptic(["convert", "-R", "-f", "sites"]);
+  assert.equal(code, 0, err);
+  assert.match(out, /kind: HTTPRoute/);
 });
 
 needing(test, missingRealPlane())(
