@@ -44,8 +44,9 @@ FROM ${HAPROXY_IMAGE:-default-haproxy}
 USER root
 # Copies that can bind ports below 1024 without root. The originals get no file capability, because a container that
 # drops it could not start them. The shell that starts HAProxy needs it too: without privilege escalation, a program
-# keeps a capability only if the one before it had it.
-RUN apt-get update -q && apt-get install -qy --no-install-recommends libcap2-bin && rm -rf /var/lib/apt/lists/* \
+# keeps a capability only if the one before it had it. The chart uses perl to enlarge the access log's pipe.
+RUN apt-get update -q && apt-get install -qy --no-install-recommends libcap2-bin perl-base \
+ && rm -rf /var/lib/apt/lists/* \
  && for name in sh haproxy; do \
       install -D "$(command -v $name)" /usr/local/libexec/net-bind/$name \
       && setcap cap_net_bind_service=ep /usr/local/libexec/net-bind/$name || exit 1; \

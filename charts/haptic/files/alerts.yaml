@@ -102,6 +102,12 @@
   annotations:
     summary: A pod uses more than 80% of maxconn.
     description: Add replicas, or raise the memory limit or haproxy.maxconn.
+- alert: HAProxyLogLinesLost
+  expr: sum by (pod) (increase(haproxy_process_dropped_logs_total{RELEASE}[15m])) > 0
+  labels: {severity: warning}
+  annotations:
+    summary: HAProxy dropped access log lines because they were not read in time.
+    description: Check the disk and CPU of the node, or add replicas.
 # One brief failure, such as a failover, stays in the rate for 5m. Only a lasting or repeated one outlasts `for`.
 - alert: HAProxyRateLimitsPerPod
   expr: sum(rate(haptic_degraded_requests_total{RELEASE,feature="rate-limit",mode="open"}[5m])) > 0

@@ -30,6 +30,7 @@ const HEALTHY = {
   "haproxy-a haptic_transport_certificate_expiry_timestamp_seconds": 30 * 86_400,
   "haproxy-a haproxy_frontend_current_sessions": 10,
   "haproxy-a haproxy_frontend_limit_sessions": 100,
+  "haproxy-a haproxy_process_dropped_logs_total": 7,
 };
 const RISING = "0+1x30";
 const degraded = (feature, mode, values = RISING) => ({
@@ -51,6 +52,7 @@ const FAULTS = {
   HAProxyAgentReloadsDelayed: { "haproxy-a haptic_agent_reload_pending": 1 },
   HAProxyAgentCertificateExpiring: { "haproxy-a haptic_transport_certificate_expiry_timestamp_seconds": 86_400 },
   HAProxyConnectionsNearLimit: { "haproxy-a haproxy_frontend_current_sessions": 90 },
+  HAProxyLogLinesLost: { "haproxy-a haproxy_process_dropped_logs_total": "0x20 304x10" },
   HAProxyRateLimitsPerPod: degraded("rate-limit", "open"),
   HAProxyCacheBypassed: degraded("cache", "open"),
   HAProxyWAFFailingOpen: degraded("waf", "open", "0x22 1x8"),

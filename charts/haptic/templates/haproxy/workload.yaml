@@ -108,11 +108,13 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           # `prepare` validates the current files or restores the last good ones. SIGUSR1, the image's stop signal,
           # is a graceful stop. IPv6 is bound only if the pod has such an address: the kernel may lack it.
+          # HAProxy drops log lines while stdout is full, so perl, if present, grows that pipe to 1 MiB (F_SETPIPE_SZ).
           command: [{{ $netBind | default "/bin/" }}sh, -c]
           args:
             - >-
               trap 'exit 0' TERM USR1;
               case "$POD_IPS" in *:*) export HAPTIC_BIND_ADDRESS="${HAPTIC_BIND_ADDRESS:-[::]}";; esac;
+              perl -e 'fcntl(STDOUT, 1031, 1048576)' 2>/dev/null;
               config=$(haptic agent prepare) &&
               exec {{ $netBind }}haproxy -C /etc/haproxy -W -db -S /etc/haproxy/haproxy-master.sock,level,admin -f "$config"
           env:
