@@ -62,6 +62,7 @@ const flagSpecs = {
   once: { help: "Run a smoke test (traffic, scaling, a new host) and exit within 50 s, plus any download" },
   json: { help: "Print one JSON object per line" },
   keep: { help: "Keep the temporary directory with the configuration, certificates and kubeconfig" },
+  "access-log": { help: "Print HAProxy's access log" },
   verbose: { help: "Print the output of all processes" },
 } as const;
 
@@ -174,7 +175,7 @@ export const command = defineCommand({
         environment: process.env,
       },
       sink,
-      flags.verbose,
+      { verbose: flags.verbose, accessLog: flags["access-log"] },
     );
     let wanted = false;
     void stopped.then(() => {

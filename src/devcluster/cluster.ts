@@ -38,7 +38,11 @@ const CONTROLLER_PAUSE_MS = 10_000;
 const readinessHint = ({ httpPort }: DevOptions): string =>
   `a pod is ready once HAProxy accepts connections on port ${httpPort}; if your frontend binds another port, pass it with --http-port. On a slow or busy machine, raise --startup-timeout`;
 
-export function startDevCluster(options: DevOptions, sink: OutputSink, verbose = false): DevCluster {
+export function startDevCluster(
+  options: DevOptions,
+  sink: OutputSink,
+  { verbose = false, accessLog = false } = {},
+): DevCluster {
   const addLocations = (message: string): string => addSourceLocations(message, options.manifests);
   const reporter = new ConsoleReporter({
     pods: options.pods,
@@ -46,6 +50,7 @@ export function startDevCluster(options: DevOptions, sink: OutputSink, verbose =
     sink,
     now: () => performance.now(),
     verbose,
+    accessLog,
     addLocations,
   });
   const session = new DevSession(options, reporter);

@@ -21,6 +21,8 @@ const DURATIONS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000,
 
 const OVERFLOW = "overflow//";
 const MAX_REASONS = 32;
+/** No guard or limit rejected these requests. */
+const NOT_REJECTED = new Set(["", "no_route", "invalid_backend"]);
 /**
  * How many calls of `sweep`, one a minute, a series may go without a request before it is removed. The wait lets
  * Prometheus scrape its last values.
@@ -100,7 +102,7 @@ export class RouteMetrics {
     if (status !== 101) series.duration.observe(record.durationMs);
     series.requestSize.observe(record.requestBytes);
     series.responseSize.observe(record.responseBytes);
-    if (reason === "" || status < 400) return;
+    if (NOT_REJECTED.has(reason) || status < 400) return;
     const { rejections } = series;
     const key = rejections.has(reason) || rejections.size < MAX_REASONS ? reason : "other";
     if (!rejections.has(key)) rejections.set(key, { serial: ++this.#newestSerial, count: 0 });

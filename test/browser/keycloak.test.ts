@@ -97,7 +97,9 @@ async function startCluster({ certificate, key }) {
     environment,
   };
   const sink = { line: (line) => (output += `${line}\n`) };
-  cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: 240_000 }, sink, true);
+  cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: 240_000 }, sink, {
+    verbose: true,
+  });
   await cluster.live;
   addresses = cluster.session.pods.map((pod) => pod.spec.address);
 }

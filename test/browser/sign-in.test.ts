@@ -64,7 +64,9 @@ test.before(async () => {
   const environment = { ...process.env, NODE_EXTRA_CA_CERTS: join(manifests, "ca.crt") };
   const options = { manifests, pods: 2, controllers: 1, apiPort: 6443, httpPort: 8080, keep: false, environment };
   const sink = { line: (line) => (output += `${line}\n`) };
-  cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: 180_000 }, sink, true);
+  cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4"), startupTimeoutMs: 180_000 }, sink, {
+    verbose: true,
+  });
   await cluster.live;
   balancer = await startBalancer([HOST], addresses(), {
     origin: provider.issuer,

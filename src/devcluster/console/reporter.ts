@@ -19,11 +19,16 @@ export interface ConsoleReporterOptions {
   readonly now: () => number;
   /** Also prints the output of every container. */
   readonly verbose: boolean;
+  /** Also prints HAProxy's access log. */
+  readonly accessLog?: boolean;
   /** Adds manifest file positions to a message. */
   readonly addLocations?: (message: string) => string;
 }
 
 const KEPT_LINES = 20;
+
+/** A request in JSON, or a connection that failed before its first request, which starts with the client's address. */
+const ACCESS_LINE = /^(\{|\S+:\d+ \[)/;
 
 const BIND_HINT =
   '\n  hint: all pods share this machine; give each its own address with bind "${HAPTIC_BIND_ADDRESS-*}:PORT"';
@@ -101,6 +106,8 @@ export class ConsoleReporter implements DevListener {
     const tail = this.#tails.get(source) ?? [];
     this.#tails.set(source, [...tail, line].slice(-KEPT_LINES));
     if (this.#options.verbose) this.#options.sink.line(`${source}: ${line}`, { type: "output", source });
+    else if (this.#options.accessLog === true && source.endsWith("/haproxy") && ACCESS_LINE.test(line))
+      this.#options.sink.line(`${source}: ${line}`, { type: "access", source, request: parse(line) });
     if (this.#muted) return;
     const entry = parse(line);
     if (entry !== undefined && source.startsWith("controller")) this.#handleControllerLog(source, entry);

@@ -5,7 +5,7 @@ import { decodeStep, isImplicitRoute } from "../../common/route-format.ts";
 import { hasStepTrait, stepDescription } from "../route-maps/step-descriptions.ts";
 
 export interface Cause {
-  /** A stable identifier. It equals the access log's `reason`, if the request has one. */
+  /** A stable identifier. It is the access log's `reason`, or a kind of it, if the request has one. */
   readonly reason: string;
   readonly message: string;
   readonly fix: string;
@@ -70,6 +70,11 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
     "A block list of the cluster rejects the client's address, user agent or referrer.",
     "Change the request, or the block lists in extraContext.nginxIngress.",
   ],
+  invalid_backend: ["The rule's backend cannot be used, or its object was rejected.", SEE_EVENTS],
+  misdirected: [
+    "The TLS connection was opened for another listener than the one that has this host.",
+    "Use the same name in the URL and in the Host header.",
+  ],
   no_endpoints: ["The backend has no ready endpoint.", "Check the Service's selector and the readiness of its pods."],
 };
 
@@ -77,7 +82,7 @@ function describeReason(reason: string): Wording {
   const description = stepDescription(reason);
   if (description !== undefined)
     return [`The step ${reason} answers. ${description}.`, "Change the request, or the step's source below."];
-  return [`HAProxy answers with the reason ${reason}.`, 'See "Why a request failed" in docs/concepts/route-model.md.'];
+  return [`HAProxy answers with the reason ${reason}.`, "See docs/guides/access-log.md."];
 }
 
 function withoutResponse({ log }: Observation, { tls, hostname }: Probe): Cause | undefined {
@@ -124,18 +129,23 @@ export function findCause(
   if (status === undefined) return withoutResponse(observed, probe);
   if (location !== undefined && status < 400)
     return {
-      reason: log.reason ?? "redirect",
+      reason:
+        log.route_flags?.includes(",https-redirect,") && log.scheme === "http"
+          ? "redirect"
+          : (log.reason ?? "redirect"),
       message: `HAProxy redirects to ${location}.`,
       fix: "Explain that URL next.",
       location,
     };
-  if (log.reason !== undefined) return cause(log.reason, BY_REASON[log.reason] ?? describeReason(log.reason));
+  if (log.reason === "no_route") return withoutRoute(observed, hasRules);
+  if (log.reason !== undefined && log.reason !== "invalid_path")
+    return cause(log.reason, BY_REASON[log.reason] ?? describeReason(log.reason));
   if (status === 400 && log.path === undefined)
     return cause("invalid_request", ["The request is malformed.", "Correct the URL."]);
   const hasRule = log.route_id !== undefined && !isImplicitRoute(log.path_match ?? "");
   if (status === 404 && log.path !== undefined && !hasRule) return withoutRoute(observed, hasRules);
   if ([log.backend, log.backend_name].some((name) => name === "service_unavailable" || name === "internal_error"))
-    return cause("invalid_backend", ["The rule's backend cannot be used, or its object was rejected.", SEE_EVENTS]);
+    return cause("invalid_backend", BY_REASON["invalid_backend"]!);
   // Some backends forward to the real one through an internal frontend. They answer 502 instead of 503 if that one
   // closes the connection.
   if ((status === 502 || status === 503) && backend?.endpoints.every(({ state }) => state !== "ready"))

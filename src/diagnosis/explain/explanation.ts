@@ -185,7 +185,8 @@ export async function explain(
       nameOf(each) === listenerOwner ||
       (mentions.includes(each) && each.metadata.annotations?.["haproxy-haptic.org/host-defaults"] === "true"),
   );
-  const isRedirected = observed.location !== undefined && log.scheme === "http" && log.reason === undefined;
+  const isRedirected =
+    observed.location !== undefined && log.scheme === "http" && (log.reason ?? "https_redirect") === "https_redirect";
   const ofFlags = isRedirected && observed.forwarded === undefined ? stepsOfFlags(log.route_flags ?? "") : [];
   const steps = [...ofFlags, ...listSteps(data, observed)];
   const policies = owner === undefined ? [] : findPolicies(objects, id!, owner, listenerOwner);

@@ -48,6 +48,7 @@ podSuite("route metrics", { extraContext: { telemetry: { enabled: true, port: PO
       ])
         assert.ok(text.includes(`\n${line}\n`), `${line} is missing in:\n${text}`);
       assert.not.match(text, "client");
+      assert.not.match(text, "no_route");
       await until("a later request is logged", () => pod.log().includes('"host": "closed.test"'));
       assert.not.match(pod.log(), '"host": "quiet.test"');
 

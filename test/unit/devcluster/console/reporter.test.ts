@@ -3,7 +3,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { ConsoleReporter } from "../../../../src/devcluster/console/reporter.ts";
 
-function site(): {
+function site(options = {}): {
   readonly reporter: ConsoleReporter;
   readonly told: string[];
   readonly logs: (entry: object) => void;
@@ -15,6 +15,7 @@ function site(): {
     sink: { line: (text) => told.push(text) },
     now: () => 0,
     verbose: false,
+    ...options,
   });
   return { reporter, told, logs: (entry) => reporter.output("controller", JSON.stringify(entry)) };
 }
@@ -67,6 +68,21 @@ test("haptic dev prints HAProxy's parse error, but omits generic lines such as '
   ])
     reporter.output("haproxy-1/haproxy", line);
   assert.equal(told, ["haproxy-1/haproxy: [ALERT]    (1) : config : parsing [haproxy.cfg:10]: unknown keyword"]);
+});
+
+test("haptic dev prints requests and failed connections only with --access-log, and no other output with them", () => {
+  const request = '{"path": "/", "status": 503, "termination": "SC"}';
+  const handshake = "127.0.0.1:41234 [02/Mar/2026:09:14:07.311] https/1: SSL handshake failure";
+  const print = (options) => {
+    const { reporter, told, logs } = site(options);
+    for (const line of [request, "[NOTICE]   (1) : Loading success.", handshake])
+      reporter.output("haproxy-1/haproxy", line);
+    reporter.output("haproxy-1/agent", '{"level":30,"msg":"Applied"}');
+    logs({ level: 30, event: "reconcile.completed" });
+    return told;
+  };
+  assert.equal(print({}), []);
+  assert.equal(print({ accessLog: true }), [`haproxy-1/haproxy: ${request}`, `haproxy-1/haproxy: ${handshake}`]);
 });
 
 test.run();

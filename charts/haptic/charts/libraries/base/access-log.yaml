@@ -1,4 +1,14 @@
 templateSnippets:
+  # The last condition of a rule that answers. It is always true, and names the cause in the access log. HAProxy reaches
+  # it only if the other conditions hold, so requests that pass pay nothing. docs/guides/access-log.md lists the names.
+  util-reason:
+    template: |
+      {%%
+        var Reason = func(name string) string {
+          return "{ str(" + name + "),set-var(txn.reason) -m found }"
+        }
+      %%}
+
   access-log-target:
     template: |
       {# The length fits the longest request, so that no JSON object is cut off. #}

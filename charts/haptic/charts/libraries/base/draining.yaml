@@ -4,6 +4,7 @@ templateSnippets:
   backends-900-reload-pending:
     template: |
       backend haptic-reload-pending from haptic-base
+          http-request set-var(txn.reason) str(reload_pending)
           http-request return status 503 default-errorfiles
 
   # A stopping HAProxy closes its internal listeners but keeps idle client connections, whose next request could then

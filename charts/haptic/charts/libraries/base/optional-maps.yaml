@@ -68,6 +68,7 @@ templateSnippets:
   frontend-filters-590-backend-maps:
     template: |
       {% import "util-optional-maps" for HasSnippets, MapPath %}
+      {% import "util-reason" for Reason %}
       {% import "util-refuse" for Refuse %}
       {%%
         lookup := func(name string) string { return "var(txn.backend_name),map_str(" + MapPath(name) + ")" }
@@ -80,14 +81,16 @@ templateSnippets:
       %%}
       {% if HasSnippets("map-body-size-*") %}
           http-request set-var(txn.body_size) {{ lookup("body-size") }}
-      {{ Refuse(413, "{ var(txn.body_size) -m int gt 0 } { req.hdr_val(content-length),sub(txn.body_size) gt 0 }") }}
+          {% exceeded := "{ var(txn.body_size) -m int gt 0 } { req.hdr_val(content-length),sub(txn.body_size) gt 0 }" %}
+      {{ Refuse(413, exceeded + " " + Reason("body_size")) }}
       {% end %}
       {% if HasSnippets("map-request-buffering-*") %}
           {% condition := "{ " + lookup("request-buffering") + " -m str on } { req.hdr(content-length) -m found }" %}
           http-request wait-for-body time {{ extraContext.timeouts.httpRequest }} if {{ condition }}
       {% end %}
       {% if HasSnippets("map-path-rewrite-*") %}
-      {{ Refuse(400, "{ var(txn.dot_segments) -m found } { " + lookup("path-rewrite") + " -m found }") }}
+          {% climbs := "{ var(txn.dot_segments) -m found } { " + lookup("path-rewrite") + " -m found }" %}
+      {{ Refuse(400, climbs + " " + Reason("dot_segment")) }}
       {% end %}
       {% for name, action := range actions %}
           {% if HasSnippets("map-" + name + "-*") %}

@@ -28,16 +28,18 @@ maps:
 templateSnippets:
   util-dot-segments:
     template: |
+      {% import "util-reason" for Reason %}
       {%%
         // For a proxy with rules that test or change the path. It would take /a/../b for a path below /a.
-        const RejectDotSegments = `http-request deny deny_status 400 if { path_reg -i '/%2e(/|$)' ` +
-          `'(/|\\|%2f|%5c)(\.|%2e){2}(/|\\|%2f|%5c|;|$)' }`
+        var RejectDotSegments = `http-request deny deny_status 400 if { path_reg -i '/%2e(/|$)' ` +
+          `'(/|\\|%2f|%5c)(\.|%2e){2}(/|\\|%2f|%5c|;|$)' } ` + Reason("dot_segment")
       %%}
 
   # Routes match the normal form of the path (RFC 3986, section 6.2.2), without repeated slashes and "." segments. The
   # backend gets the original, so signed URLs stay valid.
   frontend-normalize-path:
     template: |
+      {% import "util-reason" for Reason %}
       {%%
         // Escape every % that does not encode an unreserved character, decode once, and upper-case the other escapes.
         converters := `regsub('%(?!2[de]|3[0-9]|[46][1-9a-f]|[57][0-9a]|5f|7e)',%25,gi),url_dec`
@@ -52,8 +54,8 @@ templateSnippets:
           http-request set-var(txn.ambiguous_path) int(1) if { path_reg '[^!-$&-:<-\[\]-~]|/[./]|\.\.' }
           http-request set-var(txn.path) path unless path_is_unusual
           http-request set-var(txn.path) "path,{{ converters }}" if path_is_unusual
-          http-request return status 400 if !path_is_normal grpc
-          http-request deny deny_status 400 unless path_is_normal
+          http-request return status 400 if !path_is_normal grpc {{ Reason("invalid_path") }}
+          http-request deny deny_status 400 if !path_is_normal {{ Reason("invalid_path") }}
 
   # Encoded spaces and non-ASCII text have only one reading. route-ambiguity.lua checks all other unusual paths.
   frontend-check-path:

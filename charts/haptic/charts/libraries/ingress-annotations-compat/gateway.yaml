@@ -198,6 +198,7 @@ templateSnippets:
         if a.closed and serverOpts.mode == "tcp" {
           add("body", "tcp-request content reject")
         } else if a.closed {
+          add("body", "http-request set-var(txn.reason) str(invalid_backend)")
           add("body", "http-request deny deny_status 503")
         }
       -%%}

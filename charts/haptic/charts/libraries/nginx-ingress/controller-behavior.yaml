@@ -20,12 +20,15 @@ templateSnippets:
   frontend-routing-owner-010-nginx-health-check:
     template: |
       {% import "util-escape" for Quote %}
+      {% import "util-reason" for Reason %}
       {% if path := tostring(extraContext.nginxIngress.healthCheckPath); path != "" %}
+          {% reason := Reason("health_check") %}
           acl health_check path -- {{ Quote(path) }}
           acl on_gateway var(txn.matcher) -m str gateway
-          http-request return status 200 if health_check !on_gateway !{ var(txn.host_match) -m len gt 0 }
+          http-request return status 200 if health_check !on_gateway !{ var(txn.host_match) -m len gt 0 } {{ reason }}
           acl names_address var(txn.host) -m reg '^[0-9.]+$|:'
-          http-request return status 200 if health_check names_address !routed
+          http-request return status 200 if health_check names_address !routed {{ reason }}
           # A route for all hosts must not take the probes of the shared address.
-          http-request return status 200 if health_check names_address { var(txn.host_server) -m beg Gateway/ }
+          {% isShared := "{ var(txn.host_server) -m beg Gateway/ }" %}
+          http-request return status 200 if health_check names_address {{ isShared }} {{ reason }}
       {% end %}

@@ -73,6 +73,7 @@ templateSnippets:
   # This runs before rewrites and authentication, so the agent sees what the client sent.
   frontend-filters-190-spoa-inspect:
     template: |
+      {% import "util-reason" for Reason %}
       {% hub := extraContext.spoaHub %}
           filter spoe engine spoa-hub config {{ pathResolver.GetPath("spoe.conf", "file") }}
           acl waf_fail_open always_false
@@ -113,8 +114,9 @@ templateSnippets:
           http-request set-var(txn.waf) str(error) if { var(txn.spoa.error) -m int gt 0 }
           http-request set-var(txn.waf) str(deny) if waf_selected {{ strip(hub.denyIf) }}
       {{- on_own_lines(render_glob "frontend-spoe-filters-*") }}
-          http-request deny deny_status 403 if { var(txn.waf) -m str deny } !waf_detect
-          http-request deny deny_status 503 if { var(txn.waf) -m str error } !waf_detect !waf_fail_open
+          http-request deny deny_status 403 if { var(txn.waf) -m str deny } !waf_detect {{ Reason("waf_denied") }}
+          {% failsClosed := "{ var(txn.waf) -m str error } !waf_detect !waf_fail_open" %}
+          http-request deny deny_status 503 if {{ failsClosed }} {{ Reason("waf_unavailable") }}
 
   # Waits for the body until it ends or fills the buffer. txn.waf_body_limit is how much of it fits the message, and
   # txn.waf_body tells whether that is all of it. A message must fit one frame, and a frame must fit one buffer.

@@ -57,6 +57,7 @@ templateSnippets:
       {% import "util-bind" for Bind %}
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-quic-bind" for QuicBind %}
+      {% import "util-reason" for Reason %}
       {% port := toint(extraContext.ports.https) %}
       {% ssl := strip(render "ssl-bind-options") %}
       {% acceptsUntrusted := extraContext.verifyClientsAfterHandshake %}
@@ -87,7 +88,7 @@ templateSnippets:
       {% if acceptsUntrusted %}
           # The handshake accepts an untrusted certificate, so that a route can answer it with its error page.
           acl checks_certificate var(txn.path_match),field(4,:) -m sub ,client-certificate,
-          http-request reject if { ssl_c_verify gt 0 } !checks_certificate
+          http-request reject if { ssl_c_verify gt 0 } !checks_certificate {{ Reason("client_certificate") }}
       {% end %}
       {{ render "frontend-dispatch" }}
 

@@ -9,11 +9,13 @@ templateSnippets:
   frontend-filters-100-https-redirect:
     template: |
       {% import "util-acme" for AcmeChallengePath %}
+      {% import "util-reason" for Reason %}
       {% port := trimSuffix(":" + tostring(extraContext.publicPorts.https), ":443") %}
       {% redirect := "location https://%[var(txn.host)]" + port + "%[pathq] code " + extraContext.sslRedirect.code %}
           acl redirects var(txn.route_flags) -m sub ,https-redirect,
           acl secure var(txn.scheme) -m str https
-          http-request redirect {{ redirect }} if redirects !secure !{ var(txn.path) -m beg {{ AcmeChallengePath }} }
+          {% isChallenge := "{ var(txn.path) -m beg " + AcmeChallengePath + " }" %}
+          http-request redirect {{ redirect }} if redirects !secure !{{ isChallenge }} {{ Reason("https_redirect") }}
 
   # A route with the flag hsts takes its value from the map. Without an entry it sends no header.
   frontend-filters-110-hsts:

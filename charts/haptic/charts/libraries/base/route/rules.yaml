@@ -103,6 +103,7 @@ templateSnippets:
           acl native var(txn.native) -m found
           acl has_status var(txn.route_state) -m beg 2 3 4 5
           http-request set-var(txn.reason) str(address_denied) if native { var(txn.route_state) -m beg 403 }
+          http-request set-var(txn.reason,ifnotset) str(redirect) if native { var(txn.route_state) -m beg 3 }
           http-request use-service lua.route_reply if { var(txn.reply_body) -m found } has_status
       {% for status in ErrorStatuses %}
           http-request return status {{ status }} default-errorfiles if { var(txn.route_state) -m beg {{ status }} }

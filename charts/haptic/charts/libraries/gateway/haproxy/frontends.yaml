@@ -7,6 +7,7 @@ templateSnippets:
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-optional-maps" for MapPath %}
       {% import "util-quic-bind" for QuicBind %}
+      {% import "util-reason" for Reason %}
       {% import "util-route-phases" for ClientKey %}
       {%%
         // The listener has changed to TLS, and its bind waits for the reload.
@@ -77,7 +78,7 @@ templateSnippets:
           acl has_unchecked_cas var(txn.unchecked_client_cas) -m found
           acl has_loaded_cas var(sess.client_cas),strcmp(txn.unchecked_client_cas) eq 0
           http-request lua.check_client_cas if has_unchecked_cas !has_loaded_cas
-          http-request deny deny_status 503 if has_unchecked_cas !has_loaded_cas
+          http-request deny deny_status 503 if has_unchecked_cas !has_loaded_cas {{ Reason("reload_pending") }}
       {%- end %}
 
       {# Sets txn.path_match for the listener in txn.gateway_listener_id. #}
@@ -125,6 +126,7 @@ templateSnippets:
     template: |
       {% import "util-gateway-frontends" %}
       {% import "util-optional-maps" for MapPath %}
+      {% import "util-reason" for Reason %}
       {% if binds := incremental_values("routes", "gateway-binds/http"); binds %}
 
       frontend gateway-http from haptic-frontend
@@ -137,13 +139,14 @@ templateSnippets:
       {{ render "frontend-request" }}
       {{ SelectListener("http-request") }}
           http-request set-var(txn.listener_port) var(txn.gateway_listener),field(2,:)
-          http-request deny deny_status 503 if {{ AwaitsTLS }}
+          http-request deny deny_status 503 if {{ AwaitsTLS }} {{ Reason("reload_pending") }}
       {{ CheckClientCAs() }}
           # A connection that was opened for one listener must not carry requests for another.
       {{ LookUpHost("http-request", "txn.gateway_sni_listener", "ssl_fc_sni,lower", "sess.gateway_port", "") }}
           acl has_listener var(txn.gateway_listener) -m found
           acl same_listener var(txn.gateway_sni_listener),field(1,:),strcmp(txn.gateway_listener_id) eq 0
-          http-request return status 421 if { var(txn.gateway_sni_listener) -m found } has_listener !same_listener
+          {% isMisdirected := "{ var(txn.gateway_sni_listener) -m found } has_listener !same_listener" %}
+          http-request return status 421 if {{ isMisdirected }} {{ Reason("misdirected") }}
           http-request set-var(txn.matcher) str(gateway)
       {{ MatchRoute("") }}
       {{ render "frontend-dispatch" }}
