@@ -30,7 +30,7 @@ function parseGateway(flag: string, text: string): Partial<Reference> & Pick<Ref
 export const command = defineCommand({
   description:
     "Convert Ingresses to a Gateway, HTTPRoutes and HAProxyRoutePolicies, and compare both forms in a private HAProxy. " +
-    "The objects go to standard output, and the report to standard error.",
+    "The objects go to standard output, and the report with the next steps to standard error.",
   flags: {
     ...ingressInputFlags,
     class: { value: "name", multiple: true, help: "Convert only this ingress class; '' selects objects without one" },
@@ -38,7 +38,17 @@ export const command = defineCommand({
       value: "name",
       default: "haptic",
       parse: parseGateway,
-      help: "The new Gateway, as NAME or NAMESPACE/NAME",
+      help: "The Gateway to create or add to, as NAME or NAMESPACE/NAME",
+    },
+    address: {
+      value: "kind",
+      choices: ["shared", "own"],
+      help: "Whether a new Gateway shares the address of the Ingresses (default: shared, if the release allows it)",
+    },
+    listeners: {
+      value: "place",
+      choices: ["sets", "gateway"],
+      help: "Put HTTPS listeners in ListenerSets beside their Secrets, or in the Gateway (default: sets, if the cluster has them)",
     },
     values: {
       value: "file",
@@ -64,12 +74,13 @@ export const command = defineCommand({
     if (flags.recursive && file.length === 0) throw new UsageError("-R needs -f");
     const rules = loadRules();
     const given = values.length === 0 ? undefined : readSettings(values);
-    const { input, members } =
+    const source =
       file.length > 0
         ? readFiles(file, rules, namespace, flags.recursive)
         : await withCluster(flags, ({ kube }) =>
             readCluster(kube, rules, namespace, given === undefined && flags["crd-name"]),
           );
+    const { input, members } = source;
     const settings =
       given ??
       (members.length + library.length > 0
@@ -77,18 +88,18 @@ export const command = defineCommand({
         : await suggestSettings(input, rules, { classes, namespace }));
     const haproxy = await findHaproxy(flags.haproxy, { needsLua: true });
     const installation = await Installation.open({
-      input,
+      ...source,
+      gateway: flags.gateway,
+      address: flags.address,
+      listeners: flags.listeners,
       isFromFiles: file.length > 0,
-      members,
       settings,
       classes,
       namespace: namespace ?? "default",
       haproxy,
     });
-    const [first, second] = new Set(installation.ingresses.map(({ metadata }) => metadata.namespace));
     const conversion = await convert({
       installation,
-      gateway: { namespace: second === undefined ? first! : installation.namespace, ...flags.gateway },
       foreign: foreignPattern(rules),
       allowDifferences: flags["allow-differences"],
       binary: haproxy.path,

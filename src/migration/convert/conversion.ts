@@ -1,13 +1,16 @@
 /** Converts Ingresses, and keeps only the results that a comparison with them confirms. */
 import { listWarnings, nameOf } from "../../diagnosis/explain/index.ts";
 import { Comparison } from "./compare.ts";
-import { type Candidate, Converter, IRRELEVANT, type Output } from "./converter.ts";
+import { allHostsOf, type Candidate, Converter, IRRELEVANT, type Output } from "./converter.ts";
+import type { IngressState } from "./move/hosts.ts";
+import { planSteps } from "./move/procedure.ts";
 import { probesOf } from "./probes.ts";
 import { Proxy, type ProxyOptions } from "./proxy.ts";
-import type { Conversion, Reference } from "./types.ts";
+import { hostsOf, isRoot } from "./rules.ts";
+import { specOf } from "./stand-ins.ts";
+import type { Conversion } from "./types.ts";
 
 export interface ConversionOptions extends ProxyOptions {
-  readonly gateway: Reference;
   /** Matches the annotations of controllers that no library reads. */
   readonly foreign: RegExp;
   /** Keeps an Ingress whose routes differ, unless they lack a guard. */
@@ -26,7 +29,8 @@ async function checkRound(
   checked: Checked,
   options: ConversionOptions,
 ): Promise<boolean> {
-  const { installation, gateway, allowDifferences, onProgress } = options;
+  const { installation, allowDifferences, onProgress } = options;
+  const { target } = installation;
   // Routes for wildcards also serve other candidates' hosts.
   const shared = [...output.byCandidate].filter(([{ routes }]) =>
     routes.some((route) => converter.wildcards.includes(route)),
@@ -43,8 +47,11 @@ async function checkRound(
   if (pending.length === 0) return true;
 
   const rendered = await installation.renderInstead(output.objects);
-  const warnings = Map.groupBy(listWarnings(rendered, new Set(output.objects.map(nameOf))), ({ object }) => object);
-  const proxy = await Proxy.start(rendered, options, `${gateway.namespace}/${gateway.name}`);
+  const warnings = Map.groupBy(
+    listWarnings(rendered, new Set([...output.byCandidate.values()].flat().map(nameOf))),
+    ({ object }) => object,
+  );
+  const proxy = await Proxy.start(rendered, options, `${target.namespace}/${target.name}`);
   let isStable = true;
   try {
     for (const [index, candidate] of pending.entries()) {
@@ -61,7 +68,15 @@ async function checkRound(
       onProgress?.(index + 1, pending.length);
       const { differences, reasons } = candidate;
       if (problems.length + differences.length === 0) continue;
-      if (candidate.style === "standard") {
+      if (candidate.existingRoutes.length > 0) {
+        const isServed =
+          problems.length === 0 && !differences.some((each) => each.isExposed || each.field === "status");
+        if (allowDifferences && isServed) continue;
+        reasons.push(
+          `The Gateway already has ${nameOf(candidate.existingRoutes[0]!)} for its host, and answers differently. ` +
+            "Correct the host's routes by hand. If they get no requests yet, delete them and convert again.",
+        );
+      } else if (candidate.style === "standard") {
         candidate.style = "annotations";
         checked.delete(candidate);
       } else if (problems.length > 0)
@@ -78,7 +93,9 @@ async function checkRound(
   return isStable;
 }
 
-function generalNotes({ installation }: ConversionOptions, { objects, usesDefaultCertificate }: Output): string[] {
+function generalNotes({ installation }: ConversionOptions, output: Output): string[] {
+  const { objects, usesDefaultCertificate, gateway } = output;
+  const { target, existing, isFromFiles } = installation;
   const { namespace, name } = installation.context.defaultCertificate;
   const text = JSON.stringify(objects);
   return [
@@ -86,29 +103,62 @@ function generalNotes({ installation }: ConversionOptions, { objects, usesDefaul
       !installation.hasDefaultCertificate &&
       `The listener https needs the default certificate ${namespace}/${name}, which is not in the input. Correct its name if necessary.`,
     objects.some(({ kind }) => kind === "ListenerSet") &&
-      "A Gateway takes 64 listeners, so the certificates are in ListenerSets, which need Gateway API 1.5.",
+      isFromFiles &&
+      "ListenerSets need Gateway API 1.5. With an older version, pass --listeners gateway.",
+    objects.length > 0 &&
+      existing.gateway !== undefined &&
+      `The Gateway ${target.namespace}/${target.name} exists, and the routes are added to it.`,
+    objects.length > 0 &&
+      existing.gateway === undefined &&
+      isFromFiles &&
+      "The input has no such Gateway. If an earlier run created it, pass that run's output with -f too.",
+    ...gateway.labelSelectors.map((each) => `${each} selects namespaces by label. Give the new ones that label.`),
+    ...output.notes,
     /"hostnames":\[[^\]]*"\*\./.test(text) &&
       "A route's wildcard also matches hosts with several labels, such as a.b.example.com.",
   ].filter((note) => note !== false);
+}
+
+function statesOf({ candidates }: Converter, { installation }: ConversionOptions): IngressState[] {
+  return [
+    ...candidates.map((each): IngressState => ({
+      ingress: each.ingress,
+      hosts: allHostsOf(each),
+      completeHosts: each.routes.filter(isRoot).flatMap(hostsOf),
+      state: each.reasons.length === 0 ? "converted" : "unconverted",
+    })),
+    ...installation.skipped.map((ingress): IngressState => {
+      const { rules = [{}] } = specOf(ingress);
+      const complete = rules.filter(({ http }) =>
+        http?.paths?.some(({ path, pathType }) => path === "/" && pathType !== "Exact"),
+      );
+      const [hosts, completeHosts] = [rules, complete].map((some) => some.map(({ host = "" }) => host));
+      return { ingress, hosts: hosts!, completeHosts: completeHosts!, state: "skipped" };
+    }),
+  ];
 }
 
 /** Throws InputError or ConfigError. */
 export async function convert(options: ConversionOptions): Promise<Conversion> {
   const { installation } = options;
   const rendered = await installation.renderIngresses();
-  const converter = new Converter(installation, rendered, options.gateway, options.foreign);
+  const converter = new Converter(installation, rendered, options.foreign);
   const checked: Checked = new Map();
   const ingresses = await Proxy.start(rendered, options);
   let output: Output;
   try {
     const comparison = new Comparison(ingresses);
-    do output = converter.build();
+    do output = converter.build(options.allowDifferences);
     while (!(await checkRound(converter, output, comparison, checked, options)));
   } finally {
     await ingresses.close();
   }
+  const { target, existing, knowsCertificates } = installation;
+  const { objects } = output;
+  const move = planSteps({ target, existing, knowsCertificates, objects, ingresses: statesOf(converter, options) });
   return {
-    objects: output.objects,
+    objects,
+    steps: move.steps,
     ingresses: converter.candidates.map(({ ingress: { metadata }, reasons, differences, notes }) => {
       const converted = reasons.length === 0;
       return {
@@ -121,6 +171,6 @@ export async function convert(options: ConversionOptions): Promise<Conversion> {
       };
     }),
     requests: output.byCandidate.keys().reduce((sum, each) => sum + (checked.get(each)?.requests ?? 0), 0),
-    notes: generalNotes(options, output),
+    notes: [...generalNotes(options, output), ...move.notes],
   };
 }

@@ -3,14 +3,17 @@ import { joinBlocks } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { listWarnings, nameOf } from "../../diagnosis/explain/index.ts";
 import { classOf } from "../check/input.ts";
-import { covers, GatewayBuilder, intersects } from "./gateway.ts";
+import { gatewaySpecOf, isRoute } from "./existing.ts";
+import { covers, GatewayBuilder, intersects, MAX_PARENT_REFS } from "./gateway.ts";
 import type { Installation, Rendered } from "./installation.ts";
 import { checkPath, matchesOf, type PathMatch } from "./matches.ts";
+import { isCertificateAnnotation } from "./move/certificates.ts";
+import { chooseDNSTarget, isDNSAnnotation, routeAnnotationsOf } from "./move/dns.ts";
 import { isWeighted } from "./probes.ts";
 import { mergeDrafts, Names, SharedPolicies, toObjects } from "./routes.ts";
 import { type Draft, hostsOf, isRoot, redirectingHosts, redirectsToHTTPS, RuleConverter } from "./rules.ts";
 import { idOf, specOf } from "./stand-ins.ts";
-import type { Difference, HostCertificate, IngressRoute, Inventory, Reference, Style } from "./types.ts";
+import type { Difference, HostCertificate, IngressRoute, Inventory, Style } from "./types.ts";
 import { Unconvertible } from "./types.ts";
 
 export interface Candidate {
@@ -18,6 +21,8 @@ export interface Candidate {
   /** The paths that it wins. */
   readonly routes: readonly IngressRoute[];
   readonly hosts: readonly string[];
+  /** The Gateway's routes for these hosts. If there are any, they are compared, and no others are printed. */
+  readonly existingRoutes: readonly KubeObject[];
   style: Style;
   /** Empty while it can be converted. */
   readonly reasons: string[];
@@ -30,6 +35,8 @@ export interface Output {
   readonly byCandidate: ReadonlyMap<Candidate, readonly KubeObject[]>;
   readonly gateway: GatewayBuilder;
   readonly usesDefaultCertificate: boolean;
+  /** The changes of DNS records that `allowDifferences` accepted. */
+  readonly notes: readonly string[];
 }
 
 /** Events that say nothing about the conversion. */
@@ -55,18 +62,17 @@ export class Converter {
   /** The routes that choose between a canary and their own Service at random. */
   readonly weighted: readonly IngressRoute[];
   readonly #installation: Installation;
-  readonly #gateway: Reference;
   readonly #certificates: readonly HostCertificate[];
   readonly #rules: RuleConverter;
   readonly #byHost: ReadonlyMap<string, readonly IngressRoute[]>;
   readonly #matches: ReadonlyMap<IngressRoute, PathMatch>;
 
   /** `foreign` matches the annotations of controllers that no library reads. */
-  constructor(installation: Installation, rendered: Rendered, gateway: Reference, foreign: RegExp) {
+  constructor(installation: Installation, rendered: Rendered, foreign: RegExp) {
     const file = [...rendered.result.plan.files.values()].find(({ path }) => path.endsWith("/conversion.json"))!;
     const { routes, certificates, unread } = JSON.parse(Buffer.from(joinBlocks(file.blocks)).toString()) as Inventory;
     const winners = winnersOf(routes);
-    [this.#installation, this.#gateway, this.#certificates] = [installation, gateway, certificates];
+    [this.#installation, this.#certificates] = [installation, certificates];
     this.#byHost = Map.groupBy(winners, ({ host }) => host);
     this.#rules = new RuleConverter(installation, this.#byHost);
     this.#matches = new Map(this.#byHost.values().flatMap((same) => matchesOf(same)));
@@ -102,20 +108,24 @@ export class Converter {
         ingress,
         routes: own,
         hosts,
+        existingRoutes: installation.existing.routesFor(hosts),
         style: "standard",
         reasons,
         differences: [],
-        notes: [...events, ...keys.map(noteOnUnread)],
+        notes: [...events, ...keys.filter((key) => !isCarriedOver(key, own)).map(noteOnUnread)],
       };
     });
   }
 
   /** Builds the objects for all candidates without a reason against it, and adds the reasons that it finds. */
-  build(): Output {
-    const drafts = new Map(this.candidates.map((each) => [each, each.reasons.length > 0 ? [] : this.#draftsOf(each)]));
+  build(allowDifferences: boolean): Output {
+    const isNew = ({ reasons, existingRoutes }: Candidate): boolean => reasons.length + existingRoutes.length === 0;
+    const drafts = new Map(this.candidates.map((each) => [each, isNew(each) ? this.#draftsOf(each) : []]));
     this.#excludeNeighbors();
-    const included = this.candidates.filter(({ reasons }) => reasons.length === 0);
-    const { gatewayClass, publicPorts, defaultCertificate } = this.#installation.context;
+    const included = this.candidates.filter(isNew);
+    const { target, existing, context } = this.#installation;
+    const { publicPorts, defaultCertificate } = context;
+    const dns = chooseDNSTarget(included, existing);
     const certificates = this.#certificatesOf(included);
     const lacksCertificate = (host: string): boolean => !certificates.some((each) => covers(each.host, host));
     const needsDefault = included.some(({ ingress, routes }) =>
@@ -128,8 +138,9 @@ export class Converter {
       this.#installation.hasDefaultCertificate && included.some((each) => allHostsOf(each).some(lacksCertificate));
     const usesDefaultCertificate = needsDefault || mayUseDefault;
     const gateway = new GatewayBuilder({
-      gateway: this.#gateway,
-      className: gatewayClass.name,
+      target,
+      existing,
+      annotations: dns.annotations,
       ports: publicPorts,
       certificates,
       completeHosts: new Set(included.flatMap(({ routes }) => routes.filter(isRoot).flatMap(hostsOf))),
@@ -137,17 +148,29 @@ export class Converter {
         ? { namespace: defaultCertificate.namespace, name: defaultCertificate.name }
         : undefined,
     });
-    const names = new Names(this.#installation.ingresses.map(idOf));
-    const shared = new SharedPolicies(this.#gateway.name, names);
+    const names = new Names(this.#installation.ingresses.map(idOf), existing.keys);
+    const shared = new SharedPolicies(target.name, names);
     const byCandidate = new Map(
-      included.map((each) => [each, toObjects(each.ingress, drafts.get(each)!, names, shared, gateway)]),
+      included.map((each) => [
+        each,
+        toObjects(each.ingress, drafts.get(each)!, names, shared, gateway).map((object) => withDNS(object, each)),
+      ]),
     );
+
+    const advice = "Convert it in a later run with another --gateway, or pass --allow-differences.";
+    for (const { member, problem } of allowDifferences ? [] : dns.problems) member.reasons.push(`${problem} ${advice}`);
+    rejectMisfits(byCandidate, gateway);
+    if (!included.every(isNew)) return this.build(allowDifferences);
+
     const routes = [...new Set([...byCandidate.values()].flat())];
+    for (const each of this.candidates)
+      if (each.reasons.length === 0 && each.existingRoutes.length > 0) byCandidate.set(each, [...each.existingRoutes]);
     return {
       objects: routes.length === 0 ? [] : [...gateway.build(), ...routes],
       byCandidate,
       gateway,
       usesDefaultCertificate,
+      notes: [...new Set(dns.problems.map(({ problem }) => problem))],
     };
   }
 
@@ -196,14 +219,45 @@ export class Converter {
         if (!used.has(host) && main?.names.some((name) => [host, host.replace(/^[^.]+/, "*")].includes(name)))
           used.set(host, { ...main, host });
     }
-    return [...used.values()].sort((a, b) => (a.host < b.host ? -1 : 1));
+    const owners = Map.groupBy(
+      included.flatMap((each) => (specOf(each.ingress).tls ?? []).map(({ secretName }) => ({ each, secretName }))),
+      ({ each, secretName }) => `${each.ingress.metadata.namespace}/${secretName}`,
+    );
+    const ownerOf = ({ host, secrets: [secret] }: HostCertificate): string | undefined =>
+      owners.get(`${secret!.namespace}/${secret!.name}`)?.find(({ each }) => allHostsOf(each).includes(host))?.each
+        .ingress.metadata.name;
+    return [...used.values()]
+      .map((each) => ({ ...each, owner: ownerOf(each) }))
+      .sort((a, b) => (a.host < b.host ? -1 : 1));
   }
 }
 
-const allHostsOf = ({ hosts, routes }: Candidate): string[] => [...hosts, ...routes.flatMap(redirectingHosts)];
+export const allHostsOf = ({ hosts, routes }: Candidate): string[] => [...hosts, ...routes.flatMap(redirectingHosts)];
 
-function noteOnUnread(key: string): string {
-  if (!/^cert-manager\.io\/(cluster-)?issuer$|^kubernetes\.io\/tls-acme$/.test(key))
-    return `${key}: it was not copied. Add it to the routes if a tool needs it.`;
-  return `${key}: deleting the Ingress deletes its Certificate. Create a Certificate for the Secret first, or renewals stop.`;
+const isCarriedOver = (key: string, routes: readonly IngressRoute[]): boolean =>
+  isCertificateAnnotation(key) || (isDNSAnnotation(key) && routes.length > 0);
+
+const noteOnUnread = (key: string): string => `${key}: it was not copied. Add it to the routes if a tool needs it.`;
+
+function withDNS(object: KubeObject, { ingress }: Candidate): KubeObject {
+  const added = routeAnnotationsOf(ingress);
+  if (!isRoute(object) || Object.keys(added).length === 0) return object;
+  return { ...object, metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...added } } };
+}
+
+/** Adds a reason to the candidates whose objects the Gateway cannot take. */
+function rejectMisfits(byCandidate: Output["byCandidate"], gateway: GatewayBuilder): void {
+  const hidden = gateway.findHiddenRoutes();
+  for (const [candidate, objects] of byCandidate) {
+    const found = hidden.find(({ listener }) => allHostsOf(candidate).some((host) => intersects(listener, host)));
+    if (found !== undefined)
+      candidate.reasons.push(
+        `A listener for ${found.listener} would take ${found.host} from ${nameOf(found.route)}. ` +
+          `Give ${found.host} a listener of its own first.`,
+      );
+    if (objects.some((each) => (gatewaySpecOf(each).parentRefs?.length ?? 0) > MAX_PARENT_REFS))
+      candidate.reasons.push(
+        `Its route would need more than ${MAX_PARENT_REFS} parents. Give the hosts below it a rule for /, or pass --listeners gateway.`,
+      );
+  }
 }

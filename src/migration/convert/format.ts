@@ -1,6 +1,6 @@
 /** The output of `haptic convert`. */
 import { formatYaml } from "../../manifest/index.ts";
-import type { Conversion, Difference, IngressResult } from "./types.ts";
+import type { Conversion, Difference, IngressResult, MoveStep } from "./types.ts";
 
 const MAX_DIFFERENCES = 5;
 
@@ -23,7 +23,12 @@ function formatIngress({ namespace, name, reasons, differences, notes }: Ingress
   return lines.length === 0 ? [] : [`  Ingress ${namespace}/${name}`, ...lines.map((line) => `    ${line}`)];
 }
 
-export function formatReport({ ingresses, requests, notes }: Conversion): string {
+const formatStep = ({ text, commands }: MoveStep, index: number): string[] => [
+  `  ${index + 1}. ${text}`,
+  ...commands.map((command) => `       ${command}`),
+];
+
+export function formatReport({ ingresses, requests, notes, steps }: Conversion): string {
   const [converted, others] = [ingresses.filter((each) => each.converted), ingresses.filter((each) => !each.converted)];
   const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines, ""];
@@ -32,6 +37,7 @@ export function formatReport({ ingresses, requests, notes }: Conversion): string
   return [
     ...section("CONVERTED, with notes", converted.flatMap(formatIngress)),
     ...section("NOT CONVERTED", others.flatMap(formatIngress)),
+    ...section("NEXT STEPS, with the objects in gateway.yaml", steps.flatMap(formatStep)),
     ...notes,
     `Converted ${converted.length} of ${ingresses.length} Ingresses.${requests === 0 ? "" : ` ${requests} requests to both forms showed ${result}.`}`,
   ].join("\n");

@@ -6,6 +6,7 @@ import type { KubeObject } from "../../stores/index.ts";
 import { listLibraries } from "../../input/cluster.ts";
 import { asLoaded, fromCluster, fromFiles } from "../check/input.ts";
 import type { Input, Rules } from "../check/types.ts";
+import { GATEWAY_API, GROUP } from "./existing.ts";
 import { isMember } from "./installation.ts";
 import { idOf } from "./stand-ins.ts";
 
@@ -13,7 +14,33 @@ export interface Source {
   readonly input: Input;
   /** A HAProxyTemplateConfig and its libraries, or nothing. */
   readonly members: readonly LoadedObject[];
+  /** Gateway API's and cert-manager's objects, and the Ingresses of namespaces that were not selected. */
+  readonly existing: readonly KubeObject[];
+  /** The kinds of which `existing` has all objects. */
+  readonly listed: ReadonlySet<string>;
+  /** The kinds that the cluster does not serve. */
+  readonly absent: ReadonlySet<string>;
 }
+
+/** The API version and resource of each kind that the new objects must fit in with. */
+const EXISTING_KINDS = {
+  Gateway: [GATEWAY_API, "gateways"],
+  ListenerSet: [GATEWAY_API, "listenersets"],
+  HTTPRoute: [GATEWAY_API, "httproutes"],
+  GRPCRoute: [GATEWAY_API, "grpcroutes"],
+  TLSRoute: [GATEWAY_API, "tlsroutes"],
+  BackendTLSPolicy: [GATEWAY_API, "backendtlspolicies"],
+  ReferenceGrant: [`${GROUP}/v1beta1`, "referencegrants"],
+  HAProxyRoutePolicy: [API_VERSION, "haproxyroutepolicies"],
+  Certificate: ["cert-manager.io/v1", "certificates"],
+  Issuer: ["cert-manager.io/v1", "issuers"],
+  ClusterIssuer: ["cert-manager.io/v1", "clusterissuers"],
+} as const;
+
+const isExistingKind = ({ apiVersion, kind }: KubeObject): boolean =>
+  Object.entries(EXISTING_KINDS).some(
+    ([name, [version]]) => name === kind && version.split("/")[0] === apiVersion.split("/")[0],
+  );
 
 export function readFiles(
   paths: readonly string[],
@@ -22,7 +49,11 @@ export function readFiles(
   recursive = false,
 ): Source {
   const files = loadRepository(paths, recursive);
-  return { input: fromFiles(files, rules, namespace), members: files.objects.filter(isMember) };
+  const existing = files.objects
+    .map(({ object }) => ({ ...object, metadata: { namespace: namespace ?? "default", ...object.metadata } }))
+    .filter(isExistingKind);
+  const [input, members] = [fromFiles(files, rules, namespace), files.objects.filter(isMember)];
+  return { input, members, existing, listed: new Set(), absent: new Set() };
 }
 
 /** `wanted` is `NAME` or `NAMESPACE/NAME`. Without it, the cluster must have at most one configuration. */
@@ -49,7 +80,57 @@ async function readConfiguration(kube: KubeClient, wanted: string | undefined): 
   return [...found.map(withKind(CONFIG_KIND)), ...libraries.map(withKind(LIBRARY_KIND))];
 }
 
-/** With `configuration` false, only the Ingresses and what they refer to are read. */
+/** Resolves with the status if the kind is not served, or may not be listed. */
+function tryListing(
+  kube: KubeClient,
+  kind: string,
+  target: { apiVersion: string; resource: string; namespace?: string },
+  options = {},
+): Promise<KubeObject[] | 403 | 404> {
+  return kube.list(target, options).then(
+    ({ items }) => items.map((item) => ({ ...item, apiVersion: target.apiVersion, kind })),
+    (error: unknown) => {
+      if (error instanceof KubeError && (error.status === 403 || error.status === 404)) return error.status;
+      throw error;
+    },
+  );
+}
+
+/** Reads all namespaces, because a Gateway and its hosts are shared. */
+async function readExisting(kube: KubeClient, namespace: string | undefined) {
+  const kinds = {
+    ...EXISTING_KINDS,
+    ...(namespace !== undefined && { Ingress: ["networking.k8s.io/v1", "ingresses"] as const }),
+  };
+  const [existing, forbidden]: [KubeObject[], string[]] = [[], []];
+  const [listed, absent] = [new Set<string>(), new Set<string>()];
+  for (const [kind, [apiVersion, resource]] of Object.entries(kinds)) {
+    let found = await tryListing(kube, kind, { apiVersion, resource });
+    if (found === 403) forbidden.push(resource);
+    else (found === 404 ? absent : listed).add(kind);
+    if (found === 403 && namespace !== undefined)
+      found = await tryListing(kube, kind, { apiVersion, resource, namespace });
+    if (typeof found !== "number")
+      existing.push(...found.filter(({ metadata }) => kind !== "Ingress" || metadata.namespace !== namespace));
+  }
+  const note = `Listing ${forbidden.join(", ")} in all namespaces is forbidden, so the result may not fit the existing ones.`;
+  return { existing, listed, absent, notes: forbidden.length === 0 ? [] : [note] };
+}
+
+/** With one namespace selected, the default certificate is in another. */
+async function readReleaseCertificates(
+  kube: KubeClient,
+  [config]: readonly KubeObject[],
+  selected: string | undefined,
+) {
+  const namespace = config?.metadata.namespace;
+  if (selected === undefined || namespace === undefined || namespace === selected) return [];
+  const target = { apiVersion: "v1", resource: "secrets", namespace };
+  const found = await tryListing(kube, "Secret", target, { fieldSelector: "type=kubernetes.io/tls" });
+  return typeof found === "number" ? [] : found;
+}
+
+/** With `configuration` false, the release's configuration is not read. */
 export async function readCluster(
   kube: KubeClient,
   rules: Rules,
@@ -57,8 +138,15 @@ export async function readCluster(
   configuration: string | undefined | false,
 ): Promise<Source> {
   const members = configuration === false ? [] : await readConfiguration(kube, configuration);
+  const input = await fromCluster(kube, rules, namespace);
+  const { notes, ...others } = await readExisting(kube, namespace);
+  const loaded = (objects: KubeObject[]): LoadedObject[] => objects.map((each) => asLoaded(each, "the cluster"));
+  const certificates = loaded(await readReleaseCertificates(kube, members, namespace));
+  // The note on one namespace says that other Ingresses may share its hosts, but those were read after all.
+  const own = others.listed.has("Ingress") ? input.notes.filter((note) => !note.startsWith("Only ")) : input.notes;
   return {
-    input: await fromCluster(kube, rules, namespace),
-    members: members.map((each) => asLoaded(each, "the cluster")),
+    input: { ...input, objects: [...input.objects, ...certificates], notes: [...own, ...notes] },
+    members: loaded(members),
+    ...others,
   };
 }

@@ -20,19 +20,20 @@ import { type Loaded, loadObjects } from "../../input/loading.ts";
 import { allWatches, loadStores } from "../../input/resources.ts";
 import { classOf, nothingFound } from "../check/input.ts";
 import { asLoaded } from "../check/input.ts";
-import type { Input } from "../check/types.ts";
 import type { Settings } from "../check/values.ts";
 import { InputError } from "../../input/input-error.ts";
 import { ofTemplate } from "../../input/problems.ts";
+import { Existing, gatewaySpecOf, isSolver, objectKey } from "./existing.ts";
+import type { Source } from "./input.ts";
+import { assumeLabelsMatch } from "./namespaces.ts";
 import { clusterObjects, endpointSlices, idOf, missingCertificates, missingServices } from "./stand-ins.ts";
+import { chooseTarget, type Target, type TargetFlags } from "./target.ts";
 import type { ConversionContext } from "./types.ts";
 
-export interface InstallationOptions {
-  readonly input: Input;
+export interface InstallationOptions extends Source, TargetFlags {
   /** Files may lack objects that the cluster has. */
   readonly isFromFiles: boolean;
-  /** A HAProxyTemplateConfig and its libraries. Without one, `settings` configures the bundled libraries. */
-  readonly members: readonly LoadedObject[];
+  /** Configures the bundled libraries if there are no `members`. */
   readonly settings: Settings;
   readonly classes: readonly string[];
   /** For objects without a namespace. */
@@ -46,10 +47,45 @@ const generated = (object: KubeObject): LoadedObject => asLoaded(object, "haptic
 
 export const isMember = ({ object }: LoadedObject): boolean => [CONFIG_KIND, LIBRARY_KIND].includes(object.kind);
 
+interface ClassValues {
+  readonly ingressClass?: { readonly name?: string };
+  readonly gatewayClass?: { readonly name?: string };
+  readonly sharedAddress?: { readonly className?: string; readonly namespaces?: readonly string[] };
+}
+
+/** What the chart derives from the Helm values for its GatewayClasses. */
+function classSettings({ values = {} }: Settings): Settings {
+  const { ingressClass, gatewayClass, sharedAddress } = values as ClassValues;
+  const name = gatewayClass?.name || ingressClass?.name;
+  const namespaces = sharedAddress?.namespaces ?? [];
+  const className = sharedAddress?.className || (name && `${name}-shared`);
+  const isShared = namespaces.length > 0;
+  return {
+    libraries: isShared ? ["shared-address"] : [],
+    extraContext: {
+      ...(name && { gatewayClass: { name } }),
+      ...(isShared && { sharedAddress: { namespaces, ...(className && { className }) } }),
+    },
+  };
+}
+
+/** A Secret of an existing listener may be missing from the input, like that of an Ingress. */
+function asTLSUsers({ metadata, ...parent }: KubeObject): KubeObject[] {
+  return (gatewaySpecOf({ ...parent, metadata }).listeners ?? []).flatMap(({ hostname, tls }) =>
+    (tls?.certificateRefs ?? []).map(({ name, namespace = metadata.namespace! }) => ({
+      ...parent,
+      metadata: { name, namespace },
+      spec: { tls: [{ secretName: name, hosts: hostname === undefined ? [] : [hostname] }] },
+    })),
+  );
+}
+
 function loadConfiguration({ members, settings, namespace }: InstallationOptions): Loaded {
   const overlay = parseYaml(readFileSync(packagePath("charts/haptic/files/migrate-convert.yaml"), "utf8"))[0] as object;
   const own = members.find(({ object }) => object.kind === CONFIG_KIND) ?? generated(EMPTY_CONFIG);
+  const classes = classSettings(settings);
   const spec = mergeAll([
+    { templatingSettings: { extraContext: classes.extraContext } },
     { templatingSettings: { extraContext: settings.extraContext } },
     own.object.spec ?? {},
     overlay,
@@ -59,7 +95,7 @@ function loadConfiguration({ members, settings, namespace }: InstallationOptions
   const config = { ...own, object: { ...own.object, spec }, locate: (field: string) => own.locate(field) };
   const objects = [...members.filter((member) => member !== own), config];
   const loaded = loadObjects({ objects, problems: [], notes: [] }, "the input", {
-    bundled: settings.libraries,
+    bundled: [...new Set([...settings.libraries, ...classes.libraries])],
     namespace,
   });
   const missing = ["ingresses", "gateways", "routePolicies"].filter((alias) => !loaded.spec.watchedResources?.[alias]);
@@ -88,8 +124,11 @@ function selectIngresses(
 export class Installation {
   readonly context: ConversionContext & JsonMap;
   readonly ingresses: readonly KubeObject[];
-  /** The configuration's namespace. */
-  readonly namespace: string;
+  /** The Ingresses of other classes and namespaces. */
+  readonly skipped: readonly KubeObject[];
+  readonly target: Target;
+  readonly existing: Existing;
+  readonly knowsCertificates: boolean;
   readonly hasDefaultCertificate: boolean;
   readonly isFromFiles: boolean;
   readonly #options: InstallationOptions;
@@ -114,12 +153,28 @@ export class Installation {
       return { ...each, object: { ...each.object, metadata }, locate: (field) => each.locate(field) };
     });
     const ofKind = (...kinds: string[]): LoadedObject[] => objects.filter(({ object }) => kinds.includes(object.kind));
-    this.#sources = selectIngresses(ofKind("Ingress"), options.classes, options.input.notes);
+    const ingresses = ofKind("Ingress").filter(({ object }) => !isSolver(object));
+    this.#sources = selectIngresses(ingresses, options.classes, options.input.notes);
     this.#others = ofKind("Service", "Secret", "ConfigMap");
     this.#loaded = loadConfiguration(options);
     this.context = this.#loaded.spec.templatingSettings!.extraContext as ConversionContext & JsonMap;
     this.ingresses = this.#sources.map(({ object }) => object);
-    this.namespace = this.#loaded.config.metadata.namespace ?? "default";
+    const selected = new Set(this.ingresses);
+    this.skipped = [...ingresses.map(({ object }) => object), ...options.existing].filter(
+      (each) => each.kind === "Ingress" && !selected.has(each) && !isSolver(each),
+    );
+    this.target = chooseTarget(options, {
+      context: this.context,
+      ingresses: this.ingresses,
+      existing: options.existing,
+      releaseNamespace: this.#loaded.config.metadata.namespace ?? "default",
+      lacksListenerSets: options.absent.has("ListenerSet") && !options.absent.has("Gateway"),
+    });
+    this.existing = new Existing(
+      [...options.existing, ...ofKind("ConfigMap").map(({ object }) => object)],
+      this.target,
+    );
+    this.knowsCertificates = options.listed.has("Certificate") || options.absent.has("Certificate");
     const { namespace, name } = this.context.defaultCertificate;
     this.hasDefaultCertificate = ofKind("Secret").some(({ object }) => idOf(object) === `${namespace}/${name}`);
   }
@@ -129,7 +184,9 @@ export class Installation {
     const missingDefault = this.hasDefaultCertificate ? undefined : this.context.defaultCertificate;
     const add = (objects: readonly KubeObject[]): number => this.#others.push(...objects.map(generated));
     add(missingServices(this.ingresses, input));
-    add(await missingCertificates(this.ingresses, input, missingDefault));
+    const present = new Set(this.#others.map(({ object }) => objectKey(object)));
+    const users = [...this.ingresses, ...this.existing.parents.flatMap(asTLSUsers)];
+    add((await missingCertificates(users, input, missingDefault)).filter((each) => !present.has(objectKey(each))));
     add(endpointSlices(this.#others.map(({ object }) => object).filter(({ kind }) => kind === "Service")));
     this.#byId = new Map(this.#others.map(({ object }) => [`${object.kind} ${idOf(object)}`, object]));
     this.#program = await compile(this.#loaded);
@@ -151,13 +208,16 @@ export class Installation {
     return this.#render(this.#sources);
   }
 
-  /** Renders these objects in place of the Ingresses. */
+  /** Renders these objects and the existing ones in place of the Ingresses. */
   renderInstead(objects: readonly KubeObject[]): Promise<Rendered> {
-    // An API server serves a ReferenceGrant in each of its versions.
-    const grants = allWatches(this.#loaded.spec).find(({ target }) => target.resource === "referencegrants")!;
-    const asWatched = (object: KubeObject): KubeObject =>
-      object.kind === "ReferenceGrant" ? { ...object, apiVersion: grants.target.apiVersion } : object;
-    return this.#render(objects.map((object) => generated(asWatched(object))));
+    // An API server serves an object in each of its versions.
+    const watches = allWatches(this.#loaded.spec);
+    const asWatched = (object: KubeObject): KubeObject => {
+      const watch = watches.find(({ target }) => target.resource === `${object.kind.toLowerCase()}s`);
+      return { ...object, apiVersion: watch?.target.apiVersion ?? object.apiVersion };
+    };
+    const all = new Map([...this.existing.served, ...objects].map((each) => [objectKey(each), each]));
+    return this.#render([...all.values()].map((each) => generated(asWatched(assumeLabelsMatch(each)))));
   }
 
   async #render(objects: readonly LoadedObject[]): Promise<Rendered> {

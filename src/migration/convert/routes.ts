@@ -59,10 +59,11 @@ export function mergeDrafts(drafts: readonly Draft[]): Draft[] {
 /** Hands out names that are unique for a kind in a namespace. An Ingress keeps its own name for its first object. */
 export class Names {
   readonly #ingresses: ReadonlySet<string>;
-  readonly #used = new Set<string>();
+  readonly #used: Set<string>;
 
-  /** `ingresses` has `NAMESPACE/NAME` of each. */
-  constructor(ingresses: Iterable<string>) {
+  /** `ingresses` has `NAMESPACE/NAME` of each, and `existing` has `KIND NAMESPACE/NAME`. */
+  constructor(ingresses: Iterable<string>, existing: Iterable<string>) {
+    this.#used = new Set(existing);
     this.#ingresses = new Set(ingresses);
   }
 

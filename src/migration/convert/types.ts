@@ -17,7 +17,13 @@ export interface IngressSpec {
   readonly tls?: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[];
   readonly rules?: readonly {
     readonly host?: string;
-    readonly http?: { readonly paths?: readonly { readonly backend?: IngressBackend }[] };
+    readonly http?: {
+      readonly paths?: readonly {
+        readonly path?: string;
+        readonly pathType?: string;
+        readonly backend?: IngressBackend;
+      }[];
+    };
   }[];
 }
 
@@ -67,6 +73,8 @@ export interface HostCertificate {
   readonly secrets: readonly Reference[];
   /** The DNS names in the certificates. */
   readonly names: readonly string[];
+  /** The name of a converted Ingress in the Secrets' namespace that uses them. */
+  readonly owner?: string | undefined;
 }
 
 export interface Inventory {
@@ -87,6 +95,7 @@ export interface ConversionContext {
   readonly annotationTypes: Readonly<Record<string, { readonly separator?: string }>>;
   readonly defaultCertificate: Reference;
   readonly gatewayClass: { readonly name: string; readonly controllerName: string };
+  readonly sharedAddress?: { readonly className: string; readonly namespaces: readonly string[] };
   readonly ingressController: string;
   readonly sslRedirect: { readonly code: number };
   readonly publicPorts: { readonly http: number; readonly https: number };
@@ -125,8 +134,17 @@ export interface IngressResult extends Reference {
   readonly notes: readonly string[];
 }
 
+/** One thing to do when the hosts move. */
+export interface MoveStep {
+  readonly name: string;
+  readonly text: string;
+  /** For a POSIX shell. */
+  readonly commands: readonly string[];
+}
+
 export interface Conversion {
   readonly objects: readonly KubeObject[];
+  readonly steps: readonly MoveStep[];
   readonly ingresses: readonly IngressResult[];
   /** How many requests were compared for the converted Ingresses. */
   readonly requests: number;

@@ -50,8 +50,11 @@ async function createRequest(host: string) {
   return { csr: Buffer.from(request.rawData).toString("base64url"), key };
 }
 
-/** Starts a Pebble that resolves every host to this loopback address, and fetches challenges from this port. */
-export async function startIssuer(address: string, httpPort: number) {
+/**
+ * Starts a Pebble that resolves every host to this loopback address, and fetches challenges from this port.
+ * Solver pods listen on `podAddress`.
+ */
+export async function startIssuer(address: string, httpPort: number, podAddress = "127.0.0.1") {
   if (!address.startsWith("127.")) throw new Error(`${address} is not a loopback address`);
   const block = await takeAddresses();
   const listenAddress = `${block.pod(0)}:14000`;
@@ -69,7 +72,10 @@ export async function startIssuer(address: string, httpPort: number) {
     async order(host: string, present: (challenge: Challenge) => Promise<unknown>) {
       const order = await post(directory.newOrder, { identifiers: [{ type: "dns", value: host }] });
       const { token, url } = (await post(order.authorizations[0])).challenges.find(({ type }) => type === "http-01");
-      const pod = await startBackend("solver", { handle: (_, response) => response.end(`${token}.${thumbprint}`) });
+      const pod = await startBackend("solver", {
+        address: podAddress,
+        handle: (_, response) => response.end(`${token}.${thumbprint}`),
+      });
       await present({ host, token, pod });
       await post(url, {});
       const authorization = await finished(order.authorizations[0]);
