@@ -58,6 +58,7 @@ needing(test, missingRealPlane() ?? missingGo)(
         ["many", "ListenerSet"],
       ]) {
         const flags = ["--kubeconfig", plane.kubeconfig, "--haproxy", testHaproxy("3.4"), "--class", name];
+        flags.push("--listeners", "gateway");
         const { code, out, err } = await folder.haptic(["convert", ...flags, "--gateway", `default/edge${name}`]);
         assert.equal(code, 0, err);
         assert.match(out, new RegExp(`^kind: ${kind}$`, "m"));

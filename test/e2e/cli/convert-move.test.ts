@@ -200,7 +200,12 @@ needing(test, network.missing ?? missingRealPlane() ?? missingGo ?? missingPebbl
     try {
       await install();
       await eventually("the Ingresses serve", async () => (assert.deepEqual(await wrongAnswers(), []), true), LIMIT_MS);
-      const [{ status }] = await listIngresses();
+      const isPublished = ({ status }) => status.loadBalancer.ingress?.[0].ip === PUBLISHED;
+      await eventually(
+        "the Ingresses have the address",
+        async () => (await listIngresses()).every(isPublished),
+        LIMIT_MS,
+      );
       traffic = startTraffic();
 
       const first = await convert("--namespace", "shop");
@@ -237,7 +242,6 @@ needing(test, network.missing ?? missingRealPlane() ?? missingGo ?? missingPebbl
         gateways.map((each) => [idOf(each), each.status.addresses.map(({ value }) => value)]),
         [["infra/haptic", [PUBLISHED]]],
       );
-      assert.deepEqual(status.loadBalancer.ingress, [{ ip: PUBLISHED }]);
       assert.deepEqual(
         (await listCertificates()).map(({ metadata, spec }) => [
           metadata.namespace,

@@ -1,0 +1,106 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { test } from "uvu";
+import { Renewals } from "../../../src/migration/convert/move/certificates.ts";
+import { kubectl } from "../../../src/migration/convert/move/commands.ts";
+import { routeAnnotationsOf } from "../../../src/migration/convert/move/dns.ts";
+import { HAND_OVER, planConsents, planMove } from "../../../src/migration/convert/move/hosts.ts";
+import { ingress } from "../../libraries/harness/objects.ts";
+
+const state = (id: string, host: string, { isComplete = true, state = "converted", spec = {} } = {}) => ({
+  ingress: ingress(id, {}, spec),
+  hosts: [host],
+  completeHosts: isComplete ? [host] : [],
+  state,
+});
+const namesOf = (objects) => objects.map(({ metadata }) => metadata.name);
+
+test("a host stays if an unconverted wildcard serves its other paths", () => {
+  const wildcard = state("wild", "*.a.test", { state: "unconverted" });
+  const { hosts, deleted } = planMove([
+    wildcard,
+    state("x", "x.a.test", { isComplete: false }),
+    state("y", "y.a.test"),
+  ]);
+  assert.deepEqual([hosts, namesOf(deleted)], [["y.a.test"], ["y"]]);
+});
+
+test("an Ingress is kept while an unconverted host relies on its paths or its certificate", () => {
+  const secured = { spec: { tls: [{ hosts: ["*.b.test"] }] } };
+  const { deleted } = planMove([
+    state("paths", "*.a.test"),
+    state("x", "x.a.test", { isComplete: false, state: "unconverted" }),
+    state("certificate", "www.b.test", secured),
+    state("y", "y.b.test", { state: "unconverted" }),
+    state("unused", "*.b.test"),
+  ]);
+  assert.deepEqual(namesOf(deleted), ["unused"]);
+});
+
+test("a namespace consents on its route, or on its Ingress if it has none, and earlier consents stay", () => {
+  const metadata = { namespace: "a", name: "route", annotations: { [HAND_OVER]: "old.test" } };
+  const route = { kind: "HTTPRoute", metadata, spec: { hostnames: ["old.test", "x.a.test"] } };
+  const consents = planConsents(["x.a.test"], [state("a/own", "x.a.test"), state("b/wild", "*.a.test")], [route]);
+  assert.deepEqual(
+    [...consents].map(([object, value]) => [object.metadata.name, value]),
+    [
+      ["route", "old.test,x.a.test"],
+      ["wild", "x.a.test"],
+    ],
+  );
+});
+
+const issued = (name: string, annotations = {}) =>
+  ingress(
+    name,
+    {},
+    { tls: [{ hosts: ["a.test"], secretName: "tls" }] },
+    { "cert-manager.io/cluster-issuer": "acme", ...annotations },
+  );
+const patchesOf = (steps) => steps.flatMap(({ commands }) => commands).map((each) => JSON.parse(each.split("'")[1]));
+
+test("a Secret keeps exactly one Certificate", () => {
+  const own = { kind: "Certificate", metadata: { namespace: "default", name: "own" }, spec: { secretName: "tls" } };
+  const ingresses = [issued("a"), issued("b")];
+  assert.deepEqual(patchesOf(new Renewals(ingresses, [], false).detach()), [{ metadata: { ownerReferences: null } }]);
+  assert.deepEqual(new Renewals(ingresses, [own], false).detach(), []);
+});
+
+test("a Certificate stops adding its challenges to an Ingress that is deleted", () => {
+  const renewals = new Renewals([issued("a", { "acme.cert-manager.io/http01-edit-in-place": "true" })], [], false);
+  assert.deepEqual(patchesOf(renewals.detach())[0].metadata.annotations, {
+    "acme.cert-manager.io/http01-override-ingress-name": null,
+  });
+});
+
+test("an issuer gets another solver only if its own would stop working", () => {
+  const needsSolver = (solver: object, isShared: boolean): boolean => {
+    const issuer = { kind: "ClusterIssuer", metadata: { name: "acme" }, spec: { acme: { solvers: [solver] } } };
+    const renewals = new Renewals([issued("a")], [issuer], false);
+    return renewals.switchSolvers(["a.test"], { namespace: "infra", name: "edge" }, isShared).length > 0;
+  };
+  const solvers = [{ dns01: {} }, { http01: { ingress: {} } }, { http01: { ingress: { name: "a" } } }];
+  assert.deepEqual(
+    solvers.map((solver) => [needsSolver(solver, true), needsSolver(solver, false)]),
+    [
+      [false, false],
+      [false, true],
+      [true, true],
+    ],
+  );
+});
+
+test("external-dns's choice of hostnames gets its name for routes", () => {
+  const source = ingress("a", {}, {}, { "external-dns.kubernetes.io/ingress-hostname-source": "annotation-only" });
+  assert.deepEqual(routeAnnotationsOf(source), {
+    "external-dns.kubernetes.io/gateway-hostname-source": "annotation-only",
+  });
+});
+
+test("a shell passes each word of a command on unchanged", () => {
+  const words = ["*.a.test", "it's", "$HOME", "a b;c"];
+  const script = `kubectl() { printf '%s\\n' "$@"; }; ${kubectl(undefined, ...words)}`;
+  assert.equal(execFileSync("sh", ["-c", script], { encoding: "utf8" }), `${words.join("\n")}\n`);
+});
+
+test.run();
