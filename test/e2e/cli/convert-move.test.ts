@@ -140,12 +140,12 @@ async function convert(...flags: string[]) {
 }
 
 /** Runs the printed commands. Those that create or delete are split up, with one object each. */
-async function follow({ objects, steps }, { act }: ReturnType<typeof startTraffic>, hosts: string[]): Promise<void> {
+async function follow({ objects, steps }, traffic: ReturnType<typeof startTraffic>, hosts: string[]): Promise<void> {
   for (const { name, commands } of steps) {
     if (name === "create")
       for (const object of shuffled(objects)) {
         folder.write({ "gateway.yaml": JSON.stringify(object) });
-        await act(`creating ${object.kind} ${idOf(object)}`, () => shell(commands[0]));
+        await traffic.act(`creating ${object.kind} ${idOf(object)}`, () => shell(commands[0]));
       }
     else if (name === "confirm")
       await eventually(
@@ -161,7 +161,7 @@ async function follow({ objects, steps }, { act }: ReturnType<typeof startTraffi
         const [, start, names] = /^(.* delete ingress) (.*)$/.exec(command) ?? [];
         return start === undefined ? [command] : names!.split(" ").map((each) => `${start} ${each}`);
       };
-      for (const command of shuffled(commands.flatMap(split))) await act(command, () => shell(command));
+      for (const command of shuffled(commands.flatMap(split))) await traffic.act(command, () => shell(command));
     }
     await runCertManager();
   }

@@ -58,7 +58,10 @@ async function assertAllServed(objects: readonly object[]): Promise<void> {
     for (const team of teams)
       for (const host of [`${team}.test`, `plain.${team}.test`]) {
         const { outcome, certificate } = await proxy.request({ host, tls: true, port: podPort(rendered, 443) });
-        assert.deepEqual([host, outcome, certificate], [host, `${team}/web`, /^plain/.test(host) ? "default" : host]);
+        assert.deepEqual(
+          [host, outcome, certificate],
+          [host, `${team}/web`, host.startsWith("plain") ? "default" : host],
+        );
         assert.equal((await proxy.request({ host, port: podPort(rendered, 80) })).outcome, `${team}/web`);
       }
   } finally {
