@@ -7,7 +7,6 @@ import { listLibraries } from "../../input/cluster.ts";
 import { asLoaded, fromCluster, fromFiles } from "../check/input.ts";
 import type { Input, Rules } from "../check/types.ts";
 import { GATEWAY_API, GROUP } from "./existing.ts";
-import { isMember } from "./installation.ts";
 import { idOf } from "./stand-ins.ts";
 
 export interface Source {
@@ -36,6 +35,8 @@ const EXISTING_KINDS = {
   Issuer: ["cert-manager.io/v1", "issuers"],
   ClusterIssuer: ["cert-manager.io/v1", "clusterissuers"],
 } as const;
+
+const isMember = ({ object }: LoadedObject): boolean => [CONFIG_KIND, LIBRARY_KIND].includes(object.kind);
 
 const isExistingKind = ({ apiVersion, kind }: KubeObject): boolean =>
   Object.entries(EXISTING_KINDS).some(

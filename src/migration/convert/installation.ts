@@ -6,7 +6,6 @@ import {
   CONFIG_KIND,
   EMPTY_CONFIG,
   type JsonMap,
-  LIBRARY_KIND,
   type LoadedObject,
   mergeAll,
   PODS_ALIAS,
@@ -44,8 +43,6 @@ export interface InstallationOptions extends Source, TargetFlags {
 export type Rendered = RenderOutcome & { readonly result: NonNullable<RenderOutcome["result"]> };
 
 const generated = (object: KubeObject): LoadedObject => asLoaded(object, "haptic convert");
-
-export const isMember = ({ object }: LoadedObject): boolean => [CONFIG_KIND, LIBRARY_KIND].includes(object.kind);
 
 interface ClassValues {
   readonly ingressClass?: { readonly name?: string };
