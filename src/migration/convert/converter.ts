@@ -247,13 +247,18 @@ function withDNS(object: KubeObject, { ingress }: Candidate): KubeObject {
 
 /** Adds a reason to the candidates whose objects the Gateway cannot take. */
 function rejectMisfits(byCandidate: Output["byCandidate"], gateway: GatewayBuilder): void {
-  const hidden = gateway.findHiddenRoutes();
+  const [hidden, otherCertificates] = [gateway.findHiddenRoutes(), gateway.findOtherCertificates()];
   for (const [candidate, objects] of byCandidate) {
     const found = hidden.find(({ listener }) => allHostsOf(candidate).some((host) => intersects(listener, host)));
     if (found !== undefined)
       candidate.reasons.push(
         `A listener for ${found.listener} would take ${found.host} from ${nameOf(found.route)}. ` +
           `Give ${found.host} a listener of its own first.`,
+      );
+    const other = otherCertificates.find(({ host }) => allHostsOf(candidate).some((each) => covers(host, each)));
+    if (other !== undefined)
+      candidate.reasons.push(
+        `${other.parent} already has a listener for ${other.host}, with another Secret. Remove it, or use the same Secret in both.`,
       );
     if (objects.some((each) => (gatewaySpecOf(each).parentRefs?.length ?? 0) > MAX_PARENT_REFS))
       candidate.reasons.push(

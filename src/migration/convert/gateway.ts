@@ -6,7 +6,15 @@ import { isDeepStrictEqual } from "node:util";
 import type { JsonMap } from "../../config/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { chunks } from "./chunks.ts";
-import { type Existing, GATEWAY_API, gatewaySpecOf, GROUP, hostnamesOf, type ListenerSpec } from "./existing.ts";
+import {
+  type Existing,
+  GATEWAY_API,
+  gatewaySpecOf,
+  GROUP,
+  hostnamesOf,
+  type ListenerSpec,
+  type ParentRef,
+} from "./existing.ts";
 import { allowNamespaces, EVERY_NAMESPACE, selectsByLabel } from "./namespaces.ts";
 import type { Target } from "./target.ts";
 import type { HostCertificate, Reference } from "./types.ts";
@@ -149,6 +157,18 @@ export class GatewayBuilder {
         return listener?.isNew && narrowest(old, host) ? { listener: listener.host, host, route } : [];
       }),
     );
+  }
+
+  /** The existing listeners that have none of the Secrets of their host's Ingresses. */
+  findOtherCertificates(): { host: string; parent: string }[] {
+    const existing = this.#listenersOn("HTTPS").filter(({ isNew }) => !isNew);
+    return this.#options.certificates.flatMap(({ host, secrets }) => {
+      const { spec, parent } = existing.find((each) => each.host === host) ?? {};
+      const isOwn = ({ name, namespace = parent!.namespace }: ParentRef): boolean =>
+        secrets.some((each) => each.name === name && each.namespace === namespace);
+      if (parent === undefined || spec!.tls?.certificateRefs?.some(isOwn)) return [];
+      return { host, parent: `${parent.kind} ${parent.namespace}/${parent.name}` };
+    });
   }
 
   /** Returns the `parentRefs` of a route, and allows its namespace on the listeners that it needs. */

@@ -15,7 +15,7 @@ import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts
 import { missingRealPlane, startRealPlane } from "../../cluster/kube/real-plane.ts";
 import { crdFiles } from "../../conformance/cluster.ts";
 import { startIssuer } from "../../libraries/acme/issuer.ts";
-import { solverIngress } from "../../libraries/acme/solvers.ts";
+import { solverIngress, solverRoute } from "../../libraries/acme/solvers.ts";
 import { secret, send } from "../../libraries/harness/index.ts";
 import { kubernetesFolder } from "../../parts/index.ts";
 import { missingPebble } from "../../parts/pebble.ts";
@@ -27,7 +27,15 @@ import { testSeed } from "../../support/tier.ts";
 import { CONFIG, webhookRegistration } from "../harness/configuration.ts";
 import { InProcessCluster, readObjects } from "../harness/in-process.ts";
 import { isolated } from "../harness/isolation.ts";
-import { ANSWERS, CERTIFICATE_CRD, certificatesOf, INGRESSES, NAMESPACES, references } from "./convert/live-site.ts";
+import {
+  ANSWERS,
+  CERT_MANAGER_CRDS,
+  CERT_MANAGER_OBJECTS,
+  certificatesOf,
+  INGRESSES,
+  NAMESPACES,
+  references,
+} from "./convert/live-site.ts";
 import { Folder } from "./harness.ts";
 
 const missingGo = spawnSync("go", ["version"]).error && "Go, which downloads the Gateway API CRDs, is not installed";
@@ -69,7 +77,7 @@ async function runCertManager(): Promise<void> {
 async function install(): Promise<void> {
   const collector = { KUBE_PARTS: "controller-manager", KUBE_CONTROLLERS: "garbagecollector" };
   await cluster.open(await startRealPlane(API, collector));
-  await cluster.define(...gatewayCRDs, CERTIFICATE_CRD);
+  await cluster.define(...gatewayCRDs, ...CERT_MANAGER_CRDS);
   const extraContext = { sharedAddress: { namespaces: ["infra"] }, statusAddresses: [PUBLISHED] };
   const metadata = { name: CONFIG.name, namespace: "default" };
   const own = { ...EMPTY_CONFIG, metadata, spec: { templatingSettings: { extraContext } } };
@@ -79,6 +87,7 @@ async function install(): Promise<void> {
     ...NAMESPACES.map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
     ...libraries.map(withoutTests),
     config,
+    ...CERT_MANAGER_OBJECTS,
     ...[...(await references(PODS)), ...INGRESSES].map(fresh),
   );
   await runCertManager();
@@ -167,30 +176,34 @@ async function follow({ objects, steps }, traffic: ReturnType<typeof startTraffi
   }
 }
 
-async function assertRenews(host: string, id: string): Promise<void> {
+/** Gets a certificate from Pebble, with the solver that the issuer has for the host. */
+async function renew(host: string, namespace: string) {
+  const [{ spec }] = await list("cert-manager.io/v1", "ClusterIssuer");
+  const { http01 } = spec.acme.solvers.find(({ selector }) => selector?.dnsNames.includes(host) ?? true);
   const issuer = await startIssuer(HAPROXY, 8080, PODS);
   try {
-    const identity = await issuer.order(host, async (challenge) => {
-      const [front, slice, solver] = solverIngress(challenge, id.split("/")[0]!).map(fresh);
-      await cluster.apply(front, slice, { ...solver, spec: { rules: solver.spec.rules } });
+    return await issuer.order(host, async (challenge) => {
+      const objects = http01.ingress
+        ? solverIngress(challenge, namespace)
+        : solverRoute(challenge, namespace, http01.gatewayHTTPRoute.parentRefs[0]);
+      await cluster.apply(
+        ...objects.map((each) => fresh({ ...each, spec: each.spec && { ...each.spec, ingressClassName: undefined } })),
+      );
       // cert-manager tries the challenge itself before it asks for validation.
       const path = `/.well-known/acme-challenge/${challenge.token}`;
       const isServed = async () => (await send(HAPROXY, { host, path })).body.startsWith(challenge.token);
       await eventually("the challenge is served", isServed, LIMIT_MS);
     });
-    await cluster.apply(fresh(secret(id, identity)));
-    const { fingerprint } = new X509Certificate(identity.certificate);
-    const checkServerIdentity = (_, peer) => (peer.fingerprint === fingerprint ? undefined : new Error("outdated"));
-    const tls = {
-      ca: identity.certificate,
-      allowPartialTrustChain: true,
-      rejectUnauthorized: true,
-      checkServerIdentity,
-    };
-    await eventually("the new certificate is served", () => send(HAPROXY, { host, tls }), LIMIT_MS);
   } finally {
     await issuer.stop();
   }
+}
+
+async function assertServed(host: string, { certificate }): Promise<void> {
+  const { fingerprint } = new X509Certificate(certificate);
+  const checkServerIdentity = (_, peer) => (peer.fingerprint === fingerprint ? undefined : new Error("outdated"));
+  const tls = { ca: certificate, allowPartialTrustChain: true, rejectUnauthorized: true, checkServerIdentity };
+  await eventually("the new certificate is served", () => send(HAPROXY, { host, tls }), LIMIT_MS);
 }
 
 needing(test, network.missing ?? missingRealPlane() ?? missingGo ?? missingPebble())(
@@ -248,9 +261,12 @@ needing(test, network.missing ?? missingRealPlane() ?? missingGo ?? missingPebbl
           spec.secretName,
           metadata.ownerReferences,
         ]),
-        ["blog/blog", "shop/shop", "shop/staff"].map((id) => [...id.split("/"), undefined]),
+        ["blog/blog", "infra/central", "shop/shop", "shop/staff"].map((id) => [...id.split("/"), undefined]),
       );
-      await assertRenews("staff.test", "shop/staff");
+      const renewed = await renew("staff.test", "shop");
+      await cluster.apply(fresh(secret("shop/staff", renewed)));
+      await assertServed("staff.test", renewed);
+      assert.ok(new X509Certificate((await renew("plain.test", "infra")).certificate).checkHost("plain.test"));
     } finally {
       await traffic?.stop();
       folder.remove();

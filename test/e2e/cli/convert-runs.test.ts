@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "uvu";
 import { podPort, withGatewayClass } from "../../libraries/gateway/objects.ts";
+import { httpsListenerSet } from "../../libraries/gateway/shared-objects.ts";
 import { ingress, issue, secret, startBackend, workload } from "../../libraries/harness/index.ts";
 import { serve } from "../../libraries/harness/proxy.ts";
 import { testHaproxy } from "../../support/parts.ts";
@@ -118,6 +119,13 @@ test("a wildcard certificate is refused if its listener would take a host from a
   const tls = [{ hosts: ["*.shop.test"], secretName: "wild" }];
   const result = await convert([ingress("blog/wild", { "*.shop.test/": "web" }, { tls }), ...first.objects]);
   assert.match(reasonsOf(result, "wild"), /would take plain\.shop\.test from HTTPRoute shop\/home/);
+  assert.deepEqual(result.objects, []);
+});
+
+test("routes are not attached to another namespace's listener for their host", async () => {
+  const taken = httpsListenerSet("blog/tls", "shop.test", { name: "edge", namespace: "default" });
+  const result = await convert([site("shop"), first.objects[0], taken]);
+  assert.match(reasonsOf(result, "home"), /ListenerSet blog\/tls already has a listener for shop\.test/);
   assert.deepEqual(result.objects, []);
 });
 

@@ -77,7 +77,7 @@ test("an issuer gets another solver only if its own would stop working", () => {
   const needsSolver = (solver: object, isShared: boolean): boolean => {
     const issuer = { kind: "ClusterIssuer", metadata: { name: "acme" }, spec: { acme: { solvers: [solver] } } };
     const renewals = new Renewals([issued("a")], [issuer], false);
-    return renewals.switchSolvers(["a.test"], { namespace: "infra", name: "edge" }, isShared).length > 0;
+    return renewals.switchSolvers(["a.test"], { namespace: "infra", name: "edge" }, () => isShared).length > 0;
   };
   const solvers = [{ dns01: {} }, { http01: { ingress: {} } }, { http01: { ingress: { name: "a" } } }];
   assert.deepEqual(

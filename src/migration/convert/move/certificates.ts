@@ -97,10 +97,14 @@ export class Renewals {
   }
 
   /**
-   * Gives issuers a solver on the Gateway for these hosts. An Ingress solver answers only on the address of the
-   * Ingresses, and one that edits a named Ingress stops working when that is deleted.
+   * Gives issuers a solver on the Gateway for these hosts, if their Ingress solver stops working. That answers only
+   * where `keepsIngressSolver` says so, and not at all if it edits a named Ingress.
    */
-  switchSolvers(hosts: readonly string[], gateway: Reference, isShared: boolean): MoveStep[] {
+  switchSolvers(
+    hosts: readonly string[],
+    gateway: Reference,
+    keepsIngressSolver: (namespace: string, host: string) => boolean,
+  ): MoveStep[] {
     const namesOf = (each: KubeObject): string[] =>
       certificateSpecOf(each).dnsNames?.filter((name) => hosts.includes(name) && !name.startsWith("*")) ?? [];
     const issuerOf = (each: KubeObject) => {
@@ -116,11 +120,14 @@ export class Renewals {
           each.kind === kind && metadata.name === name && (namespace === undefined || metadata.namespace === namespace),
       );
       const solvers = (issuer?.spec as { acme?: { solvers?: Solver[] } } | undefined)?.acme?.solvers ?? [];
-      const breaks = ({ http01 }: Solver): boolean =>
-        isShared ? http01?.ingress?.name !== undefined : http01?.ingress !== undefined;
-      if (group !== "cert-manager.io" || !(issuer === undefined ? !isShared : solvers.some(breaks))) return [];
+      const isNamed = solvers.some(({ http01 }) => http01?.ingress?.name !== undefined);
+      const dnsNames = same.flatMap((each) =>
+        namesOf(each).filter((host) => isNamed || !keepsIngressSolver(each.metadata.namespace!, host)),
+      );
+      const mayUseIngress = issuer === undefined || solvers.some(({ http01 }) => http01?.ingress);
+      if (group !== "cert-manager.io" || !mayUseIngress || dnsNames.length === 0) return [];
       const value = {
-        selector: { dnsNames: [...new Set(same.flatMap(namesOf))].sort() },
+        selector: { dnsNames: [...new Set(dnsNames)].sort() },
         http01: {
           gatewayHTTPRoute: { parentRefs: [{ kind: "Gateway", name: gateway.name, namespace: gateway.namespace }] },
         },

@@ -1,6 +1,6 @@
 /** The steps that move the converted hosts without an interruption, in their order. */
 import type { KubeObject } from "../../../stores/index.ts";
-import { type Existing, gatewaySpecOf, isRoute, objectKey } from "../existing.ts";
+import { type Existing, gatewaySpecOf, hostnamesOf, isRoute, objectKey } from "../existing.ts";
 import type { Target } from "../target.ts";
 import type { MoveStep } from "../types.ts";
 import { Renewals } from "./certificates.ts";
@@ -94,7 +94,15 @@ export function planSteps(situation: Situation): { steps: MoveStep[]; notes: rea
   const routes = [...objects.filter(isRoute), ...existing.routesFor(move.hosts)];
   const converted = ingresses.filter(({ state }) => state === "converted").map(({ ingress }) => ingress);
   const renewals = new Renewals(converted, existing.objects, knowsCertificates);
-  const solvers = renewals.switchSolvers(move.hosts, target, target.isShared);
+  // The shared address serves the challenges of a namespace that has a route for the host.
+  const routed = new Set(
+    routes.flatMap((each) => hostnamesOf(each).map((host) => `${each.metadata.namespace} ${host}`)),
+  );
+  const solvers = renewals.switchSolvers(
+    move.hosts,
+    target,
+    (namespace, host) => target.isShared && routed.has(`${namespace} ${host}`),
+  );
   const tryAddress: MoveStep = {
     name: "try",
     text: "Try the hosts on the Gateway's address, for example with curl --resolve.",

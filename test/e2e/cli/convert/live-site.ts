@@ -69,14 +69,14 @@ export async function references(address: string): Promise<object[]> {
   ];
 }
 
-export const CERTIFICATE_CRD = {
+const crd = (kind: string, scope: string, plural = `${kind.toLowerCase()}s`) => ({
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",
-  metadata: { name: "certificates.cert-manager.io" },
+  metadata: { name: `${plural}.cert-manager.io` },
   spec: {
     group: "cert-manager.io",
-    scope: "Namespaced",
-    names: { kind: "Certificate", plural: "certificates" },
+    scope,
+    names: { kind, plural },
     versions: [
       {
         name: "v1",
@@ -86,7 +86,24 @@ export const CERTIFICATE_CRD = {
       },
     ],
   },
-};
+});
+export const CERT_MANAGER_CRDS = [crd("Certificate", "Namespaced"), crd("ClusterIssuer", "Cluster")];
+
+/** The issuer, and a Certificate in a namespace that has no routes. */
+export const CERT_MANAGER_OBJECTS = [
+  {
+    apiVersion: "cert-manager.io/v1",
+    kind: "ClusterIssuer",
+    metadata: { name: "acme" },
+    spec: { acme: { solvers: [{ http01: { ingress: {} } }] } },
+  },
+  {
+    apiVersion: "cert-manager.io/v1",
+    kind: "Certificate",
+    metadata: { name: "central", namespace: "infra" },
+    spec: { secretName: "central", dnsNames: ["plain.test"], issuerRef: { kind: "ClusterIssuer", name: "acme" } },
+  },
+];
 
 /** What cert-manager creates for a stored Ingress, unless a Certificate of that name exists. */
 export function certificatesOf({ metadata: { name, namespace, uid, annotations }, spec }): object[] {
