@@ -80,7 +80,9 @@ test("the operator lists the fields, values and keys that a Gateway may set", as
 
 test("invalid parameters are reported with their location, and create no Service", async () => {
   for (const [content, message] of Object.entries({
-    "a: [": "not valid YAML",
+    "a: [": "not valid YAML: Flow",
+    "": "data.service is empty",
+    "# spec: {type: ClusterIP}": "data.service is empty",
     "[1]": "data.service must be a map",
     "type: ClusterIP": 'unsupported key "type"',
     "spec: 1": "spec must be a map",
@@ -94,6 +96,7 @@ test("invalid parameters are reported with their location, and create no Service
     "spec: {ipFamilies: [IPv4, IPv6]}": "need the spec.ipFamilyPolicy",
     "metadata: {annotations: {a: true}}": "metadata.annotations.a must be a string",
     "metadata: {annotations: {haproxy-haptic.org/ownership: partial}}": "reserved key",
+    "metadata: {labels: {gateway.networking.k8s.io/gateway-name: other}}": "reserved key",
     "metadata: {labels: {a: b c}}": "metadata.labels.a must be",
     "metadata: {labels: [a]}": "metadata.labels must be a map",
   })) {
@@ -101,6 +104,11 @@ test("invalid parameters are reported with their location, and create no Service
     assert.match(accepted(rendered).message, new RegExp(`ConfigMap platform/vpn.*${message}`), content);
     assert.equal([servicesOf(rendered), reasons(rendered, "Gateway default/edge")], [[], ["InvalidParameters"]]);
   }
+});
+
+test("parameters of {} change nothing", async () => {
+  const plain = serviceOf(await render(edgeWith({})), "edge");
+  assert.equal(settings(serviceOf(await render(own, parameters("own", "{}")), "edge")), settings(plain));
 });
 
 test("a class is accepted with an HAProxyTemplateConfig, but not with a foreign kind or a missing ConfigMap", async () => {
@@ -162,7 +170,9 @@ test("each field of a Gateway or ListenerSet that has no effect gets an Event", 
     edgeWith({
       defaultScope: "All",
       allowedListeners: { namespaces: { from: "Same" } },
-      infrastructure: { labels: { "haproxy-haptic.org/managed-by": "me" } },
+      infrastructure: {
+        labels: { "haproxy-haptic.org/managed-by": "me", "gateway.networking.k8s.io/gateway-name": "other" },
+      },
       tls: { frontend: { default: { validation }, perPort: [{ port: 444, tls: { validation } }] } },
     }),
     resource("ListenerSet", "more", {
@@ -176,6 +186,7 @@ test("each field of a Gateway or ListenerSet that has no effect gets an Event", 
   for (const expected of [
     "edge: spec.defaultScope",
     "edge: haproxy-haptic.org/managed-by in spec.infrastructure.labels",
+    "edge: gateway.networking.k8s.io/gateway-name in spec.infrastructure.labels",
     "edge: spec.tls.frontend.perPort for 444",
     "more: tls.certificateRefs of the listener pass",
     "more: tls.options (a.test/ciphers) of the listener mqtt",

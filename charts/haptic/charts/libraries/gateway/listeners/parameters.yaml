@@ -44,12 +44,17 @@ templateSnippets:
           return ""
         }
 
+        // HAPTIC sets these labels and annotations itself.
+        var IsReservedKey = func(key string) bool {
+          return regex_search(key, `^haproxy-haptic\.org/|^gateway\.networking\.k8s\.io/gateway-(class-)?name$`)
+        }
+
         var entriesError = func(path string, entries any, pattern string) string {
           if message := mapError(path, entries, nil); message != "" {
             return message
           }
           for key, value := range entries {
-            if not isText(key, qualifiedName) or hasPrefix(key, "haproxy-haptic.org/") {
+            if not isText(key, qualifiedName) or IsReservedKey(key) {
               return sprintf("%s has the invalid or reserved key %q", path, key)
             } else if not isNil(value) and not isText(value, pattern) {
               return path + "." + key + " must be a string that Kubernetes accepts there. Quote numbers and booleans"
@@ -91,7 +96,10 @@ templateSnippets:
           }
           service, err := parse_yaml(tostring(data.service))
           if err != nil {
-            return nil, "data.service is not valid YAML: " + tostring(err)
+            return nil, "data.service is not valid YAML: " + trimPrefix(tostring(err), "parse_yaml: ")
+          } else if isNil(service) {
+            // A failed substitution must not turn a private Service into a public one.
+            return nil, "data.service is empty. Write {} if it has no settings"
           } else if _, unencodable := marshalJSON(service); unencodable != nil {
             return nil, "data.service must be convertible to JSON"
           }

@@ -3,6 +3,7 @@ templateSnippets:
   util-gateway-ignored:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-gateway-parameters" for IsReservedKey -%}
       {%- import "util-gateway-service-settings" for SettingsOfService -%}
       {%%
         const balancerKeys = `(?i)load-?balancer|^service\.[\w.]*kubernetes\.io/|metallb|lb-?ipam|kube-vip|purelb`
@@ -44,7 +45,7 @@ templateSnippets:
           for field, applied := range map[string]any{"annotations": service.Annotations, "labels": service.Labels} {
             for key, value := range infrastructure[field] {
               yields := hasSuffix(key, "/load-balancer-source-ranges") and service.Spec["loadBalancerSourceRanges"]
-              if applied[key] != value or yields {
+              if applied[key] != value or yields or field == "labels" and IsReservedKey(key) {
                 const advice = "The key is reserved, or parameters or extraContext.gateway.service override it."
                 warn(gateway, key + " in spec.infrastructure." + field, advice)
               }
