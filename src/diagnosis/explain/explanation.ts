@@ -168,7 +168,7 @@ export async function explain(
   const active = new Set([rule?.object, listenerOwner, ...rules.map(({ object }) => object)]);
   const inactive = mentions
     .map(nameOf)
-    .filter((object) => !active.has(object))
+    .filter((object) => !active.has(object) && !object.startsWith("ListenerSet "))
     .map((object) => ({ object, reason: describeInactive(object, log.host_server) }));
 
   const name = data.podBackend(routeBackendOf(log) ?? "");

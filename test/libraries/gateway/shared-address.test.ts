@@ -48,6 +48,7 @@ const missingPolicy = {
   type: "ExtensionRef",
   extensionRef: { group: "haproxy-haptic.org", kind: "HAProxyRoutePolicy", name: "absent" },
 };
+const toHttps = { type: "RequestRedirect", requestRedirect: { scheme: "https", statusCode: 301 } };
 const names = ["kept.test", "moved.test", "uncertified.test", "plain.test", "fresh.test", "passed.test"];
 const [ofIngress, ofGateway] = [await issue(["ingress", ...names]), await issue(["gateway", ...names])];
 const ownListener = (name) => [secret(name, ofGateway), httpsListenerSet(name, hostOf(name))];
@@ -74,6 +75,12 @@ const objects = [
   [oldSite("orphan"), handingOver(newSite("orphan"))],
   sharedRoute("orphan-admin", "orphan.test", [rule("/admin", "new")], [{ kind: "ListenerSet", name: "absent" }]),
   [oldSite("split"), ingress("other/split", { "split.test/other": "old" }), handingOver(newSite("split"))],
+  [oldSite("awaited"), newSite("other/awaited"), handingOver(newSite("awaited"))],
+  [oldSite("joined"), sharedRoute("other/joined", "joined.test", [rule("/other", "new")])],
+  handingOver(newSite("joined")),
+  [oldSite("upgraded"), sharedRoute("infra/upgraded", "upgraded.test", [{ filters: [toHttps] }])],
+  [...ownListener("upgraded"), handingOver(newSite("upgraded", onOwnListener("upgraded")))],
+  [oldSite("detached"), handingOver(newSite("detached", [{ ...sharedParent, sectionName: "absent" }]))],
   handingOver(ingress("wild", { "*.wild.test/": "old" }), "free.wild.test"),
   [handingOver(newSite("other/a.wild")), newSite("other/free.wild")],
   [sharedRoute("apps", "*.apps.test", [rule({ method: "GET" }, "new")]), oldSite("a.apps")],
@@ -129,6 +136,19 @@ explainedSuite("the shared address", build, (test) => {
     assert.equal(reasons(rendered, "Ingress other/fresh"), ["HostReserved"]);
   });
 
+  test("a hand-over waits while another tenant's older route would win one of its matches", async (site) => {
+    await assertRoutes(site.proxy, {
+      "awaited.test/": "old",
+      "joined.test/": "new",
+      "joined.test/other": "other/new",
+      "upgraded.test/": 301,
+    });
+    assert.match(site.rendered.events.join(), "HTTPRoute/other/awaited has a match of HTTPRoute/default/awaited");
+  });
+
+  test("a hand-over of an unattached route points to its status", ({ rendered }) =>
+    assert.match(rendered.events.join(), 'lists "detached.test", but no listener on the shared address accepts'));
+
   test("a wildcard Ingress can release one of its hosts", ({ proxy }) =>
     assertRoutes(proxy, { "free.wild.test/": "other/new", "b.wild.test/": "old" }));
 
@@ -164,6 +184,7 @@ explainedSuite("the shared address", build, (test) => {
       const probe = parseRequest(url, { request: "GET", header: [], client: "192.0.2.1" });
       const listeners = findListeners(result, sandbox.config.binds, settings, { ...probe, gateway: "infra/shared" });
       const found = await explain(subject, sandbox, listeners, probe);
+      assert.not.match(found.lostRules.map((each) => each.object).join(), "ListenerSet");
       const { object, reason } = found.lostRules.find((each) => each.reason.includes("shared address"));
       return [found.listener.owner, found.rule.object, `${object}: ${reason}`];
     };

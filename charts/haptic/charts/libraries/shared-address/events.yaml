@@ -31,7 +31,10 @@ templateSnippets:
       {%%-
         hosts, listed := shared.SelectValues("routes", "shared-hosts/" + ObjectKey(item)), HandedOverHosts(item)
         for host in listed | reject(each => hosts contains each) {
-          const format = "%s lists %q, which is no host of this route on the shared address. List its hostnames."
+          format := "%s lists %q, which is no host of this route on the shared address. List its hostnames."
+          if toStringSlice(item.spec.hostnames) contains host {
+            format = "%s lists %q, but no listener on the shared address accepts the route for it. See its status."
+          }
           recordEvent(item, "HandOverPending", sprintf(format, HandOverAnnotation, abbreviate(host, 253)))
         }
         for _, host := range hosts {

@@ -35,6 +35,19 @@ templateSnippets:
           return toStringSlice(unique([]string{host, regexp(`^[^.]+`).ReplaceAll(host, "*")}))
         }
 
+        // A route from outside these namespaces that wins one of this route's matches, or "".
+        var findRival = func(key string, namespaces []any) string {
+          for _, rule := range shared.SelectValues("routes", "gateway-claims/" + key) {
+            for match in toSlice(rule.claims) | flat_map(claim => toStringSlice(claim)) {
+              winner, _ := shared.Select("routes", "gateway-matches", match)
+              if namespaces not contains split(tostring(winner), "/")[1] {
+                return tostring(winner)
+              }
+            }
+          }
+          return ""
+        }
+
         // What the routes of these namespaces lack to replace the Ingresses, or "".
         var findObstacle = func(host string, routes []any, namespaces []any, hasTLS bool) string {
           for _, fault := range shared.SelectValues("routes", "shared-faults/" + host) {
@@ -42,7 +55,15 @@ templateSnippets:
               return tostring(fault.key) + " or its listener is not fully programmed. See its status"
             }
           }
-          attached := routes | filter(each => namespaces contains each.namespace) | map_extract("listener")
+          own := routes | filter(each => namespaces contains each.namespace)
+          // New routes are younger than any that waited for the host. The Gateway's owner may have an HTTP redirect.
+          trusted := append([]any{split(tostring(routes[0].gateway), "/")[1]}, namespaces...)
+          for key in toStringSlice(unique(map_extract(own, "key"))) {
+            if rival := findRival(key, trusted); rival != "" {
+              return sprintf("the older %s has a match of %s. Remove it, or set reserveHosts", rival, key)
+            }
+          }
+          attached := map_extract(own, "listener")
           if host == "" or not hasTLS {
             listeners := []string{"HTTP", "HTTPS"} | map(mode => ListenerFor(routes[0].gateway, mode, host))
             if listeners | filter(each => attached contains each.id) {
