@@ -61,4 +61,17 @@ test("a CI job runs the README's first commands outside a container", () => {
     );
 });
 
+test("updates are proposed for packages, images and actions, and advisories are scanned on a schedule", () => {
+  const ecosystems = read(".github/dependabot.yml").updates.map((each) => each["package-ecosystem"]);
+  assert.deepEqual(ecosystems.toSorted(), ["docker", "github-actions", "npm"]);
+  const { on, jobs } = read(".github/workflows/advisories.yml");
+  assert.ok(on.schedule.length > 0);
+  assert.ok(jobs.packages.steps.some(({ run }) => run?.startsWith("npm audit")));
+});
+
+test("the devcontainer forwards traffic and the live page, but not the Kubernetes API", () => {
+  const { forwardPorts, otherPortsAttributes } = read(".devcontainer/devcontainer.json");
+  assert.deepEqual([forwardPorts, otherPortsAttributes.onAutoForward], [[8080, 8443, 6060], "ignore"]);
+});
+
 test.run();
