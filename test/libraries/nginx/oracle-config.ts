@@ -208,6 +208,9 @@ function locationBody(cluster, { ingress, a, path }, hasTls) {
   return [
     `set $namespace ${namespace}; set $ingress_name ${name}; set $service_name ${service.name};`,
     `set $service_port ${service.port.number ?? service.port.name};`,
+    `set $location_path ${quote((path.path ?? "/").replaceAll("$", "${literal_dollar}"))};`,
+    `set $proxy_upstream_name ${namespace}-${service.name}-$service_port; set $proxy_host $proxy_upstream_name;`,
+    'set $proxy_alternative_upstream_name "";',
     "set $pass_access_scheme $scheme; set $pass_port $server_port; set $best_http_host $http_host;",
     ...list(a["denylist-source-range"]).map((network) => `deny ${network};`),
     ...allowed.map((network) => `allow ${network};`),
@@ -295,6 +298,7 @@ export function nginxServers(objects, address, save) {
       hosts.set(host, [...(hosts.get(host) ?? []), ingress]);
   return [
     "port_in_redirect off; proxy_http_version 1.1; server_names_hash_max_size 65536; variables_hash_max_size 4096;",
+    'map $http_upgrade $connection_upgrade { default upgrade; "" ""; } geo $literal_dollar { default "$"; }',
     'map $http_x_request_id $req_id { default $http_x_request_id; "" $request_id; }',
     ...objects.filter(({ kind }) => kind === "Ingress").map((ingress) => limitZone(ingress)),
     `server { listen ${cluster.defaultBackend}; return 404; }`,

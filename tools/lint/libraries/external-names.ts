@@ -40,7 +40,13 @@ export const EXTERNAL_LUA_FIELDS: readonly string[] = [
     Warning
   `),
   // Variables that NGINX snippets read.
-  ...words("http_origin ssl_client_escaped_cert ssl_client_i_dn ssl_client_s_dn upstream_status"),
+  ...words(`
+    body_bytes_sent connection_upgrade full_x_forwarded_for http_origin literal_dollar location_path
+    proxy_alternative_upstream_name proxy_protocol_addr remote_port remote_user request_length request_time server_addr
+    ssl_cipher ssl_client_escaped_cert ssl_client_i_dn ssl_client_s_dn ssl_protocol ssl_server_name the_real_ip
+    time_iso8601 time_local upstream_addr upstream_connect_time upstream_response_length upstream_response_time
+    upstream_status
+  `),
   // Members of a JWT.
   ...words("alg aud crit email_verified exp nbf iss kid"),
   // Keys that are computed: traits of steps, NGINX instructions, a route flag, a header and a backend.

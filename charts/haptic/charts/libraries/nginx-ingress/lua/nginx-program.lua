@@ -96,6 +96,7 @@ end
 local function look_up(context, state, name)
   if variables[name] then return variables[name](context.txn, state) end
   if state.variables[name] then return state.variables[name] end
+  if N.defaults[name] then return N.defaults[name](context, state) end
   if R.has_prefix(name, "arg_") then return query_argument(state.args, name:sub(5)) end
   if R.has_prefix(name, "cookie_") then return cookie(context.txn, name:sub(8)) end
   if R.has_prefix(name, "http_") then return request_header(context.txn, (name:sub(6):gsub("_", "-"))) end

@@ -18,6 +18,7 @@ function N.new_state(txn)
   return {
     request_uri = request_uri, uri = N.decode_path(txn:get_var("txn.path")), args = txn.sf:query(),
     is_encoded = request_uri:find("^[^?]*[%%+]") ~= nil, variables = {}, groups = {}, blocks = {}, expanded = 0,
+    started = N.now(), authorization = txn.f:req_fhdr_cnt("authorization") == 1 and txn.f:req_fhdr("authorization"),
   }
 end
 

@@ -22,20 +22,50 @@ local function all(state, name)
   return list
 end
 
-local function expand_headers(context, state, directives)
+local function header_value(text) return R.encode(text, "[%z\1-\8\10-\31\127]") end
+
+-- Expands all but the variables that need the response. Those are in `late`, each with its position in the value.
+local function expand_early(context, state, text)
+  local value, late, start = "", {}, 1
+  for first, open, name, close, stop in text:gmatch("()%$({?)([%w_]+)(}?)()") do
+    local read = N.late_reader(state, name:lower())
+    if read then
+      value = value .. header_value(N.expand(context, state, text:sub(start, first - 1)))
+      table.insert(late, 1, { position = #value, read = read })
+      start = open == "" and stop - #close or stop
+    end
+  end
+  return value .. header_value(N.expand(context, state, text:sub(start))), late
+end
+
+local function expand_late(txn, state, headers)
+  for _, header in ipairs(headers) do
+    for _, variable in ipairs(header.late) do
+      local text = header_value(variable.read({ txn = txn, is_response = true }, state) or "")
+      header.value = header.value:sub(1, variable.position) .. text .. header.value:sub(variable.position + 1)
+    end
+    header.late = {}
+  end
+end
+
+local function expand_headers(context, state, directives, is_response)
   local headers = {}
   for i, directive in ipairs(directives) do
-    local name, value, option = table.unpack(directive.args)
-    value = R.encode(N.expand(context, state, value), "[%z\1-\8\10-\31\127]")
-    headers[i] = { name = name, value = value, option = option }
+    local name, text, option = table.unpack(directive.args)
+    headers[i] = { name = name, option = option }
+    if is_response then
+      headers[i].value, headers[i].late = expand_early(context, state, text)
+    else
+      headers[i].value = header_value(N.expand(context, state, text))
+    end
   end
   return headers
 end
 
 -- The request is no longer readable when the response arrives.
 function N.prepare_response(context, state)
-  state.more = expand_headers(context, state, all(state, "more_headers"))
-  state.added = expand_headers(context, state, innermost(state, "add_header"))
+  state.more = expand_headers(context, state, all(state, "more_headers"), true)
+  state.added = expand_headers(context, state, innermost(state, "add_header"), true)
   local size = #(context.txn:get_var("txn.filters_response") or "")
   for _, headers in ipairs({ state.more, state.added }) do
     for _, header in ipairs(headers) do size = size + #header.name + #header.value + 10 end
@@ -126,6 +156,8 @@ end
 
 core.register_action("nginx_response", { "http-after-res" }, function(txn)
   local state, status = txn:get_priv(), tostring(txn.f:status())
+  expand_late(txn, state, state.more)
+  expand_late(txn, state, state.added)
   for _, directive in ipairs(state.is_proxied and innermost(state, "proxy_hide_header") or {}) do
     txn.http:res_del_header(directive.args[1])
   end

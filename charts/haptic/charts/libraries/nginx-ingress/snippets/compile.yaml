@@ -67,12 +67,24 @@ templateSnippets:
             return join(args, " ")[:index(join(args, " "), "~")]
           case name == "auth_request_set" and args:
             return regexp(`\$upstream_(http_\w+|status\b)`).ReplaceAll(join(args[1:], " "), "")
+          case name == "add_header" or name == "more_set_headers":
+            const ofResponse = `(?:(?:upstream|sent)_http_\w+|upstream_status\b)`
+            return regexp(`\$` + ofResponse + `|\$\{` + ofResponse + `\}`).ReplaceAll(join(args, " "), "")
           case (name == "rewrite" or name == "set") and args:
             return join(args[1:], " ")
           case name == "location":
             return ""
           }
           return join(args, " ")
+        }
+
+        // The route gets a step for the Service's name only if its steps mention that variable.
+        var withUpstreamName = func(word string) string {
+          if word not contains "proxy_" {
+            return word
+          }
+          variable := regexp(`\$(proxy_(upstream_name|host)\b|\{proxy_(upstream_name|host)\})`)
+          return variable.ReplaceAll(word, "$${namespace}-$${service_name}-$${service_port}")
         }
 
         // The context is server or location. `inherited` names the variables that the server has set.
@@ -143,7 +155,9 @@ templateSnippets:
               if translated[0] == "proxy_pass" {
                 services = append(services, len(words) + 2)
               }
-              words = append(words, translated...)
+              for word in translated {
+                words = append(words, withUpstreamName(word))
+              }
               if inner != "" {
                 compile(toSlice(directive.block), inner, false)
                 words = append(words, Instruction("end")...)

@@ -28,6 +28,12 @@ templateSnippets:
         const ownVariables = `^(document_uri|request|server_protocol|https|content_type|content_length|` +
           `upstream_cache_status|ssl_client_(escaped_cert|verify|s_dn|i_dn)|pass_port|pass_server_port)$`
 
+        // Those of nginx-variables.lua, and two that the compiler replaces. A snippet may set its own instead.
+        const templateVariables = `^(connection_upgrade|location_path|literal_dollar|the_real_ip|hostname|status|` +
+          `full_x_forwarded_for|proxy_(protocol_addr|host|(alternative_)?upstream_name)|remote_(port|user)|msec|` +
+          `server_addr|ssl_(protocol|cipher|server_name)|time_(local|iso8601)|body_bytes_sent|request_(length|time)|` +
+          `upstream_(addr|response_length|(connect|header|response)_time))$`
+
         var Instruction = func(name string, args ...string) []string {
           return append([]string{name, tostring(len(args))}, args...)
         }
@@ -41,7 +47,8 @@ templateSnippets:
           for reference in regexp(`\$([1-9]|\{\w+\}|\w*)`).FindAll(text, -1) {
             name := toLower(regexp(`[${}]`).ReplaceAll(reference, ""))
             isGroup := regex_search(reference, `^\$[1-9]$`)
-            if not isGroup and (regex_search(name, `^(\d|$)`) or not IsBuiltIn(name) and names not contains name) {
+            isKnown := IsBuiltIn(name) or regex_search(name, templateVariables) or names contains name
+            if not isGroup and (regex_search(name, `^(\d|$)`) or not isKnown) {
               return reference
             }
           }

@@ -62,14 +62,15 @@ templateSnippets:
         for directive in directives | reject(each => regex_search(each.name, TuningDirectives)) {
           args := toStringSlice(directive.args)
           isHeader := directive.name == "proxy_set_header" and len(args) == 2 and IsModifiableHeader(args[0])
+          if isHeader and regex_search(args[0], `^(?i)(connection|upgrade)$`) {
+            continue
+          }
           if isHeader and IsHeaderValue(args[1]) and IsTemplate(args[1]) {
             headers[toLower(args[0])] = args[1]
           } else if problem == "" {
             problem = "line " + directive.line + ": only proxy_set_header with built-in variables is supported"
           }
         }
-        delete(headers, "connection")
-        delete(headers, "upgrade")
         if problem != "" {
           Invalid(a, "auth-snippet", problem)
         } else if headers {
@@ -219,6 +220,7 @@ templateSnippets:
       {%- import "util-lua" for LoadLua -%}
       {%%-
         show LoadLua("nginx-program.lua", render "nginx-program.lua")
+        show LoadLua("nginx-variables.lua", render "nginx-variables.lua")
         show LoadLua("nginx-routing.lua", render "nginx-routing.lua")
         show LoadLua("nginx-steps.lua", render "nginx-steps.lua")
       -%%}
