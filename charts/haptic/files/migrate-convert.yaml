@@ -77,7 +77,7 @@ templateSnippets:
           "isNginx": not not options.isNginx,
           "settings": settings,
           "authHeaders": options.annotations.authRequestHeaders,
-          "canary": append(canaries, nil)[0],
+          "canary": append(canaries, route.canary)[0],
         })
       -%%}
 

@@ -89,6 +89,71 @@ trafficSuite(
   },
 );
 
+const selected = (name, weight, more = {}, main = AFFINITY.nginx) =>
+  [
+    site(name, main, "stable"),
+    site(name, nginx({ canary: true, "canary-weight": weight, "canary-by-header": "X-Canary", ...more }), "next"),
+  ].map((each, i) => ({ ...each, metadata: { ...each.metadata, name: `${name}-${i}` } }));
+
+/** The Services that a client reaches with only the cookies that it got. It first sends each set of headers once. */
+async function servicesAfter(get, host, ...requests) {
+  const jar = new Map();
+  const send = async (headers = {}) => {
+    const response = await get(host, { headers: { cookie: [...jar.values()].join("; "), ...headers } });
+    for (const line of response.headers["set-cookie"] ?? []) jar.set(line.split("=")[0], line.split(";")[0]);
+    return response;
+  };
+  for (const headers of requests) await send(headers);
+  return [...new Set(await repeat(8, () => send()))].join().replace(/-\d$/, "");
+}
+
+const [ALWAYS, NEVER] = [{ "x-canary": "always" }, { "x-canary": "never" }];
+const selectedCanaries = [
+  ...workloads,
+  selected("few", 1, { "canary-by-cookie": "beta" }),
+  selected("none", 0),
+  selected("all", 100),
+  selected("secret", 0, { "canary-by-header-value": "s3cret" }),
+  selected("legacy", 0, { "affinity-canary-behavior": "legacy" }),
+  selected("plain", 0, {}, nginx({ "upstream-hash-by": "$host" })),
+];
+
+trafficSuite(
+  "canaries with stickyCanaries",
+  (version) =>
+    allDialects({ version, extraContext: { nginxIngress: { stickyCanaries: true } } }).put(...selectedCanaries),
+  (suite) => {
+    const test = (name, run) => suite(name, ({ proxy }) => run(client(proxy)));
+
+    test("a client stays on one pod of the side that a header or cookie has last chosen", async (get) => {
+      assert.is(await servicesAfter(get, "few", ALWAYS), "next");
+      assert.is(await servicesAfter(get, "few", { cookie: "beta=always" }), "next");
+      assert.is(await servicesAfter(get, "none", {}, ALWAYS), "next");
+      assert.is(await servicesAfter(get, "all", ALWAYS, NEVER), "stable");
+    });
+
+    test("the choice does not last without affinity, or with the legacy behavior", async (get) => {
+      for (const host of ["plain", "legacy"]) assert.is(await servicesAfter(get, host, ALWAYS), "stable");
+    });
+
+    test("a guessed cookie does not reach a canary that needs a header value", async (get) => {
+      const { headers } = await get("secret", { headers: { "x-canary": "s3cret" } });
+      const [name, token] = headers["set-cookie"].find((line) => line.includes("-canary-")).split(/[=;]/);
+      const reached = async (value) => (await get("secret", { headers: { cookie: `${name}=${value}` } })).outcome;
+      assert.match(await reached(token), /^next/);
+      for (const value of ["0", "-1", "always", "c"]) assert.match(await reached(value), /^stable/);
+    });
+  },
+);
+
+trafficSuite(
+  "canaries without stickyCanaries",
+  (version) => allDialects({ version }).put(...selectedCanaries),
+  (test) =>
+    test("a header decides only its own request", async ({ proxy }) =>
+      assert.is(await servicesAfter(client(proxy), "none", ALWAYS), "stable")),
+);
+
 podSuite("a new canary", { agent }, (test) => {
   test("a client stays on one pod while the canary's backend waits for a reload", async (pod) => {
     const [main, canary] = withCanary("shop", AFFINITY.native, native, 100);

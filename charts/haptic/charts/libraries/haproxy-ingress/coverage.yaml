@@ -71,7 +71,8 @@ templatingSettings:
 
           path-type:
             status: different
-            note: The default is prefix instead of begin. The longest path wins whatever its type.
+            note: "The default is begin for `haproxyIngress.classes`, and else prefix. The longest path wins whatever
+              its type."
           rewrite-target: {setting: prefix-rewrite}
           server-alias: {status: different, setting: host-alias, note: &own Covers only the paths of this Ingress.}
           server-alias-regex: {status: different, setting: host-alias-regex, note: *own}
@@ -104,8 +105,8 @@ templatingSettings:
           headers:
             status: different
             setting: request-set-header
-            reject: '%[\[{]'
-            note: "Values are literal. `%[...]` is invalid."
+            expressions: '%[\[{]'
+            note: "Only common fetches, such as `%[src]` and `%[service]`, are valid."
           proxy-body-size: {setting: max-request-body-size}
           cors-enable: {defaults: {cors-allow-credentials: true}}
           cors-allow-origin-regex:

@@ -11,10 +11,16 @@ templatingSettings:
         controllerDefaults: {sslRedirect: {enabled: true, code: 302}}
         readsServices: true
         annotations:
-          allow-list: {status: different, setting: allowlist-source-range, note: &patterns Pattern files are invalid.}
-          whitelist: {status: different, setting: allowlist-source-range, yields: true, note: *patterns}
-          deny-list: {status: different, setting: denylist-source-range, note: *patterns}
-          blacklist: {status: different, setting: denylist-source-range, yields: true, note: *patterns}
+          allow-list:
+            setting: allowlist-source-range
+            expands: pattern-files
+            doc: &allow "Other clients get 403. `patterns/NAME` reads `haproxytech.patternFiles`."
+          whitelist: {setting: allowlist-source-range, expands: pattern-files, yields: true, doc: *allow}
+          deny-list:
+            setting: denylist-source-range
+            expands: pattern-files
+            doc: &deny "These clients get 403. `patterns/NAME` reads `haproxytech.patternFiles`."
+          blacklist: {setting: denylist-source-range, expands: pattern-files, yields: true, doc: *deny}
           src-ip-header: {}
           auth-type: {values: {basic-auth: basic}}
           auth-secret: {defaults: {auth-secret-type: auth-map, auth-realm: Protected Content}}
@@ -26,7 +32,10 @@ templatingSettings:
           rate-limit-period: {}
           rate-limit-size: {}
           rate-limit-status-code: {doc: The default is 403.}
-          rate-limit-whitelist: {status: different, setting: rate-limit-allowlist, note: *patterns}
+          rate-limit-whitelist:
+            setting: rate-limit-allowlist
+            expands: pattern-files
+            doc: "These clients are not limited. `patterns/NAME` reads `haproxytech.patternFiles`."
 
           cors-enable:
             status: different
@@ -49,8 +58,8 @@ templatingSettings:
             doc: Time to cache a preflight response.
           request-set-header: &headers
             status: different
-            reject: '%[\[{]|\s%[A-Za-z]{1,4}\b'
-            note: Values are literal. Log-format expressions are invalid.
+            expressions: '%[\[{]|(^|\s)%[A-Za-z]{1,4}\b'
+            note: "Only common fetches, such as `%[src]`, are valid."
           response-set-header: *headers
           set-host: {}
           path-rewrite: {}
@@ -108,7 +117,7 @@ templatingSettings:
               proxy-v2-ssl: send-proxy-v2-ssl
               proxy-v2-ssl-cn: send-proxy-v2-ssl-cn
           server-ssl: {service: true, status: different, setting: backend-tls, note: HTTP/2 also needs server-proto.}
-          server-proto: {service: true, setting: backend-protocol, values: [h2]}
+          server-proto: {service: true, setting: backend-protocol, values: [h1, h2]}
           server-ca:
             service: true
             setting: backend-ca-secret
@@ -120,6 +129,12 @@ templatingSettings:
             status: different
             setting: config-backend
             note: "Needs `allowSnippets`."
+          route-acl:
+            feature: canaries
+            service: true
+            status: different
+            type: text
+            note: "Only `rand(TOTAL) lt WEIGHT`, on one of the Services that an Ingress lists for the same path."
           pod-maxconn: &service {service: true}
           standalone-backend: *service
           timeout-check: *service
@@ -144,7 +159,6 @@ templatingSettings:
             feature: load-balancing
             status: unsupported
             note: Servers are added at run time without slots.
-          route-acl: {feature: paths, service: true, status: unsupported, note: Use a canary Ingress or an HTTPRoute.}
           cr-backend:
             service: true
             status: unsupported

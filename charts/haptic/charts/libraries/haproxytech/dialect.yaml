@@ -1,3 +1,9 @@
+templatingSettings:
+  extraContext:
+    haproxytech:
+      # Ingresses of these classes match paths as in that controller even without its annotations. "" is no class.
+      classes: []
+
 templateSnippets:
   annotation-dialect-500-haproxytech:
     template: |
@@ -27,9 +33,10 @@ templateSnippets:
       -%%}
 
   # That controller takes an ImplementationSpecific path for a plain string prefix. This applies to Ingresses with its
-  # annotations, and to all Ingresses while it is the only other controller whose library is enabled.
+  # annotations or classes, and to all Ingresses while it is the only other controller whose library is enabled.
   ingress-claim-600-haproxytech:
     template: |
+      {%- import "util-annotation-class" for ClassName -%}
       {%%-
         hasOwnType := options.annotations.settings["path-type"]
         if route.match != "prefix" or path.pathType != "ImplementationSpecific" or hasOwnType {
@@ -37,7 +44,8 @@ templateSnippets:
         }
         sources, dialects := options.annotations.sources, keys(extraContext.migrationCoverage)
         isOnlyDialect := dialects not contains "nginx-ingress" and dialects not contains "haproxy-ingress"
-        if isOnlyDialect or keys(sources) | filter(setting => sources[setting].library == "haproxytech") {
+        hasClass := toStringSlice(extraContext.haproxytech.classes) contains ClassName(ingress)
+        if isOnlyDialect or hasClass or keys(sources) | filter(setting => sources[setting].library == "haproxytech") {
           route["match"] = "string-prefix"
         }
       -%%}

@@ -74,6 +74,17 @@ templateSnippets:
         }
       %%}
 
+  util-annotation-class:
+    template: |
+      {%%
+        var ClassName = func(ingress any) string {
+          if ingress.spec.ingressClassName {
+            return tostring(ingress.spec.ingressClassName)
+          }
+          return ingress | dig_string("", "metadata", "annotations", "kubernetes.io/ingress.class")
+        }
+      %%}
+
   util-annotation-references:
     template: |
       {%- import "util-annotations" for Unresolved -%}

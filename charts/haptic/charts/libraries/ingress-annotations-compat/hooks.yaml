@@ -149,7 +149,8 @@ templateSnippets:
     template: |
       {%%-
         canaryKey := join_key(" ", ingress.metadata.namespace, route.host, path.path)
-        var canary any
+        // A dialect may have found one in the Ingress itself.
+        var canary any = route.canary
         if canaries := shared.SelectValues("route-inputs", "canaries/" + canaryKey); canaries and not route.skip {
           // Argo Rollouts repeats all paths in each canary, and changes the Service of only some.
           for each in canaries | sort_by([]string{"age"}) {

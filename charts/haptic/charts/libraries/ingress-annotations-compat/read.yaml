@@ -49,6 +49,15 @@ templateSnippets:
           if other and (entry.yields or other.layer != entry.layer) {
             return
           }
+          // An annotation-expand-* snippet replaces entry.text, or sets entry.problem.
+          if entry.expands {
+            _ = render_glob "annotation-expand-*" inherit_context
+            if entry.problem {
+              Report(a, entry, "InvalidAnnotationValue", entry.problem, false)
+              return
+            }
+            text = entry.text
+          }
           for from, to := range entry.replace {
             text = replace(text, from, to)
           }

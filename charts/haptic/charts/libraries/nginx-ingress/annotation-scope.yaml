@@ -16,13 +16,6 @@ templateSnippets:
       {%%
         const NginxPrefix = "nginx.ingress.kubernetes.io/"
 
-        var NginxClass = func(ingress any) string {
-          if ingress.spec.ingressClassName {
-            return tostring(ingress.spec.ingressClassName)
-          }
-          return ingress | dig_string("", "metadata", "annotations", "kubernetes.io/ingress.class")
-        }
-
         // The key with the standard prefix, or "" if the settings turn the annotation off. Other keys are unchanged.
         var StandardKey = func(settings any, class string, key string) string {
           if toStringSlice(settings.classes) not contains class {
@@ -72,12 +65,12 @@ templateSnippets:
       {%- import "util-annotation-entries" for AnnotationEntry -%}
       {%- import "util-annotations" for Report -%}
       {%- import "util-nginx-read-as" for ReadAs -%}
-      {%- import "util-nginx-scope" for NginxClass -%}
+      {%- import "util-annotation-class" for ClassName -%}
       {%%-
         if a.kind and a.kind != "ingress" or a.isService and isNil(a.ingress) {
           return
         }
-        class := NginxClass(a.ingress | fallback(a.object))
+        class := ClassName(a.ingress | fallback(a.object))
         for key in keys(layer.Values) {
           readAs[key] = ReadAs(extraContext.nginxIngress, class, key, a.isService == true)
           if readAs[key] == "" and not a.isService and AnnotationEntry(key, layer.Values).security {

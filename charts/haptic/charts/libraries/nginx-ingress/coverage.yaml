@@ -84,7 +84,8 @@ templatingSettings:
             status: different
             setting: canary-sticky
             values: {sticky: true, legacy: false}
-            note: A second cookie keeps clients on both sides of the split.
+            note: "A second cookie keeps clients on both sides of the split. The canary's header and cookie win over it,
+              and their choice lasts only with `nginxIngress.stickyCanaries`."
           session-cookie-name: {}
           session-cookie-path: {}
           session-cookie-domain: {}

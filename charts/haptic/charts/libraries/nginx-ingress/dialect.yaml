@@ -1,4 +1,10 @@
 # Annotations whose meaning needs more than a new name.
+templatingSettings:
+  extraContext:
+    nginxIngress:
+      # With affinity, a client stays on the side to which a canary's header or cookie has once sent it.
+      stickyCanaries: false
+
 templateSnippets:
   annotation-dialect-700-nginx:
     template: |
@@ -19,6 +25,9 @@ templateSnippets:
         }
         if a.sources["canary-weight-total"].library == "nginx-ingress" and s["canary-weight-total"] {
           s["canary-weight-total"] = max(100, toint(s["canary-weight-total"]))
+        }
+        if s.canary and a.sources["canary"].library == "nginx-ingress" {
+          a["pinsClients"] = extraContext.nginxIngress.stickyCanaries
         }
         // force-ssl-redirect: "false" leaves the decision to ssl-redirect.
         if a.sources["https-redirect"].library == "nginx-ingress" and not s["https-redirect"] {

@@ -12,12 +12,13 @@ templatingSettings:
 templateSnippets:
   util-nginx-ingress:
     template: |
+      {%- import "util-annotation-class" for ClassName -%}
       {%- import scope "util-nginx-scope" -%}
       {%%
         const NginxPrefix = scope.NginxPrefix
 
         var IsNginxIngress = func(ingress any) bool {
-          if toStringSlice(extraContext.nginxIngress.classes) contains scope.NginxClass(ingress) {
+          if toStringSlice(extraContext.nginxIngress.classes) contains ClassName(ingress) {
             return true
           }
           return len(keys(ingress.metadata.annotations) | filter(key => hasPrefix(key, NginxPrefix))) > 0
@@ -25,7 +26,7 @@ templateSnippets:
 
         // The annotations whose names match the pattern, by their standard keys. Empty and ignored ones are left out.
         var NginxAnnotations = func(ingress any, pattern string) map[string]string {
-          selected, class := map[string]string{}, scope.NginxClass(ingress)
+          selected, class := map[string]string{}, ClassName(ingress)
           for written, text := range to_str_map(ingress.metadata.annotations) {
             key := scope.StandardKey(extraContext.nginxIngress, class, written)
             isRead := hasPrefix(key, NginxPrefix) and toSlice(extraContext.annotations.ignore) not contains written

@@ -60,19 +60,22 @@ function request.require_endpoints(context)
   if not R.has_endpoints(context.txn) then return { status = 503, reason = "no_endpoints" } end
 end
 
+local function remember(txn, step, value)
+  R.on_response(txn, "add", "set-cookie", step.sticky_cookie .. "=" .. value .. "; Path=/; HttpOnly")
+end
+
 -- The cookie keeps the client's draw, so raising the weight only moves clients towards the canary.
 local function draw(txn, step)
   local is_sticky = step.sticky_cookie ~= "" and step.weight > 0 and step.weight < step.total
   local number = is_sticky and tonumber(txn.sf:req_cook(step.sticky_cookie))
   if number then return number end
   number = math.random(step.total)
-  if is_sticky then
-    R.on_response(txn, "add", "set-cookie", step.sticky_cookie .. "=" .. number .. "; Path=/; HttpOnly")
-  end
+  if is_sticky then remember(txn, step, number) end
   return number
 end
 
-local function selects_canary(context, step)
+-- Returns nil if neither the header nor the cookie decides.
+local function asks_for_canary(context, step)
   local txn = context.txn
   local sent = step.header ~= "" and txn.f:req_fhdr(step.header)
   if sent and step.value ~= "" then
@@ -82,7 +85,16 @@ local function selects_canary(context, step)
   elseif CHOICES[sent] ~= nil then
     return CHOICES[sent]
   end
-  local choice = CHOICES[step.cookie ~= "" and txn.sf:req_cook(step.cookie)]
+  return CHOICES[step.cookie ~= "" and txn.sf:req_cook(step.cookie)]
+end
+
+local function selects_canary(context, step)
+  local txn, choice = context.txn, asks_for_canary(context, step)
+  if step.pin ~= "" then
+    local kept, pins = txn.sf:req_cook(step.sticky_cookie), { [true] = step.pin, [false] = "main" }
+    if choice ~= nil and kept ~= pins[choice] then remember(txn, step, pins[choice]) end
+    if choice == nil and (kept == pins[true] or kept == pins[false]) then return kept == step.pin end
+  end
   if choice ~= nil then return choice end
   return draw(txn, step) <= step.weight
 end

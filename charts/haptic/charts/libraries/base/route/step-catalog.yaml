@@ -33,7 +33,7 @@ templatingSettings:
         choice: weight:int backend:backend steps:steps id pod_backend:backend
       canary:
         doc: Sends some requests to the canary
-        fields: backend:backend header value pattern cookie weight:int total:int sticky_cookie
+        fields: backend:backend header value pattern cookie weight:int total:int sticky_cookie pin
         public: backend header pattern cookie
         splitsTraffic: true
       fallback:

@@ -165,11 +165,17 @@ templateSnippets:
           Weight, TotalWeight int
           // Keeps a client on its side of the split.
           StickyCookie string
+          // With this, a choice by header or cookie lasts too. It is the sticky cookie's value for the canary.
+          Pin string
         }
 
         var CanaryStep = func(c Canary) string {
-          selectors := []any{c.Backend, c.Header, c.HeaderValue, c.HeaderPattern, c.Cookie}
-          return Filter("canary", append(selectors, c.Weight, c.TotalWeight, c.StickyCookie)...)
+          fields := []any{c.Backend, c.Header, c.HeaderValue, c.HeaderPattern, c.Cookie}
+          fields = append(fields, c.Weight, c.TotalWeight, c.StickyCookie)
+          if c.Pin != "" {
+            fields = append(fields, c.Pin)
+          }
+          return Filter("canary", fields...)
         }
 
         type Mirror struct { Backend string; Numerator, Denominator int }

@@ -104,10 +104,12 @@ validationTests:
             name: passthrough
             annotations:
               haproxy.org/ssl-passthrough: 'true'
+              haproxy.org/route-acl: rand(100) lt 25
           spec: {rules: [{host: passthrough.test, http: *root}]}
     assertions:
       - type: haproxy_valid
-      - {type: match_count, target: events, pattern: 'Annotation\w* ', expected: "1"}
+      - {type: match_count, target: events, pattern: 'Annotation\w* ', expected: "2"}
+      - {type: contains, target: events, pattern: 'route-acl: it belongs on the Service'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'invalid.test/ BACKEND:service_unavailable'}
       - {type: contains, pattern: '(?s)timeout connect (1000ms|var).*timeout queue (2000ms|var).*timeout server-fin 5000ms'}
       - {type: contains, target: "map:haptic-setting-timeout-server.map", pattern: '\s3000'}

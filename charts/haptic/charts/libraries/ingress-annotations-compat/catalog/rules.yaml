@@ -22,7 +22,7 @@ templatingSettings:
           {status: "", note: "", doc: "", setting: "", type: "", values: "*", replace: {}, reject: "", defaults: {},
            needs: "", security: false, optional: false, lenient: false, yields: false, accepts: [], service: false,
            feature: "", guard: false, kinds: [], native: true, field: "", fieldValue: "*", fieldPrefix: "", section: "",
-           narrows: false, enabledBy: [], alternative: ""}
+           narrows: false, enabledBy: [], alternative: "", expands: "", expressions: ""}
       migrationCoverage.*.annotations.*.status: {values: [supported, different, unsupported]}
       migrationCoverage.*.annotations.*.type: &type {keyOf: annotationTypes}
       migrationCoverage.*.annotations.*.setting: &setting {keyOf: annotationSettings, orOwn: true}

@@ -46,6 +46,8 @@ templateSnippets:
           key := join_key(" ", item.metadata.namespace, host, path.path)
           claimed = append(claimed, key)
           canary := map[string]any{"name": item.metadata.name, "age": rank, "path": path, "settings": s}
+          // A dialect sets this to keep a client on the side that a header or cookie has chosen.
+          canary["pins"] = a.pinsClients == true
           shared.PublishRanked("canaries/" + key, item.metadata.name, rank, canary)
         }
         for _, rule := range item.spec.rules {
@@ -82,6 +84,11 @@ templateSnippets:
         if s.affinity and fallback(own["canary-sticky"], true) {
           cookie = s["session-cookie-name"] + "-canary-" + sha256(canary.name)[:6]
         }
+        // Only a client that knows the header's value can get the token, and a new value starts over.
+        pin, selectors := "", keys(own) | filter(name => hasPrefix(name, "canary-by-"))
+        if cookie != "" and canary.pins and selectors {
+          pin = "c" + sha256(toJSON([]any{canary.name, selectors | map(name => own[name])}))[:16]
+        }
         if not inherited.backendClosed {
           route["detour"] = "canary"
           show CanaryStep(Canary{
@@ -93,6 +100,7 @@ templateSnippets:
             Weight: own["canary-weight"],
             TotalWeight: own["canary-weight-total"] | fallback(100),
             StickyCookie: cookie,
+            Pin: pin,
           })
         }
       -%%}

@@ -52,7 +52,9 @@ templateSnippets:
           show HeaderStep(Header{Operation: "set", Side: "response", Name: name, Value: value})
         }
         for _, header := range s["response-set-header"] {
-          show HeaderStep(Header{Operation: "set", Side: "response", Name: header[0], Value: header[1]})
+          show HeaderStep(Header{
+            Operation: "set", Side: "response", Name: header[0], Value: header[1], IsTemplate: len(header) > 2,
+          })
         }
         for attribute in []string{"domain", "path"} {
           if pair := regexp(` +`).Split(tostring(s["response-cookie-" + attribute]), 2); len(pair) == 2 {
@@ -70,7 +72,9 @@ templateSnippets:
       {%- import "util-route-headers" for ForwardedForStep, Header, HeaderStep, RequestIDStep -%}
       {%%-
         for _, header := range s["request-set-header"] {
-          show HeaderStep(Header{Operation: "set", Side: "request", Name: header[0], Value: header[1]})
+          show HeaderStep(Header{
+            Operation: "set", Side: "request", Name: header[0], Value: header[1], IsTemplate: len(header) > 2,
+          })
         }
         names := map[string]string{
           "set-host": "Host", "x-forwarded-prefix": "X-Forwarded-Prefix", "backend-connection-header": "Connection",

@@ -27,7 +27,7 @@ templateSnippets:
           case "regex":
             route["pattern"] = trimPrefix(route.path, "^")
           case "begin":
-            route["pattern"] = "(?i)" + sanitize_regex(route.path)
+            route["pattern"], route["isBegin"] = "(?i)" + sanitize_regex(route.path), true
           }
         }
         isGuarded := keys(s) | filter(name => s[name] and a.sources[name].security)

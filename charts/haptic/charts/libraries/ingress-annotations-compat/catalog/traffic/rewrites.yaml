@@ -89,7 +89,7 @@ templateSnippets:
           return
         }
         prefix := "(?i)" + sanitize_regex(trimSuffix(NormalizePath(path.path), "/"))
-        if route.pattern and s["path-type"] != "begin" {
+        if route.pattern and not route.isBegin {
           prefix = "(?:" + route.pattern + ")"
         }
         target = regexp(`\\\d`).ReplaceAll(target, "")
