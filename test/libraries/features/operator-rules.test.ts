@@ -39,6 +39,9 @@ const snippets = {
     if s.marked { add("body", "http-request deny if { var(txn.outside) -m found }") } %%}`,
   "annotation-policy-250-badge": hook({ step: `show Filter("require_headers", "x-badge")` }),
   "ingress-route-100-close": hook({ closed: `route["closed"] = route.path == "/admin"` }),
+  "ingress-route-200-badge": hook({
+    first: `route["policy"] = tostring(route.policy) + Filter("require_headers", "x-badge")`,
+  }),
   "ingress-route-zzzz-office": hook({
     late: `route["policy"] = tostring(route.policy) + Filter("require_headers", "x-badge")`,
     flag: `route["flags"] = append(toStringSlice(route.flags), "office")`,
@@ -65,7 +68,9 @@ const gatewaySite = (name, annotation, backend, more) =>
   annotated(httpRoute(name, `${name}.test`, [rule("/", backend, more)]), { [`example.com/${annotation}`]: "true" });
 const deadline = { retry: { attempts: 1 }, timeouts: { request: "30s" } };
 
-const CLOSED = ["printed", "profile", "redirect", "late", "flag", "replaced", "checked"].map((kind) => `${kind}-tls`);
+const CLOSED = ["printed", "profile", "redirect", "first", "late", "flag", "replaced", "checked"].map(
+  (kind) => `${kind}-tls`,
+);
 const objects = [
   [secure, web, other, shadow].map((backend) => workload(backend)),
   service("empty"),
@@ -78,7 +83,7 @@ const objects = [
     site(`${kind}-fallback`, native({ "default-backend": "other" }), "empty"),
     ...withCanary(`${kind}-canary`),
   ]),
-  ["printed", "step", "late", "replaced"].map((kind) => site(`${kind}-location`, proxyPass)),
+  ["printed", "step", "first", "late", "replaced"].map((kind) => site(`${kind}-location`, proxyPass)),
   CHECKS.flatMap((kind) => [
     site(`${kind}-list`, native({ satisfy: "any", "allowlist-source-range": "0.0.0.0/0" })),
     site(`${kind}-snippet`, nginx({ satisfy: "any", "configuration-snippet": "allow all;" })),
@@ -87,6 +92,10 @@ const objects = [
   ["printed", "variable"].map((kind) =>
     site(`${kind}-pages`, native({ "default-backend": "other", "custom-errors": 404 })),
   ),
+  ["first", "late"].flatMap((kind) => [
+    site(`${kind}-bare`, {}),
+    site(`${kind}-annotated`, native({ satisfy: "any", "allowlist-source-range": "0.0.0.0/0" })),
+  ]),
   site("late-alias", native({ "host-alias": "alias.test" })),
   site("printed-mirror", native({ "mirror-target": "http://shadow" })),
   policy("pages", { errorPages: { service: { name: "other" } } }),
@@ -151,11 +160,18 @@ trafficSuite("the operator's rules", build, (test) => {
 
   test("proxy_pass may skip the guard of an annotation, but not that of a hook", async ({ proxy, rendered }) => {
     assert.is((await client(proxy)("own-location/side")).outcome, "other");
-    for (const name of ["step-location", "late-location", "replaced-location"]) {
+    for (const name of ["step-location", "first-location", "late-location", "replaced-location"]) {
       assert.is((await client(proxy)(`${name}/side`)).outcome, 503, name);
       assert.equal(reasons(rendered, `Ingress default/${name}`), ["UnsupportedGuard"]);
     }
     assert.is((await client(proxy)("step-location", { headers: { "x-badge": "1" } })).outcome, "web");
+  });
+
+  test("the guard of an ingress-route hook applies with and without annotations", async ({ proxy }) => {
+    for (const name of ["first-bare", "first-annotated", "late-bare", "late-annotated"]) {
+      assert.is((await client(proxy)(name)).outcome, 400, name);
+      assert.is((await client(proxy)(name, { headers: { "x-badge": "1" } })).outcome, "web", name);
+    }
   });
 
   test("a host's alias has the guard that a late hook adds", async ({ proxy }) => {

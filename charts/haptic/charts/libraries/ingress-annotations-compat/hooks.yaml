@@ -162,7 +162,12 @@ templateSnippets:
           }
         }
         if not route.skip and (options.annotations or options.backendClosed or canary) {
+          // The steps of earlier hooks stay, whatever the tenant's annotations are.
+          earlierSteps := tostring(route.policy)
           _ = render "annotation-route" inherit_context
+          if earlierSteps != "" and not route.closed {
+            route["policy"] = tostring(route.policy) + earlierSteps
+          }
         }
       -%%}
 
