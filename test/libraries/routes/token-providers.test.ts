@@ -5,7 +5,7 @@ import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
 import { reasons, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { immutable, policy } from "../policies/fixtures.ts";
-import { clientEntries, signInContext } from "./sessions.ts";
+import { clientEntries, sessionCookie, signInContext } from "./sessions.ts";
 import { onBothApis, site, withEdge } from "./site.ts";
 
 const keysOf = (name) => `https://${name}.test/keys`;
@@ -55,6 +55,9 @@ const objects = [
   site("unknown", of("missing")),
   site("no-audience", { "jwt-providers": "corp" }),
   site("two-sources", of("corp", { "jwt-jwks-url": keysOf("corp") })),
+  site("other-issuer", of("corp", { "jwt-issuer": "partner" })),
+  site("one-tenant", of("entra", { "jwt-issuer": "https://entra.test/a/v2.0" })),
+  site("commas", of("corp", { "jwt-allowed-groups": "staff, admins" })),
   site("values", of("corp", { "jwt-claim-values": "org.tier=gold\norg.tier=a=b; c+d\nactive=true" })),
   site("emails", of("corp, partner", { "jwt-allowed-emails": "Bob@b.test", "jwt-allowed-domains": "a.test" })),
   site("places", of("corp", { "jwt-token-header": "X-Token", "jwt-token-cookie": "token" })),
@@ -100,8 +103,9 @@ trafficSuite(
       ),
     );
 
-    both("only the listed tenants of a provider pass", (get) => {
+    both("only the listed tenants of a provider pass, and a route's issuer narrows them", async (get) => {
       const ofTenant = (id) => bearer("entra", { iss: `https://entra.test/${id}/v2.0` });
+      await expectStatuses(get, "one-tenant", [200, ofTenant("a")], [401, ofTenant("b")]);
       return expectStatuses(
         get,
         "several",
@@ -122,9 +126,9 @@ trafficSuite(
     });
 
     both(
-      "a route is closed if it may not use a provider, has no audience or names other keys too",
+      "a route is closed if it may not use a provider, has no audience, or names other keys or another issuer",
       async (get, { rendered, api }) => {
-        for (const name of ["foreign", "unknown", "no-audience", "two-sources"]) {
+        for (const name of ["foreign", "unknown", "no-audience", "two-sources", "other-issuer"]) {
           await expectStatuses(get, name, [503, bearer("corp")]);
           assert.equal(reasons(rendered, `${api} default/${name}`), ["InvalidAnnotationValue"]);
         }
@@ -172,6 +176,7 @@ trafficSuite(
         [200, { "x-token": valid }],
         [200, { "x-token": `Bearer ${valid}` }],
         [200, { cookie }],
+        [200, { cookie: `token="${valid}"` }],
         [200, { cookie, "x-token": valid }],
         [401, bearer("corp")],
         [401, { "x-token": "" }],
@@ -180,6 +185,41 @@ trafficSuite(
         [401, { cookie: `token=other; ${cookie}` }],
       );
       await expectStatuses(get, "or-session", [200, { cookie, accept: "text/html" }], [200, bearer("corp")], [401, {}]);
+    });
+
+    both("beside sign-in, a session replaces a rejected token cookie, which the pod does not get", async (get) => {
+      const session = sessionCookie("Secret default/client", "or-session.test");
+      const expired = token("corp", { exp: 1 });
+      for (const [cookie, forwarded] of [
+        [`token=${expired}; ${session}`, undefined],
+        [`a=b; token=${expired}; ${session}; my-token=c`, "a=b; my-token=c"],
+        [["a=b,token=x; token =y", session, "token=z; c=d"], "a=b; c=d"],
+      ]) {
+        const { headers } = (await get("or-session", { headers: { cookie } })).echo;
+        assert.equal([headers["x-auth-request-user"], headers.cookie], ["ann", forwarded]);
+      }
+      await expectStatuses(
+        get,
+        "or-session",
+        [401, { cookie: `token=${expired}` }],
+        [401, { cookie: session, authorization: `Bearer ${expired}` }],
+      );
+    });
+
+    both("groups that are separated by commas get an Event", (_, { rendered, api }) => {
+      assert.equal(reasons(rendered, `${api} default/commas`), ["AmbiguousGroup"]);
+    });
+
+    both("the access log tells a missing token from several", async (get, { proxy, api }) => {
+      const cases = Object.entries({
+        "no token": {},
+        "several tokens": { cookie: "token=a", "x-token": "b" },
+        "header x-token is repeated or malformed": { "x-token": ["a", "b"] },
+      });
+      for (const [index, [expected, headers]] of cases.entries()) {
+        await get(`places/${api}-place-${index}`, { headers });
+        assert.is(JSON.parse(await proxy.logLine(`${api}-place-${index}`)).detail, expected);
+      }
     });
 
     both("equal subjects of two providers are different consumers", (get) =>

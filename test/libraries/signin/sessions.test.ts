@@ -100,6 +100,8 @@ test.before(async () => {
         { "sso-auth": "extract-claims", "sso-auth-claim-values": "name=Dan\norg.units=a\norg.units=b" },
         "app.test/units",
       ),
+      secretOf("address", { "extract-claims": "email:X-Address" }),
+      site("address", { "sso-auth": "address", "sso-auth-claim-values": "email=dan@shop.test" }, "app.test/address"),
       site("unextracted", { "sso-auth": "sso", "sso-auth-claim-values": "name=Dan" }),
       site("commas", { "sso-auth": "sso", "sso-auth-allowed-groups": "staff, admins" }),
       secretOf("wide", wide),
@@ -201,6 +203,16 @@ test("a route requires one value of each claim", async () => {
   }
   assert.match(pods.log, "user dan: the claim org.units is absent");
   assert.is((await pods.newVisitor().request("http://unextracted.test/")).status, 503);
+});
+
+test("a required value of email needs a verified address", async () => {
+  for (const [flag, outcome] of [
+    [true, "web"],
+    [undefined, 403],
+  ]) {
+    provider.users["dan"] = { email: "dan@shop.test", email_verified: flag };
+    assert.is((await pods.newVisitor().visit(`${APP}address`, "dan")).outcome, outcome);
+  }
 });
 
 test("a denial names the account on the page and the group in the log", async () => {

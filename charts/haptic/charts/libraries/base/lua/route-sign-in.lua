@@ -211,6 +211,7 @@ local function find_denial(txn, session, step, lists)
     return "group_denied", #first ~= DIGEST_LENGTH or R.has_prefix(first, "list:"), lists.groups
   end
   for header, allowed in pairs(lists.claims) do
+    if allowed.name == "email" and not session.email then return "email_denied", true, {} end
     if not has_claim_value(session, header, allowed) then return "claim_denied", not session.values[header], allowed end
   end
 end
@@ -235,10 +236,8 @@ local function reject(context, step)
   return reply
 end
 
--- step.jwt is the JWT check of the same authorize step, if there is one. It decides about requests with a token.
-function R.check.sign_in(context, step)
+local function check_session(context, step)
   local txn = context.txn
-  if step.jwt and R.has_token(txn, step.jwt) then return R.check.jwt(context, step.jwt) end
   local cookies = request_cookies(txn)
   if cookies == "; " then return reject(context, step) end
   local slots = slots_of(txn, step.client)
@@ -259,6 +258,17 @@ function R.check.sign_in(context, step)
   end
   R.set_consumer(txn, session.consumer)
   table.move(session.headers, 1, #session.headers, #context.identity + 1, context.identity)
+end
+
+-- step.jwt is the JWT check of the same authorize step, if there is one. It decides about a token in a header.
+-- Browsers keep sending an expired cookie, so a session may take its place, and the pod then does not get it.
+function R.check.sign_in(context, step)
+  local txn, jwt = context.txn, step.jwt
+  if jwt and R.has_header_token(txn, jwt) then return R.check.jwt(context, jwt) end
+  if not jwt or R.count_token_cookies(txn, jwt) == 0 then return check_session(context, step) end
+  local rejection = R.check.jwt(context, jwt)
+  if not rejection then return nil end
+  return check_session(context, step) or not R.remove_token_cookies(txn, jwt) and rejection or nil
 end
 
 -- A changed setting renames a session's cookies, and the old ones would fill the request. A cookie for a whole domain

@@ -125,17 +125,27 @@ local function find_time_problem(result, step)
     or now + step.early < result.starts and "token is not valid yet"
 end
 
-local function has_header_token(txn, name)
+local function header_name(step) return step.header or "authorization" end
+
+function R.has_header_token(txn, step)
+  local name = header_name(step)
   for i = 1, txn.f:req_fhdr_cnt(name) do
     if name ~= "authorization" or txn.sf:req_fhdr(name, i):lower():find("^bearer%f[%W]") then return true end
   end
   return false
 end
 
-local function count_cookies(txn, step) return (step.cookie or "") ~= "" and txn.f:req_cook_cnt(step.cookie) or 0 end
+function R.count_token_cookies(txn, step)
+  return (step.cookie or "") ~= "" and txn.f:req_cook_cnt(step.cookie) or 0
+end
 
-function R.has_token(txn, step)
-  return has_header_token(txn, step.header or "authorization") or count_cookies(txn, step) > 0
+-- Returns whether they are gone. HAProxy also finds a cookie after a comma.
+function R.remove_token_cookies(txn, step)
+  local pattern = "[;,]%s*" .. step.cookie:gsub("%p", "%%%0") .. "%s*=[^;,]*"
+  local others = (";" .. txn.sf:req_fhdr("cookie")):gsub(pattern, ""):match("^[;,%s]*(.*)")
+  txn.http:req_del_header("cookie")
+  if others ~= "" then R.add_request_header(txn, "cookie", others) end
+  return R.count_token_cookies(txn, step) == 0
 end
 
 local function header_token(txn, name)
@@ -145,12 +155,16 @@ local function header_token(txn, name)
   return value:sub(value:lower():match("^bearer +()") or 1)
 end
 
--- With two tokens, the application might read the one that was not checked.
+-- Returns the token, or else nil and the problem. With two, the application might read the one that was not checked.
 local function find_token(txn, step)
-  local header, cookies = step.header or "authorization", count_cookies(txn, step)
-  if cookies == 0 then return header_token(txn, header) end
-  local token = txn.sf:req_cook(step.cookie)
-  if cookies == 1 and (not has_header_token(txn, header) or header_token(txn, header) == token) then return token end
+  local header, cookies = header_name(step), R.count_token_cookies(txn, step)
+  local token = header_token(txn, header)
+  if not token and R.has_header_token(txn, step) then return nil, "header " .. header .. " is repeated or malformed" end
+  if cookies == 0 then return token, "no token" end
+  -- A cookie's value may be quoted (RFC 6265, section 4.1.1).
+  local cookie = txn.sf:req_cook(step.cookie):gsub('^"(.*)"$', "%1")
+  if cookies > 1 or token and token ~= cookie then return nil, "several tokens" end
+  return cookie
 end
 
 -- RFC 6750 defines the error codes, and RFC 9728 the link to the metadata.
@@ -188,10 +202,11 @@ function R.check.jwt(context, step)
     step.signers = decode_providers(step)
     step.digest = digest_of(txn, step.text)
   end
-  local token, failure = find_token(txn, step), {}
+  local token, problem = find_token(txn, step)
+  local failure = {}
   local result = token and evaluate_token(step.digest .. R.sha256(txn, token), txn, step, token, failure) or failure
   if result.lacks_keys or not has_keys(step) then return { status = 503, reason = "no_token_keys" } end
-  if not token then return challenge(context, step, "no token, or several") end
+  if not token then return challenge(context, step, problem) end
   local invalid = result.invalid or find_time_problem(result, step)
   if invalid then return challenge(context, step, invalid, "invalid_token") end
   if result.denied then return challenge(context, step, result.denied, "insufficient_scope") end

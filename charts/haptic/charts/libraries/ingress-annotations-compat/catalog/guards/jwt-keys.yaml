@@ -121,6 +121,9 @@ templateSnippets:
               return problem
             case provider.JWKSURL == "" and not provider.IsAPIServer:
               return "the provider " + name + " has no jwksURL. Ask the operator to add it"
+            case s["jwt-issuer"] and provider.Issuers not contains tostring(s["jwt-issuer"]):
+              advice := "Remove the route's issuer, because the provider's own is always verified"
+              return "no token of the provider " + name + " has the issuer " + toJSON(s["jwt-issuer"]) + ". " + advice
             case audiences contains "":
               advice := "Set an audience, in an annotation as " + name + "=AUDIENCE"
               return "the provider " + name + " also issues tokens for other applications. " + advice

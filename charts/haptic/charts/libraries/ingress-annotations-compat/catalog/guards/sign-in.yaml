@@ -123,10 +123,12 @@ templateSnippets:
   annotation-policy-011-sign-in-groups:
     template: |
       {%%-
-        for group in toStringSlice(s["sso-auth-allowed-groups"]) {
-          if group contains "," and group not contains "=" {
-            problem := tostring(a.sources["sso-auth-allowed-groups"].key) + ": " + toJSON(group) + " is one group."
-            recordEvent(a.object, "AmbiguousGroup", problem + " To allow several, put each on its own line.")
+        for setting in []string{"sso-auth-allowed-groups", "jwt-allowed-groups"} {
+          for group in toStringSlice(s[setting]) {
+            if group contains "," and group not contains "=" {
+              problem := tostring(a.sources[setting].key) + ": " + toJSON(group) + " is one group."
+              recordEvent(a.object, "AmbiguousGroup", problem + " To allow several, put each on its own line.")
+            }
           }
         }
       -%%}
