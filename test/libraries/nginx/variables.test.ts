@@ -17,9 +17,20 @@ const each = (directive, names) =>
 
 const UPGRADE = "proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection $connection_upgrade;";
 const EQUAL = [
-  ...["connection_upgrade", "location_path", "literal_dollar", "proxy_upstream_name", "proxy_host", "remote_user"],
-  ...["proxy_alternative_upstream_name", "proxy_protocol_addr", "hostname", "ssl_protocol", "ssl_server_name"],
-  ...["status", "body_bytes_sent", "upstream_response_length"],
+  "connection_upgrade",
+  "location_path",
+  "literal_dollar",
+  "proxy_upstream_name",
+  "proxy_host",
+  "remote_user",
+  "proxy_alternative_upstream_name",
+  "proxy_protocol_addr",
+  "hostname",
+  "ssl_protocol",
+  "ssl_server_name",
+  "status",
+  "body_bytes_sent",
+  "upstream_response_length",
 ];
 const OF_RESPONSE = ["upstream_addr", "upstream_status", "upstream_http_x_pod", "sent_http_x_pod"];
 const SECONDS = /^\[\d+\.\d{3}\]$/;
