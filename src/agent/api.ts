@@ -287,6 +287,30 @@ export interface FailingServer {
   state: "down" | "ejected" | "refusing" | "unreachable";
 }
 
+/** What a backend's requests got since its previous reading. Counts that are absent are zero. */
+export interface Outcome {
+  backend: string;
+  requests: number;
+  /** Responses below 400. */
+  successes: number;
+  /** 4xx responses. */
+  client_errors?: number;
+  /** 5xx responses: HAProxy's for lack of a connection or of a usable response, and those of servers and rules. */
+  errors?: { connection: number; response: number; other: number };
+  /** The termination states and statuses of the 400 and 5xx responses, such as `sH 504`. */
+  endings?: readonly string[];
+  /** A bit for each of eight groups of client addresses that got such a response. */
+  client_groups?: number;
+}
+
+/** Body of the response to `GET /v1/outcomes?after=CURSOR`. */
+export interface OutcomeReport {
+  cursor: string;
+  /** False if the configuration does not note `endings`. */
+  has_endings: boolean;
+  readings: readonly { age_ms: number; backends: readonly Outcome[] }[];
+}
+
 /** Body of a 409 response when the apply comes from a former leader or expects another state than the pod has. */
 export interface Conflict {
   reason: "prev_mismatch" | "stale_epoch" | "unknown_baseline" | "worker_ops_mismatch";

@@ -4,7 +4,7 @@
 import { randomBytes } from "node:crypto";
 import { Pool } from "undici";
 import { AgentClientError, messageOf } from "../common/errors.ts";
-import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest, Missing } from "./api.ts";
+import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest, Missing, OutcomeReport } from "./api.ts";
 import { CredentialDirectory, type Credentials } from "./auth/cert-loader.ts";
 import type { BasicCredentials } from "./auth/basic-auth.ts";
 
@@ -76,6 +76,8 @@ export interface AgentClient {
   /** A snapshot and the deltas that lead from it to this plan. Empty if the agent does not have it. */
   getPlan(planId: string, signal?: AbortSignal): Promise<Buffer[]>;
   failingServers(signal?: AbortSignal): Promise<readonly FailingServer[]>;
+  /** `cursor` is that of the previous report, or "". */
+  outcomes(cursor: string, signal?: AbortSignal): Promise<OutcomeReport>;
   /** Returns and forgets the ids of the key sets in which HAProxy has missed a key. */
   takeRefreshRequests(signal?: AbortSignal): Promise<readonly string[]>;
   close(): Promise<void>;
@@ -209,6 +211,11 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
       const reply = await call("GET", "/v1/servers", undefined, "", signal);
       if (reply.status !== 200) throw statusError("servers", reply);
       return (reply.body as { failing: FailingServer[] }).failing;
+    },
+    async outcomes(cursor, signal) {
+      const reply = await call("GET", `/v1/outcomes?after=${encodeURIComponent(cursor)}`, undefined, "", signal);
+      if (reply.status !== 200) throw statusError("outcomes", reply);
+      return reply.body as OutcomeReport;
     },
     async takeRefreshRequests(signal) {
       const reply = await call("POST", "/v1/refresh-requests", undefined, "", signal);

@@ -848,6 +848,10 @@ export interface HAProxyCfgStatus {
    */
   readonly failedWrites?: readonly FailedWrite[];
   /**
+   * Backends whose recent requests failed, then Services without a ready endpoint. Absent if there are none.
+   */
+  readonly backendFindings?: readonly BackendFinding[];
+  /**
    * Backends with ready servers that HAProxy cannot use, unavailable ones first. Absent if there are none.
    */
   readonly failingBackends?: readonly FailingBackend[];
@@ -991,6 +995,32 @@ export interface FailedWrite {
   readonly reason: string;
   /**
    * The error.
+   */
+  readonly message: string;
+}
+
+/**
+ * A problem of a backend.
+ */
+export interface BackendFinding {
+  /**
+   * Name of the backend in haproxy.cfg.
+   */
+  readonly name: string;
+  /**
+   * The backend's Service, or the object that it was rendered for, as `Kind namespace/name`.
+   */
+  readonly object: string;
+  /**
+   * The main cause, such as ResponseTimeout, PodErrors or NoEndpoints.
+   */
+  readonly reason: string;
+  /**
+   * An error if no request succeeds, otherwise a warning.
+   */
+  readonly severity: "error" | "warning";
+  /**
+   * How many requests failed, and how.
    */
   readonly message: string;
 }

@@ -164,7 +164,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     },
     ports.agentPort,
   );
-  const serverStates = new ServerStates(ports.connect);
+  const serverStates = new ServerStates(ports.connect, () => ports.clock.now());
   const background = createBackgroundGate(ports.pause, bus, actors);
   const publishing = createPublisher(
     { ports, source, iterations, sessions, serverStates, faults, plans, planState, pause: background.pause },

@@ -43,6 +43,11 @@ export interface PublisherOptions {
   readonly podPlans: (pod: string) => PodPlans;
   /** Returns undefined while they are unknown. */
   readonly failingBackends?: () => HAProxyCfgStatus["failingBackends"];
+  /** Gets the published plan if it is cached, and the published findings. */
+  readonly backendFindings?: (
+    plan: RenderPlan | undefined,
+    published: HAProxyCfgStatus["backendFindings"],
+  ) => HAProxyCfgStatus["backendFindings"];
   readonly faults?: () => StatusParts["faults"];
   /** Wall-clock milliseconds. */
   readonly wallClock: () => number;
@@ -268,6 +273,7 @@ export class Publisher {
         planId: this.#published,
         pods: this.#entries(),
         failingBackends: this.#deps.failingBackends?.(),
+        backendFindings: this.#deps.backendFindings?.(this.#deps.plan(this.#published), cfg.status?.backendFindings),
         faults: this.#deps.faults?.(),
         set,
       },

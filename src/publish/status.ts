@@ -25,6 +25,7 @@ export interface StatusParts {
   readonly pods: readonly DeployedToPod[];
   /** If undefined, the published ones are kept. */
   readonly failingBackends?: HAProxyCfgStatus["failingBackends"];
+  readonly backendFindings?: HAProxyCfgStatus["backendFindings"];
   readonly faults?: Pick<HAProxyCfgStatus, "objectWarnings" | "failedWrites"> | undefined;
   /** The status fields of a newly written file set. If undefined, the published ones are kept. */
   readonly set: Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> | undefined;
@@ -91,7 +92,7 @@ export function statusOf(
   parts: StatusParts,
   now: string,
 ): HAProxyCfgStatus {
-  const { gate, problem, planId, pods, set } = parts;
+  const { gate, problem, planId, pods, set, backendFindings = [] } = parts;
   const generation = cfg.metadata.generation ?? 1;
   const before = cfg.status;
   const condition = (type: string, state: ConditionState | undefined): readonly Condition[] => {
@@ -122,6 +123,7 @@ export function statusOf(
     ...(metadata !== undefined && { metadata }),
     deployedToPods: pods,
     ...(failingBackends.length > 0 && { failingBackends }),
+    ...(backendFindings.length > 0 && { backendFindings }),
     ...parts.faults,
     conditions: [
       ...condition("ConfigValidated", validated(gate)),
@@ -142,6 +144,7 @@ export function sameStatus(published: HAProxyCfgStatus | undefined, wanted: HAPr
       auxiliaryFiles,
       metadata,
       failingBackends,
+      backendFindings,
       objectWarnings,
       failedWrites,
       deployedToPods = [],
@@ -153,6 +156,7 @@ export function sameStatus(published: HAProxyCfgStatus | undefined, wanted: HAPr
       auxiliaryFiles,
       metadata,
       failingBackends,
+      backendFindings,
       objectWarnings,
       failedWrites,
       deployedToPods,

@@ -225,7 +225,7 @@ test("no dashboard page overflows a laptop or phone screen in the light or dark 
       [`${view}-phone`, 390, 1300, "light"],
       [`${view}-phone-dark`, 390, 1300, "dark"],
       [`${view}-dark`, 1024, 800, "dark"],
-      [view, 1280, { certificates: 480, route: 620 }[view] ?? 750, "light"],
+      [view, 1280, { certificates: 480, route: 780 }[view] ?? 750, "light"],
     ] as const) {
       await page.setViewportSize({ width, height });
       await page.emulateMedia({ colorScheme });
@@ -241,6 +241,77 @@ test("no dashboard page overflows a laptop or phone screen in the light or dark 
       await page.screenshot({ path: join(pictures, `live-${name}.png`) });
     }
   }
+});
+
+const slowShop = {
+  name: "default_web_80",
+  object: "Service default/web",
+  reason: "ResponseTimeout",
+  severity: "error",
+  message: "412 of 412 recent requests got 504 from HAProxy: the pod took longer than the server timeout.",
+};
+const shopMinutes = Array.from({ length: 15 }, (_, at) => ({
+  requests: at < 2 ? 0 : at < 13 ? 150 + 10 * at : 206,
+  errors: at < 13 ? 0 : 206,
+}));
+const smallSite = () =>
+  new Libraries().put(
+    ["web", "api", "docs"].flatMap((name) => pods(name, 2)),
+    ...["web", "api", "docs"].map((name) => ingress(name, { [`${name}.example.com/`]: name })),
+  );
+
+async function picture(name: string) {
+  for (const [suffix, width, colorScheme] of [
+    ["-phone-dark", 390, "dark"],
+    ["", 1280, "light"],
+  ] as const) {
+    await page.setViewportSize({ width, height: 750 });
+    await page.emulateMedia({ colorScheme });
+    assert.is(await page.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth"), 0);
+    const folder = process.env["HAPTIC_EXTRA_PICTURES"];
+    if (folder !== undefined) await page.screenshot({ path: join(folder, `outcomes-${name}${suffix}.png`) });
+  }
+}
+
+test("the dashboard tells failing requests from no traffic, and draws a route's recent requests", async () => {
+  const active = new Set(["default_web_80", "default_api_80"]);
+  const minutes = (name: string) =>
+    shopMinutes.map((minute) => (active.has(name) ? minute : { requests: 0, errors: 0 }));
+  const traffic = { active, isComplete: true, minutes };
+  await server.show(smallSite(), [], [], { requestFindings: new Map([[slowShop.name, slowShop]]), traffic });
+  await visit("");
+  assert.is(await text("#routesCard"), "Routes 3 1 Failing 0 Warning 1 Healthy 1 No traffic");
+  assert.match(await text("#findings"), `${slowShop.message} Fix Find out why`);
+  await picture("health");
+  await press("#findings .reach a");
+  assert.match(await text("#graphs"), "default/web:80: 2,832 requests 412 with a 5xx");
+  assert.equal([await page.locator(".bars > div").count(), await page.locator(".bars .failing").count()], [15, 2]);
+  await picture("route");
+  assert.match(await explain("http://web.example.com/"), `Recent requests Service default/web: ${slowShop.message}`);
+  await visit("");
+  await press("#routesCard a.idle");
+  assert.equal(await names(), ["docs"]);
+  await picture("routes");
+  await press("#table td.host a");
+  assert.equal([await text("#routeHealth"), await page.locator(".bars").count()], ["No traffic", 0]);
+  assert.equal(complaints, []);
+});
+
+test("a standby's dashboard shows the published failures, and never calls a route healthy", async () => {
+  server.status.isLeader = false;
+  const show = (published: object) =>
+    server.show(smallSite(), [], [], { failing: undefined, traffic: undefined, loadPublished: async () => published });
+  await show({});
+  await visit("");
+  assert.is(await text("#verdict.unknown"), "No failure is known, but 3 routes cannot be checked");
+  await picture("standby");
+  await show({ failing: new Map(), requestFindings: new Map([[slowShop.name, slowShop]]) });
+  await visit("");
+  assert.is(await text("#verdict"), "1 of 3 routes is failing");
+  assert.is(await text("#routesCard"), "Routes 3 1 Failing 0 Warning 0 Healthy 2 Unknown");
+  await press("#findings .reach a");
+  assert.match(await text("#graphs"), "unknown");
+  server.status.isLeader = true;
 });
 
 test("the dashboard lists a broken Gateway or HTTPRoute once, not once per listener or rule", async () => {

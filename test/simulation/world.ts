@@ -297,6 +297,7 @@ export class FakeAgent {
         return answer;
       },
       takeRefreshRequests: async () => [],
+      outcomes: async () => ({ cursor: "", has_endings: true, readings: [] }),
       failingServers: async () => [],
       storePlan: async (planId, blob) => {
         this.#answer();

@@ -65,6 +65,9 @@ export async function demoSite(): Promise<Libraries> {
   );
 }
 
+const demoMinutes = (backend: string) =>
+  Array.from({ length: 15 }, (_, minute) => ({ requests: 300 + ((minute * backend.length * 7) % 120), errors: 0 }));
+
 const haproxyPod = (name: string) => ({
   name: `haptic/${name}`,
   haproxy: "3.4.7",
@@ -100,7 +103,12 @@ export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}
     origin,
     counts,
     status,
-    async show(libraries: Libraries | undefined, faults: object[] = [], failing: { name: string }[] = []) {
+    async show(
+      libraries: Libraries | undefined,
+      faults: object[] = [],
+      failing: { name: string }[] = [],
+      observed = {},
+    ) {
       const result = (await libraries?.render())?.result;
       status.faults = faults;
       for (const pod of status.pods) pod.applied = result?.plan.id ?? "";
@@ -114,6 +122,12 @@ export async function startRoutesServer(options: Partial<LiveRoutesOptions> = {}
         },
         faults,
         failing: new Map(failing.map((backend) => [backend.name, backend])),
+        traffic: {
+          active: new Set(Array.from(result.plan.backends.entries(), ([name]) => name)),
+          isComplete: true,
+          minutes: demoMinutes,
+        },
+        ...observed,
         inputs: result,
         snapshot: libraries.snapshot(),
         loadEffects: async () => (counts.builds++, result.effects),

@@ -59,6 +59,7 @@ const NAMES: Readonly<Record<string, string>> = {
   "objectWarnings.reasons.*": "WarningsOfReason",
   "objectWarnings.reasons.*.examples.*": "WarningExample",
   "failedWrites.*": "FailedWrite",
+  "backendFindings.*": "BackendFinding",
   "failingBackends.*": "FailingBackend",
   "failingBackends.*.servers.*": "FailingBackendServer",
 };

@@ -315,6 +315,32 @@ spec:
                       message:
                         description: The error.
                         type: string
+                backendFindings:
+                  description: Backends whose recent requests failed, then Services without a ready endpoint. Absent if there are none.
+                  type: array
+                  maxItems: 100
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A problem of a backend.
+                    type: object
+                    required: [name, object, reason, severity, message]
+                    properties:
+                      name:
+                        description: Name of the backend in haproxy.cfg.
+                        type: string
+                      object:
+                        description: The backend's Service, or the object that it was rendered for, as `Kind namespace/name`.
+                        type: string
+                      reason:
+                        description: The main cause, such as ResponseTimeout, PodErrors or NoEndpoints.
+                        type: string
+                      severity:
+                        description: An error if no request succeeds, otherwise a warning.
+                        type: string
+                        enum: [error, warning]
+                      message:
+                        description: How many requests failed, and how.
+                        type: string
                 failingBackends:
                   description: Backends with ready servers that HAProxy cannot use, unavailable ones first. Absent if there are none.
                   type: array

@@ -1,6 +1,7 @@
 /**
  * Asks the agents every few seconds which servers HAProxy cannot use: those that are down, ejected or do not accept
- * connections. The result only informs operators, and never changes what is deployed.
+ * connections. It also asks what the recent requests got. The result only informs operators, and never changes what is
+ * deployed.
  *
  * Runs during a leadership term.
  * Reads: nothing. Emits: SERVERS.CHANGED.
@@ -11,7 +12,7 @@ import type { ServerMonitorEmitted } from "../events.ts";
 export const serverMonitorMachine = setup({
   types: { emitted: {} as ServerMonitorEmitted },
   actors: {
-    /** Reads the failing servers of all pods. True if the result differs from the previous one. */
+    /** Reads the failing servers and request outcomes of all pods. True if the result differs from the previous one. */
     poll: fromPromise<boolean>(() => Promise.reject(new Error("the poll actor is provided by the wiring"))),
   },
   actions: { announceServersChanged: emit({ type: "SERVERS.CHANGED" }) },

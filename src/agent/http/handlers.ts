@@ -6,6 +6,7 @@ import { type AgentResponse, stateOf } from "../apply/context.ts";
 import { FailingServers } from "../ejection/failing-servers.ts";
 import { trackConfirmation } from "../lifecycle/confirmation.ts";
 import { checkManifest } from "../manifest/validate.ts";
+import { Outcomes } from "../outcomes/outcomes.ts";
 import { readReloadTimings } from "../reload/timings.ts";
 import type { AgentServices } from "../services.ts";
 import { takeRefreshRequests } from "../worker/refresh-requests.ts";
@@ -21,6 +22,7 @@ export function createHandlers(services: AgentServices): ServerHandlers {
     monotonic,
     watched: () => ejector.listWatched(),
   });
+  const outcomes = new Outcomes({ connect: () => connectWorker(paths), monotonic, wallClock: Date.now });
   const reserved = reservedNames(paths.baseDir, [
     paths.masterSocket,
     paths.workerSocket,
@@ -31,6 +33,7 @@ export function createHandlers(services: AgentServices): ServerHandlers {
     isReady: () => services.isReady && (!allowsPreload || isConfirmed()),
     state: (query) => readState(services, query),
     failingServers: () => failingServers.list(),
+    outcomes: (cursor) => outcomes.report(cursor),
     takeRefreshRequests: () => connectWorker(paths).then(takeRefreshRequests, () => []),
     preview: (candidate) => {
       checkManifest(candidate, reserved);

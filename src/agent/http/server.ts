@@ -5,7 +5,7 @@
 import { createServer } from "node:https";
 import type { IncomingMessage, RequestListener, Server, ServerOptions as HttpOptions, ServerResponse } from "node:http";
 import { AgentRequestError, HapticError, messageOf } from "../../common/errors.ts";
-import { type FailingServer, LIMITS } from "../api.ts";
+import { type FailingServer, LIMITS, type OutcomeReport } from "../api.ts";
 import { type BodyTimeout, type BodyTimeouts, BODY_TIMES, watchBody } from "./body-timeout.ts";
 import { trustForClientAuth } from "../auth/trust-anchors.ts";
 import { CredentialDirectory } from "../auth/cert-loader.ts";
@@ -23,6 +23,7 @@ export interface ServerHandlers {
   readonly isReady: () => boolean;
   readonly state: (query: StateQuery) => Promise<AgentResponse>;
   readonly failingServers: () => Promise<readonly FailingServer[]>;
+  readonly outcomes: (cursor: string) => Promise<OutcomeReport>;
   readonly takeRefreshRequests: () => Promise<readonly string[]>;
   /** Checks the manifest before the other parts are read, and throws to reject the request. */
   readonly preview: BodyOptions["onManifest"];
@@ -161,6 +162,8 @@ async function route(
       });
     case "GET /v1/servers":
       return { status: 200, body: { failing: await handlers.failingServers() } };
+    case "GET /v1/outcomes":
+      return { status: 200, body: await handlers.outcomes(url.searchParams.get("after") ?? "") };
     case "POST /v1/refresh-requests":
       return { status: 200, body: { ids: await handlers.takeRefreshRequests() } };
     case "POST /v1/apply": {

@@ -15,6 +15,7 @@ export function connectAgents(transport: AgentTransport): AgentConnect {
       readPlan: (planId, signal) => client.getPlan(planId, signal),
       takeRefreshRequests: (signal) => client.takeRefreshRequests(signal),
       failingServers: (signal) => client.failingServers(signal),
+      outcomes: (cursor, signal) => client.outcomes(cursor, signal),
       close: () => client.close(),
     };
   };

@@ -2,7 +2,7 @@
  * The part of the agent's HTTP API that the controller uses. `connection.ts` implements it, and tests use fakes. An
  * apply is the request that updates a pod to a plan, which is the output of one render.
  */
-import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest } from "../../agent/api.ts";
+import type { AgentState, ApplyResult, Conflict, FailingServer, Manifest, OutcomeReport } from "../../agent/api.ts";
 
 export type ApplyAnswer =
   | { readonly kind: "result"; readonly result: ApplyResult }
@@ -28,6 +28,8 @@ export interface AgentPort {
   /** A snapshot and the deltas that lead from it to this plan. Empty if the pod does not have it. */
   readPlan(planId: string, signal: AbortSignal): Promise<Buffer[]>;
   failingServers(signal: AbortSignal): Promise<readonly FailingServer[]>;
+  /** `cursor` is that of the previous report, or "". */
+  outcomes(cursor: string, signal: AbortSignal): Promise<OutcomeReport>;
   /** Returns and forgets the ids of the key sets in which HAProxy has missed a key. */
   takeRefreshRequests(signal: AbortSignal): Promise<readonly string[]>;
   close(): Promise<void>;

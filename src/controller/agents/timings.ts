@@ -49,6 +49,7 @@ export function withTimings(
       readPlan: (planId, signal) => limit("syncTimeout", signal, (limited) => port.readPlan(planId, limited)),
       takeRefreshRequests: (signal) => port.takeRefreshRequests(signal),
       failingServers: (signal) => port.failingServers(signal),
+      outcomes: (cursor, signal) => port.outcomes(cursor, signal),
       close: () => port.close(),
     };
   };

@@ -4,7 +4,7 @@ import type { FailingBackend } from "../../config/index.ts";
 import type { PlanBackend, RenderPlan, ServerRecord } from "../../plan/types.ts";
 
 /** Limits of `status.failingBackends`, which shares its object with haproxy.cfg. */
-const MAX_PUBLISHED_BACKENDS = 100;
+export const MAX_PUBLISHED_BACKENDS = 100;
 const MAX_PUBLISHED_SERVERS = 8;
 
 type State = FailingServer["state"];
@@ -20,10 +20,10 @@ const WORDING: Readonly<Record<State, readonly [one: string, many: string]>> = {
 const STATES = Object.keys(WORDING) as State[];
 
 const portOf = (address: string): number => Number(address.split(":").at(-1));
-const isReady = ({ disabled, weight }: ServerRecord): boolean => disabled !== true && weight !== 0;
+export const isReady = ({ disabled, weight }: ServerRecord): boolean => disabled !== true && weight !== 0;
 
 /** The Service behind a backend of the bundled libraries, or else the object that it was rendered for. */
-function objectOf({ record, origin }: PlanBackend): string {
+export function objectOf({ record, origin }: PlanBackend): string {
   const service = /^([^/\s]+\/[^:\s]+):\d+$/.exec(record.upstream ?? "")?.[1];
   return service === undefined ? (origin ?? `backend ${record.name}`) : `Service ${service}`;
 }

@@ -10,7 +10,8 @@ import type { PlanCache } from "../reconcile/plan-cache.ts";
 import type { PodSessions } from "../deploy/pod-sessions.ts";
 import type { FaultRegistry } from "../../observe/index.ts";
 import type { ControllerPorts } from "../ports.ts";
-import { limitForStatus } from "../servers/failing-backends.ts";
+import { limitForStatus, MAX_PUBLISHED_BACKENDS } from "../servers/failing-backends.ts";
+import { listMissingEndpoints } from "../servers/missing-endpoints.ts";
 import type { ServerStates } from "../servers/server-states.ts";
 import { createFaultSummary } from "./published-faults.ts";
 
@@ -50,6 +51,14 @@ export function createPublisher(deps: PublisherDeps, bus: Bus): Publisher {
     validation: () => validationOf(planState()),
     podPlans: (pod) => ({ ...sessions.plansOf(pod), error: findPod(planState(), pod)?.error }),
     failingBackends: () => (serverStates.hasPolled ? limitForStatus(serverStates.failing ?? new Map()) : undefined),
+    backendFindings: (plan, published = []) => {
+      // What this leader does not know yet stays as it was published.
+      const kept = Object.groupBy(published, ({ reason }) => (reason === "NoEndpoints" ? "endpoints" : "requests"));
+      return [
+        ...(serverStates.hasPolled ? serverStates.requests.findings.values() : (kept.requests ?? [])),
+        ...(plan === undefined ? (kept.endpoints ?? []) : listMissingEndpoints(plan)),
+      ].slice(0, MAX_PUBLISHED_BACKENDS);
+    },
     faults: createFaultSummary(deps.faults),
     wallClock: ports.wallClock,
     now: () => ports.clock.now(),

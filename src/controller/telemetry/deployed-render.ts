@@ -1,10 +1,12 @@
 /** Finds the plan that the live page's Routes view describes. It keeps only one plan id as state. */
 import { findRender } from "../../../machines/controller/plans/queries.ts";
-import type { FailingBackend } from "../../config/index.ts";
+import type { BackendFinding, FailingBackend } from "../../config/index.ts";
 import type { Fault } from "../../observe/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { RenderEffects } from "../../render/types.ts";
 import type { StoreSnapshot } from "../../stores/types.ts";
+import { followPublishedReports } from "../servers/published-reports.ts";
+import type { Traffic } from "../servers/request-outcomes.ts";
 import type { ControllerServices } from "../services.ts";
 
 export interface DeployedRender {
@@ -16,8 +18,14 @@ export interface DeployedRender {
   readonly faults: readonly Fault[];
   /** Those of `faults` that quarantine an object. */
   readonly quarantined?: readonly Fault[];
-  /** The backends with failing servers, by name. Undefined if that is unknown, as on a standby. */
+  /** The backends with failing servers, by name. Undefined if that is unknown. */
   readonly failing?: ReadonlyMap<string, FailingBackend> | undefined;
+  /** The backends whose recent requests failed, by name. */
+  readonly requestFindings?: ReadonlyMap<string, BackendFinding> | undefined;
+  /** Undefined if that is unknown, as on a standby. */
+  readonly traffic?: Traffic | undefined;
+  /** On a standby: reads the failures from the status that the leader has published. Never rejects. */
+  readonly loadPublished?: (() => Promise<Pick<DeployedRender, "failing" | "requestFindings">>) | undefined;
   /**
    * A new object whenever the watched objects change, because their warnings can change while the rendered files do
    * not.
@@ -41,6 +49,7 @@ export function findDeployedPlan({ actors, sessions, plans }: ControllerServices
 
 export function followDeployedRender(services: ControllerServices): () => DeployedRender | undefined {
   const { bus, faults, iterations, plans, planState, serverStates } = services;
+  const loadPublished = followPublishedReports(services.ports);
   let renderedId = "";
   bus.subscribe("deployedRender", ["PLAN.RENDERED", "GRAPH.WARMED", "ITERATION.ACCEPTED"], (event) => {
     renderedId = event.planId || renderedId;
@@ -60,6 +69,9 @@ export function followDeployedRender(services: ControllerServices): () => Deploy
       faults: faults.list(),
       quarantined: faults.select((_, source) => source === "quarantine"),
       failing: serverStates.failing,
+      requestFindings: serverStates.requests.findings,
+      traffic: serverStates.requests.traffic,
+      loadPublished: services.actors.isLeader() ? undefined : loadPublished,
       inputs: context,
       snapshot: context?.snapshot,
       loadEffects: async (signal) => context && (await serving.service.begin(context, signal)).outcome.result?.effects,

@@ -1,6 +1,6 @@
 /** Explains what can go wrong between a rule and its pods. */
 import type { KubeObject } from "../../stores/index.ts";
-import { type Explanation, nameOf } from "../explain/index.ts";
+import { type Explanation, nameOf, type Subject } from "../explain/index.ts";
 import { error, type Finding, formatSelector, fromWarning, type Selector } from "../findings/index.ts";
 
 interface ServiceSpec {
@@ -99,6 +99,13 @@ export function findFailingServers({ backend }: Explanation): Finding[] {
   return [fromWarning({ object: backend.source ?? `Backend ${backend.name}`, reason: "ServersFailing", message })];
 }
 
+/** What the backend's recent requests really got, if they failed. */
+export function findFailedRequests({ facts }: Subject, { outcome, backend }: Explanation): Finding | undefined {
+  if (outcome !== "forwarded" && outcome !== "passthrough") return undefined;
+  const found = facts?.backendFindings?.find(({ name, reason }) => name === backend?.name && reason !== "NoEndpoints");
+  return found && fromWarning(found);
+}
+
 function suggestTimeout(objects: readonly KubeObject[], owner: string): string {
   if (!owner.startsWith("Ingress ")) return "Raise the rule's timeouts, or those of its policy or Service.";
   const annotations = objects.find((each) => nameOf(each) === owner)?.metadata.annotations ?? {};
@@ -106,8 +113,8 @@ function suggestTimeout(objects: readonly KubeObject[], owner: string): string {
   return own === undefined ? "Set haproxy-haptic.org/timeout-server on the Ingress." : `Raise ${own}.`;
 }
 
-/** No pod is contacted, so these name the settings that a pod has to fit. */
-export function listPossibleFailures(objects: readonly KubeObject[], explanation: Explanation): PossibleFailure[] {
+/** No pod is contacted, so these name the settings that a pod has to fit. An observed failure rules out the others. */
+export function listPossibleFailures(subject: Subject, explanation: Explanation): PossibleFailure[] {
   const { outcome, rule, backend } = explanation;
   if (outcome !== "forwarded" || rule === undefined || backend?.protocol === undefined) return [];
   const { protocol, serverTimeoutMs: ms, source = `Backend ${backend.name}` } = backend;
@@ -117,8 +124,21 @@ export function listPossibleFailures(objects: readonly KubeObject[], explanation
     message: `${source}: The pod ${failure}, or does not speak ${protocol.name} ${protocol.isTls ? "over" : "without"} TLS.`,
     fix: "Set the Service port's appProtocol to what the pod speaks: http, https, kubernetes.io/h2c or grpcs.",
   };
-  if (ms === undefined) return [mismatch];
-  const duration = ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`;
-  const message = `${rule.object}: The pod took longer than the server timeout of ${duration}.`;
-  return [mismatch, { status: 504, message, fix: suggestTimeout(objects, rule.object) }];
+  const oversized = {
+    status: 502,
+    message: `${source}: The pod's response headers exceed buffers.size or buffers.headers.`,
+    fix: "Send smaller or fewer headers, or raise that setting in extraContext.",
+  };
+  const timeout = ms !== undefined && {
+    status: 504,
+    message: `${rule.object}: The pod took longer than the server timeout of ${ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`}.`,
+    fix: suggestTimeout(subject.objects, rule.object),
+  };
+  const byReason = {
+    [protocol.isTls ? "ConnectionFailed" : "ConnectionClosed"]: mismatch,
+    InvalidResponse: oversized,
+    ...(timeout && { ResponseTimeout: timeout }),
+  };
+  const observed = findFailedRequests(subject, explanation)?.code;
+  return Object.entries(byReason).flatMap(([reason, each]) => ((observed ?? reason) === reason ? each : []));
 }

@@ -15,6 +15,7 @@ import {
 import { distinctFindings, error, type Finding } from "../findings/index.ts";
 import {
   findBrokenGuard,
+  findFailedRequests,
   findFailingServers,
   findMissingEndpoints,
   findUnusableBackend,
@@ -157,6 +158,7 @@ async function assess(context: Context, hop: Hop): Promise<Omit<ClientExplanatio
   const secret = certificate && secretOfCertificateFile(certificate.file, settings);
   const finding = findCertificateProblem(subject.objects, explanation, secret, request.hostname, now);
   const { cause, findings } = await findRootCause(context, hop);
+  const observed = findFailedRequests(subject, explanation);
   const ignored = cause?.message.includes(TRUSTED_PROXIES) ? undefined : findIgnoredHeaders(explanation, request);
   return {
     ...explanation,
@@ -166,8 +168,8 @@ async function assess(context: Context, hop: Hop): Promise<Omit<ClientExplanatio
       ...(listener.podPort === 0 ? [] : listProxyConditions(settings, listener.podPort)),
     ],
     certificate: certificate && { ...certificate, secret, finding },
-    findings: distinctFindings([finding, ...findings, ignored].filter((each) => each !== undefined)),
-    possibleFailures: listPossibleFailures(subject.objects, explanation),
+    findings: distinctFindings([finding, ...findings, observed, ignored].filter((each) => each !== undefined)),
+    possibleFailures: listPossibleFailures(subject, explanation),
   };
 }
 

@@ -24,7 +24,11 @@ const ATTEMPTS = 3;
 const RETRY_MS = 500;
 
 /** Retries, because a publication in progress replaces the objects one by one. */
-async function readFiles(source: Source, signal: AbortSignal, attempt = 1): Promise<Deployment["published"] | Error> {
+export async function readFiles(
+  source: Source,
+  signal: AbortSignal,
+  attempt = 1,
+): Promise<Deployment["published"] | Error> {
   try {
     return await readPublication(source.kube, source.namespace, source.configName, signal);
   } catch (error) {

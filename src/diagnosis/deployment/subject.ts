@@ -132,6 +132,7 @@ export async function createSubject(options: SubjectOptions, signal: AbortSignal
       notChecked: [...notChecked, ...caveats],
       quarantined,
       failing: published?.cfg.status?.failingBackends ?? [],
+      backendFindings: published?.cfg.status?.backendFindings ?? [],
     },
     async renderWith(original, object) {
       const entries = keys.get(original)?.map(({ alias, id }) => ({ alias, id, object, stored: true }));

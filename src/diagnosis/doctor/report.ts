@@ -10,6 +10,7 @@ import { checkGateways } from "./checks/gateways.ts";
 import { checkController, checkLeader, checkVersions } from "./checks/pods.ts";
 import { checkRbac } from "./checks/rbac.ts";
 import { checkBackends, checkObjects, checkWrites } from "./checks/reported.ts";
+import { checkRoutes } from "./checks/routes.ts";
 import { checkServices } from "./checks/services.ts";
 import { checkCache, checkStore } from "./checks/shared-services.ts";
 import { checkWebhook } from "./checks/webhook.ts";
@@ -36,6 +37,7 @@ const CHECKS: Readonly<Record<string, (release: Release) => AsyncIterable<Findin
   objects: checkObjects,
   writes: checkWrites,
   backends: checkBackends,
+  routes: checkRoutes,
 };
 
 /** Text output shows this many findings of one code. */

@@ -1,5 +1,5 @@
 /** Adds what the private HAProxy cannot know to an explanation: the quarantine, and the states of the real servers. */
-import type { FailingBackend } from "../../config/index.ts";
+import type { BackendFinding, FailingBackend } from "../../config/index.ts";
 import type { QuarantinedObject } from "../../controller/index.ts";
 import { adviceFor } from "../findings/index.ts";
 import type { Cause } from "./causes.ts";
@@ -18,6 +18,7 @@ export interface Facts {
   readonly notChecked: readonly string[];
   readonly quarantined: readonly QuarantinedObject[];
   readonly failing: readonly FailingBackend[];
+  readonly backendFindings?: readonly BackendFinding[];
 }
 
 export type ServerFailure = FailingBackend["servers"][number]["state"];

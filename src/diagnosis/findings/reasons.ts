@@ -34,6 +34,22 @@ const ROUTES = {
     "Check that the pods listen on the Service's targetPort and pass the health check, and that no NetworkPolicy blocks HAProxy.",
   ),
   ServersFailing: warns("Read the logs of the failing pods, or delete them."),
+  NoEndpoints: fails("Check that the Service selects pods, and that they are ready."),
+  ConnectionFailed: fails(
+    "Check that the pods accept connections. If HAProxy uses TLS, check that they do, and that it trusts their certificate.",
+  ),
+  QueueTimeout: fails("Add pods, or raise their connection limit or the queue timeout."),
+  ResponseTimeout: fails("Find out why the pods are slow, or raise the route's server timeout."),
+  InvalidResponse: fails(
+    "Send smaller or fewer response headers, or raise extraContext.buffers.size or buffers.headers. If they are small, check the pods' protocol.",
+  ),
+  ConnectionClosed: fails(
+    "Set the Service port's appProtocol to what the pods speak, such as https, or send the PROXY protocol if they expect it. Else read their logs.",
+  ),
+  PodErrors: fails("Read the pods' logs. HAProxy only passes these responses on."),
+  PodRejectsRequests: fails(
+    "Set the Service port's appProtocol to https if the pods speak TLS. Send the PROXY protocol only if they expect it.",
+  ),
   InvalidBackend: fails("Use a Service as the backend."),
   UnsupportedService: fails("Use a Service with endpoints, or an ExternalName that the settings allow."),
   InvalidTimeout: warns("Use a duration such as 500ms, 30s or 5m."),

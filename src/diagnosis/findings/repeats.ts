@@ -1,7 +1,7 @@
 /** Merges the warnings of one object that describe the same problem. */
 import type { RaisedWarning } from "./warnings.ts";
 
-type Warning = Omit<RaisedWarning, "object">;
+type Warning = Pick<RaisedWarning, "reason" | "message"> & { readonly severity?: "error" };
 
 /** The conditions of a Gateway or listener that fail whenever a more specific one does. */
 const SUMMARY_REASONS = new Set(["ListenersNotValid", "ListenersNotResolved", "Invalid"]);

@@ -1,5 +1,5 @@
 /** Converts between findings and the forms in which the controller reports problems. */
-import { type Finding, formatObject, type ObjectName } from "./finding.ts";
+import { type Finding, formatObject, type ObjectName, type Severity } from "./finding.ts";
 import { adviceFor } from "./reasons.ts";
 
 /** A template's `recordEvent`, a fault of the controller, or a Kubernetes Event. */
@@ -8,7 +8,7 @@ export interface RaisedWarning {
   readonly reason: string;
   readonly message: string;
   /** Replaces the severity of the reason. */
-  readonly severity?: "error";
+  readonly severity?: Severity;
 }
 
 export function fromWarning({ object, reason, message, severity: declared }: RaisedWarning): Finding {

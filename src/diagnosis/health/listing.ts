@@ -17,7 +17,8 @@ export interface Entry<T> {
   readonly objects: readonly string[];
 }
 
-export type Counts = Record<Health, number>;
+/** `idle` and `unknown` are absent if no row has them. */
+export type Counts = Record<"failing" | "warning" | "healthy", number> & Partial<Record<Health, number>>;
 
 export interface Page<T> {
   readonly total: number;
@@ -34,7 +35,8 @@ type SortKey<T> = (row: T) => string | number | undefined;
 
 const PAGE_SIZE = 50;
 const MAX_WORDS = 8;
-const RANKS: Counts = { failing: 0, warning: 1, healthy: 2 };
+const RANKS: Record<Health, number> = { failing: 0, warning: 1, unknown: 2, healthy: 3, idle: 4 };
+const WITHOUT_PROBLEM: readonly Health[] = ["healthy", "idle", "unknown"];
 
 export function healthOfFindings(findings: readonly Finding[]): Health {
   if (findings.some(({ severity }) => severity === "error")) return "failing";
@@ -56,7 +58,8 @@ export class Listing<T extends Assessed> {
   constructor(entries: readonly Entry<T>[], keys: Readonly<Record<string, SortKey<T>>>) {
     this.#entries = entries;
     this.#keys = { health: ({ health }) => health && RANKS[health], ...keys };
-    for (const { row } of entries) if (row.health !== undefined) this.counts[row.health] += 1;
+    for (const { row } of entries)
+      if (row.health !== undefined) this.counts[row.health] = (this.counts[row.health] ?? 0) + 1;
   }
 
   /** One page of the rows that match. An offset beyond the end gives the last page. */
@@ -68,7 +71,7 @@ export class Listing<T extends Assessed> {
       .map((word) => word.replace(/^https?:\/\//, ""));
     const found: T[] = [];
     await forEachSliced(await this.#inOrder(query), ({ row, text, objects }) => {
-      if (onlyProblems && row.health === "healthy") return;
+      if (onlyProblems && row.health !== undefined && WITHOUT_PROBLEM.includes(row.health)) return;
       if (health !== undefined && row.health !== health) return;
       if (object !== undefined && !objects.includes(object)) return;
       if (words.every((word) => text.includes(word))) found.push(row);
@@ -76,7 +79,7 @@ export class Listing<T extends Assessed> {
     const offset = wanted < found.length ? wanted : Math.max(0, Math.ceil(found.length / PAGE_SIZE) - 1) * PAGE_SIZE;
     return {
       total: this.#entries.length,
-      problems: this.#entries.length - this.counts.healthy,
+      problems: WITHOUT_PROBLEM.reduce((rest, each) => rest - (this.counts[each] ?? 0), this.#entries.length),
       counts: this.counts,
       matches: found.length,
       offset,

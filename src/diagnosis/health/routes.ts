@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import type { DeployedRender } from "../../controller/index.ts";
 import type { Health, SortColumn } from "../../observe/index.ts";
 import { bySeverity, error, type Finding, fromWarning } from "../findings/index.ts";
+import { hasStepTrait } from "../route-maps/step-descriptions.ts";
 import { forEachSliced } from "../routes/plan-text.ts";
 import { assessServers, type ServerHealth } from "../routes/servers.ts";
 import type { BackendHealth, RouteTable, Row } from "../routes/table.ts";
@@ -25,41 +26,46 @@ const ROUTE_KIND = /^(Ingress|\w*Route) /;
 const objectOf = ({ name, service }: BackendHealth): string =>
   service === undefined ? `Backend ${name}` : `Service ${service.replace(/:\d+$/, "")}`;
 
-function checkBackend(backend: BackendHealth & ServerHealth): Finding | undefined {
-  if (backend.ready > 0) return backend.finding;
+function checkBackend(backend: BackendHealth & ServerHealth): (Finding | undefined)[] {
+  if (backend.ready > 0) return [backend.requestFinding, backend.finding];
   const port = /:(\d+)$/.exec(backend.service ?? "")?.[1];
-  const cause = `${port === undefined ? "It" : `Port ${port}`} has no ready endpoint, so its requests fail.`;
-  return error(
-    "NoEndpoints",
-    objectOf(backend),
-    cause,
-    "Check that the Service selects pods, and that they are ready.",
-  );
+  const message = `${port === undefined ? "It" : `Port ${port}`} has no ready endpoint, so its requests fail.`;
+  return [fromWarning({ object: objectOf(backend), reason: "NoEndpoints", message })];
 }
 
-/** For a route that fails without a known cause. It may be meant to, or a standby lacks the leader's faults. */
-function describeFixedError({ object, answers }: Row): Finding {
-  const fix = "If this is not intended, read the object's Events, or open the leader's page.";
-  return error("ErrorResponse", object, `HAProxy answers every request with ${answers}.`, fix);
+/** For a route on which HAProxy answers with a 5xx. That may be intended, or the effect of a problem of its object. */
+export function describeFixedError({ object, answers, steps }: Row): Finding {
+  const isFixed = steps.some((name) => hasStepTrait(name, "alwaysAnswers"));
+  const cause = isFixed ? "The route has a fixed response" : "The route has no usable backend";
+  const fix = isFixed
+    ? "If this is not intended, `haptic explain` names the annotation, filter, hook or rejected change that sets it."
+    : "`haptic explain` and the object's Events say why.";
+  return error("ErrorResponse", object, `${cause}: HAProxy answers every request with ${answers}.`, fix);
+}
+
+/** Without a finding, only real responses show that a route to pods works. */
+function healthOfTraffic({ backends }: Row, { traffic }: DeployedRender): Health {
+  if (backends.length === 0 || backends.some(({ name }) => traffic?.active.has(name))) return "healthy";
+  return traffic?.isComplete === true ? "idle" : "unknown";
 }
 
 /**
  * A warning belongs to an object, and may concern only another of its routes. Only what is known about this route can
  * therefore make it fail.
  */
-function assess(row: Row): Assessed {
+function assess(row: Row, render: DeployedRender): Assessed {
   const { object, match, answers = 0, backends, warnings } = row;
   const ofObject = warnings.map((each) => fromWarning({ ...each, object }));
   if (match === "none") {
     const isRoute = ROUTE_KIND.test(object);
     return { health: isRoute ? "failing" : undefined, findings: ofObject.sort(bySeverity) };
   }
-  const own = [...backends.map(checkBackend), row.certificate?.finding].filter((finding) => finding !== undefined);
-  if (answers >= 500 && ofObject.length === 0) own.push(describeFixedError(row));
+  const own = [...backends.flatMap(checkBackend), row.certificate?.finding].filter((finding) => finding !== undefined);
+  if (answers >= 500 && healthOfFindings(ofObject) !== "failing") own.push(describeFixedError(row));
   const isReported = ({ code, cause }: Finding): boolean =>
     own.some((finding) => finding.code === code && (finding.object !== object || finding.cause === cause));
   const findings = [...own, ...ofObject.filter((finding) => !isReported(finding))].sort(bySeverity);
-  let health: Health = findings.length > 0 ? "warning" : "healthy";
+  let health: Health = findings.length > 0 ? "warning" : healthOfTraffic(row, render);
   if (answers >= 500 || healthOfFindings(own) === "failing") health = "failing";
   return { health, findings };
 }
@@ -95,7 +101,7 @@ export async function assessRoutes({ rows }: RouteTable, render: DeployedRender)
       ...row,
       backends: backends.map((each) => ({ ...each, ...assessServers(render, each.name, each.ready) })),
     };
-    const route = { ...live, id, ...assess(live) };
+    const route = { ...live, id, ...assess(live, render) };
     // Routes come first. A Secret or Service needs no row for a finding that they already show.
     const keys = route.findings.map((finding) => `${finding.object} ${finding.code}`);
     if (route.health === undefined && keys.every((each) => shown.has(each))) return;

@@ -62,6 +62,7 @@ function describeRoute(route: RouteRow, render: DeployedRender): object {
   }));
   const backends = route.backends.map((backend) => ({
     ...backend,
+    minutes: render.traffic?.minutes(backend.name),
     servers: listServers(render, backend.name)
       .sort((a, b) => rankOf(a) - rankOf(b))
       .slice(0, MAX_SERVERS),

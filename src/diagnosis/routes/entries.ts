@@ -88,6 +88,6 @@ async function listCustomEntries(maps: readonly PlanFile[], plan: RenderPlan): P
 }
 
 export function listEntries(plan: RenderPlan, data: RouteData): Promise<RouteEntry[]> {
-  const maps = [...plan.maps.entries()].flatMap(([path]) => plan.files.get(path) ?? []);
+  const maps = [...plan.files.values()].filter(({ kind }) => kind === "map");
   return data.hasRouteModel ? listModelEntries(maps, data) : listCustomEntries(maps, plan);
 }

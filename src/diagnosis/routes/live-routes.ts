@@ -48,6 +48,8 @@ const HOUR_MS = 3_600_000;
 const MAX_URL_LENGTH = 2_048;
 const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 const CLIENT = "192.0.2.1";
+/** What the HAProxy pods report. It changes while the render stays the same. */
+const OBSERVED = ["failing", "requestFindings", "traffic"] as const;
 
 /**
  * Builds the request to explain. It has no headers, query or chosen client address, because each can be a credential.
@@ -68,15 +70,16 @@ function listPortOwners(effects: RenderEffects | undefined): Job["resources"] {
   });
 }
 
-function listFacts({ state, failing }: DeployedRender): Job["facts"] {
+function listFacts({ state, failing, requestFindings }: DeployedRender): Job["facts"] {
   return {
     basis:
       state === "deployed"
         ? { source: "deployed", description: "the deployed files" }
         : { source: "cluster", description: "this controller's render, which may not be deployed" },
-    notChecked: failing === undefined ? ["Whether the pods accept connections. The leader's page shows that."] : [],
+    notChecked: failing === undefined ? ["Whether the pods accept connections, and what recent requests got."] : [],
     quarantined: [],
     failing: [...(failing?.values() ?? [])],
+    backendFindings: [...(requestFindings?.values() ?? [])],
   };
 }
 
@@ -156,27 +159,33 @@ export class LiveRoutes implements RouteSource {
 
   async #load(): Promise<Snapshot | undefined> {
     const { current, now } = this.#options;
-    const render = current();
-    if (render === undefined) return undefined;
+    const own = current();
+    if (own === undefined) return undefined;
+    const render = { ...own, ...(await own.loadPublished?.()) };
     this.#used.next();
     // The key includes the hour, so that the certificates' remaining days are refreshed.
     const key = [render.plan.id, render.state, render.faults.length, Math.floor(now() / HOUR_MS)].join();
     const known = this.#snapshot;
-    const isCurrent =
-      known?.key === key && known.render.inputs === render.inputs && known.render.failing === render.failing;
+    const isSameRender = known?.key === key && known.render.inputs === render.inputs;
+    const isCurrent = isSameRender && OBSERVED.every((field) => known.render[field] === render[field]);
     if (known !== undefined && (isCurrent || now() < known.keptUntil)) return known;
-    this.#building ??= this.#build(render, key).finally(() => (this.#building = undefined));
+    this.#building ??= this.#build(render, key, isSameRender ? known : undefined).finally(
+      () => (this.#building = undefined),
+    );
     return this.#building;
   }
 
-  async #build(render: DeployedRender, key: string): Promise<Snapshot> {
+  /** Only assesses the table again if `same` has it already. */
+  async #build(render: DeployedRender, key: string, same: Snapshot | undefined): Promise<Snapshot> {
     const { now, timeLimitMs } = this.#options;
     const startedAt = now();
     // If the render's Events, statuses and objects cannot be loaded, the routes are still worth showing.
-    const effects = await render
-      .loadEffects(AbortSignal.any([this.#closed.signal, AbortSignal.timeout(timeLimitMs)]))
-      .catch(() => undefined);
-    const table = await buildTable(render, effects, startedAt);
+    const effects =
+      same?.effects ??
+      (await render
+        .loadEffects(AbortSignal.any([this.#closed.signal, AbortSignal.timeout(timeLimitMs)]))
+        .catch(() => undefined));
+    const table = same?.effects === undefined ? await buildTable(render, effects, startedAt) : same.table;
     const assessment = await assessTable(table, render);
     const keptUntil = startedAt + Math.min(MAX_STALE_MS, (now() - startedAt) / TABLE_SHARE);
     this.#snapshot = { render, effects, table, assessment, key, keptUntil };

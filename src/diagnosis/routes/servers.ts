@@ -5,9 +5,11 @@ import type { ServerFailure } from "../explain/basis.ts";
 import { type Finding, fromWarning } from "../findings/index.ts";
 
 export interface ServerHealth {
-  /** How many of the ready servers have no reported failure. Absent if that is unknown, as on a standby. */
+  /** How many of the ready servers have no reported failure. Absent if that is unknown. */
   readonly up?: number;
   readonly finding?: Finding;
+  /** What recent requests got, if they failed. */
+  readonly requestFinding?: Finding;
 }
 
 export interface ServerRow {
@@ -16,12 +18,15 @@ export interface ServerRow {
   readonly detail?: string;
 }
 
-type Render = Pick<DeployedRender, "plan" | "failing">;
+type Render = Pick<DeployedRender, "plan" | "failing" | "requestFindings">;
 
-export function assessServers({ failing }: Render, backend: string, ready: number): ServerHealth {
-  if (failing === undefined) return {};
-  const report = failing.get(backend);
-  return report === undefined ? { up: ready } : { up: Math.min(ready, report.usable), finding: fromWarning(report) };
+export function assessServers({ failing, requestFindings }: Render, backend: string, ready: number): ServerHealth {
+  const [report, requests] = [failing?.get(backend), requestFindings?.get(backend)];
+  return {
+    ...(failing && { up: Math.min(ready, report?.usable ?? ready) }),
+    ...(report && { finding: fromWarning(report) }),
+    ...(requests && { requestFinding: fromWarning(requests) }),
+  };
 }
 
 const describe = ({ pods }: FailingBackend["servers"][number], { reportingPods }: FailingBackend): string =>

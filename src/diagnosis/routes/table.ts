@@ -11,7 +11,7 @@ import { type HostCertificate, indexCertificates } from "./certificates.ts";
 import { listEntries, type RouteEntry } from "./entries.ts";
 import { filtersFor, forEachSliced } from "./plan-text.ts";
 import { describeCondition, listPolicies } from "./policies.ts";
-import { collectWarnings, type ObjectWarnings } from "./warnings.ts";
+import { collectWarnings, type ObjectWarnings, type WarningSources } from "./warnings.ts";
 
 export interface BackendHealth {
   readonly name: string;
@@ -100,7 +100,7 @@ function withUnusableSecret(
 const NO_ROUTE = { host: "", path: "", conditions: [], policies: [], steps: [], backends: [] } as const;
 
 export async function buildTable(
-  render: DeployedRender,
+  render: WarningSources & Pick<DeployedRender, "settings">,
   effects: RenderEffects | undefined,
   now: number,
 ): Promise<RouteTable> {

@@ -20,11 +20,13 @@ export interface ObjectWarnings {
   readonly declarations: ReadonlyMap<string, KubeObject>;
 }
 
+export type WarningSources = Pick<DeployedRender, "plan" | "faults" | "quarantined" | "snapshot">;
+
 const MAX_PER_OBJECT = 10;
 const MAX_MESSAGE_LENGTH = 1_000;
 
 export async function collectWarnings(
-  { plan, faults, quarantined = [], snapshot }: DeployedRender,
+  { plan, faults, quarantined = [], snapshot }: WarningSources,
   effects: RenderEffects | undefined,
 ): Promise<ObjectWarnings> {
   const byObject = new Map<string, Omit<Warning, "object">[]>();

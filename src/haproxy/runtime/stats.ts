@@ -1,4 +1,4 @@
-/** The counters of servers, from `show stat` (management guide §9.1). */
+/** The counters of servers and backends, from `show stat` (management guide §9.1). */
 import { safeWord } from "./protocol.ts";
 import type { RuntimeSession } from "./runtime.ts";
 
@@ -56,6 +56,49 @@ export async function readServerStats(session: RuntimeSession, backend?: string)
       errors: sum("econ", "eresp"),
       abandoned: sum("wretr", "wredis", "cli_abrt"),
       connectionFailures: sum("econ", "wretr", "wredis"),
+    };
+  });
+}
+
+/** A backend's counters since its worker started. They include the responses that HAProxy made itself. */
+export interface BackendStats {
+  readonly name: string;
+  /** Finished requests, or connections in TCP mode. */
+  readonly requests: number;
+  /** Responses below 400, or established connections in TCP mode. */
+  readonly successes: number;
+  /** 4xx responses, without the requests that the client gave up. */
+  readonly clientErrors: number;
+  /** 5xx responses. */
+  readonly serverErrors: number;
+  readonly connectionErrors: number;
+  /** Responses that were late, invalid or cut off. */
+  readonly responseErrors: number;
+}
+
+/** Without a backend, reads all backends. Empty if there is no such backend. */
+export async function readBackendStats(session: RuntimeSession, backend?: string): Promise<BackendStats[]> {
+  const { text } = await session.command(`show stat ${backend === undefined ? -1 : safeWord("backend", backend)} 2 -1`);
+  const [head = "", ...lines] = text.split("\n");
+  const columns = head.split(",");
+  const [total, econ, eresp, aborts, ...statuses] = ["stot", "econ", "eresp", "cli_abrt", ...RESPONSES].map((name) =>
+    columns.indexOf(name),
+  ) as [number, number, number, number, ...number[]];
+  // A line has over 100 fields, and splitting them all would be most of the cost.
+  const needed = Math.max(total, econ, eresp, aborts, ...statuses) + 1;
+  return lines.map((line) => {
+    const fields = line.split(",", needed);
+    const count = (column: number): number => Number(fields[column] ?? 0);
+    const [s1 = 0, s2 = 0, s3 = 0, s4 = 0, s5 = 0, other = 0] = statuses.map(count);
+    const isHttp = fields[statuses[0]!] !== "";
+    return {
+      name: fields[0]!,
+      requests: isHttp ? s1 + s2 + s3 + s4 + s5 + other : count(total),
+      successes: isHttp ? s1 + s2 + s3 : count(total) - count(econ),
+      clientErrors: s4 - count(aborts),
+      serverErrors: isHttp ? s5 : count(econ),
+      connectionErrors: count(econ),
+      responseErrors: count(eresp),
     };
   });
 }

@@ -1,6 +1,7 @@
 /** The query parameters of the live page's views. The page's address has the same ones. */
 
-const HEALTHS = ["failing", "warning", "healthy"] as const;
+/** Only routes can be `idle`, without a recent request, or `unknown`. */
+const HEALTHS = ["failing", "warning", "healthy", "idle", "unknown"] as const;
 
 /** The columns that each table can be sorted by, besides `health`. */
 const SORT_COLUMNS = {

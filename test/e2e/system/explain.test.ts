@@ -107,6 +107,7 @@ async function explainOncePublished(expected: (incident) => unknown, failing: st
     assert.is(metadata.annotations[PLAN_ANNOTATION], applied);
     const states = (status.failingBackends ?? []).map(({ object, servers }) => `${object} ${servers[0].state}`);
     assert.equal(states.sort(), failing);
+    if (failing.length === 0) assert.is(status.backendFindings, undefined);
     return status.conditions.some((each) => each.type === "Ready" && each.status === "True");
   }).finally(async () => (explained = await explainCluster()));
 }
@@ -191,7 +192,7 @@ test("the live page's routes table shows how many of each route's backend pods a
     ["healthy", "half", "checked", "refusing"]
       .map(rowOf)
       .map(({ health, backends: [{ up, ready }] }) => `${health} ${up}/${ready}`),
-    ["healthy 1/1", "warning 1/2", "warning 1/2", "failing 0/2"],
+    ["idle 1/1", "warning 1/2", "warning 1/2", "failing 0/2"],
   );
   const { route } = await readView("route", { id: rowOf("half").id });
   assert.equal(route.backends[0].servers.map(({ state }) => state).sort(), ["ejected", "up"]);

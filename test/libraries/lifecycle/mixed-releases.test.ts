@@ -24,6 +24,7 @@ async function load(root: string) {
     "agent/state/state-store",
     "controller/deploy/pod-sessions",
     "controller/agents/connection",
+    "controller/servers/server-states",
   ];
   return Object.assign({}, ...(await Promise.all(files.map((file) => import(`${root}/src/${file}.ts`)))));
 }
@@ -56,6 +57,24 @@ async function change(pod: LivePod, mode: string, ...more: object[]): Promise<vo
   assert.equal(await outcomesOf(pod, `key-${changes}`, `key-${changes - 1}`), [app.name, 401]);
   assert.is(await pod.workerPid(), pid);
 }
+
+podSuite("request outcomes in mixed releases", { agent }, (test) => {
+  test("each controller gets the servers' states from each agent, and traffic is unknown with an old agent", async (pod) => {
+    await pod.deploy(site, withKey("first", apps[0]));
+    for (const name of ["old", "new"]) {
+      await replaceAgent(pod, name);
+      assert.equal(await outcomesOf(pod, "first"), [apps[0].name]);
+      for (const [controller, { ServerStates, connectAgents }] of Object.entries(releases)) {
+        const states = new ServerStates(connectAgents(pod.transport), () => performance.now());
+        const { plan } = (await pod.libraries.render()).result;
+        await states.poll([`${pod.address}:5555`], () => plan, AbortSignal.timeout(60_000));
+        assert.is(states.failing?.size, 0);
+        if (controller === "new") assert.is(states.requests.traffic?.isComplete, name === "new" ? true : undefined);
+        await states.reset();
+      }
+    }
+  });
+});
 
 podSuite("an upgrade and a rollback", { agent }, (test) => {
   test("each controller takes over from each other one, on each agent's files and journal, without a reload", async (pod) => {

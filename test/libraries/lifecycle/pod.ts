@@ -43,9 +43,10 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
   let [seq, epoch] = [0, 1];
   let rendered: Rendered;
   let last: ApplyRecord;
+  const transport = { tls: { dir: identities.controllerDir, serverName: SERVER_NAME } };
   const connect = (release = { PodSessions, connectAgents }) => {
     const made = new release.PodSessions({
-      connect: release.connectAgents({ tls: { dir: identities.controllerDir, serverName: SERVER_NAME } }),
+      connect: release.connectAgents(transport),
       plans,
       epoch: () => epoch,
       seq: () => seq,
@@ -66,6 +67,8 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
   return {
     ...pod,
     address,
+    /** The options with which a controller reaches the agent. */
+    transport,
     libraries,
     portOf,
     get,

@@ -52,7 +52,10 @@ test("haptic explain ignores a server failure that was reported before the serve
 test("the controller forgets an HAProxy pod's list of failing servers after three failed attempts in a row to refresh the list", async () => {
   let isUp = true;
   const failingServers = async () => (isUp ? [report("pod-0")] : Promise.reject(new Error("404")));
-  const states = new ServerStates(() => ({ failingServers, close: async () => {} }));
+  const states = new ServerStates(
+    () => ({ failingServers, close: async () => {} }),
+    () => 0,
+  );
   const changes = [];
   for (let round = 0; round < 4; round++, isUp = false)
     changes.push(await states.poll(["a"], () => planOf(1), new AbortController().signal));

@@ -1,5 +1,5 @@
 /** Reports the problems that the leader publishes in the HAProxyCfg's status. */
-import { adviceFor, bySeverity, type Finding, fromWarning, warning } from "../../findings/index.ts";
+import { adviceFor, bySeverity, distinctFindings, type Finding, fromWarning, warning } from "../../findings/index.ts";
 import type { Release } from "../release.ts";
 
 const MAX_NAMED = 5;
@@ -32,6 +32,8 @@ export async function* checkWrites(release: Release): AsyncGenerator<Finding> {
 
 /** A tenant's failing pods do not make the release unhealthy. */
 export async function* checkBackends(release: Release): AsyncGenerator<Finding> {
-  for (const backend of (await release.published())?.status?.failingBackends ?? [])
-    yield { ...fromWarning(backend), severity: "warning" };
+  const { failingBackends = [], backendFindings = [] } = (await release.published())?.status ?? {};
+  // Routes with different settings have different backends for one Service.
+  for (const finding of distinctFindings([...failingBackends, ...backendFindings].map(fromWarning)))
+    yield { ...finding, severity: "warning" };
 }

@@ -2,10 +2,11 @@
 import { counted, make } from "../dom.js";
 
 /**
- * @typedef {"failing" | "warning" | "healthy"} Health
- * @typedef {Record<Health, number>} Counts
+ * @typedef {"failing" | "warning" | "healthy" | "idle" | "unknown"} Health
+ * @typedef {Record<"failing" | "warning" | "healthy", number> & Partial<Record<Health, number>>} Counts
  * @typedef {import("./findings.js").Finding} Finding
- * @typedef {{ name: string, service?: string, ready: number, total: number, up?: number }} Backend
+ * @typedef {{ name: string, service?: string, ready: number, total: number, up?: number,
+ *   requestFinding?: Finding }} Backend
  * @typedef {{ notAfter: string, daysLeft: number, isFallback?: boolean, secret?: string, names?: string[],
  *   issuer?: string, finding?: Finding }} Certificate
  * @typedef {{ id: string, health?: Health, host: string, hosts?: string[], path: string, match: string,
@@ -14,8 +15,18 @@ import { counted, make } from "../dom.js";
  */
 
 /** Worst first. @type {Readonly<Record<Health, string>>} */
-export const HEALTH_LABELS = { failing: "Failing", warning: "Warning", healthy: "Healthy" };
-export const HEALTHS = /** @type {Health[]} */ (Object.keys(HEALTH_LABELS));
+export const HEALTH_LABELS = {
+  failing: "Failing",
+  warning: "Warning",
+  healthy: "Healthy",
+  idle: "No traffic",
+  unknown: "Unknown",
+};
+const HEALTHS = /** @type {Health[]} */ (Object.keys(HEALTH_LABELS));
+
+/** The states that a table has, each with its count. @param {Counts} counts */
+export const statesOf = (counts) =>
+  HEALTHS.filter((health) => health in counts).map((health) => ({ health, count: counts[health] ?? 0 }));
 
 export const MATCHES = /** @type {Record<string, string>} */ ({
   prefix: "path prefix",
@@ -29,7 +40,7 @@ export const MATCHES = /** @type {Record<string, string>} */ ({
 });
 
 /** @param {Counts} counts */
-export const totalOf = ({ failing, warning, healthy }) => failing + warning + healthy;
+export const totalOf = (counts) => statesOf(counts).reduce((total, { count }) => total + count, 0);
 
 /** @param {string} text @param {string} tone */
 export const chip = (text, tone = "") => make("span", { class: `chip ${tone}`, text });

@@ -42,6 +42,7 @@ function describe(response, hadQuery) {
   ]);
   return factList({
     Result: [result(response)],
+    "Recent requests": [backend?.requestFinding && findingLine(backend.requestFinding)],
     Cause: [cause?.message],
     "Next step": [cause?.fix],
     Note: [...response.conditions, hadQuery ? "The query was left out. haptic explain sends it." : undefined],

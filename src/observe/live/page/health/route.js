@@ -16,11 +16,12 @@ import {
 } from "./cells.js";
 import { suggestUrl } from "./explain-box.js";
 import { findingLine } from "./findings.js";
+import { trafficOf } from "./traffic.js";
 
 /**
  * @typedef {{ name: string, state: string, detail?: string }} Server
  * @typedef {Omit<import("./cells.js").Route, "backends"> & { steps: { name: string, descriptions: string[] }[],
- *   backends: (import("./cells.js").Backend & { servers: Server[] })[] }} Route
+ *   backends: (import("./cells.js").Backend & { servers: Server[], minutes?: import("./traffic.js").Minute[] })[] }} Route
  */
 
 /** Any other state is a failure. @type {Record<string, import("./cells.js").Health | undefined>} */
@@ -106,6 +107,8 @@ function show({ route }) {
           stage("Servers", serverList(route)),
         ],
   );
+  byId("traffic").hidden = route.backends.length === 0;
+  redraw(byId("graphs"), route.backends, () => route.backends.map(trafficOf));
   suggestUrl(exampleUrl(route) ?? "");
 }
 

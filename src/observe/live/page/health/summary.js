@@ -2,7 +2,7 @@
 import { byId, counted, link, make, number, redraw, setText } from "../dom.js";
 import { bindKeys } from "../frame.js";
 import { poll } from "./api.js";
-import { HEALTH_LABELS, HEALTHS, muted, objectName, status, totalOf } from "./cells.js";
+import { HEALTH_LABELS, muted, objectName, statesOf, status, totalOf } from "./cells.js";
 import { causeAndFix } from "./findings.js";
 
 /**
@@ -14,7 +14,7 @@ import { causeAndFix } from "./findings.js";
  */
 
 const STANDBY =
-  "This is a standby. Only the leader knows the pods, the servers' states and why an object was rejected.";
+  "This is a standby. It shows the failures that the leader publishes. Only the leader knows the traffic, the pods and why an object was rejected.";
 
 /** @param {Summary} summary @returns {[import("./cells.js").Health, string]} */
 function verdict({ routes, pods, findings, moreFindings }) {
@@ -31,6 +31,9 @@ function verdict({ routes, pods, findings, moreFindings }) {
       hasError ? "failing" : "warning",
       `${counted(count, "finding")} ${count === 1 ? "needs" : "need"} attention`,
     ];
+  if (routes.unknown !== undefined)
+    return ["unknown", `No failure is known, but ${counted(routes.unknown, "route")} cannot be checked`];
+  if (routes.idle !== undefined) return ["healthy", "No route is failing"];
   return ["healthy", totalOf(routes) === 0 ? "No routes yet" : "All routes are healthy"];
 }
 
@@ -39,15 +42,17 @@ function card(view, title, counts, whenUnknown) {
   const total = counts === undefined ? "" : muted(` ${number(totalOf(counts))}`);
   const heading = make("h2", {}, link(view, {}, title, total));
   if (counts === undefined) return make("section", { id: `${view}Card` }, heading, muted(whenUnknown));
-  const shares = HEALTHS.filter((health) => counts[health] > 0).map((health) => {
-    const share = make("span", { class: health });
-    share.style.flexGrow = String(counts[health]);
-    return share;
-  });
-  const links = HEALTHS.map((health) => {
-    const element = link(view, { health }, make("b", { text: number(counts[health]) }), " ", status(health));
-    element.className = counts[health] === 0 ? "none" : health;
-    element.ariaLabel = `${title}: ${number(counts[health])} ${HEALTH_LABELS[health].toLowerCase()}`;
+  const shares = statesOf(counts)
+    .filter(({ count }) => count > 0)
+    .map(({ health, count }) => {
+      const share = make("span", { class: health });
+      share.style.flexGrow = String(count);
+      return share;
+    });
+  const links = statesOf(counts).map(({ health, count }) => {
+    const element = link(view, { health }, make("b", { text: number(count) }), " ", status(health));
+    element.className = count === 0 ? "none" : health;
+    element.ariaLabel = `${title}: ${number(count)} ${HEALTH_LABELS[health].toLowerCase()}`;
     return element;
   });
   const parts = [heading, make("div", { class: "shares" }, ...shares), make("div", { class: "counts" }, ...links)];

@@ -1,7 +1,7 @@
 /** A table that the server searches, filters, sorts and pages. Its whole state is in the page's address. */
 import { button, byId, make, number, redraw, setText } from "../dom.js";
 import { poll } from "./api.js";
-import { HEALTHS, muted, status, totalOf } from "./cells.js";
+import { muted, statesOf, status, totalOf } from "./cells.js";
 import { findingLine } from "./findings.js";
 
 /** @typedef {{ object: string, health?: import("./cells.js").Health, findings: import("./findings.js").Finding[] }} Row */
@@ -59,7 +59,7 @@ function filters(counts) {
     ...(object ? [removable("object", object)] : []),
     ...(query().get("problems") === "true" ? [removable("problems", "Problems only")] : []),
     choice("", "All", totalOf(counts)),
-    ...HEALTHS.map((health) => choice(health, status(health), counts[health])),
+    ...statesOf(counts).map(({ health, count }) => choice(health, status(health), count)),
   ];
 }
 
