@@ -591,6 +591,9 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
+                    serviceUpstream:
+                      type: boolean
+                      description: Sends requests to the Service's cluster IP, if it has one, not to its pods.
                     slowStart:
                       type: string
                       description: Time in which a pod that becomes ready ramps up to its full share of requests.

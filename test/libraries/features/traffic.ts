@@ -88,6 +88,13 @@ export const changes = {
     filter: filter("RequestHeaderModifier", { set: [{ name: "X-Team", value: "shop" }] }),
     effects: [[atPod("x-team", { headers: { "x-team": "forged" } }), "shop"]],
   },
+  "added response header": {
+    annotations: { "response-add-header": "X-Added a", "response-add-header-on-success": "X-Success b" },
+    effects: [
+      [atClient("x-added"), "a"],
+      [atClient("x-success"), "b"],
+    ],
+  },
   "header removal": {
     annotations: { "request-remove-header": "X-Debug", "response-remove-header": "X-Pod" },
     effects: [

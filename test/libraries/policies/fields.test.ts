@@ -123,6 +123,7 @@ const SPECS = [
       initialWeight: count,
       abortOnClose: flag,
       standalone: flag,
+      serviceUpstream: flag,
       proxyProtocol: or("v1", "v2"),
       protocol: or("h2", "h1-ssl"),
       websocketProtocol: or("h1", "h2"),

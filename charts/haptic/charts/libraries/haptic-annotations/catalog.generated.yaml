@@ -64,6 +64,8 @@ templatingSettings:
           response-remove-header: {}
           request-set-header: {}
           response-set-header: {}
+          response-add-header: {}
+          response-add-header-on-success: {}
           response-headers-configmap: {}
           set-host: {}
           x-forwarded-prefix: {}

@@ -7,6 +7,7 @@ local FRAMING = {
   ["host"] = true, ["connection"] = true, ["content-length"] = true, ["transfer-encoding"] = true,
   ["keep-alive"] = true, ["upgrade"] = true, ["te"] = true, ["trailer"] = true, ["expect"] = true,
 }
+local SUCCESSES = "200 201 204 206 301 302 303 304 307 308"
 local MAX_CACHED_LENGTH = 1024
 
 function R.is_framing(name) return FRAMING[name:lower()] == true end
@@ -91,6 +92,13 @@ function R.response_edits.set(txn, name, value)
   return R.add_response_header(txn, name, value)
 end
 
+-- The responses to which NGINX's add_header applies.
+function R.is_success(txn) return R.has_word(SUCCESSES, tostring(txn.f:status())) end
+
+function R.response_edits.add_on_success(txn, name, value)
+  return not R.is_success(txn) or R.add_response_header(txn, name, value)
+end
+
 -- Queues an operation for the response, also for one that HAProxy generates.
 function R.on_response(txn, operation, name, value)
   R.append_line(txn, "txn.filters_response", operation .. " " .. name .. " " .. (value or ""))
@@ -101,6 +109,9 @@ function request.add_request_header(context, step) R.add_request_header(context.
 function request.remove_request_header(context, step) context.txn.http:req_del_header(step.name) end
 function request.set_response_header(context, step) R.on_response(context.txn, "set", step.name, step.value) end
 function request.add_response_header(context, step) R.on_response(context.txn, "add", step.name, step.value) end
+function request.add_success_header(context, step)
+  R.on_response(context.txn, "add_on_success", step.name, step.value)
+end
 function request.remove_response_header(context, step) R.on_response(context.txn, "remove", step.name) end
 
 -- A header whose value expands to nothing is not sent.

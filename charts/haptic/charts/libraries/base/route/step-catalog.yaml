@@ -86,6 +86,11 @@ templatingSettings:
         forPods: true
       set_response_header: {doc: Sets a response header, label: headers, fields: "name:token value:line", public: name}
       add_response_header: {doc: Adds a response header, label: headers, fields: "name:token value:line", public: name}
+      add_success_header:
+        doc: Adds a header to a successful response or a redirect
+        label: headers
+        fields: "name:token value:line"
+        public: name
       remove_response_header: {doc: Removes a response header, label: headers, fields: "name:token", public: name}
       header:
         doc: "Changes a header, with variables"

@@ -168,6 +168,8 @@ validationTests:
               haproxy-haptic.org/request-capture-len: '9'
               haproxy-haptic.org/response-headers-configmap: headers
               haproxy-haptic.org/response-set-header: 'X-Out o'
+              haproxy-haptic.org/response-add-header: 'X-Add a'
+              haproxy-haptic.org/response-add-header-on-success: 'X-Ok k'
               haproxy-haptic.org/response-cookie-domain: 'a b'
               haproxy-haptic.org/response-cookie-path: 'c d'
               haproxy-haptic.org/response-location-rewrite-from: e

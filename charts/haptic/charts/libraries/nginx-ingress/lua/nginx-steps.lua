@@ -2,7 +2,6 @@
 
 local R = Routes
 local N, request = R.nginx, R.request
-local SUCCESSES = "200 201 204 206 301 302 303 304 307 308"
 R.features["nginx"] = true
 
 local function state_of(txn) return txn:get_priv() or R.fail("step_failed") end
@@ -172,7 +171,7 @@ core.register_action("nginx_response", { "http-after-res" }, function(txn)
       end
     end
   end
-  local is_success, expires = R.has_word(SUCCESSES, status), innermost(state, "expires")[1]
+  local is_success, expires = R.is_success(txn), innermost(state, "expires")[1]
   if is_success and expires and expires.args[1] ~= "off" then set_expiry(txn, expires.args[1]) end
   for _, header in ipairs(state.added) do
     if header.value ~= "" and (is_success or header.option == "always") then

@@ -8,6 +8,11 @@ templatingSettings:
     annotationSettings:
       request-set-header: {feature: headers, type: headers, doc: Sets request headers to literal values.}
       response-set-header: {feature: headers, type: headers, doc: Sets response headers to literal values.}
+      response-add-header: {feature: headers, type: headers, doc: Adds response headers beside those of the pod.}
+      response-add-header-on-success:
+        feature: headers
+        type: headers
+        doc: "Adds them only to 200, 201, 204, 206, 304 and redirects, like NGINX's `add_header` without `always`."
       response-headers-configmap: {feature: headers, type: reference, doc: ConfigMap of response headers.}
       set-host: {feature: headers, type: template, doc: Host header sent to pods.}
       x-forwarded-prefix: {feature: headers, type: template, doc: X-Forwarded-Prefix header sent to pods.}
@@ -55,6 +60,12 @@ templateSnippets:
           show HeaderStep(Header{
             Operation: "set", Side: "response", Name: header[0], Value: header[1], IsTemplate: len(header) > 2,
           })
+        }
+        for _, header := range s["response-add-header"] {
+          show HeaderStep(Header{Operation: "add", Side: "response", Name: header[0], Value: header[1]})
+        }
+        for _, header := range s["response-add-header-on-success"] {
+          show HeaderStep(Header{Operation: "add", Side: "success", Name: header[0], Value: header[1]})
         }
         for attribute in []string{"domain", "path"} {
           if pair := regexp(` +`).Split(tostring(s["response-cookie-" + attribute]), 2); len(pair) == 2 {
