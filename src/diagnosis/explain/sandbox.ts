@@ -56,6 +56,8 @@ export interface Sandbox {
   send(bind: Bind, probe: Probe): Promise<Observation>;
   /** Sends a request, without waiting for what HAProxy logs. */
   exchange(bind: Bind, probe: Probe): Promise<Pick<Exchange, "status" | "headers"> & Pick<Observation, "certificate">>;
+  /** Runs a command of the runtime API. Only a sandbox with instruments has one. */
+  command(text: string): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -69,10 +71,12 @@ export interface Instruments {
 /** Tells `Instruments.pods` the backend's name, its server and tunnel timeouts, and the route's flags. */
 export const BACKEND_HEADER = "haptic-explain-backend";
 const PODS_SOCKET = "pods.sock";
+const ADMIN_SOCKET = "admin.sock";
 
 function withPods(config: string): string {
   const rule = `http-request set-header ${BACKEND_HEADER} "%[be_name] %[cur_server_timeout] %[cur_tunnel_timeout] %[var(txn.route_flags)]"`;
-  return config.replaceAll(new RegExp(`^(server \\S+ unix@)${STUB_SOCKET}`, "gm"), `${rule}\n$1${PODS_SOCKET}`);
+  const admin = `global\n  stats socket unix@${ADMIN_SOCKET} level admin\n`;
+  return admin + config.replaceAll(new RegExp(`^(server \\S+ unix@)${STUB_SOCKET}`, "gm"), `${rule}\n$1${PODS_SOCKET}`);
 }
 
 const RESPONSE_TIMEOUT_MS = 20_000;
@@ -221,5 +225,10 @@ export async function startSandbox(
     await assertRunning();
     return { status, headers, certificate: certificates.get(fingerprint ?? "") };
   };
-  return { config, send, exchange: exchangeOnly, close };
+  const command = async (text: string): Promise<void> => {
+    const socket = connect(join(directory, ADMIN_SOCKET));
+    socket.resume().write(`${text}\n`);
+    await once(socket, "close");
+  };
+  return { config, send, exchange: exchangeOnly, command, close };
 }

@@ -1,9 +1,19 @@
 /** Sends the same requests to both forms, and lists the differences. */
+import { type Answer, isExposed } from "../exposure.ts";
 import { describeProbe, type Probe } from "./probes.ts";
 import type { Outcome, Proxy } from "./proxy.ts";
 import type { Difference } from "./types.ts";
 
 const isServed = ({ status }: Outcome): boolean => status === "200";
+
+const answerOf = (outcome: Outcome): Answer => ({
+  status: outcome["status"]!.replace("no response", "closed"),
+  location: outcome["response header location"],
+  isFromProxy: !Object.keys(outcome).some((field) => field.startsWith("upstream ")),
+});
+
+const opens = ({ scheme, host, target }: Probe, before: Outcome, after: Outcome): boolean =>
+  isExposed(answerOf(before), answerOf(after), `${scheme}://${host}${target}`);
 
 function lacksGuard(field: string, before: Outcome, after: Outcome): boolean {
   const present = new Set(after[field]?.split("; "));
@@ -13,7 +23,9 @@ function lacksGuard(field: string, before: Outcome, after: Outcome): boolean {
 }
 
 function differingFields(probe: Probe, before: Outcome, after: Outcome): string[] {
-  if (probe.guardOnly) return isServed(after) && !isServed(before) ? ["status"] : [];
+  // An Ingress with a snippet refuses some spellings of a path even if it guards nothing.
+  if (probe.guardOnly && probe.mayBeAmbiguous && before["status"] === "400") return [];
+  if (probe.guardOnly) return opens(probe, before, after) ? ["status"] : [];
   if (before["status"] !== after["status"]) return ["status"];
   const isWeighted = (outcome: Outcome, field: string): boolean =>
     field.endsWith(" Service") && (probe.weighted ?? []).some((name) => outcome[field]?.includes(`/${name}:`));
@@ -25,6 +37,8 @@ function differingFields(probe: Probe, before: Outcome, after: Outcome): string[
 }
 
 export class Comparison {
+  /** The hosts whose routes, unlike their Ingress, need a TLS connection for that very host. */
+  readonly needingOwnSNI = new Set<string>();
   readonly #ingresses: Proxy;
   readonly #outcomes = new Map<string, Outcome>();
 
@@ -42,16 +56,18 @@ export class Comparison {
         gateway.observe(probe),
       ]);
       this.#outcomes.set(key, before);
+      if (probe.serverName !== undefined && isServed(before) && !isServed(after)) this.needingOwnSNI.add(probe.host);
       for (const field of differingFields(probe, before, after)) {
-        const isExposed = isServed(after) && (field === "status" || lacksGuard(field, before, after));
+        const exposes =
+          field === "status" ? opens(probe, before, after) : isServed(after) && lacksGuard(field, before, after);
         const difference = {
           request: describeProbe(probe),
           field,
           ingress: before[field],
           gateway: after[field],
-          isExposed,
+          isExposed: exposes,
         };
-        if (!found.has(`${field} ${isExposed}`)) found.set(`${field} ${isExposed}`, difference);
+        if (!found.has(`${field} ${exposes}`)) found.set(`${field} ${exposes}`, difference);
       }
     }
     return [...found.values()].sort((a, b) => Number(b.isExposed) - Number(a.isExposed));

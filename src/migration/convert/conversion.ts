@@ -1,5 +1,6 @@
 /** Converts Ingresses, and keeps only the results that a comparison with them confirms. */
 import { listWarnings, nameOf } from "../../diagnosis/explain/index.ts";
+import { exampleHost } from "../requests.ts";
 import { Comparison } from "./compare.ts";
 import { allHostsOf, type Candidate, Converter, IRRELEVANT, type Output } from "./converter.ts";
 import type { IngressState } from "./move/hosts.ts";
@@ -62,7 +63,12 @@ async function checkRound(
           ({ reason, message }) =>
             !IRRELEVANT.test(reason) && reason !== "AnnotationUnused" && !candidate.notes.includes(message),
         );
-      const probes = probesOf(candidate.routes, converter, (host) => output.gateway.servesHTTPS(host));
+      const probes = probesOf(
+        candidate.routes,
+        converter,
+        (host) => output.gateway.servesHTTPS(host),
+        installation.context,
+      );
       candidate.differences = problems.length > 0 ? [] : await comparison.compare(proxy, probes);
       checked.set(candidate, { state: stateOf(candidate), requests: probes.length });
       onProgress?.(index + 1, pending.length);
@@ -138,6 +144,17 @@ function statesOf({ candidates }: Converter, { installation }: ConversionOptions
   ];
 }
 
+function noteOnSNI({ needingOwnSNI }: Comparison, { byCandidate }: Output): string[] {
+  const converted = new Set(byCandidate.keys().flatMap(({ hosts }) => hosts.map(exampleHost)));
+  const hosts = [...needingOwnSNI].filter((host) => converted.has(host));
+  if (hosts.length === 0) return [];
+  const list = hosts.slice(0, 3).join(", ") + (hosts.length > 3 ? ` and ${hosts.length - 3} more` : "");
+  return [
+    `HTTPS requests for ${list} get 421 or fail if the connection's SNI name is missing or that of another listener. ` +
+      "The Ingresses served them. If a load balancer in front opens the TLS connections, make it send each request's host.",
+  ];
+}
+
 /** Throws InputError or ConfigError. */
 export async function convert(options: ConversionOptions): Promise<Conversion> {
   const { installation } = options;
@@ -146,8 +163,8 @@ export async function convert(options: ConversionOptions): Promise<Conversion> {
   const checked: Checked = new Map();
   const ingresses = await Proxy.start(rendered, options);
   let output: Output;
+  const comparison = new Comparison(ingresses);
   try {
-    const comparison = new Comparison(ingresses);
     do output = converter.build(options.allowDifferences);
     while (!(await checkRound(converter, output, comparison, checked, options)));
   } finally {
@@ -171,6 +188,6 @@ export async function convert(options: ConversionOptions): Promise<Conversion> {
       };
     }),
     requests: output.byCandidate.keys().reduce((sum, each) => sum + (checked.get(each)?.requests ?? 0), 0),
-    notes: [...generalNotes(options, output), ...move.notes],
+    notes: [...generalNotes(options, output), ...noteOnSNI(comparison, output), ...move.notes],
   };
 }

@@ -6,6 +6,7 @@ import { classOf } from "../check/input.ts";
 import { gatewaySpecOf, isRoute } from "./existing.ts";
 import { covers, GatewayBuilder, intersects, MAX_PARENT_REFS } from "./gateway.ts";
 import type { Installation, Rendered } from "./installation.ts";
+import { locationsOf } from "./locations.ts";
 import { checkPath, matchesOf, type PathMatch } from "./matches.ts";
 import { isCertificateAnnotation } from "./move/certificates.ts";
 import { chooseDNSTarget, isDNSAnnotation, routeAnnotationsOf } from "./move/dns.ts";
@@ -71,7 +72,7 @@ export class Converter {
   constructor(installation: Installation, rendered: Rendered, foreign: RegExp) {
     const file = [...rendered.result.plan.files.values()].find(({ path }) => path.endsWith("/conversion.json"))!;
     const { routes, certificates, unread } = JSON.parse(Buffer.from(joinBlocks(file.blocks)).toString()) as Inventory;
-    const winners = winnersOf(routes);
+    const winners = winnersOf([...routes, ...locationsOf(winnersOf(routes), installation.context)]);
     [this.#installation, this.#certificates] = [installation, certificates];
     this.#byHost = Map.groupBy(winners, ({ host }) => host);
     this.#rules = new RuleConverter(installation, this.#byHost);
@@ -115,6 +116,14 @@ export class Converter {
         notes: [...events, ...keys.filter((key) => !isCarriedOver(key, own)).map(noteOnUnread)],
       };
     });
+  }
+
+  /** Another host with the same certificate. */
+  siblingOf(host: string): string | undefined {
+    const own = this.#certificates.find((each) => each.host === host)?.secrets[0];
+    const shares = ({ secrets: [first] }: HostCertificate): boolean =>
+      first?.name === own?.name && first?.namespace === own?.namespace;
+    return own && this.#certificates.find((each) => each.host !== host && shares(each))?.host;
   }
 
   /** Builds the objects for all candidates without a reason against it, and adds the reasons that it finds. */

@@ -78,3 +78,19 @@ export function matchesOf(routes: readonly IngressRoute[]): Map<IngressRoute, Pa
   }
   return matches;
 }
+
+/** The one of a host's routes that serves a path. Undefined also if JavaScript cannot evaluate an expression. */
+export function findRoute(routes: readonly IngressRoute[], path: string): IngressRoute | undefined {
+  const serves = ({ match, path: own }: IngressRoute): boolean => {
+    if (match === "regex")
+      return new RegExp(`^(?:${own.replace("(?i)", "")})`, own.includes("(?i)") ? "i" : "").test(path);
+    if (match === "exact") return path === own;
+    return match === "string-prefix" ? path.startsWith(own) : `${path}/`.startsWith(`${withoutSlash(own)}/`);
+  };
+  try {
+    const found = routes.filter(serves).sort((a, b) => priorityOf(b) - priorityOf(a));
+    return found.find(({ match }) => match === "exact") ?? found[0];
+  } catch {
+    return undefined;
+  }
+}

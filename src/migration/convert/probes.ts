@@ -1,15 +1,25 @@
 /** The requests that both forms get. */
-import { encodePath, examplePaths } from "../requests.ts";
+import { decodeChain } from "../../common/route-format.ts";
+import {
+  exampleHost,
+  exampleOrigin,
+  examplePaths,
+  type Request,
+  requestsFor,
+  snippetPaths,
+  WORD,
+} from "../requests.ts";
 import { covers, intersects } from "./gateway.ts";
+import { programsOf } from "./nginx-program.ts";
 import { hostsOf, listOf, redirectingHosts } from "./rules.ts";
-import type { IngressRoute } from "./types.ts";
+import { snippetHeaders } from "./snippets.ts";
+import type { ConversionContext, IngressRoute } from "./types.ts";
 
-export interface Probe {
+export interface Probe extends Request {
   readonly scheme: "http" | "https";
   readonly host: string;
-  readonly method: string;
-  readonly target: string;
-  readonly headers: Readonly<Record<string, string>>;
+  /** The name in the TLS handshake, if it is not the host. */
+  readonly serverName?: string;
   readonly client: string;
   /** Describes the client or the pod, if the URL does not say it all. */
   readonly variant: string;
@@ -17,13 +27,20 @@ export interface Probe {
   readonly hasCredentials?: boolean;
   /** The status with which pods and auth services respond. */
   readonly upstreamStatus?: number;
-  /** An unusual spelling of a path. It counts only if it gets past a guard. */
-  readonly guardOnly?: boolean;
+  /** Further headers of their response. */
+  readonly podHeaders?: Readonly<Record<string, string>>;
+  /** The Service that would answer has no ready pod. */
+  readonly withoutPods?: boolean;
+  /** The route has an NGINX snippet, which cannot run for another route's request. */
+  readonly mayBeAmbiguous?: boolean;
   /** Services between which HAProxy chooses at random. */
   readonly weighted?: readonly string[];
 }
 
-const WORD = "haptic-check";
+const MAX_ALTERNATIVES = 4;
+/** Applications send these themselves, and proxies add them. */
+const POD_HEADERS = ["content-security-policy", "strict-transport-security", "access-control-allow-origin", "vary"];
+const UPGRADE = { connection: "upgrade", upgrade: "websocket", "sec-websocket-key": "aGFwdGljLWNoZWNrLWtleQ==" };
 const OUTSIDER = "192.0.2.77";
 const VISITOR_HEADERS = {
   accept: "text/html",
@@ -35,7 +52,6 @@ const VISITOR_HEADERS = {
 };
 
 const addressOf = (network: string): string => network.replaceAll(/^!|\/.*/g, "");
-export const concreteHost = (host: string): string => (host === "" ? `${WORD}.invalid` : host.replace("*", WORD));
 
 export const describeProbe = ({ method, scheme, host, target, variant }: Probe): string =>
   `${method} ${scheme}://${host}${target}${variant && ` (${variant})`}`;
@@ -56,50 +72,83 @@ export const isWeighted = ({ canary }: IngressRoute): boolean => Boolean(canary?
 const servicesOf = ({ backend, canary }: IngressRoute): string[] =>
   [backend, canary?.path.backend].flatMap((each) => each?.service?.name ?? []);
 
-/** `weighted` has the Services of the weighted routes that get the requests which miss this path. */
-function probesOfPath(route: IngressRoute, host: string, scheme: Probe["scheme"], weighted: string[]): Probe[] {
-  const path = encodePath(route.match === "regex" ? examplePaths(route.path)[0]! : route.path);
-  const base = path.replace(/\/$/, "");
-  const allowed = listOf(route, "allowlist-source-range");
-  const origin = (listOf(route, "cors-allow-origin")[0] ?? "")
-    .replace(/^\*?$/, `https://${WORD}.invalid`)
-    .replace("*", WORD);
-  const anonymous: Probe = {
-    scheme,
-    host,
-    method: "GET",
-    target: path,
-    headers: {},
-    client: OUTSIDER,
-    variant: "",
-    ...(isWeighted(route) && { weighted: servicesOf(route) }),
-  };
-  const trusted: Probe = {
-    ...anonymous,
-    client: addressOf(allowed.find((network) => !network.startsWith("!")) ?? OUTSIDER),
-    hasCredentials: true,
-    variant: "authorized",
-  };
-  const failing = [...new Set([401, 503, ...listOf(route, "custom-errors").slice(0, 2).map(Number)])];
-  const clients = [...allowed, ...listOf(route, "denylist-source-range")].slice(0, 32).map(addressOf);
-  // A snippet cannot run for another route's request, so HAProxy refuses these spellings even if it guards nothing.
-  const unusual =
-    base === "" || route.flags.includes("nginx-snippet") ? [] : [`${base};a=1`, `${base}%2F${WORD}`, `/${path}`];
+/** Gives a value to each header that the route changes on one side. */
+function changedHeaders(route: IngressRoute, side: string, context: ConversionContext): Record<string, string> {
+  const steps = decodeChain(route.steps).filter(({ name }) => name.endsWith(`_${side}_header`));
+  const names = [
+    ...steps.map(({ values }) => values[0]!),
+    ...snippetHeaders(programsOf(route, context), side),
+    ...(side === "response" ? POD_HEADERS : []),
+  ].map((name) => name.toLowerCase().replace("*", WORD));
+  const isFree = (name: string): boolean => /^(?!(host|connection|upgrade|content-\w+)$)[-.\w]+$/.test(name);
+  return Object.fromEntries(names.filter(isFree).map((name) => [name, WORD]));
+}
+
+const pathsOf = ({ match, path }: IngressRoute): string[] =>
+  match === "regex" ? examplePaths(path).slice(0, MAX_ALTERNATIVES) : [path];
+
+/** The same request from an unknown client, and from one that the route's guards admit. */
+function clientsOf(route: IngressRoute, host: string, scheme: Probe["scheme"], request: Request): [Probe, Probe] {
+  const allowed = listOf(route, "allowlist-source-range").find((network) => !network.startsWith("!"));
+  const weighted = isWeighted(route) && { weighted: servicesOf(route) };
+  const anonymous = { ...request, scheme, host, client: OUTSIDER, variant: "", ...weighted };
   return [
     anonymous,
-    { ...trusted, scheme: "http" },
-    { ...trusted, target: `${path}?a=1&b=%20`, headers: { ...VISITOR_HEADERS, origin } },
-    { ...trusted, method: "OPTIONS", headers: { origin, "access-control-request-method": "PUT" } },
-    { ...anonymous, method: "OPTIONS", headers: { origin, "access-control-request-method": "PUT" } },
-    { ...trusted, method: "DELETE" },
-    ...[`${base}/${WORD}`, `${path}x`, path.toUpperCase(), base]
-      .filter((each) => each !== path && each !== "")
-      .map((target) => ({ ...trusted, target, weighted })),
-    ...failing.map((status) => ({ ...trusted, upstreamStatus: status, variant: `pods respond ${status}` })),
-    ...clients.map((client) => ({ ...trusted, client, variant: `from ${client}` })),
-    ...unusual.map((target) => ({ ...anonymous, target, guardOnly: true })),
-    ...canaryHeaders(route).map((headers) => ({ ...trusted, headers, weighted: [], variant: JSON.stringify(headers) })),
+    { ...anonymous, client: addressOf(allowed ?? OUTSIDER), hasCredentials: true, variant: "authorized" },
   ];
+}
+
+/** Varies the client, the pods and the connection of a request that the route serves. */
+function variantsOf(route: IngressRoute, trusted: Probe, origin: string, context: ConversionContext): Probe[] {
+  const failing = [...new Set([401, 503, ...listOf(route, "custom-errors").slice(0, 2).map(Number)])];
+  const networks = [...listOf(route, "allowlist-source-range"), ...listOf(route, "denylist-source-range")];
+  const headers = { ...changedHeaders(route, "request", context), ...VISITOR_HEADERS, origin };
+  const podHeaders = changedHeaders(route, "response", context);
+  return [
+    { ...trusted, scheme: "http", headers: { origin } },
+    { ...trusted, target: `${trusted.target}?a=1&b=%20`, headers },
+    { ...trusted, method: "OPTIONS", headers: { origin, "access-control-request-method": "PUT" } },
+    { ...trusted, method: "DELETE" },
+    { ...trusted, headers: UPGRADE, variant: "WebSocket" },
+    { ...trusted, headers: { origin }, podHeaders, variant: "pods send their own headers" },
+    ...(isWeighted(route) ? [] : [{ ...trusted, withoutPods: true, variant: "no pod is ready" }]),
+    ...failing.map((status) => ({ ...trusted, upstreamStatus: status, variant: `pods respond ${status}` })),
+    ...networks
+      .slice(0, 32)
+      .map(addressOf)
+      .map((client) => ({ ...trusted, client, variant: `from ${client}` })),
+    ...canaryHeaders(route).map((each) => ({ ...trusted, headers: each, weighted: [], variant: JSON.stringify(each) })),
+  ];
+}
+
+/** `weighted` has the Services of the weighted routes that get the requests which miss this path. */
+function probesOfPath(
+  route: IngressRoute,
+  path: string,
+  { host, scheme, weighted }: Required<Pick<Probe, "host" | "scheme" | "weighted">>,
+): Probe[] {
+  const [first, below, ...others] = requestsFor(path, originOf(route)) as [Request, Request, ...Request[]];
+  const [anonymous, trusted] = clientsOf(route, host, scheme, first);
+  const mayBeAmbiguous = route.flags.includes("nginx-snippet") && !route.isLocation;
+  const { target } = first;
+  return [
+    { ...anonymous, weighted },
+    ...others.map((request) => ({ ...anonymous, ...request, weighted, mayBeAmbiguous })),
+    ...[below.target, `${target}x`, target.toUpperCase(), target.replace(/\/$/, "")]
+      .filter((each) => each !== target && each !== "")
+      .map((each) => ({ ...trusted, target: each, weighted })),
+  ];
+}
+
+const originOf = (route: IngressRoute): string => exampleOrigin(listOf(route, "cors-allow-origin")[0]);
+const plainGet = (route: IngressRoute): Request => requestsFor(pathsOf(route)[0]!, "")[0]!;
+
+/** All routes that are converted, by how they affect the requests for others. */
+interface Neighbors {
+  readonly wildcards: readonly IngressRoute[];
+  readonly weighted: readonly IngressRoute[];
+  /** Another host with the same certificate. */
+  siblingOf(host: string): string | undefined;
 }
 
 /**
@@ -108,20 +157,41 @@ function probesOfPath(route: IngressRoute, host: string, scheme: Probe["scheme"]
  */
 export function probesOf(
   own: readonly IngressRoute[],
-  { wildcards, weighted }: Readonly<Record<"wildcards" | "weighted", readonly IngressRoute[]>>,
+  neighbors: Neighbors,
   servesHTTPS: (host: string) => boolean,
+  context: ConversionContext,
 ): Probe[] {
+  const { wildcards, weighted } = neighbors;
+  const addressOn = (host: string): Required<Pick<Probe, "host" | "scheme" | "weighted">> => ({
+    host: exampleHost(host),
+    scheme: servesHTTPS(host) ? "https" : "http",
+    weighted: weighted.filter((each) => hostsOf(each).some((name) => covers(name, host))).flatMap(servicesOf),
+  });
+  const outline = (route: IngressRoute, host: string): Probe[] => {
+    const address = addressOn(host);
+    const [, trusted] = clientsOf(route, address.host, address.scheme, plainGet(route));
+    const similar = probesOfPath(route, pathsOf(route)[0]!, address).filter(({ method }) => method === "GET");
+    return [...similar, { ...trusted, ...address }, { ...trusted, ...address, scheme: "http" }];
+  };
   const probes = own.flatMap((route) => {
-    const schemeOf = (host: string): Probe["scheme"] => (servesHTTPS(host) ? "https" : "http");
+    const address = addressOn(route.host);
+    const [, trusted] = clientsOf(route, address.host, address.scheme, plainGet(route));
     const root: IngressRoute = { ...route, match: "prefix", path: "/", canary: null };
-    const weightedOn = (host: string): string[] =>
-      weighted.filter((each) => hostsOf(each).some((name) => covers(name, host))).flatMap(servicesOf);
-    const outline = (each: IngressRoute, host: string): Probe[] =>
-      probesOfPath(each, concreteHost(host), schemeOf(host), [])
-        .filter(({ method, variant }) => method === "GET" && /^(authorized)?$/.test(variant))
-        .map((probe) => ({ ...probe, weighted: weightedOn(host) }));
+    const named = route.isLocation
+      ? []
+      : snippetPaths((route.settings["server-snippet"]?.value as string | undefined) ?? "");
+    // A load balancer in front may send one fixed name, or none.
+    const serverNames = address.scheme === "https" ? ["", neighbors.siblingOf(route.host) ?? []].flat() : [];
     return [
-      ...probesOfPath(route, concreteHost(route.host), schemeOf(route.host), weightedOn(route.host)),
+      ...pathsOf(route).flatMap((path) => probesOfPath(route, path, address)),
+      ...named.map((path) => ({ ...trusted, ...address, target: requestsFor(path, "")[0]!.target })),
+      ...variantsOf(route, trusted, originOf(route), context),
+      ...serverNames.map((name) => ({
+        ...trusted,
+        serverName: name && exampleHost(name),
+        guardOnly: true,
+        variant: name ? `SNI ${name}` : "no SNI",
+      })),
       ...hostsOf(route)
         .slice(1)
         .flatMap((alias) => outline(route, alias)),

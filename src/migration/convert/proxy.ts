@@ -36,7 +36,9 @@ function instrumentation({ routeSteps }: ConversionContext): string {
   const table = guards.map(([step, { fields, limit = false, credential }]) => {
     const names = parseStepFields(fields)
       .filter(({ name, type = "" }) => !ID_FIELD.test(name) && !ID_TYPE.test(type))
-      .map(({ name }) => name);
+      .map(({ name }) => name)
+      // The stand-in of an HTTP auth service reports the Service and the Host that were asked.
+      .filter((name, _, all) => name !== "authority" || !all.includes("method"));
     return `${step} = { fields = "${names.join(" ")}", is_limit = ${limit}, has_credential = ${Boolean(credential)} }`;
   });
   return `
@@ -77,7 +79,7 @@ export class Proxy {
   readonly #services: ReadonlyMap<string, string>;
   #sandbox!: Sandbox;
   #binds!: Record<Probe["scheme"], () => Bind>;
-  #status = 200;
+  #probe: Probe | undefined;
   #received: IncomingMessage[] = [];
 
   /** With `gateway`, as `NAMESPACE/NAME`, requests go to its listeners. Throws ConfigError. */
@@ -103,7 +105,9 @@ export class Proxy {
   /** Pods and auth services answer alike, with the headers that routes commonly change. */
   #respond(request: IncomingMessage, response: ServerResponse): void {
     this.#received.push(request);
-    response.writeHead(this.#status, {
+    const { upstreamStatus = 200, podHeaders } = this.#probe ?? {};
+    response.writeHead(upstreamStatus, {
+      ...podHeaders,
       "content-type": "text/html",
       "content-length": 4096,
       location: `http://${request.headers.host}/next`,
@@ -145,10 +149,23 @@ export class Proxy {
 
   /** Calls must not overlap. */
   async observe(probe: Probe): Promise<Outcome> {
-    const { scheme, host, method, target, client, hasCredentials, upstreamStatus = 200 } = probe;
-    [this.#status, this.#received] = [upstreamStatus, []];
+    const outcome = await this.#send(probe);
+    const backend = this.#received.at(-1)?.headers[BACKEND_HEADER]?.toString().split(" ")[0];
+    if (!probe.withoutPods || backend === undefined) return outcome;
+    const ready = this.#sandbox.config.backends.get(backend)?.endpoints.filter(({ state }) => state === "ready") ?? [];
+    const setState = (state: string): Promise<void> =>
+      this.#sandbox.command(ready.map(({ name }) => `set server ${backend}/${name} state ${state}`).join(";"));
+    await setState("maint");
+    const withoutPods = await this.#send(probe);
+    await setState("ready");
+    return withoutPods;
+  }
+
+  async #send(probe: Probe): Promise<Outcome> {
+    const { scheme, host, method, target, client, hasCredentials, serverName = host } = probe;
+    [this.#probe, this.#received] = [probe, []];
     const headers = { host, ...probe.headers, ...(hasCredentials && { [CREDENTIALS_HEADER]: "valid" }) };
-    const request = { tls: scheme === "https", hostname: host, method, target, headers, client };
+    const request = { tls: scheme === "https", hostname: serverName, method, target, headers, client };
     const {
       status = "no response",
       headers: sent,

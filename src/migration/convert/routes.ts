@@ -19,6 +19,8 @@ const groupBy = <T>(items: readonly T[], key: (item: T) => unknown): T[][] => [
   ...Map.groupBy(items, (item) => JSON.stringify(key(item))).values(),
 ];
 
+const hasPods = ({ backendRefs }: Rule): boolean => backendRefs.length > 0;
+
 function mergeRules(rules: readonly Rule[]): Rule[] {
   // A prefix can be replaced only in a rule with one match, and the order of a canary's rules decides between them.
   const staysAlone = (rule: Rule): boolean => /"(ReplacePrefixMatch|headers)"/.test(JSON.stringify(rule));
@@ -31,6 +33,17 @@ function mergeRules(rules: readonly Rule[]): Rule[] {
   });
 }
 
+const isLimited = ({ annotations }: Draft): boolean =>
+  Object.keys(annotations).some((key) => key.startsWith(`${PREFIX}rate-limit-`));
+
+/** Gives each policy a route of its own, unless that would multiply a limit. Rules with pods come first. */
+function splitByPolicy(draft: Draft): Rule[][] {
+  const rules = draft.rules.toSorted((a, b) => Number(hasPods(b)) - Number(hasPods(a)));
+  const decides = ({ policy, isException }: Rule): boolean => Object.keys(policy).length > 0 && !isException;
+  const first = rules.find(decides)?.policy;
+  return isLimited(draft) ? [rules] : groupBy(rules, (rule) => (decides(rule) ? rule.policy : (first ?? {})));
+}
+
 /** Joins the rules of each host, and then the hosts that have the same rules. */
 export function mergeDrafts(drafts: readonly Draft[]): Draft[] {
   const perHost = drafts.flatMap((draft) => draft.hosts.map((host) => ({ ...draft, hosts: [host] })));
@@ -41,10 +54,12 @@ export function mergeDrafts(drafts: readonly Draft[]): Draft[] {
     chunks(
       same.flatMap(({ hosts }) => hosts),
       MAX.hostnames,
-    ).flatMap((hosts) => chunks(same[0]!.rules, MAX.rules).map((rules) => ({ ...same[0]!, hosts, rules }))),
+    ).flatMap((hosts) =>
+      splitByPolicy(same[0]!)
+        .flatMap((rules) => chunks(rules, MAX.rules))
+        .map((rules) => ({ ...same[0]!, hosts, rules })),
+    ),
   );
-  const isLimited = ({ annotations }: Draft): boolean =>
-    Object.keys(annotations).some((key) => key.startsWith(`${PREFIX}rate-limit-`));
   const limitedPolicies = groupBy(
     merged.flatMap(({ rules }) => rules).filter(({ policy }) => policy["rateLimit"]),
     ({ policy }) => policy,
@@ -152,7 +167,7 @@ export function toObjects(
     };
     const isRedirect = rules.every(({ backendRefs, policy }) => backendRefs.length + Object.keys(policy).length === 0);
     const all = { ...annotations, ...(configMap && { [`${PREFIX}auth-headers-configmap`]: configMap }) };
-    add(GATEWAY_API, "HTTPRoute", { spec }, isRedirect ? "-redirect" : "", all);
+    add(GATEWAY_API, "HTTPRoute", { spec }, isRedirect ? "-redirect" : rules.some(hasPods) ? "" : "-response", all);
   }
   return [...objects.values()];
 }

@@ -1,12 +1,21 @@
 /** Converts one path of an Ingress to the rules of an HTTPRoute. */
 import { decodeChain } from "../../common/route-format.ts";
 import type { Json, JsonMap } from "../../config/index.ts";
-import { take, takeCORS, takeHeaderFilters, takeHostRewrite } from "./filters.ts";
+import {
+  staticCORSHeaders,
+  take,
+  takeCORS,
+  takeHostRewrite,
+  takeRedirect,
+  takeRequestHeaders,
+  takeResponseHeaders,
+} from "./filters.ts";
 import type { Installation } from "./installation.ts";
-import type { PathMatch } from "./matches.ts";
+import { findRoute, type PathMatch } from "./matches.ts";
 import { type Placement, Placer, type Settings } from "./placement.ts";
+import { convertSnippets } from "./snippets.ts";
 import { portsOf } from "./stand-ins.ts";
-import { append, convertRewrite, convertSnippets, decodeSteps, type Step } from "./steps.ts";
+import { append, convertRewrite, decodeSteps, type Step } from "./steps.ts";
 import { type Filter, type IngressBackend, type IngressRoute, type Style, Unconvertible } from "./types.ts";
 
 export interface Rule {
@@ -15,6 +24,8 @@ export interface Rule {
   readonly backendRefs: readonly JsonMap[];
   readonly policy: JsonMap;
   readonly isDefaultPolicy?: boolean;
+  /** It closes some paths of the other rules, which must not be served without it. */
+  readonly isException?: boolean;
 }
 
 /** Rules for some hosts, with what their HTTPRoute needs. */
@@ -34,12 +45,12 @@ const NO_ACTION = { filters: [], backendRefs: [], policy: {} };
 function redirectDraft(
   hosts: readonly string[],
   scheme: Draft["scheme"],
-  path: PathMatch,
+  match: JsonMap,
   to: JsonMap,
   others: readonly Filter[] = [],
 ): Draft {
   const filters = [...others, { type: "RequestRedirect", requestRedirect: to }];
-  return { hosts, scheme, annotations: {}, rules: [{ ...NO_ACTION, matches: [{ path }], filters }] };
+  return { hosts, scheme, annotations: {}, rules: [{ ...NO_ACTION, matches: [match], filters }] };
 }
 
 export const isRoot = ({ match, path }: IngressRoute): boolean =>
@@ -88,37 +99,68 @@ export class RuleConverter {
       return drafts;
     this.#writeOutDialect(route, settings, steps);
     const rewrite = convertRewrite(settings, steps, path.type === "PathPrefix");
+    if (!route.backend) this.#answerWithoutPods(route, settings, steps);
+    const redirect = style === "standard" && rewrite === undefined ? takeRedirect(settings) : [];
     const filters =
-      style === "standard"
-        ? [...takeCORS(settings, steps), ...takeHeaderFilters(settings), ...takeHostRewrite(settings, rewrite)]
-        : [rewrite ?? []].flat();
-    if (!route.backend && !settings.has("fixed-response"))
-      for (const [name, value] of Object.entries({ "fixed-response": true, "fixed-response-code": 404 }))
-        settings.set(name, { key: name, value, isClusterDefault: false });
+      style === "standard" ? this.#takeFilters(settings, steps, rewrite, redirect) : [rewrite ?? []].flat();
 
     const authHeaders = this.#takeAuthHeaders(route, settings);
     const [namespace = ""] = route.ingress.split("/");
     const { policy: fields, isDefaultPolicy, annotations } = this.#placer.place(settings, namespace, style);
-    const policy = route.backend
-      ? fields
-      : Object.fromEntries(Object.entries(fields).filter(([name]) => name !== "backend"));
-    const rules = this.#targets(route).map(({ headers, backendRefs }) => {
-      return { matches: [{ path, ...(headers && { headers }) }], filters, backendRefs, policy, isDefaultPolicy };
+    const hasPods = route.backend !== null && redirect.length === 0;
+    const policy = hasPods ? fields : Object.fromEntries(Object.entries(fields).filter(([name]) => name !== "backend"));
+    const rules = this.#targets(hasPods ? route : { ...route, backend: null }).map(({ headers, backendRefs }) => {
+      return {
+        matches: [{ path, ...(headers && { headers }) }],
+        filters,
+        backendRefs,
+        policy,
+        isDefaultPolicy,
+        isException: route.isLocation,
+      };
     });
     return [{ hosts, scheme, rules, annotations, ...(authHeaders && { authHeaders }) }, ...drafts];
+  }
+
+  #takeFilters(settings: Settings, steps: readonly Step[], rewrite: Filter | undefined, redirect: Filter[]): Filter[] {
+    const { routeSteps } = this.#installation.context;
+    // An annotation's headers are also on rejections and preflight responses, and a filter's are not.
+    const answersEarly =
+      [...settings.keys()].some((name) =>
+        /^(fixed-response|cors-enable|(root|permanent|temporary)-redirect)$/.test(name),
+      ) ||
+      steps.some(({ name }) => routeSteps[name]?.guard && !routeSteps[name].forPods && !routeSteps[name].skipsStreams);
+    const cors = takeCORS(settings, steps);
+    const response = answersEarly ? [] : takeResponseHeaders(settings, redirect.length > 0);
+    if (redirect.length > 0) return [...cors, ...response, ...redirect];
+    return [...cors, ...takeRequestHeaders(settings), ...response, ...takeHostRewrite(settings, rewrite)];
+  }
+
+  /** A path without a backend gets 404 after its guards, unless it has a response of its own. */
+  #answerWithoutPods({ isLocation }: IngressRoute, settings: Settings, steps: readonly Step[]): void {
+    if (isLocation || settings.has("fixed-response")) return;
+    for (const [name, value] of Object.entries({ "fixed-response": true, "fixed-response-code": 404 }))
+      settings.set(name, { key: name, value, isClusterDefault: false });
+    // With no pod to protect and no credentials to guess, it needs no share of the Ingress's limit.
+    if (steps.some(({ name }) => this.#installation.context.routeSteps[name]?.check && name !== "allow")) return;
+    for (const name of settings.keys()) if (name.startsWith("rate-limit-")) settings.delete(name);
   }
 
   #httpsRedirect(route: IngressRoute, path: PathMatch, settings: Settings, steps: readonly Step[]): Draft[] {
     const { sslRedirect, publicPorts } = this.#installation.context;
     const port = take<number>(settings, "https-redirect-port") ?? publicPorts.https;
     const statusCode = Number(take(settings, "https-redirect-code") ?? sslRedirect.code);
-    // A snippet's response headers are on the redirect too.
-    const ofSnippets: Settings = new Map();
-    convertSnippets(ofSnippets, steps, this.#installation.context);
-    const headers = takeHeaderFilters(ofSnippets).filter(({ type }) => type === "ResponseHeaderModifier");
     if (this.#isRedirectedByRoot(route)) return [];
     const to = { scheme: "https", ...(port !== 443 && { port }), statusCode };
-    return [redirectDraft(hostsOf(route), "http", path, to, headers)];
+    // With a snippet, the redirect has its response headers and those of CORS.
+    const cors = route.flags.includes("nginx-snippet") ? staticCORSHeaders(steps) : new Map<string, string[][]>();
+    return [...new Set([...cors.keys(), "*"])].map((origin) => {
+      const own: Settings = new Map();
+      convertSnippets(own, { ...route, backend: null }, this.#installation.context);
+      if (cors.has(origin)) append(own, "response-set-header", "cors-enable", ...cors.get(origin)!);
+      const match = { path, ...(origin !== "*" && { headers: [{ name: "Origin", value: origin }] }) };
+      return redirectDraft(hostsOf(route), "http", match, to, takeResponseHeaders(own, true));
+    });
   }
 
   /** If all paths of a host redirect to HTTPS, the redirect of `/` covers the others. */
@@ -128,7 +170,10 @@ export class RuleConverter {
     if (root === undefined || root === route || hostsOf(route).some((host) => !hostsOf(root).includes(host)))
       return false;
     const hasSnippet = ({ flags }: IngressRoute): boolean => flags.includes("nginx-snippet");
-    const isAlike = root.ingress === route.ingress || !(hasSnippet(root) || hasSnippet(route));
+    const isAlike =
+      (root.ingress === route.ingress && !route.isLocation) ||
+      (route.isLocation && !root.settings["configuration-snippet"]) ||
+      !(hasSnippet(root) || hasSnippet(route));
     return isAlike && all.every(({ flags }) => flags.includes("https-redirect"));
   }
 
@@ -137,7 +182,7 @@ export class RuleConverter {
     const statusCode = Number(settings.get("redirect-from-code")?.value ?? 308);
     const drafts = redirectingHosts(route)
       .filter((host) => !this.#byHost.has(host))
-      .map((host) => redirectDraft([host], "any", ROOT, { hostname: route.host, statusCode }));
+      .map((host) => redirectDraft([host], "any", { path: ROOT }, { hostname: route.host, statusCode }));
     const redirects = [
       ["root-redirect", "root-redirect", "Exact", undefined],
       ["default-backend-redirect", "temporary-redirect", "PathPrefix", "default-backend-redirect-code"],
@@ -162,7 +207,9 @@ export class RuleConverter {
     const [isOn, isInherited] = [redirectsToHTTPS(route), String(routeDefaults["https-redirect"]) === "true"];
     for (const name of ["https-redirect", "https-redirect-tls-hosts"]) settings.delete(name);
     // Behind a proxy that ends TLS, the HTTP listener also gets the requests that must not be redirected.
-    if (isOn && !isInherited && style === "standard" && trustedProxies.length === 0) return true;
+    // Only such a route can have a snippet's headers on the redirect.
+    const prefersRoute = style === "standard" || route.flags.includes("nginx-snippet");
+    if (isOn && !isInherited && prefersRoute && trustedProxies.length === 0) return true;
     if (isOn !== isInherited)
       settings.set("https-redirect", { key: "https-redirect", value: isOn, isClusterDefault: false });
     if (!isOn) for (const name of ["https-redirect-code", "https-redirect-port"]) settings.delete(name);
@@ -173,7 +220,7 @@ export class RuleConverter {
   #writeOutDialect(route: IngressRoute, settings: Settings, steps: readonly Step[]): void {
     const set = (name: string, value: Json): unknown =>
       settings.set(name, { key: name, value, isClusterDefault: false });
-    convertSnippets(settings, steps, this.#installation.context);
+    convertSnippets(settings, route, this.#installation.context);
     const protocol = settings.get("backend-protocol");
     if (settings.get("backend-tls")?.value === true && !settings.get("backend-verify")?.value) {
       set("backend-protocol", `${(protocol?.value as string | undefined)?.slice(0, 2) ?? "h1"}-ssl`);
@@ -191,16 +238,38 @@ export class RuleConverter {
       append(settings, "request-remove-header", "auth-secret", "Authorization");
   }
 
-  #takeAuthHeaders({ authHeaders }: IngressRoute, settings: Settings): Draft["authHeaders"] {
-    const url = settings.get("auth-url");
-    if (/^[^/]+\/\/\$/.test((url?.value as string | undefined) ?? ""))
-      throw new Unconvertible(
-        `${url!.key}: a route cannot ask its own host. Name the auth service's Service in the URL.`,
-      );
+  #takeAuthHeaders(route: IngressRoute, settings: Settings): Draft["authHeaders"] {
+    const headers = { ...this.#nameAuthService(route, settings), ...route.authHeaders };
     settings.delete("auth-snippet");
-    if (!authHeaders || url === undefined) return undefined;
+    if (Object.keys(headers).length === 0 || !settings.has("auth-url")) return undefined;
     const configMap = this.#installation.find("ConfigMap", take<string>(settings, "auth-headers-configmap") ?? "");
-    return { ...(configMap?.["data"] as object), ...authHeaders };
+    return { ...(configMap?.["data"] as object), ...headers };
+  }
+
+  /** A route cannot ask its own host, so the URL names the Service that has the path. Returns the headers for it. */
+  #nameAuthService({ host, ingress }: IngressRoute, settings: Settings): Record<string, string> {
+    const url = settings.get("auth-url");
+    const [, target] = /^[^/]+\/\/\$\w+(.*)$/.exec((url?.value as string | undefined) ?? "") ?? [];
+    if (url === undefined || target === undefined) return {};
+    const owner = findRoute(this.#byHost.get(host)!, target.replace(/[?$].*/, ""));
+    // The auth request would skip the steps of that path. The comparison finds those that only change it.
+    const { routeSteps } = this.#installation.context;
+    const isGuarded = ({ steps }: IngressRoute): boolean =>
+      decodeChain(steps).some(
+        ({ name }) => routeSteps[name]?.guard && !routeSteps[name].forPods && !routeSteps[name].skipsStreams,
+      );
+    const [namespace] = ingress.split("/");
+    if (!owner?.backend || owner.canary || isGuarded(owner) || !owner.ingress.startsWith(`${namespace}/`))
+      throw new Unconvertible(
+        `${url.key}: a route cannot ask its own host. Name the auth service's Service in the URL.`,
+      );
+    const { name, port } = this.#backendRef(owner, owner.backend) as { name: string; port: number };
+    settings.set("auth-url", {
+      ...url,
+      value: `http://${name}.${namespace}.svc:${port}${target}`,
+      isClusterDefault: false,
+    });
+    return { host: "$host" };
   }
 
   #backendRef({ ingress }: IngressRoute, { service }: IngressBackend): JsonMap {

@@ -1,4 +1,4 @@
-/** Converts what depends on a route's path or on a snippet. Only the route's finished steps have it. */
+/** Converts what depends on a route's path. Only the route's finished steps have it. */
 import { decodeChain, parseStepFields } from "../../common/route-format.ts";
 import type { Json } from "../../config/index.ts";
 import { hasAlternatives } from "./matches.ts";
@@ -64,45 +64,4 @@ export function convertRewrite(settings: Settings, steps: readonly Step[], isPat
     return urlRewrite("ReplaceFullPath", "replaceFullPath", replacement);
   append(settings, "path-rewrite", source.key, [withoutOuterGroup(pattern), replacement]);
   return undefined;
-}
-
-/** The header instructions of a compiled NGINX snippet, by the side of the exchange that they change. */
-const HEADER_INSTRUCTIONS: Readonly<Record<string, "request" | "response">> = {
-  proxy_set_header: "request",
-  more_input_headers: "request",
-  more_headers: "response",
-  add_header: "response",
-  proxy_hide_header: "response",
-};
-
-/** Replaces snippets that only set or remove headers with the settings for that. */
-export function convertSnippets(settings: Settings, steps: readonly Step[], { nginxIngress }: ConversionContext): void {
-  for (const [step, name, global] of [
-    ["nginx_server", "server-snippet", "serverSnippet"],
-    ["nginx_location", "configuration-snippet", "locationSnippet"],
-  ] as const) {
-    const key = `nginx.ingress.kubernetes.io/${name}`;
-    const words = [...(steps.find((each) => each.name === step)?.rest ?? [])];
-    // The step has the instructions of both the annotation and the release's snippet.
-    const [hasOwn, hasGlobal] = [settings.delete(name), Boolean(nginxIngress?.[global])];
-    const source = [(hasOwn || !hasGlobal) && key, hasGlobal && `extraContext.nginxIngress.${global}`]
-      .filter(Boolean)
-      .join(" or ");
-    const fix = hasGlobal
-      ? "Routes do not run the release's snippet, so replace it with a template snippet first"
-      : "Replace the others first";
-    while (words.length > 0) {
-      const [instruction = "", count] = words.splice(0, 2);
-      const [header = "", value = "", option = ""] = words.splice(0, Number(count));
-      const side = HEADER_INSTRUCTIONS[instruction];
-      // With auth-url, the library adds this instruction to stop the server's add_header from being inherited.
-      if (instruction === "add_header" && value === "") continue;
-      if (side === undefined || /[$*]/.test(header) || value.includes("$") || /^\d/.test(option))
-        throw new Unconvertible(
-          `${source}: only directives that set or remove literal headers can be converted. ${fix}.`,
-        );
-      if (value === "") append(settings, `${side}-remove-header`, key, header);
-      else append(settings, `${side}-set-header`, key, [header, value]);
-    }
-  }
 }

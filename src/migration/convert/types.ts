@@ -58,6 +58,8 @@ export interface IngressRoute {
   readonly steps: string;
   readonly isClosed: boolean;
   readonly isNginx: boolean;
+  /** It stands for a `location` or a `rewrite` of an NGINX server snippet. */
+  readonly isLocation?: boolean;
   readonly settings: Readonly<Record<string, SettingValue>>;
   /** The headers that a snippet adds to the auth request. */
   readonly authHeaders: Readonly<Record<string, string>> | null;

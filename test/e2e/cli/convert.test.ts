@@ -23,6 +23,13 @@ const config = {
       "backend-directives-900-rule": {
         template: `{% if ingress.metadata.name == "hook-rule" %}http-request deny if { path_end .secret }{% end %}`,
       },
+      "backend-directives-901-different": {
+        template: `{% if ingress.metadata.name == "pod" %}http-response del-header content-security-policy
+          {% else if ingress.metadata.name == "empty" %}http-after-response set-header x-empty 1 if { nbsrv eq 0 }
+          {% else if ingress.metadata.name == "upgrade" -%}
+          http-request set-header x-upgrade 1 if { req.hdr(upgrade) -m found } # haptic:no-guard
+          {% end %}`,
+      },
       "ingress-route-901-deny": {
         template: `{%- import "util-route-backends" for RespondStep, Response -%}
           {%%- if ingress.metadata.name == "hook-deny" { route["policy"] = RespondStep(Response{Status: 403}) } -%%}`,
@@ -32,14 +39,20 @@ const config = {
 };
 
 const REFUSED = {
-  snippet: [nginx({ "configuration-snippet": "if ($arg_a) { return 403; }" }), /only directives that set or remove/],
+  snippet: [nginx({ "configuration-snippet": "if ($arg_a) { return 403; }" }), /only directives for literal headers/],
   passthrough: [native({ "ssl-passthrough": "true" }), /ssl-passthrough: .* Use a TLSRoute/],
   broken: [native({ "allowlist-source-range": "office" }), /repair it first.*allowlist-source-range/],
   unresolved: [native({ "auth-secret": "absent" }), /add that to the input.*Secret default\/absent/],
   traefik: [{ "traefik.ingress.kubernetes.io/router.middlewares": "auth" }, /middlewares: no enabled library reads/],
-  different: [nginx({ "configuration-snippet": "add_header X-Only-On-Success 1;" }), /behave differently/],
 };
 const HOOKED = ["hook-limit", "hook-rule", "hook-deny"];
+
+/** Each of these Ingresses has a rule that only one kind of request shows: its variant, and the field that differs. */
+const DIFFERENT = {
+  pod: ["pods send their own headers", "response header content-security-policy"],
+  empty: ["no pod is ready", "response header x-empty"],
+  upgrade: ["WebSocket", "upstream header x-upgrade"],
+};
 
 const folder = new Folder();
 const convert = (...args) => folder.haptic(["convert", "--haproxy", testHaproxy("3.4"), ...args]);
@@ -54,7 +67,7 @@ test.before(async () => {
     ...Object.entries(REFUSED).map(([name, [annotations]]) =>
       ingress(name, { [`${name}.test/a`]: "web" }, {}, annotations),
     ),
-    ...HOOKED.map((name) => ingress(name, { [`${name}.test/`]: "web" })),
+    ...[...HOOKED, ...Object.keys(DIFFERENT)].map((name) => ingress(name, { [`${name}.test/`]: "web" })),
     ingress("neighbor", { "snippet.test/": "web" }),
   ];
   folder.write({ "all.json": asList([config, ...CONVERTIBLE, ...others, ...(await references())]) });
@@ -102,7 +115,7 @@ test("`haptic convert` does not attach a wildcard host's HTTPRoute to the listen
 });
 
 test("`haptic convert` emits no HTTPRoute for an unconvertible Ingress, and reports the reason", () => {
-  for (const [name, [, reason]] of Object.entries(REFUSED).filter(([each]) => each !== "different")) {
+  for (const [name, [, reason]] of Object.entries(REFUSED)) {
     assert.match(reportOn(name).reasons.join(), reason);
     assert.equal(find("HTTPRoute", name), undefined);
   }
@@ -121,9 +134,18 @@ test("`haptic convert` refuses an Ingress that would lose access control, even w
   }
 });
 
-test("`haptic convert --allow-differences` converts an Ingress whose response header would differ, and names the header", () => {
-  const { converted, differences } = reportOn("different");
-  assert.deepEqual([converted, differences.map(({ field }) => field)], [true, ["response header x-only-on-success"]]);
+test("`haptic convert` finds differences that depend on the pod's headers, its readiness or an upgrade", () => {
+  for (const [name, [variant, field]] of Object.entries(DIFFERENT)) {
+    const { converted, differences } = reportOn(name);
+    assert.deepEqual(
+      [converted, differences.map((each) => [each.request, each.field])],
+      [true, [[`GET http://${name}.test/ (${variant})`, field]]],
+    );
+  }
+});
+
+test("`haptic convert` warns that hosts with one certificate need their own SNI name", () => {
+  assert.match(result.notes.join(), /shop\.test.* get 421/);
 });
 
 const ofRelease = suite("a release with defaults and a global snippet");
@@ -136,7 +158,7 @@ ofRelease.before(async (context) => {
   });
   const extraContext = {
     routeDefaults: { "compress-enable": "true" },
-    nginxIngress: { classes: ["nginx"], serverSnippet: "location ~ /\\.git { deny all; }" },
+    nginxIngress: { classes: ["nginx"], serverSnippet: "if ($arg_debug) { return 403; }" },
   };
   folder.write({
     "release.json": asList([{ ...EMPTY_CONFIG, spec: { templatingSettings: { extraContext } } }, ...ingresses]),
