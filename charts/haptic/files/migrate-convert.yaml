@@ -30,12 +30,10 @@ templatingSettings:
       # What to write by hand for a setting that routes cannot have, by setting or feature.
       advice:
         client-certificates: Use a Gateway of its own with tls.frontend
-        passthrough: Use a TLSRoute
         mirrors: Use a RequestMirror filter
         protocols: Use a BackendTLSPolicy
         snippets: Replace it with other annotations first
         oauth: Use an ExternalAuth filter
-        service-upstream: Remove it, unless a service mesh needs the cluster IP
 
 templateSnippets:
   ingress-route-zzz-conversion:

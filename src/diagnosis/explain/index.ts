@@ -7,5 +7,5 @@ export { findListeners, type Listener, type PortSettings } from "./listeners.ts"
 export { listWarnings, nameOf } from "./objects.ts";
 export { parseClient, parseHeader, parseMethod, parseRequest } from "./request.ts";
 export { EXACT_ONLY, isCatchAll } from "./rules.ts";
-export { BACKEND_HEADER, type Probe, type Sandbox, startSandbox } from "./sandbox.ts";
+export { BACKEND_HEADER, type Probe, type Observation, type Sandbox, startSandbox } from "./sandbox.ts";
 export type { StepEntry } from "../route-maps/step-descriptions.ts";

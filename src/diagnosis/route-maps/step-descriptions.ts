@@ -5,6 +5,8 @@ import { parseYaml } from "../../manifest/index.ts";
 
 type StepTrait =
   | "guard"
+  | "check"
+  | "skipsStreams"
   | "limit"
   | "callsService"
   | "redirects"

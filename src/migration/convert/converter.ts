@@ -10,6 +10,7 @@ import { locationsOf } from "./locations.ts";
 import { checkPath, matchesOf, type PathMatch } from "./matches.ts";
 import { isCertificateAnnotation } from "./move/certificates.ts";
 import { chooseDNSTarget, isDNSAnnotation, routeAnnotationsOf } from "./move/dns.ts";
+import { passesThrough } from "./passthrough.ts";
 import { isWeighted } from "./probes.ts";
 import { mergeDrafts, Names, SharedPolicies, toObjects } from "./routes.ts";
 import { type Draft, hostsOf, isRoot, redirectingHosts, redirectsToHTTPS, RuleConverter } from "./rules.ts";
@@ -135,8 +136,16 @@ export class Converter {
     const { target, existing, context } = this.#installation;
     const { publicPorts, defaultCertificate } = context;
     const dns = chooseDNSTarget(included, existing);
-    const certificates = this.#certificatesOf(included);
-    const lacksCertificate = (host: string): boolean => !certificates.some((each) => covers(each.host, host));
+    const passthroughHosts = included.flatMap(({ ingress: { metadata }, routes }) =>
+      routes
+        .filter(passesThrough)
+        .flatMap(hostsOf)
+        .map((host) => ({ namespace: metadata.namespace!, host })),
+    );
+    const isDecrypted = (host: string): boolean => !passthroughHosts.some((each) => each.host === host);
+    const certificates = this.#certificatesOf(included).filter(({ host }) => isDecrypted(host));
+    const lacksCertificate = (host: string): boolean =>
+      isDecrypted(host) && !certificates.some((each) => covers(each.host, host));
     const needsDefault = included.some(({ ingress, routes }) =>
       routes.some(
         (route) =>
@@ -152,6 +161,7 @@ export class Converter {
       annotations: dns.annotations,
       ports: publicPorts,
       certificates,
+      passthroughHosts,
       completeHosts: new Set(included.flatMap(({ routes }) => routes.filter(isRoot).flatMap(hostsOf))),
       defaultCertificate: usesDefaultCertificate
         ? { namespace: defaultCertificate.namespace, name: defaultCertificate.name }

@@ -17,7 +17,7 @@ export interface ListenerSpec {
   readonly protocol: string;
   readonly port: number;
   readonly hostname?: string;
-  readonly tls?: { readonly certificateRefs?: readonly ParentRef[] };
+  readonly tls?: { readonly mode?: string; readonly certificateRefs?: readonly ParentRef[] };
   readonly allowedRoutes?: JsonMap;
 }
 

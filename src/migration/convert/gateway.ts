@@ -30,6 +30,8 @@ export interface GatewayOptions {
   readonly ports: { readonly http: number; readonly https: number };
   /** Those of the converted hosts. */
   readonly certificates: readonly HostCertificate[];
+  /** The hosts whose TLS connections go to their pods undecrypted. */
+  readonly passthroughHosts: readonly { readonly namespace: string; readonly host: string }[];
   /** The hosts with a rule for `/`, whose requests never fall to a wildcard or to rules without a host. */
   readonly completeHosts: ReadonlySet<string>;
   /** For all other hosts. Without it, they are served only over HTTP. */
@@ -111,6 +113,20 @@ export class GatewayBuilder {
         ...(host === "" && open),
       });
     }
+    for (const { namespace, host } of options.passthroughHosts) {
+      if (this.#listenersOn("TLS").some((each) => each.host === host)) continue;
+      const name = this.#freeName("ListenerSet", namespace, nameFor(target.name, host));
+      const hasRoom = !target.usesSets && this.#gateway.listeners.length < MAX_LISTENERS;
+      const parent = hasRoom ? this.#gateway : this.#addParent("ListenerSet", { namespace, name });
+      const tls = { mode: "Passthrough" };
+      this.#addListener(parent, {
+        name: nameFor("tls", host),
+        protocol: "TLS",
+        port: ports.https,
+        hostname: host,
+        tls,
+      });
+    }
   }
 
   #addParent(kind: string, { namespace, name }: Reference, existing?: KubeObject): Parent {
@@ -144,7 +160,7 @@ export class GatewayBuilder {
   }
 
   servesHTTPS(host: string): boolean {
-    return narrowest(this.#listenersOn("HTTPS"), host) !== undefined;
+    return narrowest([...this.#listenersOn("HTTPS"), ...this.#listenersOn("TLS")], host) !== undefined;
   }
 
   /** The new listeners that would get requests which an existing route serves on a wider one. */
@@ -172,7 +188,7 @@ export class GatewayBuilder {
   }
 
   /** Returns the `parentRefs` of a route, and allows its namespace on the listeners that it needs. */
-  attach(namespace: string, hosts: readonly string[], scheme: "http" | "https" | "any"): JsonMap[] {
+  attach(namespace: string, hosts: readonly string[], scheme: "http" | "https" | "any" | "tls"): JsonMap[] {
     const protocols = scheme === "any" ? ["HTTP", "HTTPS"] : [scheme.toUpperCase()];
     const needed = protocols.flatMap((protocol) => this.#listenersFor(hosts, protocol));
     for (const { users } of needed) users.add(namespace);

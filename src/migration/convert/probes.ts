@@ -11,6 +11,7 @@ import {
 } from "../requests.ts";
 import { covers, intersects } from "./gateway.ts";
 import { programsOf } from "./nginx-program.ts";
+import { passesThrough } from "./passthrough.ts";
 import { hostsOf, listOf, redirectingHosts } from "./rules.ts";
 import { snippetHeaders } from "./snippets.ts";
 import type { ConversionContext, IngressRoute } from "./types.ts";
@@ -31,6 +32,8 @@ export interface Probe extends Request {
   readonly podHeaders?: Readonly<Record<string, string>>;
   /** The Service that would answer has no ready pod. */
   readonly withoutPods?: boolean;
+  /** The pod ends TLS itself. */
+  readonly passesThrough?: boolean;
   /** The route has an NGINX snippet, which cannot run for another route's request. */
   readonly mayBeAmbiguous?: boolean;
   /** Services between which HAProxy chooses at random. */
@@ -91,7 +94,15 @@ const pathsOf = ({ match, path }: IngressRoute): string[] =>
 function clientsOf(route: IngressRoute, host: string, scheme: Probe["scheme"], request: Request): [Probe, Probe] {
   const allowed = listOf(route, "allowlist-source-range").find((network) => !network.startsWith("!"));
   const weighted = isWeighted(route) && { weighted: servicesOf(route) };
-  const anonymous = { ...request, scheme, host, client: OUTSIDER, variant: "", ...weighted };
+  const anonymous = {
+    ...request,
+    scheme,
+    host,
+    client: OUTSIDER,
+    variant: "",
+    ...weighted,
+    ...(passesThrough(route) && { passesThrough: true }),
+  };
   return [
     anonymous,
     { ...anonymous, client: addressOf(allowed ?? OUTSIDER), hasCredentials: true, variant: "authorized" },

@@ -2,7 +2,14 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { parseStepFields } from "../../common/route-format.ts";
 import type { RenderPlan } from "../../plan/index.ts";
-import { BACKEND_HEADER, type Bind, findListeners, type Sandbox, startSandbox } from "../../diagnosis/explain/index.ts";
+import {
+  BACKEND_HEADER,
+  type Bind,
+  findListeners,
+  type Observation,
+  type Sandbox,
+  startSandbox,
+} from "../../diagnosis/explain/index.ts";
 import type { Installation, Rendered } from "./installation.ts";
 import type { Probe } from "./probes.ts";
 import type { ConversionContext } from "./types.ts";
@@ -140,11 +147,29 @@ export class Proxy {
     ];
   }
 
+  /** A connection that reaches a pod counts as served. Address lists are compared by their result. */
+  #describeStream({ backend = "", server = "<NOSRV>" }: Observation["log"]): Outcome {
+    if (server === "<NOSRV>") return { status: "no response" };
+    const { Service, "backend options": options } = Object.fromEntries(this.#describeBackend(backend));
+    const timeouts = this.#linesOf(backend).filter((line) => line.startsWith("timeout "));
+    return {
+      status: "200",
+      "upstream Service": Service!,
+      "upstream backend options": options!,
+      "upstream timeouts": timeouts.sort().join(", "),
+    };
+  }
+
+  #linesOf(backend: string): string[] {
+    const { body = "", profile = "" } = this.#plan.backends.get(backend)?.record ?? {};
+    return `${this.#plan.profiles.get(profile)?.text ?? ""}\n${body}`.split("\n").map((line) => line.trim());
+  }
+
   /** The backend's own rules, except those that are declared to guard nothing. */
   #rulesOf(backend: string): string[] {
-    const { body = "", profile = "" } = this.#plan.backends.get(backend)?.record ?? {};
-    const lines = `${this.#plan.profiles.get(profile)?.text ?? ""}\n${body}`.split("\n").map((line) => line.trim());
-    return lines.filter((line) => /^(http|tcp)-request /.test(line) && !line.includes("# haptic:no-guard"));
+    return this.#linesOf(backend).filter(
+      (line) => /^(http|tcp)-request /.test(line) && !line.includes("# haptic:no-guard"),
+    );
   }
 
   /** Calls must not overlap. */
@@ -166,6 +191,12 @@ export class Proxy {
     [this.#probe, this.#received] = [probe, []];
     const headers = { host, ...probe.headers, ...(hasCredentials && { [CREDENTIALS_HEADER]: "valid" }) };
     const request = { tls: scheme === "https", hostname: serverName, method, target, headers, client };
+    if (probe.passesThrough && request.tls) {
+      // The stand-in pod does not speak TLS, so only the log tells which one got the connection.
+      const { status, log } = await this.#sandbox.send(this.#binds.https(), request);
+      if (status === undefined) return this.#describeStream(log);
+      this.#received = [];
+    }
     const {
       status = "no response",
       headers: sent,

@@ -163,11 +163,17 @@ export function toObjects(
     const spec = {
       parentRefs: gateway.attach(namespace, hosts, scheme),
       ...(hosts[0] !== "" && { hostnames: hosts }),
-      rules: rules.map(toRule),
+      rules: rules.map(scheme === "tls" ? ({ backendRefs }) => ({ backendRefs }) : toRule),
     };
     const isRedirect = rules.every(({ backendRefs, policy }) => backendRefs.length + Object.keys(policy).length === 0);
     const all = { ...annotations, ...(configMap && { [`${PREFIX}auth-headers-configmap`]: configMap }) };
-    add(GATEWAY_API, "HTTPRoute", { spec }, isRedirect ? "-redirect" : rules.some(hasPods) ? "" : "-response", all);
+    add(
+      GATEWAY_API,
+      scheme === "tls" ? "TLSRoute" : "HTTPRoute",
+      { spec },
+      isRedirect ? "-redirect" : rules.some(hasPods) ? "" : "-response",
+      all,
+    );
   }
   return [...objects.values()];
 }

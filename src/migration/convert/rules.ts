@@ -12,6 +12,7 @@ import {
 } from "./filters.ts";
 import type { Installation } from "./installation.ts";
 import { findRoute, type PathMatch } from "./matches.ts";
+import { addressLists, passesThrough, plainRoute, providesService } from "./passthrough.ts";
 import { type Placement, Placer, type Settings } from "./placement.ts";
 import { convertSnippets } from "./snippets.ts";
 import { portsOf } from "./stand-ins.ts";
@@ -25,14 +26,14 @@ export interface Rule {
   readonly policy: JsonMap;
   readonly isDefaultPolicy?: boolean;
   /** It closes some paths of the other rules, which must not be served without it. */
-  readonly isException?: boolean;
+  readonly isException?: boolean | undefined;
 }
 
 /** Rules for some hosts, with what their HTTPRoute needs. */
 export interface Draft {
   readonly hosts: readonly string[];
   /** The listeners to attach to. */
-  readonly scheme: "http" | "https" | "any";
+  readonly scheme: "http" | "https" | "any" | "tls";
   readonly rules: readonly Rule[];
   readonly annotations: Placement["annotations"];
   /** The entries of the ConfigMap for `auth-headers-configmap`. */
@@ -85,6 +86,31 @@ export class RuleConverter {
   /** Throws Unconvertible. */
   convert(route: IngressRoute, path: PathMatch, style: Style): Draft[] {
     const settings: Settings = new Map(Object.entries(route.settings));
+    return passesThrough(route)
+      ? this.#convertPassthrough(route, path, settings, style)
+      : this.#convertHTTP(route, path, settings, style);
+  }
+
+  #convertPassthrough(route: IngressRoute, path: PathMatch, settings: Settings, style: Style): Draft[] {
+    if (this.#installation.target.isShared)
+      throw new Unconvertible(
+        `${settings.get("ssl-passthrough")!.key}: the shared address has no TLS listeners. ` +
+          "Convert it in a later run with --address own and another --gateway.",
+      );
+    const { annotations } = this.#placer.place(addressLists(settings), "", "annotations");
+    const rules = [{ ...NO_ACTION, matches: [{}], backendRefs: [this.#backendRef(route, route.backend!)] }];
+    const tls: Draft = { hosts: hostsOf(route), scheme: "tls", rules, annotations };
+    for (const name of ["ssl-passthrough", "ssl-passthrough-http-port"]) settings.delete(name);
+    const plain = redirectsToHTTPS(route)
+      ? [...this.#otherPaths(route, settings), ...this.#httpsRedirect(route, path, settings, [])]
+      : this.#convertHTTP(plainRoute(route), path, settings, style);
+    return [
+      ...(providesService(route, this.#byHost.get(route.host)!) ? [tls] : []),
+      ...plain.map((draft): Draft => (tls.hosts.includes(draft.hosts[0]!) ? { ...draft, scheme: "http" } : draft)),
+    ];
+  }
+
+  #convertHTTP(route: IngressRoute, path: PathMatch, settings: Settings, style: Style): Draft[] {
     const steps = decodeSteps(route, this.#installation.context);
     const hosts = hostsOf(route);
     const drafts = this.#otherPaths(route, settings);

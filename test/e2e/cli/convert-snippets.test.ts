@@ -27,6 +27,8 @@ const CONVERTED = {
   deny: inServer(String.raw`location /admin { deny all; } location ~* \.(env|sql)$ { return 403; }`),
   expression: inServer("location ^~ /app/private { deny all; }", { "use-regex": "true" }),
   moved: inServer("rewrite ^/old https://new.test/start redirect;"),
+  encrypted: { "ssl-passthrough": "true" },
+  private: { "ssl-passthrough": "true", "whitelist-source-range": "10.0.0.0/8" },
   mesh: { "service-upstream": "true" },
   portal: { "auth-url": "https://$host/oauth2/auth", "auth-signin": "https://$host/oauth2/start" },
 };
@@ -120,6 +122,19 @@ test("a rewrite to a fixed URL becomes a RequestRedirect filter", () => {
 test("an auth-url on the route's own host names the Service that has its path", () => {
   const { annotations } = find("HTTPRoute", "portal").metadata;
   assert.equal(annotations["haproxy-haptic.org/auth-url"], "http://api.default.svc:80/oauth2/auth");
+});
+
+test("ssl-passthrough becomes a TLSRoute with the address lists, and HTTP is redirected", () => {
+  const { metadata, spec } = find("TLSRoute", "private");
+  assert.deepEqual(spec.rules, [{ backendRefs: [{ name: "web", port: 80 }] }]);
+  assert.equal(metadata.annotations["haproxy-haptic.org/allowlist-source-range"], "10.0.0.0/8");
+  const listeners = result.objects.flatMap((each) => each.spec?.listeners ?? []);
+  const own = listeners.filter(({ hostname }) => hostname === "private.test");
+  assert.deepEqual(
+    own.map(({ tls }) => tls),
+    [{ mode: "Passthrough" }],
+  );
+  assert.equal(rulesOf("private-redirect")[0].filters[0].requestRedirect.scheme, "https");
 });
 
 test("each route names one policy, which has the route's name", () => {

@@ -40,7 +40,7 @@ const config = {
 
 const REFUSED = {
   snippet: [nginx({ "configuration-snippet": "if ($arg_a) { return 403; }" }), /only directives for literal headers/],
-  passthrough: [native({ "ssl-passthrough": "true" }), /ssl-passthrough: .* Use a TLSRoute/],
+  mirror: [native({ "mirror-target": "http://api" }), /mirror-target: .* Use a RequestMirror filter/],
   broken: [native({ "allowlist-source-range": "office" }), /repair it first.*allowlist-source-range/],
   unresolved: [native({ "auth-secret": "absent" }), /add that to the input.*Secret default\/absent/],
   traefik: [{ "traefik.ingress.kubernetes.io/router.middlewares": "auth" }, /middlewares: no enabled library reads/],
