@@ -1,6 +1,6 @@
 /** Reads the NGINX snippets that the library has compiled into a route's steps. */
-import { type ConversionContext, type IngressRoute } from "./types.ts";
 import { decodeSteps } from "./steps.ts";
+import type { ConversionContext, IngressRoute } from "./types.ts";
 
 export interface Directive {
   readonly name: string;

@@ -1,6 +1,8 @@
 /** Converts one path of an Ingress to the rules of an HTTPRoute. */
 import { decodeChain } from "../../common/route-format.ts";
 import type { Json, JsonMap } from "../../config/index.ts";
+import { backendRefOf, targetsOf } from "./backends.ts";
+import { takeAuthHeaders } from "./external-auth.ts";
 import {
   staticCORSHeaders,
   take,
@@ -11,13 +13,12 @@ import {
   takeResponseHeaders,
 } from "./filters.ts";
 import type { Installation } from "./installation.ts";
-import { findRoute, type PathMatch } from "./matches.ts";
+import type { PathMatch } from "./matches.ts";
 import { addressLists, passesThrough, plainRoute, providesService } from "./passthrough.ts";
 import { type Placement, Placer, type Settings } from "./placement.ts";
 import { convertSnippets } from "./snippets.ts";
-import { portsOf } from "./stand-ins.ts";
-import { append, convertRewrite, decodeSteps, type Step } from "./steps.ts";
-import { type Filter, type IngressBackend, type IngressRoute, type Style, Unconvertible } from "./types.ts";
+import { append, convertRewrite, decodeSteps, hasAccessCheck, type Step } from "./steps.ts";
+import { type Filter, type IngressRoute, type Style, Unconvertible } from "./types.ts";
 
 export interface Rule {
   readonly matches: readonly JsonMap[];
@@ -98,7 +99,9 @@ export class RuleConverter {
           "Convert it in a later run with --address own and another --gateway.",
       );
     const { annotations } = this.#placer.place(addressLists(settings), "", "annotations");
-    const rules = [{ ...NO_ACTION, matches: [{}], backendRefs: [this.#backendRef(route, route.backend!)] }];
+    const rules = [
+      { ...NO_ACTION, matches: [{}], backendRefs: [backendRefOf(this.#installation, route, route.backend!)] },
+    ];
     const tls: Draft = { hosts: hostsOf(route), scheme: "tls", rules, annotations };
     for (const name of ["ssl-passthrough", "ssl-passthrough-http-port"]) settings.delete(name);
     const plain = redirectsToHTTPS(route)
@@ -130,32 +133,32 @@ export class RuleConverter {
     const filters =
       style === "standard" ? this.#takeFilters(settings, steps, rewrite, redirect) : [rewrite ?? []].flat();
 
-    const authHeaders = this.#takeAuthHeaders(route, settings);
+    const authHeaders = takeAuthHeaders(this.#installation, route, this.#byHost.get(route.host)!, settings);
     const [namespace = ""] = route.ingress.split("/");
     const { policy: fields, isDefaultPolicy, annotations } = this.#placer.place(settings, namespace, style);
     const hasPods = route.backend !== null && redirect.length === 0;
     const policy = hasPods ? fields : Object.fromEntries(Object.entries(fields).filter(([name]) => name !== "backend"));
-    const rules = this.#targets(hasPods ? route : { ...route, backend: null }).map(({ headers, backendRefs }) => {
-      return {
-        matches: [{ path, ...(headers && { headers }) }],
-        filters,
-        backendRefs,
-        policy,
-        isDefaultPolicy,
-        isException: route.isLocation,
-      };
-    });
+    const rules = targetsOf(this.#installation, hasPods ? route : { ...route, backend: null }).map(
+      ({ headers, backendRefs }) => {
+        return {
+          matches: [{ path, ...(headers && { headers }) }],
+          filters,
+          backendRefs,
+          policy,
+          isDefaultPolicy,
+          isException: route.isLocation,
+        };
+      },
+    );
     return [{ hosts, scheme, rules, annotations, ...(authHeaders && { authHeaders }) }, ...drafts];
   }
 
   #takeFilters(settings: Settings, steps: readonly Step[], rewrite: Filter | undefined, redirect: Filter[]): Filter[] {
-    const { routeSteps } = this.#installation.context;
     // An annotation's headers are also on rejections and preflight responses, and a filter's are not.
     const answersEarly =
       [...settings.keys()].some((name) =>
         /^(fixed-response|cors-enable|(root|permanent|temporary)-redirect)$/.test(name),
-      ) ||
-      steps.some(({ name }) => routeSteps[name]?.guard && !routeSteps[name].forPods && !routeSteps[name].skipsStreams);
+      ) || hasAccessCheck(steps, this.#installation.context);
     const cors = takeCORS(settings, steps);
     const response = answersEarly ? [] : takeResponseHeaders(settings, redirect.length > 0);
     if (redirect.length > 0) return [...cors, ...response, ...redirect];
@@ -196,10 +199,9 @@ export class RuleConverter {
     if (root === undefined || root === route || hostsOf(route).some((host) => !hostsOf(root).includes(host)))
       return false;
     const hasSnippet = ({ flags }: IngressRoute): boolean => flags.includes("nginx-snippet");
-    const isAlike =
-      (root.ingress === route.ingress && !route.isLocation) ||
-      (route.isLocation && !root.settings["configuration-snippet"]) ||
-      !(hasSnippet(root) || hasSnippet(route));
+    // The redirect has a snippet's headers. A location lacks those of the configuration snippet.
+    const hasSameSnippets = route.isLocation ? !root.settings["configuration-snippet"] : root.ingress === route.ingress;
+    const isAlike = hasSameSnippets || !(hasSnippet(root) || hasSnippet(route));
     return isAlike && all.every(({ flags }) => flags.includes("https-redirect"));
   }
 
@@ -262,88 +264,5 @@ export class RuleConverter {
     if (settings.has("affinity") && redirectsToHTTPS(route)) set("session-cookie-secure", true);
     if (steps.some(({ name, fields }) => name === "remove_request_header" && /^authorization$/i.test(fields["name"]!)))
       append(settings, "request-remove-header", "auth-secret", "Authorization");
-  }
-
-  #takeAuthHeaders(route: IngressRoute, settings: Settings): Draft["authHeaders"] {
-    const headers = { ...this.#nameAuthService(route, settings), ...route.authHeaders };
-    settings.delete("auth-snippet");
-    if (Object.keys(headers).length === 0 || !settings.has("auth-url")) return undefined;
-    const configMap = this.#installation.find("ConfigMap", take<string>(settings, "auth-headers-configmap") ?? "");
-    return { ...(configMap?.["data"] as object), ...headers };
-  }
-
-  /** A route cannot ask its own host, so the URL names the Service that has the path. Returns the headers for it. */
-  #nameAuthService({ host, ingress }: IngressRoute, settings: Settings): Record<string, string> {
-    const url = settings.get("auth-url");
-    const [, target] = /^[^/]+\/\/\$\w+(.*)$/.exec((url?.value as string | undefined) ?? "") ?? [];
-    if (url === undefined || target === undefined) return {};
-    const owner = findRoute(this.#byHost.get(host)!, target.replace(/[?$].*/, ""));
-    // The auth request would skip the steps of that path. The comparison finds those that only change it.
-    const { routeSteps } = this.#installation.context;
-    const isGuarded = ({ steps }: IngressRoute): boolean =>
-      decodeChain(steps).some(
-        ({ name }) => routeSteps[name]?.guard && !routeSteps[name].forPods && !routeSteps[name].skipsStreams,
-      );
-    const [namespace] = ingress.split("/");
-    if (!owner?.backend || owner.canary || isGuarded(owner) || !owner.ingress.startsWith(`${namespace}/`))
-      throw new Unconvertible(
-        `${url.key}: a route cannot ask its own host. Name the auth service's Service in the URL.`,
-      );
-    const { name, port } = this.#backendRef(owner, owner.backend) as { name: string; port: number };
-    settings.set("auth-url", {
-      ...url,
-      value: `http://${name}.${namespace}.svc:${port}${target}`,
-      isClusterDefault: false,
-    });
-    return { host: "$host" };
-  }
-
-  #backendRef({ ingress }: IngressRoute, { service }: IngressBackend): JsonMap {
-    const ports = portsOf(this.#installation.find("Service", `${ingress.split("/")[0]}/${service?.name}`));
-    const port = service?.port?.number ?? ports.find(({ name }) => name === service?.port?.name)?.port;
-    if (service !== undefined && port !== undefined) return { name: service.name, port };
-    const problem =
-      service === undefined ? "A backend is not a Service" : `The number of port ${service.port?.name} is unknown`;
-    throw new Unconvertible(
-      `${problem}. ${service === undefined ? "Convert it by hand" : `Add Service ${service.name} to the input`}.`,
-    );
-  }
-
-  /** A canary becomes rules with header matches, followed by one with weights. */
-  #targets(route: IngressRoute): { headers?: JsonMap[]; backendRefs: JsonMap[] }[] {
-    if (!route.backend) return [{ backendRefs: [] }];
-    const main = this.#backendRef(route, route.backend);
-    if (!route.canary) return [{ backendRefs: [main] }];
-    const [canary, own] = [this.#backendRef(route, route.canary.path.backend), route.canary.settings];
-    if (route.settings["affinity"] !== undefined && own["canary-sticky"] !== false)
-      throw new Unconvertible(`The canary ${route.canary.name} is sticky. Use sessionPersistence with weights.`);
-    const { "canary-by-header": name, "canary-by-header-value": value, "canary-by-header-pattern": pattern } = own;
-    const on = (header: JsonMap, backend: JsonMap) => ({ headers: [header], backendRefs: [backend] });
-    const both = (header: (word: string) => JsonMap) => [on(header("always"), canary), on(header("never"), main)];
-    const targets = [];
-    if (name && value) targets.push(on({ name, value }, canary));
-    else if (name && pattern)
-      targets.push(on({ type: "RegularExpression", name, value: `.*(?:${pattern as string}).*` }, canary));
-    else if (name) targets.push(...both((word) => ({ name, value: word })));
-    const cookie = (own["canary-by-cookie"] as string | undefined)?.replaceAll(".", "[.]");
-    if (cookie !== undefined)
-      targets.push(
-        ...both((word) => ({
-          type: "RegularExpression",
-          name: "Cookie",
-          value: `(.*[;,] *)?${cookie}=${word}([;,].*)?`,
-        })),
-      );
-    const total = Number(own["canary-weight-total"] ?? 100);
-    const weight = Math.min(Number(own["canary-weight"] ?? 0), total);
-    return [
-      ...targets,
-      {
-        backendRefs: [
-          { ...main, weight: total - weight },
-          { ...canary, weight },
-        ],
-      },
-    ];
   }
 }

@@ -20,6 +20,10 @@ export function decodeSteps({ steps }: IngressRoute, { routeSteps }: ConversionC
   });
 }
 
+/** Whether a guard checks the client, and not only its scheme, its body or an NGINX snippet. */
+export const hasAccessCheck = (steps: readonly Pick<Step, "name">[], { routeSteps }: ConversionContext): boolean =>
+  steps.map(({ name }) => routeSteps[name]).some((entry) => entry?.guard && !entry.forPods && !entry.skipsStreams);
+
 /** Adds items to a list setting. `key` is the annotation that they come from. */
 export function append(settings: Settings, name: string, key: string, ...items: Json[]): void {
   const before = (settings.get(name)?.value ?? []) as readonly Json[];
