@@ -12,6 +12,7 @@ export { choose, LiveFeed, type Page, toFeedEvent } from "./live/feed.ts";
 export { type ExplainQuery, failure, type RouteReply, type RouteSource } from "./live/routes-api.ts";
 export type { Health, SortColumn, TableQuery, ViewQuery } from "./live/view-query.ts";
 export { LiveServer } from "./live/server.ts";
+export type { RecentChange } from "./tracing/recent-changes.ts";
 export { type ApplyNote, type RenderMetrics, type RenderTrace, RenderTraces } from "./tracing/render-traces.ts";
 export { isLogLevel, LOG_LEVELS, type LogLevel, readLogLevel } from "./logging/log-level.ts";
 export { ControllerMetrics, type MetricSources } from "./metrics.ts";

@@ -39,7 +39,7 @@ export const SCREENSHOTS: Task = {
   name: "screenshots",
   summary: "the pictures in docs/img; only when named",
   commands: [
-    "HAPTIC_PICTURES=docs/img node test/run.ts test/browser/live-page.test.ts test/browser/routes-view.test.ts test/browser/playground.test.ts",
+    "HAPTIC_PICTURES=docs/img node test/run.ts test/browser/live-page.test.ts test/browser/recent-changes.test.ts test/browser/routes-view.test.ts test/browser/playground.test.ts",
   ],
 };
 

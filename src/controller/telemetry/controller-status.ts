@@ -1,5 +1,5 @@
 /** The state of the controller and its HAProxy pods, for the live page's health view. */
-import type { Fault } from "../../observe/index.ts";
+import type { Fault, RecentChange } from "../../observe/index.ts";
 import type { PodView } from "../deploy/pod-sessions.ts";
 import type { ControllerServices } from "../services.ts";
 import type { LastApply } from "./observer.ts";
@@ -9,6 +9,7 @@ export interface ControllerStatus {
   readonly isLeader: boolean;
   readonly pods: readonly (PodView & { readonly last?: LastApply | undefined })[];
   readonly faults: readonly Fault[];
+  readonly changes: readonly RecentChange[];
 }
 
 export function readStatus({ actors, sessions, observation, faults }: ControllerServices): ControllerStatus {
@@ -16,5 +17,6 @@ export function readStatus({ actors, sessions, observation, faults }: Controller
     isLeader: actors.isLeader(),
     pods: sessions.view().map((pod) => ({ ...pod, last: observation.lastApplies.get(pod.id) })),
     faults: faults.list(),
+    changes: observation.traces.recent.list(),
   };
 }

@@ -48,6 +48,7 @@ function summarize(status: ControllerStatus, current: AssessedRender | undefined
     pods: listPods(pods).counts,
     findings: worst,
     moreFindings: total - worst.length,
+    changes: status.changes,
   };
 }
 

@@ -13,7 +13,15 @@ const styles = ["health/views", "health/table"];
 
 /** By path below `/live/`, in the order of the tabs. */
 const VIEWS = new Map<string, View>([
-  ["", { title: "Health", script: "health/summary", styles, parts: ["health/summary"] }],
+  [
+    "",
+    {
+      title: "Health",
+      script: "health/summary",
+      styles: [...styles, "health/changes"],
+      parts: ["health/summary", "health/changes"],
+    },
+  ],
   ["routes", { title: "Routes", script: "health/routes", styles, parts: ["health/explain", "health/table"] }],
   [
     "route",

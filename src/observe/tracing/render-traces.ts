@@ -6,6 +6,7 @@
  * it.
  */
 import type { BusEvent } from "../../../machines/controller/events.ts";
+import { RecentChanges } from "./recent-changes.ts";
 
 export type TraceState =
   | "rendering"
@@ -105,6 +106,7 @@ const UNANSWERED = 256;
 const NAMED_OBJECTS = 3;
 
 export class RenderTraces {
+  readonly recent = new RecentChanges();
   readonly #times: Times;
   readonly #limit: number;
   readonly #onEnd: (trace: RenderTrace) => void;
@@ -158,11 +160,13 @@ export class RenderTraces {
           trace.seq = event.seq;
           trace.renderedMs = atMs;
           trace.state = "waiting for HAProxy's verdict";
+          this.recent.rendered(trace);
         });
       case "RENDER.FAILED":
         return this.#change(id, (trace) => {
           this.#rendering = undefined;
           trace.state = "failed";
+          this.recent.failed(trace);
           this.#end(trace);
         });
       case "PLAN.RELEASED":
@@ -213,6 +217,7 @@ export class RenderTraces {
     for (const trigger of triggers)
       for (const [alias, count] of trigger.changes) changes.set(alias, (changes.get(alias) ?? 0) + count);
     for (const one of [id, ...merged]) this.#triggers.delete(one);
+    for (const trace of this.#traces.values()) if (isEmptyDriftCheck(trace)) this.#traces.delete(trace.id);
     this.#revision += 1;
     this.#rendering = {
       id,
@@ -278,6 +283,7 @@ export class RenderTraces {
           ...trace.pods.filter((each) => each.pod !== pod),
           { ...outcome, atMs, reasons: apply?.reasons ?? [] },
         ];
+        if (ok) this.recent.applied(trace, event.mode);
         if (!isAwaited || trace.pods.filter((each) => each.ok).length < trace.total) return;
         trace.state = "in force";
         trace.completedMs = atMs;
@@ -337,6 +343,13 @@ export class RenderTraces {
       trace.revision = this.#revision + 1;
     }
   }
+}
+
+/** One of these ends every minute, so keeping them would soon push out every real change. */
+function isEmptyDriftCheck({ reasons, state, pods }: RenderTrace): boolean {
+  const hasEnded = state === "in force" || state === "nothing to deploy";
+  const isUnchanged = pods.every(({ mode }) => mode === "noop" || mode === "unchanged");
+  return reasons.join() === "drift_prevention" && hasEnded && isUnchanged;
 }
 
 function viewOf({ began: _began, revision: _revision, ended: _ended, total: _total, ...trace }: Draft): RenderTrace {

@@ -186,4 +186,52 @@ test("each reconciliation is logged as one line with its outcome and timings, bu
   assert.not.match(JSON.stringify(lines), "secret words");
 });
 
+function withChanges() {
+  const site = begin();
+  let seq = 0;
+  /** Renders and deploys to one pod. Without a plan, the render fails. */
+  const run = (id: string, alias: string, planId: string | undefined, mode = "runtime"): void => {
+    const time = 1_000 * ++seq;
+    const reason = alias === "" ? "drift_prevention" : "resource_change";
+    if (alias !== "") site.at(time, id, { type: "RESOURCES.CHANGED", watch: "w", alias, count: 1, revision: seq });
+    site.at(time, id, { type: "RECONCILE.TRIGGERED", reason });
+    site.traces.renderStarted(id, []);
+    if (planId === undefined) return site.at(time, id, { type: "RENDER.FAILED" } as BusEvent);
+    site.at(time, id, { type: "PLAN.RENDERED", planId, seq, iteration: 1, reasons: [reason] });
+    site.schedule(time, id, planId, seq);
+    site.at(time, id, { type: "POD.APPLIED", pod: "a", planId, mode });
+    site.complete(time, id, planId, seq);
+  };
+  return { ...site, run, listed: () => site.traces.recent.list().map(({ id }) => id) };
+}
+
+test("a change outlasts any number of empty drift checks, and a drift check that repairs a pod is a change", () => {
+  const { run, listed, traces } = withChanges();
+  run("edit", "ingresses", "p1");
+  run("unrelated", "services", "p1", "");
+  run("repair", "", "p1", "reload");
+  for (let minute = 0; minute < 200; minute++) run(`check-${minute}`, "", "p1", "noop");
+  assert.equal(listed(), ["repair", "edit"]);
+  assert.equal(
+    traces.list().map(({ id }) => id),
+    ["check-199", "repair", "unrelated", "edit"],
+  );
+});
+
+test("busy endpoints do not push an edit of a route out of the recent changes", () => {
+  const { run, listed } = withChanges();
+  run("edit", "ingresses", "p");
+  for (let n = 0; n < 200; n++) run(`pods-${n}`, "endpoints", `p${n}`);
+  assert.equal([listed().length, listed()[0], listed().at(-1)], [50, "pods-199", "edit"]);
+});
+
+test("a failed render is one change however often it is retried, and so is its repair", () => {
+  const { run, listed } = withChanges();
+  run("first", "ingresses", "p1");
+  run("break", "ingresses", undefined);
+  run("retry", "", undefined);
+  run("undo", "ingresses", "p1", "");
+  assert.equal(listed(), ["undo", "break", "first"]);
+});
+
 test.run();

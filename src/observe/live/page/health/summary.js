@@ -3,6 +3,7 @@ import { byId, counted, link, make, number, redraw, setText } from "../dom.js";
 import { bindKeys } from "../frame.js";
 import { poll } from "./api.js";
 import { HEALTH_LABELS, muted, objectName, statesOf, status, totalOf } from "./cells.js";
+import { showChanges } from "./changes.js";
 import { causeAndFix } from "./findings.js";
 
 /**
@@ -95,6 +96,7 @@ function show(summary) {
   setText("findingCount", moreFindings === 0 ? `${count}, worst first` : `the worst ${findings.length} of ${count}`);
   byId("more").hidden = moreFindings === 0;
   redraw(byId("findings"), findings, () => findings.map(item));
+  showChanges(summary);
 }
 
 // These sections were on this view before the statecharts got their own.

@@ -4,7 +4,7 @@
  */
 import { Charts } from "./charts.js";
 import { byId, clock, make } from "../dom.js";
-import { cause, row, stateLabel } from "./traces.js";
+import { cause, isEmptyDriftCheck, row, stateLabel } from "./traces.js";
 import { ComponentMap } from "./map.js";
 import { showMessages, showPanels } from "./panels.js";
 import { bindKeys } from "../frame.js";
@@ -78,7 +78,7 @@ function takeTick(tick) {
   if (events.length > EVENTS_KEPT) events.splice(0, events.length - EVENTS_KEPT);
   if (tick.lives.length > 0) {
     const merged = new Map(tick.lives.map((trace) => [trace.id, trace]));
-    for (const [id, trace] of traces) if (!merged.has(id)) merged.set(id, trace);
+    for (const [id, trace] of traces) if (!merged.has(id) && !isEmptyDriftCheck(trace)) merged.set(id, trace);
     traces = new Map([...merged].toSorted(([, a], [, b]) => b.at - a.at || b.seq - a.seq).slice(0, MAX_TRACES));
   }
   if (tick.panels !== undefined) takePanels(tick.panels);

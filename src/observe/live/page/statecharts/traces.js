@@ -1,5 +1,5 @@
 /** Draws the trace of one render as a row: its triggers, a bar of its phases and each pod's result. */
-import { make, ms, short } from "../dom.js";
+import { clock, make, ms, short } from "../dom.js";
 import { modeLabel } from "./state-labels.js";
 
 /**
@@ -14,6 +14,7 @@ const WORDS = /** @type {Record<string, string>} */ ({
   configuration: "new configuration",
   resource_change: "",
   resync: "resync",
+  http_content: "downloaded content",
   pods_changed: "pods changed",
   became_leader: "became leader",
   drift_prevention: "drift check",
@@ -33,13 +34,13 @@ const STATE_LABELS = /** @type {Record<string, string>} */ ({
   "refused by HAProxy": "rejected by HAProxy",
 });
 
-/** @param {RenderTrace} trace */
+/** @param {Pick<RenderTrace, "state">} trace */
 export const stateLabel = ({ state }) => STATE_LABELS[state] ?? state;
 
 /**
  * Describes the triggers of a render, such as `Ingress default/hello and 2 more changes, drift check`. After a watch
  * has listed its resource again, only the resource is known, not the objects that changed.
- * @param {RenderTrace} trace
+ * @param {Pick<RenderTrace, "changes" | "objects" | "reasons">} trace
  */
 export function cause(trace) {
   const counts = Object.entries(trace.changes);
@@ -52,6 +53,12 @@ export function cause(trace) {
   const all = [...reasons, ...changes];
   return all.length === 0 ? "a change" : all.join(", ");
 }
+
+/** @param {RenderTrace} trace */
+export const isEmptyDriftCheck = ({ reasons, state, pods }) =>
+  reasons.join() === "drift_prevention" &&
+  (state === "in force" || state === "nothing to deploy") &&
+  pods.every(({ mode }) => modeLabel(mode) === "unchanged");
 
 /** @param {RenderTrace} trace */
 const tone = ({ state, pods }) =>
@@ -101,6 +108,7 @@ export function row(trace, nameOf, onFollow) {
   head.type = "button";
   head.addEventListener("click", () => onFollow(trace.id));
   const details = [
+    clock(trace.at).slice(0, 8),
     trace.planId === "" ? "" : `plan ${short(trace.planId)}`,
     trace.figures === undefined
       ? ""

@@ -1,0 +1,55 @@
+/** The Health view's list of recent changes. */
+import { byId, make, redraw, setText } from "../dom.js";
+import { modeLabel } from "../statecharts/state-labels.js";
+import { cause, stateLabel } from "../statecharts/traces.js";
+import { chip, muted } from "./cells.js";
+
+/**
+ * @typedef {Pick<import("../statecharts/traces.js").RenderTrace, "at" | "state" | "reasons" | "changes" | "objects">
+ *   & { modes: string[] }} Change
+ */
+
+const SHOWN = 8;
+const TONES = /** @type {Record<string, string>} */ ({
+  "in force": "good",
+  "in force on some pods": "busy",
+  "refused by HAProxy": "bad",
+  failed: "bad",
+});
+
+/** In the browser's time zone, with the date unless it is today. @param {number} at */
+function timeOf(at) {
+  const date = new Date(at);
+  const isToday = date.toDateString() === new Date().toDateString();
+  const day = isToday ? "" : `${date.toLocaleDateString("en", { month: "short", day: "numeric" })}, `;
+  const element = make("time", { text: day + date.toTimeString().slice(0, 8), title: date.toString() });
+  element.dateTime = date.toISOString();
+  return element;
+}
+
+/** @param {Change} change */
+function item(change) {
+  // A newer deployment includes this change, so "superseded" would mislead.
+  const label = change.state === "replaced by a newer one" ? "joined a later change" : stateLabel(change);
+  const modes = change.modes.map(modeLabel).filter((mode) => mode !== "unchanged");
+  const outcome = make("span", { class: "outcome" }, muted(modes.join(", ")), " ", chip(label, TONES[change.state]));
+  return make("li", {}, timeOf(change.at), make("span", { text: cause(change) }), outcome);
+}
+
+/** @param {{ changes?: Change[], isLeader: boolean }} summary */
+export function showChanges({ changes = [], isLeader }) {
+  const known = isLeader ? changes : [];
+  // One busy object must not fill the list, so only its newest change is shown at first.
+  const latest = [...Map.groupBy(known, cause).values()].slice(0, SHOWN).flatMap((group) => group.slice(0, 1));
+  const older = known.filter((change) => !latest.includes(change));
+  setText(
+    "noChanges",
+    isLeader ? "Nothing has changed since this controller became the leader." : "Only the leader knows.",
+  );
+  byId("noChanges").hidden = known.length > 0;
+  byId("older").hidden = older.length === 0;
+  setText("olderCount", `${older.length} older or repeated`);
+  const today = new Date().toDateString();
+  redraw(byId("changes"), [today, known], () => latest.map(item));
+  redraw(byId("olderChanges"), [today, older], () => older.map(item));
+}
