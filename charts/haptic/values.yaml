@@ -38,7 +38,7 @@ controller:
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 1536Mi}
-  # Port of the probes. It serves /debug and /live only through `kubectl port-forward`.
+  # Port of the probes. It serves /debug and /live only through `haptic live` or `kubectl port-forward`.
   healthPort: 8080
   # Port of /metrics.
   metricsPort: 9090

@@ -1,4 +1,5 @@
 /** The Kubernetes API client. Objects are untyped JSON, so that no field of any resource is lost. */
+import type { Socket } from "node:net";
 import type { Observable } from "rxjs";
 import type { KubeObject } from "../stores/types.ts";
 import { systemClock, type Clock } from "./clock.ts";
@@ -8,6 +9,7 @@ import { readPages } from "./list.ts";
 import { listWatch, type WatchBackoff } from "./list-watch.ts";
 import { watchNamespaces } from "./namespaced-watch.ts";
 import { OpenApiReader } from "./openapi.ts";
+import { forwardToPod } from "./port-forward.ts";
 import { objectName, resourcePath } from "./http/resource-path.ts";
 import { KubeTransport, type KubeRequest } from "./http/transport.ts";
 import type {
@@ -175,6 +177,10 @@ class Client implements KubeClient {
     const path = `${resourcePath(target, `${name}:${port}`, "proxy")}/metrics`;
     const what = `get ${objectName(target, name, "proxy")}`;
     return (await this.#transport.stream({ method: "GET", path, accept: "*/*", signal, what })).text();
+  }
+
+  forwardPort(pod: PodPort, socket: Socket): Promise<void> {
+    return forwardToPod(this.#transport, pod, socket);
   }
 
   async serviceAccountKeys(signal: AbortSignal): Promise<string> {

@@ -1,4 +1,5 @@
 /** Public types of the Kubernetes client. */
+import type { Socket } from "node:net";
 import type { Observable } from "rxjs";
 import type { KubeObject } from "../stores/types.ts";
 
@@ -100,6 +101,8 @@ export interface KubeClient {
   openApi(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiResult>>;
   /** The text of `/metrics` on a pod's port, through the API server's proxy. Only the signal limits the time. */
   podMetrics(pod: PodPort, signal: AbortSignal): Promise<string>;
+  /** Connects the socket to a pod's port, as `kubectl port-forward` does, until either side closes. */
+  forwardPort(pod: PodPort, socket: Socket): Promise<void>;
   /** The JSON Web Key Set that verifies service account tokens. Only the signal limits the time. */
   serviceAccountKeys(signal: AbortSignal): Promise<string>;
   /** Counts of requests by verb and of writes, for `/debug/vars`. */

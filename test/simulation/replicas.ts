@@ -80,6 +80,7 @@ class ReplicaApi implements KubeClient {
   readonly list: KubeClient["list"] = (target) => this.#ask(() => this.#api.list(target));
   readonly discover: KubeClient["discover"] = () => this.#ask(() => this.#api.discover());
   readonly serviceAccountKeys = (): Promise<string> => this.#api.serviceAccountKeys();
+  readonly forwardPort: KubeClient["forwardPort"] = () => this.#api.forwardPort();
   readonly podMetrics: KubeClient["podMetrics"] = () => this.#api.podMetrics();
   readonly openApi = (): Promise<ReadonlyMap<string, never>> => Promise.resolve(new Map<string, never>());
 

@@ -200,6 +200,10 @@ export class FakeApi implements KubeClient {
     return Promise.reject(new Error("a simulation has no service accounts"));
   }
 
+  forwardPort(): Promise<void> {
+    return Promise.reject(new Error("a simulation has no kubelet"));
+  }
+
   podMetrics(): Promise<string> {
     return Promise.reject(new Error("a simulation has no pod proxy"));
   }

@@ -31,6 +31,7 @@ export const commands: CommandTable = {
   completion: { summary: "Print a shell completion script", load: () => import("../completion.ts") },
   preflight: { summary: "Check Helm values before an install or upgrade", load: () => import("../preflight.ts") },
   doctor: { summary: "Check an installed release", load: () => import("../doctor.ts") },
+  live: { summary: "Open the live page of an installed release", load: () => import("../live.ts") },
   "migrate-check": {
     summary: "Check a migration from another ingress controller",
     load: () => import("../migrate-check.ts"),

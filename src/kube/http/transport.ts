@@ -4,7 +4,7 @@
  */
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
-import { Agent, ProxyAgent, type Dispatcher } from "undici";
+import { Agent, ProxyAgent, type Dispatcher, WebSocket } from "undici";
 import { unlessAborted } from "../../common/concurrency.ts";
 import { KubeError } from "../../common/errors.ts";
 import { parseJson } from "../../common/json.ts";
@@ -129,6 +129,25 @@ export class KubeTransport {
       if (request.signal.aborted) throw request.signal.reason;
       throw unreachable(request.what, error);
     }
+  }
+
+  /** Resolves with an open WebSocket that receives ArrayBuffers. */
+  async webSocket(request: KubeRequest, protocol: string): Promise<WebSocket> {
+    const { watches: dispatcher, credentials } = await this.#current(false);
+    const url = new URL(this.#origin + this.#prefix + request.path);
+    for (const [name, value] of Object.entries(request.query ?? {})) url.searchParams.set(name, String(value));
+    const headers = Object.entries({ "user-agent": this.#options.userAgent, ...credentials.headers }).flatMap(
+      ([name, values]) => [values].flat().map((value): [string, string] => [name, value]),
+    );
+    const socket = new WebSocket(url, { protocols: [protocol], dispatcher, headers });
+    socket.binaryType = "arraybuffer";
+    await new Promise((done) => ["open", "close"].forEach((type) => socket.addEventListener(type, done)));
+    if (socket.readyState === WebSocket.OPEN) return socket;
+    // A WebSocket hides the response. A plain request gets the same error, or else 400 for the missing upgrade.
+    await this.json(request).catch((error: unknown) => {
+      if (!(error instanceof KubeError && error.status === 400)) throw error;
+    });
+    throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${request.what}: the WebSocket was refused`);
   }
 
   async close(): Promise<void> {
