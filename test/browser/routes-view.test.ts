@@ -370,6 +370,18 @@ test("the dashboard escapes HTML in object names, paths, problem messages and th
   assert.equal(complaints, []);
 });
 
+test("the Certificates view notes a certificate without its issuer, and calls it healthy", async () => {
+  const tls = [{ hosts: ["leaf.example.com"], secretName: "leaf" }];
+  const leaf = [secret("leaf", await issue(tls[0].hosts)), ingress("leaf", { "leaf.example.com/": "web" }, { tls })];
+  await page.setViewportSize({ width: 1440, height: 600 });
+  await open("certificates", (await demoSite()).put(...leaf));
+  assert.is(await page.locator("#table .note").count(), 1);
+  assert.match(
+    await text("#table tr:has(.note)"),
+    /Healthy .*default\/leaf .*issuer not sent .*Append the intermediate/,
+  );
+});
+
 test("the dashboard shows a message for no routes, invalid input or an unreachable controller", async () => {
   await open("", new Libraries());
   assert.is(await text("#verdict"), "No routes yet");

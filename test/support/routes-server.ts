@@ -37,8 +37,10 @@ export const pods = (name: string, ready: number, draining = 0) => [
 
 export async function demoSite(): Promise<Libraries> {
   const tls = (name: string) => ({ tls: [{ hosts: [`${name}.example.com`], secretName: name }] });
-  const certificate = async (name: string, age: number) =>
-    secret(name, await issue([`${name}.example.com`], new Date(Date.now() - age * DAY_MS)));
+  const certificate = async (name: string, age: number) => {
+    const identity = await issue([`${name}.example.com`], new Date(Date.now() - age * DAY_MS));
+    return secret(name, { ...identity, certificate: `${identity.certificate}\n${identity.ca}` });
+  };
   const { publicKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
   const toCanary = { backendRefs: [backendRef("web", { weight: 9 }), backendRef("canary", { weight: 1 })] };
   return withGatewayClass().put(

@@ -88,6 +88,10 @@ export function formatExplanation(explanation: Explanation & Partial<ClientView>
         ...certificate.names,
         `valid from ${certificate.notBefore} until ${certificate.notAfter}`,
       ),
+    Note: certificate?.note && [
+      `${certificate.note.object}: ${certificate.note.cause}`,
+      `  Fix: ${certificate.note.fix}`,
+    ],
     Rule: rule && join(rule.object, rule.match),
     "Other rules": limit(explanation.lostRules.map(({ object, match, reason }) => `${join(object, match)}: ${reason}`)),
     Steps: explanation.steps.flatMap(describeStep),

@@ -2,6 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { isIP, SocketAddress } from "node:net";
 import { adviceFor, type Finding } from "../findings/index.ts";
+import { findMissingIssuer } from "./issuer.ts";
 
 export interface CertificateDetails {
   /** The DNS names, or without any, the common name. */
@@ -14,6 +15,8 @@ export interface CertificateDetails {
   /** The issuer's common name. */
   readonly issuer: string | undefined;
   readonly isSelfSigned: boolean;
+  /** The issuer's full name, if it is neither in the same file nor a public root. */
+  readonly missingIssuer: string | undefined;
 }
 
 export interface CertificateUse {
@@ -48,6 +51,7 @@ export function readCertificate(pem: string | Uint8Array): CertificateDetails | 
       notAfter: certificate.validToDate.toISOString(),
       issuer: /^CN=(.*)/m.exec(issuer)?.[1],
       isSelfSigned: issuer === subject,
+      missingIssuer: findMissingIssuer(certificate, Buffer.from(pem).toString()),
     };
   } catch {
     return undefined;

@@ -1,7 +1,7 @@
 /** Validates the certificate that a request was offered. */
 import { baseName } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
-import { checkCertificate } from "../certificates/index.ts";
+import { checkCertificate, type Note, noteMissingIssuer } from "../certificates/index.ts";
 import { type Explanation, nameOf } from "../explain/index.ts";
 import { type Finding, fromWarning, UNUSABLE_SECRET } from "../findings/index.ts";
 
@@ -42,4 +42,19 @@ export function findCertificateProblem(
   if (finding?.severity === "error" || !certificate.isSelfSigned) return finding;
   const message = "The certificate is self-signed, so only clients that trust it explicitly accept it.";
   return fromWarning({ object, reason: "CertificateSelfSigned", message });
+}
+
+export function findCertificateNote(
+  objects: readonly KubeObject[],
+  { certificate }: Explanation,
+  secret: string | undefined,
+): Note | undefined {
+  if (certificate === undefined) return undefined;
+  if (secret === undefined) return noteMissingIssuer(certificate, `File ${certificate.file}`, undefined);
+  const object = `Secret ${secret}`;
+  const source = objects.find(
+    (each) => each.kind === "Secret" && each["data"] !== undefined && nameOf(each) === object,
+  );
+  // Without the Secret, as on the live page, its ca.crt is unknown.
+  return source && noteMissingIssuer(certificate, object, source);
 }

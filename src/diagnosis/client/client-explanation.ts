@@ -1,6 +1,6 @@
 /** Completes what HAProxy does with one request by what its client experiences. */
 import { UsageError } from "../../common/errors.ts";
-import { secretOfCertificateFile } from "../certificates/index.ts";
+import { type Note, secretOfCertificateFile } from "../certificates/index.ts";
 import {
   type Cause,
   explain,
@@ -22,7 +22,7 @@ import {
   listPossibleFailures,
   type PossibleFailure,
 } from "./backend.ts";
-import { findCertificateProblem } from "./certificate.ts";
+import { findCertificateNote, findCertificateProblem } from "./certificate.ts";
 import { findBrokenEntry } from "./entry.ts";
 import { explainDenial, findIgnoredHeaders, listProxyConditions, TRUSTED_PROXIES } from "./forwarding.ts";
 import { findExactRule, findShortWildcard, listLostConflicts, listRejectedEdits } from "./intent.ts";
@@ -35,6 +35,7 @@ export interface ClientView {
     | (NonNullable<Explanation["certificate"]> & {
         readonly secret?: string | undefined;
         readonly finding?: Finding | undefined;
+        readonly note?: Note | undefined;
       })
     | undefined;
   /** Everything that is wrong with this request, including its `cause`, in the order in which a client meets it. */
@@ -167,7 +168,12 @@ async function assess(context: Context, hop: Hop): Promise<Omit<ClientExplanatio
       ...explanation.conditions,
       ...(listener.podPort === 0 ? [] : listProxyConditions(settings, listener.podPort)),
     ],
-    certificate: certificate && { ...certificate, secret, finding },
+    certificate: certificate && {
+      ...certificate,
+      secret,
+      finding,
+      note: findCertificateNote(subject.objects, explanation, secret),
+    },
     findings: distinctFindings([finding, ...findings, observed, ignored].filter((each) => each !== undefined)),
     possibleFailures: listPossibleFailures(subject, explanation),
   };

@@ -12,7 +12,7 @@ import {
 } from "../../config/index.ts";
 import { UsageError } from "../../common/errors.ts";
 import { ignoreNotFound, type KubeClient, type ResourceTarget } from "../../kube/index.ts";
-import { CONFIG_LABEL } from "../../publish/index.ts";
+import { CONFIG_LABEL, readPublishedCertificates } from "../../publish/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import type { Cluster } from "../../input/cluster.ts";
 import { controllerFlag, type Deployment, findContainer, type Pod } from "./workloads.ts";
@@ -100,6 +100,11 @@ export class Release {
   readonly published = once(async () => {
     const labels = { [CONFIG_LABEL]: (await this.config()).metadata.name };
     return (await this.list<HAProxyCfg>(this.target(API_VERSION, "haproxycfgs"), labels)).at(0);
+  });
+
+  readonly servedCertificates = once(async () => {
+    const published = await this.published();
+    return published === undefined ? [] : readPublishedCertificates(this.kube, published, this.signal);
   });
 
   /** The Deployment that runs this configuration. It is found by its flags, so it need not come from the chart. */

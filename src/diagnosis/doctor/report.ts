@@ -1,6 +1,6 @@
 /** Runs the checks and formats their findings. */
 import { messageOf, UsageError } from "../../common/errors.ts";
-import { checkCertificates } from "./checks/certificates.ts";
+import { checkCertificates, listCertificateNotes } from "./checks/certificates.ts";
 import { checkClasses } from "./checks/classes.ts";
 import { checkConfig, checkQuarantine } from "./checks/config.ts";
 import { checkCrds } from "./checks/crds.ts";
@@ -57,6 +57,8 @@ export interface Report {
   readonly namespace: string;
   readonly checks: readonly string[];
   readonly findings: readonly ReportedFinding[];
+  /** Hints that affect neither `healthy` nor `--strict`. */
+  readonly notes: readonly Omit<ReportedFinding, "severity" | "check">[];
   readonly incomplete: readonly { readonly check: string; readonly reason: string }[];
 }
 
@@ -78,9 +80,12 @@ export async function diagnose(release: Release): Promise<Report> {
   );
   const findings = results.flatMap((result) => result.findings);
   const incomplete = results.flatMap((result) => result.incomplete);
+  // The check `certificates` reads the same objects, and reports a failure.
+  const hints = await listCertificateNotes(release).catch(() => []);
+  const notes = hints.map(({ code, object, cause, fix }) => ({ code, object, message: cause, fix }));
   const complete = incomplete.length === 0;
   const healthy = complete && findings.every(({ severity }) => severity !== "error");
-  return { healthy, complete, namespace: release.namespace, checks: Object.keys(CHECKS), findings, incomplete };
+  return { healthy, complete, namespace: release.namespace, checks: Object.keys(CHECKS), findings, notes, incomplete };
 }
 
 /** Removes control characters. Messages can quote tenants' objects, which must not inject terminal escapes. */
@@ -88,7 +93,19 @@ const printable = (text: string): string => text.replaceAll(/[^\P{Cc}\n]/gu, " "
 
 const count = (amount: number, noun: string): string => `${amount} ${noun}${amount === 1 ? "" : "s"}`;
 
-export function formatReport({ checks, findings, incomplete, namespace }: Report): string {
+export const formatReport = (report: Report): string => formatNotes(report) + formatFindings(report);
+
+function formatNotes({ notes }: Report): string {
+  const blocks = notes
+    .slice(0, MAX_SHOWN)
+    .map(
+      ({ code, object, message, fix }) => `note ${code}: ${printable(object)}\n  ${printable(message)}\n  fix: ${fix}`,
+    );
+  if (notes.length > MAX_SHOWN) blocks.push(`${notes.length - MAX_SHOWN} more notes; -o json lists all`);
+  return blocks.map((block) => `${block}\n\n`).join("");
+}
+
+function formatFindings({ checks, findings, incomplete, namespace }: Report): string {
   if (findings.length + incomplete.length === 0)
     return `No problems found in namespace ${namespace} (${count(checks.length, "check")}).\n`;
   const errors = findings.filter(({ severity }) => severity === "error");

@@ -1,5 +1,6 @@
 /** The table of certificates: those that the routes' hosts get. */
 import type { SortColumn } from "../../observe/index.ts";
+import type { Note } from "../certificates/index.ts";
 import { bySeverity, distinctFindings } from "../findings/index.ts";
 import { forEachSliced } from "../routes/plan-text.ts";
 import { type Assessed, type Entry, healthOfFindings, Listing, toEntry } from "./listing.ts";
@@ -12,6 +13,7 @@ export interface CertificateRow extends Assessed {
   readonly hosts: readonly string[];
   readonly moreHosts: number;
   readonly issuer: string | undefined;
+  readonly note: Note | undefined;
   readonly notAfter: string;
   readonly daysLeft: number;
   readonly routes: number;
@@ -27,7 +29,7 @@ const SORT_KEYS = {
 } satisfies Record<SortColumn<"certificates">, (row: CertificateRow) => unknown>;
 
 function describe(object: string, routes: readonly RouteRow[]): Entry<CertificateRow> {
-  const { issuer, notAfter, daysLeft } = routes[0]!.certificate!;
+  const { issuer, note, notAfter, daysLeft } = routes[0]!.certificate!;
   const hosts = [...new Set(routes.map(({ host }) => host || "any host"))];
   const findings = distinctFindings(routes.flatMap(({ certificate }) => certificate?.finding ?? []));
   const row = {
@@ -35,13 +37,14 @@ function describe(object: string, routes: readonly RouteRow[]): Entry<Certificat
     hosts: hosts.slice(0, MAX_HOSTS),
     moreHosts: Math.max(0, hosts.length - MAX_HOSTS),
     issuer,
+    note,
     notAfter,
     daysLeft,
     routes: routes.length,
     health: healthOfFindings(findings),
     findings: findings.sort(bySeverity).slice(0, MAX_FINDINGS),
   };
-  return toEntry(row, [object, issuer ?? "", ...hosts], [object]);
+  return toEntry(row, [object, issuer ?? "", note?.code ?? "", ...hosts], [object]);
 }
 
 export async function listCertificates(routes: Iterable<RouteRow>): Promise<Listing<CertificateRow>> {

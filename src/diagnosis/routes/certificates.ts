@@ -1,10 +1,13 @@
 /** Finds the certificate that the rendered crt-lists offer for a host. */
 import { baseName, joinBlocks, type PlanFile, type RenderPlan } from "../../plan/index.ts";
+import type { KubeObject, StoreSnapshot } from "../../stores/index.ts";
 import {
   type CertificateDetails,
   type CertificateSettings,
   checkCertificate,
   isValidForHost,
+  type Note,
+  noteMissingIssuer,
   readCertificate,
   secretOfCertificateFile,
 } from "../certificates/index.ts";
@@ -20,6 +23,7 @@ export interface HostCertificate extends Pick<CertificateDetails, "names" | "not
   readonly object: string;
   /** An `error` if clients reject the certificate for this host. */
   readonly finding: Finding | undefined;
+  readonly note: Note | undefined;
 }
 
 /** Every row repeats the names of its certificate. */
@@ -34,6 +38,17 @@ function detailsOf(file: PlanFile | undefined): CertificateDetails | undefined {
   return parsed.get(file);
 }
 
+/** The render has read the Secret, so an on-demand store has it in its cache. */
+function findSecret(snapshot: StoreSnapshot | undefined, id: string): KubeObject | undefined {
+  for (const alias of snapshot?.aliases() ?? []) {
+    const view = snapshot?.alias(alias);
+    const stored = view?.get(id);
+    const object = stored && (view?.loader?.peek(stored) ?? stored);
+    if (object?.kind === "Secret" && object["data"] !== undefined) return object;
+  }
+  return undefined;
+}
+
 /** `podPort` selects the crt-list of a port that has its own; without it, the shared ones are used. */
 export type FindCertificate = (host: string, podPort: number | undefined) => HostCertificate | undefined;
 
@@ -41,6 +56,7 @@ export async function indexCertificates(
   plan: RenderPlan,
   settings: CertificateSettings,
   now: number,
+  snapshot: StoreSnapshot | undefined,
 ): Promise<FindCertificate> {
   const files = new Map<string, PlanFile>();
   const lists: PlanFile[] = [];
@@ -58,6 +74,7 @@ export async function indexCertificates(
         if (!offered.has(`${port}|${filter}`)) offered.set(`${port}|${filter}`, file);
     });
   }
+  const notes = new Map<PlanFile, Note | undefined>();
   return (host, podPort) => {
     const find = (filter: string): PlanFile | undefined => offered.get(`${podPort ?? ""}|${filter}`);
     const filters = filtersFor(host);
@@ -72,7 +89,9 @@ export async function indexCertificates(
     // A Gateway has a certificate for each of several names below a wildcard.
     const checkedHost = podPort !== undefined && (host === "" || host.startsWith("*")) ? undefined : host;
     const finding = isFallback ? undefined : checkCertificate(details, { object, host: checkedHost, now });
+    if (!notes.has(file)) notes.set(file, noteMissingIssuer(details, object, findSecret(snapshot, secret ?? "")));
+    const note = isFallback ? undefined : notes.get(file);
     const { names, notBefore, notAfter, issuer } = details;
-    return { names: names.slice(0, MAX_NAMES), notBefore, notAfter, issuer, isFallback, secret, object, finding };
+    return { names: names.slice(0, MAX_NAMES), notBefore, notAfter, issuer, isFallback, secret, object, finding, note };
   };
 }

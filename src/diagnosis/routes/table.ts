@@ -107,7 +107,7 @@ export async function buildTable(
   const { plan } = render;
   const data = new RouteData(plan);
   const warnings = await collectWarnings(render, effects);
-  const findCertificate = await indexCertificates(plan, render.settings, now);
+  const findCertificate = await indexCertificates(plan, render.settings, now, render.snapshot);
   const hostsOf = (object: string): string[] => {
     const declaration = warnings.declarations.get(object);
     return declaration === undefined ? [] : declaredHosts(declaration);

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { strFromU8, unzipSync } from "fflate";
 import { test as base } from "uvu";
 import { Release } from "../../../src/diagnosis/doctor/release.ts";
-import { diagnose } from "../../../src/diagnosis/doctor/report.ts";
+import { diagnose, formatReport } from "../../../src/diagnosis/doctor/report.ts";
 import { checkBackends } from "../../../src/diagnosis/doctor/checks/reported.ts";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { ingress, service } from "../../libraries/harness/objects.ts";
@@ -117,6 +117,41 @@ test("haptic doctor warns about an expired Ingress certificate and names its Sec
   });
   await addIngress("expired", { "e.test/": "web" }, { tls: [{ hosts: ["e.test"], secretName: "shop.tls" }] });
   await expectFindings("certificates", /^warning CertificateExpired Secret edge\/shop.tls: .*e.test expired at/);
+  await installed.kubectl("delete ingress --all");
+});
+
+test("haptic doctor notes a missing issuer without a finding, until ca.crt has it", async () => {
+  const authority = await createAuthority("intermediate", new Date());
+  const { certificate, key } = await authority.issue(["leaf.test"], "server");
+  const secrets = target("v1", "secrets");
+  await installed.client.create(secrets, {
+    apiVersion: "v1",
+    kind: "Secret",
+    type: "kubernetes.io/tls",
+    metadata: { name: "leaf" },
+    stringData: { "tls.crt": certificate, "tls.key": key },
+  });
+  await addIngress("leaf", { "leaf.test/": "web" }, { tls: [{ hosts: ["leaf.test"], secretName: "leaf" }] });
+  const expectNotes = (expected) =>
+    eventually(
+      "the notes match",
+      async () => {
+        const report = await diagnose(
+          new Release({ kube: installed.client, namespace: "edge" }, {}, AbortSignal.timeout(60_000)),
+        );
+        assert.deepEqual(formatReport(report).match(/^note .*/gm), expected);
+        assert.deepEqual(
+          report.findings.filter(({ check }) => check === "certificates"),
+          [],
+        );
+        return true;
+      },
+      60_000,
+      1_500,
+    );
+  await expectNotes(["note CertificateIssuerMissing: Secret edge/leaf"]);
+  await installed.client.mergePatch(secrets, "leaf", { stringData: { "ca.crt": authority.certificate } });
+  await expectNotes(null);
   await installed.kubectl("delete ingress --all");
 });
 

@@ -1,7 +1,12 @@
 /** Checks the certificates of the controller, the agents and the webhook, and those that HAProxy serves. */
 import { isRecord } from "../../../common/json.ts";
-import { readPublishedCertificates } from "../../../publish/index.ts";
-import { checkCertificate, readCertificate, secretOfCertificateFile } from "../../certificates/index.ts";
+import {
+  checkCertificate,
+  type Note,
+  noteMissingIssuer,
+  readCertificate,
+  secretOfCertificateFile,
+} from "../../certificates/index.ts";
 import { distinctFindings, error, type Finding, warning } from "../../findings/index.ts";
 import type { Release } from "../release.ts";
 import { isTrusted, readTlsSecret, type TlsSecret } from "../tls-secret.ts";
@@ -20,18 +25,31 @@ function* checkValidity(object: string, pem: string | Uint8Array, fix?: string):
 
 /** A tenant's expired certificate does not make the release unhealthy. */
 async function* checkServed(release: Release): AsyncGenerator<Finding> {
-  const published = await release.published();
-  if (published === undefined) return;
+  if ((await release.published()) === undefined) return;
   const settings = (await release.resolved()).assembled.spec.templatingSettings?.extraContext ?? {};
-  const findings = (await readPublishedCertificates(release.kube, published, release.signal)).flatMap(
-    ({ path, bytes }) => {
-      const secret = secretOfCertificateFile(path, settings);
-      return secret === undefined
-        ? [...checkValidity(`File ${path}`, bytes, "Renew the TLS Secret that it comes from.")]
-        : [...checkValidity(`Secret ${secret}`, bytes)];
-    },
-  );
+  const findings = (await release.servedCertificates()).flatMap(({ path, bytes }) => {
+    const secret = secretOfCertificateFile(path, settings);
+    return secret === undefined
+      ? [...checkValidity(`File ${path}`, bytes, "Renew the TLS Secret that it comes from.")]
+      : [...checkValidity(`Secret ${secret}`, bytes)];
+  });
   for (const finding of distinctFindings(findings)) yield { ...finding, severity: "warning" };
+}
+
+export async function listCertificateNotes(release: Release): Promise<Note[]> {
+  const settings = (await release.resolved()).assembled.spec.templatingSettings?.extraContext ?? {};
+  const notes = new Map<string, Note | undefined>();
+  for (const { path, bytes } of await release.servedCertificates()) {
+    const [details, id] = [readCertificate(bytes), secretOfCertificateFile(path, settings)];
+    const object = id === undefined ? `File ${path}` : `Secret ${id}`;
+    if (details?.missingIssuer === undefined || notes.has(object)) continue;
+    const [namespace = "", name] = id?.split("/") ?? [];
+    const target = { apiVersion: "v1", resource: "secrets", namespace };
+    // The user may not be allowed to read a tenant's Secret.
+    const secret = name === undefined ? undefined : await release.get(target, name).catch(() => undefined);
+    if (name === undefined || secret !== undefined) notes.set(object, noteMissingIssuer(details, object, secret));
+  }
+  return [...notes.values()].filter((note) => note !== undefined);
 }
 
 async function* checkDefault(release: Release): AsyncGenerator<Finding> {

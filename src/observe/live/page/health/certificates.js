@@ -1,13 +1,17 @@
 /** The Certificates view. */
 import { counted, link, make } from "../dom.js";
 import { bindKeys } from "../frame.js";
-import { muted, objectName, validity } from "./cells.js";
+import { chip, muted, objectName, validity } from "./cells.js";
 import { SEARCH_KEY, startTable } from "./table.js";
 
 /**
  * @typedef {import("./table.js").Row & { hosts: string[], moreHosts: number, notAfter: string, daysLeft: number,
- *   issuer?: string, routes: number }} Certificate
+ *   issuer?: string, note?: { cause: string, fix: string }, routes: number }} Certificate
  */
+
+/** @param {NonNullable<Certificate["note"]>} note */
+const noteOf = ({ cause, fix }) =>
+  make("p", { class: "note" }, chip("issuer not sent"), " ", make("small", { text: `${cause} ${fix}` }));
 
 /** @type {import("./table.js").Column<Certificate>[]} */
 const columns = [
@@ -17,7 +21,11 @@ const columns = [
     name: "hosts",
     draw: ({ hosts, moreHosts }) => [hosts.join(", "), moreHosts === 0 ? "" : muted(` and ${moreHosts} more`)],
   },
-  { label: "Issuer", name: "issuer", draw: ({ issuer }) => (issuer ? [issuer] : []) },
+  {
+    label: "Issuer",
+    name: "issuer",
+    draw: ({ issuer, note }) => [...(issuer ? [issuer] : []), ...(note ? [noteOf(note)] : [])],
+  },
   {
     label: "Validity",
     name: "expiry",
