@@ -50,8 +50,11 @@ async function serve(release: Release, port: number, shouldOpen: boolean): Promi
     .subscribe({
       next(current) {
         if (describe(current) !== describe(page)) say(describe(current));
-        // The page reconnects by itself.
-        if (current.name !== page.name) disconnect();
+        if (current.name !== page.name) {
+          lastProblem = "";
+          // The page reconnects by itself.
+          disconnect();
+        }
         page = current;
       },
       error: report,
