@@ -11,12 +11,19 @@ references:
   - {apiVersion: networking.k8s.io/v1, kind: IngressClass, resource: ingressclasses, clusterScoped: true}
 # Files beside this one, merged into `spec`. They render first, with extraContext.migration.translate and without routes.
 include:
+  - migrate-controller/profiles.yaml
+  - migrate-controller/workloads.yaml
+  - migrate-controller/controller.yaml
+  - migrate-controller/configmap.yaml
+  - migrate-controller/flags.yaml
+  - migrate-controller/service.yaml
+  - migrate-haproxy/classes.yaml
+  - migrate-haproxy/keys.yaml
+  - migrate-haproxy/settings.yaml
+  - migrate-haproxy/scope.yaml
   - migrate-nginx/keys.yaml
-  - migrate-nginx/controller.yaml
   - migrate-nginx/settings.yaml
-  - migrate-nginx/flags.yaml
   - migrate-nginx/classes.yaml
-  - migrate-nginx/service.yaml
   - migrate-nginx/annotations.yaml
   - migrate-requests.yaml
 events:
@@ -51,13 +58,12 @@ spec:
           nginx.ingress.kubernetes.io/use-regex: {paths: true, namespace: true}
           nginx.ingress.kubernetes.io/rewrite-target: {paths: true, namespace: true}
           haproxy-ingress.github.io/auth-tls-secret: {protects: true}
+          haproxy-ingress.github.io/redirect-from: {protects: false}
           haproxy-ingress.github.io/server-alias: {protects: false}
           haproxy-ingress.github.io/server-alias-regex: {protects: false}
         # Annotations of controllers that have no library.
         foreignPattern: '^(.*ingress\.kubernetes\.io|.*nginx\.(org|com)|konghq\.com|projectcontour\.io|k8s\.apisix\.apache\.org)/|^kubernetes\.io/ingress\.allow-http$'
         foreignSecurityPattern: snippet|middleware|plugin|policies|cidrs|^block-|allow-http|limit-(r|conn)|rate-limit|app-protect
-        # The app.kubernetes.io/name label of the controllers whose ConfigMaps are not translated.
-        controllers: [haproxy-ingress, kubernetes-ingress]
 
   templateSnippets:
     util-ingress-class:
@@ -141,6 +147,7 @@ spec:
   files:
     migration.json:
       template: |
+        {%- import "util-haproxy-scope" for BackendFindings, PathFindings, StandardKey -%}
         {%- import "util-ingress-class" for ClassOf, IsOurs -%}
         {%- import "util-migration" -%}
         {%- import "util-migration-ignored" for AnnotationFinding -%}
@@ -173,7 +180,7 @@ spec:
           for ingress in ingresses {
             own, class := map[string]string{}, ClassOf(ingress)
             for key, value := range to_str_map(dig(ingress, "metadata", "annotations")) {
-              own[readAs(class, key, false)[0]] = value
+              own[StandardKey(class, readAs(class, key, false)[0])] = value
             }
             effective[ID("Ingress", ingress)] = own
           }
@@ -246,31 +253,20 @@ spec:
             return findings
           }
 
-          pathFindings := func(ingress any, rule any) []any {
-            findings := []any{}
-            for _, path := range rule.http.paths {
-              isPlain := regex_search(tostring(path.path), `^[-./\w]*\w$`)
-              if path.pathType == "ImplementationSpecific" and isPlain and not IsNginxIngress(ingress) {
-                message := "ImplementationSpecific matches whole segments: " + path.path + " does not match " + path.path + "x."
-                findings = append(findings, Finding(ID("Ingress", ingress), "pathType", "different", message, false))
-              }
-            }
-            return findings
-          }
-
           subjects := []any{}
           add := func(kind string, object any, fields map[string]any) {
             subjects = append(subjects, merge(map[string]any{"kind": kind, "namespace": object.metadata.namespace, "name": object.metadata.name}, fields))
           }
 
+          byBackend := BackendFindings(toSlice(ingresses), effective)
           for _, ingress := range ingresses {
-            findings := annotationFindings("Ingress", ingress, ClassOf(ingress))
+            findings := append(annotationFindings("Ingress", ingress, ClassOf(ingress)), byBackend[ID("Ingress", ingress)]...)
             services := []string{ingress | dig_string("", "spec", "defaultBackend", "service", "name")}
             isGuarded := len(findings | filter(each => each.security == true)) > 0
             for _, rule := range ingress.spec.rules {
               // A canary inherits from its main Ingress.
               if not isSet(ingress, NginxPrefix + "canary") {
-                findings = append(append(findings, hostFindings(ingress, rule, isGuarded)...), pathFindings(ingress, rule)...)
+                findings = append(append(findings, hostFindings(ingress, rule, isGuarded)...), PathFindings(ingress, rule, isGuarded)...)
               }
               for _, path := range rule.http.paths {
                 services = append(services, path | dig_string("", "backend", "service", "name"))
@@ -280,18 +276,6 @@ spec:
               findings = append(findings, annotationFindings("Service", resources.services.GetSingle(ingress.metadata.namespace, name), ClassOf(ingress))...)
             }
             add("Ingress", ingress, map[string]any{"class": ClassOf(ingress), "findings": findings})
-          }
-
-          for _, configMap := range resources.configMaps.List() {
-            controller := configMap | dig_string("", "metadata", "labels", "app.kubernetes.io/name")
-            if configMap.data and toStringSlice(extraContext.migration.controllers) contains controller {
-              findings := []any{}
-              for key, value := range to_str_map(configMap.data) {
-                message := "HAPTIC does not read this ConfigMap. Move the setting to Helm values or annotations."
-                findings = append(findings, Unread(ID("ConfigMap", configMap), key, "unverified", message, LooksProtective(key, value)))
-              }
-              add("ConfigMap", configMap, map[string]any{"findings": findings})
-            }
           }
           show toJSON(subjects)
         -%%}

@@ -4,15 +4,18 @@ files:
     template: |
       {%- import "util-ingress-class" for IsSelected -%}
       {%- import "util-migration" for ID -%}
-      {%- import "util-nginx-controller" for ConfigMapNamed, Controllers, LabeledConfigMaps -%}
+      {%- import "util-old-controller" for ConfigMapNamed, LabeledConfigMaps, Nginx, Workloads -%}
       {%%-
         if not extraContext.migration.probes {
           return
         }
         // The snippets of the controller's ConfigMap apply to every host.
-        everywhere, references := []string{}, toStringSlice(Controllers() | map(each => tostring(each.flags.configmap)))
+        everywhere, classes := []string{}, toStringSlice(extraContext.migration.classes)
+        references := toStringSlice(Workloads() | filter(each => each.dialect == Nginx) |
+          filter(each => not classes or classes contains "" or classes contains tostring(each.flags["ingress-class"])) |
+          map(each => tostring(each.flags.configmap)))
         if not references {
-          references = LabeledConfigMaps()["configmap"]
+          references = LabeledConfigMaps(extraContext.migration.controllers[Nginx])["configmap"]
         }
         for reference in unique(references) {
           for key, value := range to_str_map(ConfigMapNamed(reference).data) {

@@ -14,6 +14,7 @@ import { type Probe, probesOf, type Site } from "./probes.ts";
 import type { Dialect, Finding, Input, Report, Rules, Subject, Translation } from "./types.ts";
 import {
   applyValues,
+  classesOf,
   extraContextOf,
   nestValues,
   oldScopeOf,
@@ -125,16 +126,17 @@ export async function deriveProbes(input: Input, rules: Rules, options: Options)
 export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {
   const translation = await translateSettings(input, rules, options);
   const translated = nestValues(translation);
+  const libraries = rules.dialects.filter((name) => !translation.unusedDialects.includes(name));
   const settings = options.settings ?? {
-    libraries: rules.dialects,
+    libraries,
     extraContext: extraContextOf(translated),
     values: translated,
   };
   const loaded = loadWithRules(
     input,
-    rules,
+    { ...rules, dialects: libraries },
     { ...options, settings },
-    { old: oldScopeOf(translated), libraries: settings.libraries },
+    { old: oldScopeOf(translated), classesOf: classesOf(translated), libraries: settings.libraries },
   );
   const { result, warnings, failures } = await render(loaded, rules, input);
   const subjects = [...(readJson(result, "migration.json") as Subject[]), ...translation.subjects];

@@ -65,6 +65,8 @@ export interface Translation {
   readonly values: Readonly<Record<string, unknown>>;
   readonly subjects: readonly Subject[];
   readonly notes: readonly string[];
+  /** Libraries that would claim annotations of the old controller under a shared prefix. */
+  readonly unusedDialects: readonly string[];
 }
 
 export type Verdict = Finding["status"] | NonNullable<Finding["impact"]>;

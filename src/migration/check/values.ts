@@ -59,6 +59,12 @@ export const oldScopeOf = (translated: object): object => ({
   ...(get(translated, `${CONTEXT}.nginxIngress`) as object | undefined),
 });
 
+/** The classes that the old controllers served, by library. */
+export const classesOf = (translated: object): object =>
+  Object.fromEntries(
+    readCatalog().map(({ name, valuesKey }) => [name, get(translated, `${CONTEXT}.${valuesKey}.classes`) ?? []]),
+  );
+
 export const nestValues = ({ values }: Translation): object =>
   mergeAll(Object.entries(values).map(([path, value]) => nest(path, value)));
 

@@ -1,5 +1,5 @@
 # Decides which classes ingress-nginx served, and which of their annotations it read. The snippet sees the variables of
-# controller.yaml.
+# ../migrate-controller/controller.yaml.
 templateSnippets:
   util-nginx-classes:
     template: |
@@ -31,10 +31,27 @@ templateSnippets:
         }
       %%}
 
-  migration-nginx-050-scope:
+  migration-step-050-nginx-scope:
     template: |
-      {%- import "util-nginx-controller" for ConfigMapNamed, Context -%}
+      {%- import "util-old-controller" for ConfigMapNamed, Context, Nginx -%}
+      {%- import "util-nginx-scope" for NginxPrefix -%}
       {%%-
+        if dialect != Nginx {
+          return
+        }
+        if controller {
+          // Both controllers serve the existing IngressClass.
+          values["ingressClass.create"], values["ingressClass.classless"] = false, "ignore"
+          values["ingressClass.controller"] = profile.controller
+          values["gatewayClass.controllerName"] = "haproxy-haptic.org/controller"
+        }
+        prefix := regexp(`^$`).ReplaceAll(flags["annotations-prefix"], trimSuffix(NginxPrefix, "/"))
+        for ingress in ingresses {
+          annotations := to_str_map(dig(ingress, "metadata", "annotations"))
+          if annotations[prefix + "/canary-by-header"] + annotations[prefix + "/canary-by-cookie"] != "" {
+            values[Context + "nginxIngress.stickyCanaries"] = true
+          }
+        }
         values[Context + "nginxIngress.healthCheckPath"] = "/healthz"
         configMap := ConfigMapNamed(flags["configmap"])
         allowed := toLower(strip(configMap | dig_string("", "data", "allow-snippet-annotations")))

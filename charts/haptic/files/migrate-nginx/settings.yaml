@@ -1,104 +1,15 @@
-# Translates ingress-nginx's ConfigMap. The snippets see `flags`, `ingresses`, `translated` and `skipped` of
-# controller.yaml. The inner ones also see `data`, and report through `set` and `lose`, which mark a key as handled.
+# Translates the keys of ingress-nginx's ConfigMap that depend on one another. The snippets see the variables of
+# ../migrate-controller/configmap.yaml.
 templateSnippets:
-  migration-nginx-100-configmap:
+  migration-nginx-configmap-100-sign-in:
     template: |
-      {%- import "util-nginx-controller" for ConfigMapNamed, Context -%}
       {%%-
-        configMap := ConfigMapNamed(flags["configmap"])
-        data, handled := map[string]string{}, map[string]bool{}
-        for key, value := range to_str_map(configMap.data) {
-          if strip(value) != "" {
-            data[key] = strip(value)
-          }
-        }
-        // `settings` has values by their path in extraContext.
-        set := func(key string, settings map[string]any, note string, security bool) {
-          sets := map[string]any{}
-          for path, value := range settings {
-            sets[Context + path] = value
-          }
-          var source any
-          if data contains key {
-            source = configMap
-          }
-          handled[key] = true
-          translated("ConfigMap", source, key, sets, note, security)
-        }
-        lose := func(key string, message string, security bool) {
-          handled[key] = true
-          skipped("ConfigMap", configMap, key, "lost", message, security)
-        }
-        list := func(text string) []string {
-          return split(text, ",") | map(item => strip(item)) | filter(item => item != "")
-        }
-        _ = render_glob "migration-configmap-*" inherit_context
-
-        for key in keys(data) | reject(each => handled[each]) {
-          for pattern, note := range extraContext.migration.nginxHarmlessKeys {
-            if regex_search(key, pattern) {
-              set(key, nil, note, false)
-            }
-          }
-          if not handled[key] {
-            message := "This setting is not translated. Move it to Helm values or annotations."
-            skipped("ConfigMap", configMap, key, "unverified", message, regex_search(key, extraContext.migration.nginxProtectiveKeys))
-          }
-        }
-      -%%}
-
-  migration-configmap-100-keys:
-    template: |
-      {%- import "util-annotation-entries" for DefaultEntry -%}
-      {%- import "util-annotation-values" for ParseValue -%}
-      {%%-
-        for key, rule := range extraContext.migration.nginxKeys {
-          text, note, security := data[key], dig_string(rule, "", "note"), rule.security == true
-          if text == "" {
-            text = dig_string(rule, "", "default")
-          }
-          if text == "" {
-            continue
-          }
-          if toStringSlice(rule.accepts) contains text {
-            set(key, nil, "", false)
-            continue
-          }
-          if not rule.route and not rule.context {
-            lose(key, note, security)
-            continue
-          }
-          text = dig_string(rule, text, "values", text)
-          entry := map[string]any{"type": rule["type"]}
-          if rule.route {
-            entry = DefaultEntry(rule.route)
-          }
-          value, expected := ParseValue(entry, text)
-          if regex_search(text, `^[^/]*//[^/]*@`) {
-            expected = "a URL without credentials"
-          }
-          if expected != "" {
-            lose(key, "The value is not translated. Use " + expected + ".", security)
-          } else if rule.route {
-            set(key, map[string]any{"routeDefaults." + rule.route: text}, note, security)
-          } else {
-            switch tostring(rule["as"]) {
-            case "number":
-              value = toint(value)
-            case "seconds":
-              value = sprintf("%ds", max(1, toint(value) / 1000))
-            case "list":
-              value = list(text)
-            }
-            set(key, map[string]any{tostring(rule.context): value}, note, security)
-          }
-        }
         if data["global-auth-signin"] != "" and data["global-auth-signin-redirect-param"] == "" {
           set("global-auth-signin-redirect-param", map[string]any{"routeDefaults.auth-signin-redirect-param": "rd"}, "", false)
         }
       -%%}
 
-  migration-configmap-200-timeouts:
+  migration-nginx-configmap-200-timeouts:
     template: |
       {%- import "util-annotation-values" for ParseValue -%}
       {%%-
@@ -119,7 +30,7 @@ templateSnippets:
         }
       -%%}
 
-  migration-configmap-300-tls-versions:
+  migration-nginx-configmap-300-tls-versions:
     template: |
       {%%-
         versions := regexp(`\s+`).Split(data["ssl-protocols"], -1)
@@ -134,7 +45,7 @@ templateSnippets:
       -%%}
 
   # With the PROXY protocol, NGINX takes the client's address from it alone.
-  migration-configmap-400-client-address:
+  migration-nginx-configmap-400-client-address:
     template: |
       {%- import "util-names" for IsCIDR, IsHeaderName -%}
       {%%-
@@ -175,9 +86,9 @@ templateSnippets:
         set("compute-full-forwarded-for", nil, "The address of a trusted proxy is always appended to X-Forwarded-For.", false)
       -%%}
 
-  migration-configmap-500-headers:
+  migration-nginx-configmap-500-headers:
     template: |
-      {%- import "util-nginx-controller" for ConfigMapNamed -%}
+      {%- import "util-old-controller" for ConfigMapNamed -%}
       {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
       {%%-
         hidden := list(data["hide-headers"])
@@ -218,7 +129,7 @@ templateSnippets:
       -%%}
 
   # The render of the Ingresses reports directives that cannot be translated.
-  migration-configmap-550-snippets:
+  migration-nginx-configmap-550-snippets:
     template: |
       {%%-
         note := "Common directives are translated. Any other is reported on the Ingresses, and closes the paths that it could protect."
@@ -232,7 +143,7 @@ templateSnippets:
       -%%}
 
   # HAProxy has one buffer size, which must hold the largest headers that NGINX accepts in either direction.
-  migration-configmap-600-buffers:
+  migration-nginx-configmap-600-buffers:
     template: |
       {%- import "util-annotation-values" for ParseValue -%}
       {%%-

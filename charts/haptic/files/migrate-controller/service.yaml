@@ -1,4 +1,4 @@
-# Carries over how ingress-nginx was published. The snippet sees the variables of controller.yaml.
+# Carries over how the old controller was published. The snippet sees the variables of controller.yaml.
 templatingSettings:
   extraContext:
     migration:
@@ -8,10 +8,10 @@ templatingSettings:
       serviceIdentity: '(?i)(load-?balancer-?(ips?|ipv[46]|ip-addresses|name|id)|eip-allocations|private-ipv4-addresses|ipv6-addresses|pip-name|dns-label-name|/ips|/(name|ipv[46]))$'
 
 templateSnippets:
-  util-nginx-services:
+  util-old-services:
     template: |
       {%%
-        // The Service port that leads to NGINX's http or https port, or nil. `usual` is its usual number.
+        // The Service port that leads to the controller's http or https port, or nil. `usual` is its usual number.
         var PortOf = func(service any, name string, usual int) any {
           for port in toSlice(service.spec.ports) | filter(each => each.protocol != "UDP") {
             if port.name == name or toint(port.port) == usual {
@@ -22,7 +22,7 @@ templateSnippets:
         }
 
         // The Services that publish the controller, the main one first.
-        var ServicesOf = func(controller map[string]any, flags map[string]string) []any {
+        var ServicesOf = func(profile any, controller map[string]any, flags map[string]string) []any {
           ranked := map[string]any{}
           labels := to_str_map(dig(controller.object, "spec", "template", "metadata", "labels"))
           for _, service := range resources.services.List() {
@@ -33,9 +33,9 @@ templateSnippets:
               isOwn = isOwn or isLocal and len(selector) > 0 and len(keys(selector) | reject(key => labels[key] == selector[key])) == 0
             } else if not controller or service.metadata.namespace == controller.object.metadata.namespace {
               label := service | dig_string("", "metadata", "labels", "app.kubernetes.io/name")
-              isOwn = isOwn or label == "ingress-nginx" or selector["app.kubernetes.io/name"] == "ingress-nginx" or id contains "ingress-nginx-controller"
+              isOwn = isOwn or label == profile.label or selector["app.kubernetes.io/name"] == profile.label or id contains tostring(profile.names)
             }
-            if not isOwn or regex_search(id, `-(admission|metrics|default-?backend)$`) {
+            if not isOwn or regex_search(id, `-(admission|metrics|stats|default-?backend)$`) {
               continue
             }
             isInternal := service.spec["type"] != "LoadBalancer" and service.spec["type"] != "NodePort"
@@ -45,22 +45,22 @@ templateSnippets:
         }
       %%}
 
-  migration-nginx-250-service:
+  migration-step-250-service:
     template: |
-      {%- import "util-nginx-services" for PortOf, ServicesOf -%}
+      {%- import "util-old-services" for PortOf, ServicesOf -%}
       {%%-
         const Service = "haproxy.service."
-        services, pod := ServicesOf(controller, flags), dig(controller.object, "spec", "template", "spec")
+        services, pod := ServicesOf(profile, controller, flags), dig(controller.object, "spec", "template", "spec")
         usesNodes := pod.hostNetwork == true or toJSON(pod.containers) contains `"hostPort"`
         if usesNodes {
-          message := "ingress-nginx holds these ports of its nodes. Set haproxy.hostPorts and the pods' placement when you switch."
+          message := "The old controller holds these ports of its nodes. Set haproxy.hostPorts and the pods' placement when you switch."
           skipped(controller.kind, controller.object, "hostPort", "lost", message, false)
         }
         if not services {
           if usesNodes {
             translated(controller.kind, controller.object, "Service", map[string]any{Service + "type": "ClusterIP"}, "", true)
           } else {
-            notes = append(notes, "The Service of ingress-nginx is not in the input. Unless you set haproxy.service, HAPTIC gets a public load balancer.")
+            notes = append(notes, "The Service of " + profile.name + " is not in the input. Unless you set haproxy.service, HAPTIC gets a public load balancer.")
           }
           return
         }
@@ -130,7 +130,7 @@ templateSnippets:
           }
           if isNil(port) {
             carry(key, name + ".enabled", false, true)
-          } else if name == "https" and []string{"http", "80"} contains tostring(port.targetPort) {
+          } else if name == "https" and []string{"http", tostring(profile.httpPort)} contains tostring(port.targetPort) {
             // The load balancer terminates TLS.
             plain := map[string]any{"name": name, "port": toint(port.port), "targetPort": "http"}
             translated("Service", service, key, map[string]any{Service + "https.enabled": false, Service + "extraPorts": []any{plain}}, "", false)

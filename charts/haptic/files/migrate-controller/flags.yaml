@@ -1,33 +1,30 @@
-# Translates the flags of ingress-nginx and its TCP services. The snippets see the variables of controller.yaml.
+# Translates the flags of the old controller and its TCP services. The snippets see the variables of controller.yaml.
 templateSnippets:
-  migration-nginx-200-flags:
+  migration-step-200-flags:
     template: |
       {%- import "util-migration" for LooksProtective -%}
-      {%- import "util-nginx-controller" for ConfigMapNamed, Context -%}
+      {%- import "util-old-controller" for ConfigMapNamed, Context, Nginx -%}
       {%%-
-        if isNil(controller) {
+        if not controller {
           return
         }
         set := func(flag string, sets map[string]any, note string, security bool) {
-          translated(controller.kind, controller.object, "--" + flag, sets, note, security)
+          translated(controller.kind, controller.object, "--" + dig_string(controller, flag, "flagNames", flag), sets, note, security)
         }
         skip := func(flag string, status string, message string, security bool) {
-          skipped(controller.kind, controller.object, "--" + flag, status, message, security)
+          skipped(controller.kind, controller.object, "--" + dig_string(controller, flag, "flagNames", flag), status, message, security)
         }
-        // Both controllers serve the existing IngressClass.
-        values["ingressClass.create"], values["ingressClass.classless"] = false, "ignore"
-        values["ingressClass.controller"] = "k8s.io/ingress-nginx"
-        values["gatewayClass.controllerName"] = "haproxy-haptic.org/controller"
-
         for flag, value := range flags {
           id := split(value, "/")
-          if value == "" or flag == "ingress-class" or regex_search(flag, extraContext.migration.nginxHarmlessFlags) {
+          if value == "" or flag == "ingress-class" or regex_search(flag, profile.harmlessFlags) {
             continue
           }
           if hasSuffix(flag, "configmap") {
             if isNil(ConfigMapNamed(value)) {
               skip(flag, "unverified", "ConfigMap " + value + " is not in the input, so its settings are not translated.", false)
             }
+          } else if flag == "controller-class" and dialect != Nginx {
+            set(flag, map[string]any{"ingressClass.controller": values["ingressClass.controller"]}, "", false)
           } else if flag == "controller-class" {
             set(flag, map[string]any{"ingressClass.controller": value}, "", false)
           } else if flag == "watch-ingress-without-class" {
@@ -35,14 +32,20 @@ templateSnippets:
               set(flag, map[string]any{"ingressClass.classless": "serve"}, "", false)
             }
           } else if flag == "watch-namespace" {
-            set(flag, map[string]any{"controller.watchNamespaces": []string{value}}, "The release's namespace is watched too.", true)
+            set(flag, map[string]any{"controller.watchNamespaces": split(value, ",")}, "The release's namespace is watched too.", true)
           } else if flag == "watch-namespace-selector" {
             skip(flag, "lost", "All namespaces would be served. List them in controller.watchNamespaces.", true)
+          } else if flag == "annotations-prefix" and dialect != Nginx {
+            detect := extraContext.migrationCoverage[dialect].detect
+            known := append(toStringSlice(detect.annotationPrefixes), toStringSlice(detect.sharedPrefixes)...)
+            if unknown := split(value, ",") | reject(each => known contains strip(each) + "/"); unknown {
+              skip(flag, "lost", "No library reads " + join(unknown, ", ") + ". Rename those annotations to " + known[0] + ".", true)
+            }
           } else if flag == "annotations-prefix" {
             if value != "nginx.ingress.kubernetes.io" {
               set(flag, map[string]any{Context + "nginxIngress.annotationsPrefix": value}, "", true)
             }
-          } else if flag == "health-check-path" {
+          } else if flag == "health-check-path" and dialect == Nginx {
             set(flag, map[string]any{Context + "nginxIngress.healthCheckPath": value}, "", false)
           } else if flag == "default-ssl-certificate" and len(id) == 2 {
             secret := map[string]any{"namespace": id[0], "name": id[1]}
@@ -53,24 +56,33 @@ templateSnippets:
               port = toint(ports[0].port)
             }
             backend := map[string]any{"service": map[string]any{"name": id[1], "port": map[string]any{"number": port}}}
+            class := flags["ingress-class"]
+            if dialect != Nginx and served not contains class {
+              class = served[0]
+            }
+            spec := map[string]any{"defaultBackend": backend}
+            if class != "" {
+              spec["ingressClassName"] = class
+            }
             ingress := map[string]any{
               "apiVersion": "networking.k8s.io/v1", "kind": "Ingress",
               "metadata": map[string]any{"name": "haptic-default-backend", "namespace": id[0]},
-              "spec": map[string]any{"ingressClassName": flags["ingress-class"], "defaultBackend": backend},
+              "spec": spec,
             }
             sets := map[string]any{"extraObjects": append(toSlice(values.extraObjects), ingress), Context + "annotations.defaultBackendService": value}
-            set(flag, sets, "Keep the Service " + value + " when you uninstall ingress-nginx.", false)
+            set(flag, sets, "Keep the Service " + value + " when you uninstall " + profile.name + ".", false)
           } else {
-            skip(flag, "unverified", "This flag is not translated.", LooksProtective(flag, value))
+            isProtective := profile.protectiveFlags and value != "false" and regex_search(flag, profile.protectiveFlags)
+            skip(flag, "unverified", "This flag is not translated.", isProtective or LooksProtective(flag, value))
           }
         }
       -%%}
 
   # The listeners bind ports of the HAProxy pods, and the chart's Service publishes them, so they share the HTTP address.
-  migration-nginx-300-tcp-services:
+  migration-step-300-tcp-services:
     template: |
-      {%- import "util-nginx-controller" for ConfigMapNamed, Context -%}
-      {%- import "util-nginx-services" for ServicesOf -%}
+      {%- import "util-old-controller" for ConfigMapNamed, Context -%}
+      {%- import "util-old-services" for ServicesOf -%}
       {%%-
         udp := ConfigMapNamed(flags["udp-services-configmap"])
         for port in keys(to_str_map(udp.data)) {
@@ -80,7 +92,7 @@ templateSnippets:
         tcp := ConfigMapNamed(flags["tcp-services-configmap"])
         services := to_str_map(tcp.data)
         taken, publishedPorts := map[int]bool{}, []any{}
-        if own := ServicesOf(controller, flags); own {
+        if own := ServicesOf(profile, controller, flags); own {
           publishedPorts = toSlice(own[0].spec.ports)
         }
         for port, target := range services {
@@ -94,8 +106,12 @@ templateSnippets:
             skipped("ConfigMap", tcp, port, "lost", "The PROXY protocol of a single TCP service is not translated.", false)
             continue
           }
+          if join(parts[3:], "") != "" {
+            skipped("ConfigMap", tcp, port, "lost", "The options of this entry are not translated. For TLS, give a Gateway a TLS listener.", false)
+            continue
+          }
           if publishedPorts and not (publishedPorts | filter(each => tostring(each.port) == port)) {
-            skipped("ConfigMap", tcp, port, "lost", "The Service of ingress-nginx does not publish this port, so HAPTIC's does not either.", false)
+            skipped("ConfigMap", tcp, port, "lost", "The Service of " + profile.name + " does not publish this port, so HAPTIC's does not either.", false)
             continue
           }
           namespace, service, servicePort := parts[0], parts[1], parts[2]

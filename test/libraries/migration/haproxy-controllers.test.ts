@@ -1,0 +1,216 @@
+// runner: tier full
+/** migrate-check translates the installations of the two HAProxy controllers. */
+import assert from "node:assert/strict";
+import { test } from "uvu";
+import { settingsOf } from "../../../src/migration/check/values.ts";
+import { client, haproxyIngress, haproxytech, nginx, site, withTls } from "../annotations/fixtures.ts";
+import { ingress, issue, Libraries, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { check, contextOf, findingsOf } from "./controller.ts";
+
+const TECH = "haproxy.org/ingress-controller/haproxy";
+const COMMUNITY = "haproxy-ingress.github.io/controller";
+const INTERNAL = { "service.beta.kubernetes.io/azure-load-balancer-internal": "true" };
+const inClass = { ingressClassName: "haproxy" };
+const labels = { run: "edge" };
+
+const object = (apiVersion: string, kind: string, name: string, rest: object) => ({
+  apiVersion,
+  kind,
+  metadata: { name, namespace: "edge" },
+  ...rest,
+});
+const ingressClass = (controller: string, spec = {}) => ({
+  ...object("networking.k8s.io/v1", "IngressClass", "haproxy", { spec: { controller, ...spec } }),
+  metadata: { name: "haproxy" },
+});
+const controller = (image: string, ...args: string[]) =>
+  object("apps/v1", "Deployment", "controller", {
+    spec: { template: { metadata: { labels }, spec: { containers: [{ name: "main", image, args }] } } },
+  });
+const tech = (...args: string[]) => [
+  ingressClass(TECH),
+  controller("haproxytech/kubernetes-ingress:3.1.0", "--configmap=edge/main", "--ingress.class=haproxy", ...args),
+];
+const community = (...args: string[]) =>
+  controller("jcmoraisjr/haproxy-ingress:v0.15.0", "--configmap=$(POD_NAMESPACE)/main", ...args);
+const configMap = (name: string, data: object) => object("v1", "ConfigMap", name, { data });
+const published = {
+  ...object("v1", "Service", "published", {
+    spec: { type: "LoadBalancer", selector: labels, loadBalancerSourceRanges: ["10.0.0.0/8"] },
+  }),
+  metadata: { name: "published", namespace: "edge", annotations: INTERNAL },
+};
+const verdicts = (report, name: string) =>
+  Object.fromEntries(findingsOf(report, name).map(({ key, impact, status }) => [key, impact ?? status]));
+
+const web = workload(await startBackend("web"));
+const cluster = [web, secret("default-certificate", await issue(["secure.test"]))];
+const secure = site("secure", {}, "web", { ...inClass, ...withTls });
+
+const techSites = [
+  secure,
+  site("plain", {}, "web", inClass),
+  site("office", { "ingress.kubernetes.io/allow-list": "patterns/office" }, "web", inClass),
+];
+const techInput = [
+  ...cluster,
+  techSites,
+  tech("--configmap-patternfiles=edge/patterns", "--namespace-whitelist=default", "--namespace-whitelist", "shop"),
+  published,
+  configMap("patterns", { office: "127.0.0.2\n", banned: "# abuse\n127.0.0.3\n192.0.2.0/24\n" }),
+  configMap("main", {
+    "cors-enable": "true",
+    "cors-allow-origin": "^https://(a|b)\\.test$",
+    "cors-max-age": "1m",
+    "deny-list": "patterns/banned",
+    "response-set-header": "X-Cluster blue",
+    "forwarded-for": "true",
+    "timeout-server": "2m",
+    "syslog-server": "address:stdout",
+    "client-ca": "edge/ca",
+    "frontend-config-snippet": "http-request deny",
+    "ssl-passthrough": "false",
+    colour: "red",
+  }),
+];
+const techReport = await check(techInput);
+
+const communitySites = [
+  secure,
+  site("shop", {}, "web", inClass),
+  ingress("admin", { "~shop.test/admin": "web" }, inClass, {
+    "ingress.kubernetes.io/allowlist-source-range": "127.0.0.2",
+  }),
+];
+const communityInput = [
+  ...cluster,
+  communitySites,
+  ingressClass(COMMUNITY, { parameters: { kind: "ConfigMap", name: "class" } }),
+  community("--annotations-prefix=ingress.kubernetes.io,example.com"),
+  published,
+  configMap("main", {
+    "ssl-redirect-code": "301",
+    "proxy-body-size": "1m",
+    "auth-tls-secret": "edge/ca",
+    hsts: "true",
+  }),
+  configMap("class", { "proxy-body-size": "1k", "denylist-source-range": "127.0.0.3" }),
+];
+const communityReport = await check(communityInput);
+
+test("the IngressClass alone selects the library and its defaults", async () => {
+  for (const [name, library, hsts] of [
+    [TECH, "haproxytech", undefined],
+    [COMMUNITY, "haproxyIngress", true],
+  ] as const) {
+    const report = await check([...cluster, secure, ingressClass(name)]);
+    const context = contextOf(report);
+    assert.deepEqual(Object.keys(report.helmValues.controller.templateLibraries), [library]);
+    assert.deepEqual([context.sslRedirect, context.hsts?.enabled], [{ enabled: true, code: 302 }, hsts]);
+    assert.deepEqual([context[library].classes, report.helmValues.ingressClass.controller], [["haproxy"], name]);
+    assert.match(report.notes.join("\n"), /gets a public load balancer/);
+  }
+});
+
+test("an internal Service stays internal, and a shared annotation prefix enables no second library", () => {
+  for (const { helmValues } of [techReport, communityReport]) {
+    assert.deepEqual(helmValues.haproxy.service, { annotations: INTERNAL, loadBalancerSourceRanges: ["10.0.0.0/8"] });
+    assert.equal(Object.keys(helmValues.controller.templateLibraries).length, 1);
+  }
+  assert.deepEqual(techReport.helmValues.controller.watchNamespaces, ["default", "shop"]);
+});
+
+test("a protection in the ConfigMap or the flags is carried over or reported as exposed", () => {
+  const failing = (report, name: string) =>
+    Object.entries(verdicts(report, name)).filter(([, verdict]) => verdict !== "same" && verdict !== "different");
+  assert.deepEqual(Object.fromEntries(failing(techReport, "main")), {
+    "client-ca": "exposed",
+    "frontend-config-snippet": "exposed",
+    "ssl-passthrough": "lost",
+    colour: "unverified",
+  });
+  assert.deepEqual(failing(communityReport, "main"), [["auth-tls-secret", "exposed"]]);
+  assert.deepEqual(failing(communityReport, "controller"), [["--annotations-prefix", "exposed"]]);
+  assert.deepEqual([failing(techReport, "office"), failing(communityReport, "admin")], [[], []]);
+  assert.equal(contextOf(techReport).timeouts.server, "120s");
+});
+
+test("values that drop the class, a default or the Service's restriction are reported as exposed", async () => {
+  const values = { controller: { templateLibraries: { haproxyIngress: { enabled: true } } } };
+  const report = await check(communityInput, { settings: settingsOf(values) });
+  assert.equal(verdicts(report, "admin").pathType, "exposed");
+  assert.equal(verdicts(report, "class")["denylist-source-range"], "exposed");
+  assert.equal(verdicts(report, "published")["spec.loadBalancerSourceRanges"], "exposed");
+});
+
+test("a setting of a host or a backend is reported on the other Ingresses that it covered", async () => {
+  const report = await check([
+    ...cluster,
+    ingressClass(COMMUNITY, { parameters: { kind: "ConfigMap", name: "absent" } }),
+    site(
+      "a",
+      { "ingress.kubernetes.io/auth-tls-secret": "ca", ...haproxyIngress({ "timeout-server": "1m" }) },
+      "web",
+      inClass,
+    ),
+    ingress("b", { "a.test/b": "web" }, inClass),
+  ]);
+  assert.deepEqual(verdicts(report, "b"), {
+    "haproxy-ingress.github.io/auth-tls-secret": "exposed",
+    "haproxy-ingress.github.io/timeout-server": "different",
+  });
+  assert.deepEqual(verdicts(report, "haproxy"), { "spec.parameters": "exposed" });
+});
+
+test("of two controllers only one is translated, and --class selects it", async () => {
+  const canary = site("old", nginx({ canary: true, "canary-by-header": "X-Beta" }), "web", {
+    ingressClassName: "nginx",
+  });
+  const input = [...cluster, canary, site("new", haproxytech({ check: true }), "web", inClass), tech(), published];
+  const both = await check(input);
+  assert.deepEqual(verdicts(both, "controller"), { controller: "exposed" });
+  assert.equal(contextOf(both).nginxIngress.stickyCanaries, true);
+  const one = await check(input, { classes: ["haproxy"] });
+  assert.deepEqual(one.helmValues.haproxy.service.annotations, INTERNAL);
+  assert.equal(contextOf(one).nginxIngress, undefined);
+});
+
+const serve = (report, library: string, objects: object[]) => (version: string) =>
+  new Libraries({
+    version,
+    libraries: [library],
+    extraContext: { ...contextOf(report), ingressController: report.helmValues.ingressClass.controller },
+  }).put(cluster, objects, ingressClass(report.helmValues.ingressClass.controller));
+
+const outcome = async (proxy, target: string, options = {}) => (await client(proxy, false)(target, options)).outcome;
+
+trafficSuite("the values for haproxytech", serve(techReport, "haproxytech", techSites), (test) => {
+  test("spec.tls alone redirects, and the ConfigMap's keys are defaults", async ({ proxy }) => {
+    assert.equal(await outcome(proxy, "secure"), 302);
+    const { headers } = await client(proxy, false)("plain", { headers: { origin: "https://b.test" } });
+    assert.deepEqual([headers["access-control-allow-origin"], headers["x-cluster"]], ["https://b.test", "blue"]);
+  });
+
+  test("pattern files apply in the ConfigMap and in annotations", async ({ proxy }) => {
+    assert.equal(await outcome(proxy, "plain", { from: "127.0.0.3" }), 403);
+    assert.deepEqual(
+      [await outcome(proxy, "office"), await outcome(proxy, "office", { from: "127.0.0.2" })],
+      [403, "web"],
+    );
+  });
+});
+
+trafficSuite("the values for HAProxy Ingress", serve(communityReport, "haproxy-ingress", communitySites), (test) => {
+  test("a path without a type is a string prefix in any letter case", async ({ proxy }) => {
+    for (const path of ["/admin", "/admin.php", "/Admin"]) assert.equal(await outcome(proxy, `shop${path}`), 403, path);
+    assert.equal(await outcome(proxy, "shop/other"), "web");
+  });
+
+  test("the class's ConfigMap overrides the global one", async ({ proxy }) => {
+    assert.equal(await outcome(proxy, "secure"), 301);
+    assert.equal(await outcome(proxy, "shop", { method: "POST", body: "x".repeat(2000) }), 413);
+    assert.equal(await outcome(proxy, "shop", { from: "127.0.0.3" }), 403);
+  });
+});
+
+test.run();
