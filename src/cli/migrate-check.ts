@@ -15,6 +15,7 @@ import {
   parseAddress,
   readSettings,
   VERDICTS,
+  withGatewayApi,
 } from "../migration/check/index.ts";
 import { printJson, say } from "./output/print.ts";
 import { progressBar, showProgress } from "./output/progress.ts";
@@ -23,14 +24,18 @@ import { ingressInputFlags, integer, outputFlag } from "./program/flags.ts";
 
 export const command = defineCommand({
   description:
-    "Report for each Ingress what stays the same, differs or is lost under HAPTIC, and the Helm values to set.",
+    "Report for each Ingress, Gateway and route what stays the same, differs or is lost under HAPTIC, and the Helm values to set.",
   args: [
     { name: "[old]", help: "With --compare, the old proxy: HOST, HOST:HTTP_PORT:HTTPS_PORT, or a URL for one scheme" },
     { name: "[new]", help: "With --compare, HAPTIC's address" },
   ],
   flags: {
     ...ingressInputFlags,
-    class: { value: "name", multiple: true, help: "Check only this ingress class; '' selects objects without one" },
+    class: {
+      value: "name",
+      multiple: true,
+      help: "Check only this ingress or Gateway class; '' selects objects without one",
+    },
     values: { value: "file", multiple: true, help: "Check with these Helm values instead of the suggested ones" },
     accept: { value: "key", multiple: true, help: "Count findings with this key only as differences" },
     compare: { help: "Send the same GET, HEAD and OPTIONS requests to both addresses and report the differences" },
@@ -64,7 +69,10 @@ export const command = defineCommand({
     const input =
       file.length > 0
         ? fromFiles(loadRepository(file, flags.recursive), rules, namespace)
-        : await withCluster(flags, ({ kube }) => fromCluster(kube, rules, namespace));
+        : await withCluster(flags, async ({ kube }) => {
+            const ingresses = await fromCluster(kube, rules, namespace);
+            return flags.compare ? ingresses : withGatewayApi(ingresses, kube, namespace);
+          });
     if (old !== undefined && next !== undefined) {
       const probes = await deriveProbes(input, rules, { classes: flags.class, namespace });
       for (const note of input.notes) say(`Note: ${note}`);

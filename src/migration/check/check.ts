@@ -9,7 +9,9 @@ import { loadStores } from "../../input/resources.ts";
 import { InputError } from "../../input/input-error.ts";
 import { ofFile, ofTemplate } from "../../input/problems.ts";
 import { applyEvents, applyLibraries, describeObject, renderFailure, VERDICTS, worstVerdict } from "./findings.ts";
-import { nothingFound } from "./input.ts";
+import { renderedObjects, renderFindings } from "./gateway/rendering.ts";
+import { GatewayCheck } from "./gateway/subjects.ts";
+import { classOf, nothingFound } from "./input.ts";
 import { type Probe, probesOf, type Site } from "./probes.ts";
 import type { Dialect, Finding, Input, Report, Rules, Subject, Translation } from "./types.ts";
 import {
@@ -23,6 +25,8 @@ import {
   suggestOptIns,
   suggestValues,
 } from "./values.ts";
+
+const CONTROLLER_NAME = "haproxy-haptic.org/controller";
 
 interface Options {
   readonly classes?: readonly string[];
@@ -78,7 +82,12 @@ function blameLargest({ objects }: Input, kind: string): InputError["problems"] 
 /**
  * Throws if anything other than a checked object fails to render, because its missing Events would look like a pass.
  */
-async function render(loaded: Loaded, { subject }: Rules, input: Input): Promise<Rendered> {
+async function render(
+  loaded: Loaded,
+  { subject }: Rules,
+  input: Input,
+  kinds: readonly string[] = [subject.kind],
+): Promise<Rendered> {
   const { stores, warnings } = loadStores(loaded);
   const snapshot = stores.snapshot();
   const service = (await compile(loaded)).createService();
@@ -86,9 +95,9 @@ async function render(loaded: Loaded, { subject }: Rules, input: Input): Promise
     { renderMode: "reconcile", capabilities: capabilitiesOf("3.4"), snapshot, haproxyPods: snapshot.alias(PODS_ALIAS) },
     new AbortController().signal,
   );
-  if (result !== undefined && isolated.every(({ object }) => object.kind === subject.kind)) {
-    const failures = isolated.map(({ object: { metadata }, problem }): [string, string] => [
-      describeObject({ kind: subject.kind, namespace: metadata.namespace ?? "", name: metadata.name }),
+  if (result !== undefined && isolated.every(({ object }) => kinds.includes(object.kind))) {
+    const failures = isolated.map(({ object: { kind, metadata }, problem }): [string, string] => [
+      describeObject({ kind, namespace: metadata.namespace ?? "", name: metadata.name }),
       problem.message,
     ]);
     return { result, warnings: warnings.map(({ text }) => text), failures: new Map(failures) };
@@ -123,7 +132,15 @@ export async function deriveProbes(input: Input, rules: Rules, options: Options)
   return probes;
 }
 
-export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {
+function conclude(subject: Subject, failure: string | undefined, { accept = [] }: Options): Report["objects"][number] {
+  const findings = subject.findings.map((finding): Finding =>
+    finding.status !== "same" && accept.includes(finding.key) ? { ...finding, accepted: true } : finding,
+  );
+  if (failure !== undefined) findings.push(renderFailure(subject, failure));
+  return { ...subject, verdict: worstVerdict(findings), findings };
+}
+
+async function checkIngresses(input: Input, rules: Rules, options: Options): Promise<Omit<Report, "summary">> {
   const translation = await translateSettings(input, rules, options);
   const translated = nestValues(translation);
   const libraries = rules.dialects.filter((name) => !translation.unusedDialects.includes(name));
@@ -143,15 +160,11 @@ export async function checkMigration(input: Input, rules: Rules, options: Option
   if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(input);
 
   const events = Map.groupBy(result.effects.events.values(), ({ object }) => describeObject(object));
-  const accept = (finding: Finding): Finding =>
-    finding.status !== "same" && options.accept?.includes(finding.key) ? { ...finding, accepted: true } : finding;
   const objects = subjects.map((subject) => {
-    const findings = applyEvents(subject, events, rules, input)
-      .map((finding) => applyValues(applyLibraries(finding, settings.libraries), translation, settings))
-      .map(accept);
-    const failure = failures.get(describeObject(subject));
-    if (failure !== undefined) findings.push(renderFailure(subject, failure));
-    return { ...subject, verdict: worstVerdict(findings), findings };
+    const findings = applyEvents(subject, events, rules, input).map((finding) =>
+      applyValues(applyLibraries(finding, settings.libraries), translation, settings),
+    );
+    return conclude({ ...subject, findings }, failures.get(describeObject(subject)), options);
   });
 
   const notes = [...input.notes, ...translation.notes, ...warnings];
@@ -163,16 +176,62 @@ export async function checkMigration(input: Input, rules: Rules, options: Option
   const dialects = loaded.spec.templatingSettings?.extraContext?.["migrationCoverage"] as Record<string, Dialect>;
   return {
     objects,
-    summary: Object.fromEntries(
-      VERDICTS.map((each) => [each, objects.filter(({ verdict }) => verdict === each).length]),
-    ),
     helmValues: mergeAll([suggestValues(objects, dialects), translated]),
     optInValues: suggestOptIns(objects, new RegExp(rules.events.optIn)),
     notes,
   };
 }
 
+async function checkGateways(
+  check: GatewayCheck,
+  input: Input,
+  rules: Rules,
+  options: Options & { readonly settings: Settings },
+): Promise<Report["objects"]> {
+  const { libraries, extraContext } = options.settings;
+  const gatewayClass = { enabled: false, controllerName: CONTROLLER_NAME };
+  const spec = { templatingSettings: { extraContext: { ...extraContext, gatewayClass } } };
+  const config = parseObjects(JSON.stringify({ ...EMPTY_CONFIG, spec }), "the values");
+  const objects = [...config.objects, ...renderedObjects(new Set(check.checked.keys()), check.index, CONTROLLER_NAME)];
+  const loaded = loadObjects({ ...input, objects }, "the input", {
+    bundled: [...libraries, "gateway"],
+    namespace: options.namespace,
+  });
+  const kinds = [...new Set([...check.checked.keys()].map(({ kind }) => kind))];
+  const { result, failures } = await render(loaded, rules, input, kinds);
+  const disabled = libraries.includes("gateway") ? undefined : "The values do not enable the library gateway.";
+  return check
+    .subjects(renderFindings(result, rules))
+    .map((subject) => conclude(subject, failures.get(describeObject(subject)) ?? disabled, options));
+}
+
+export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {
+  const { classes = [], namespace = "default" } = options;
+  const gateways = new GatewayCheck(input, rules, classes, namespace);
+  const hasIngresses = input.objects.some(
+    ({ object }) => object.kind === rules.subject.kind && (classes.length === 0 || classes.includes(classOf(object))),
+  );
+  if (!hasIngresses && gateways.checked.size === 0) throw nothingFound(input);
+  const report = hasIngresses
+    ? await checkIngresses(input, rules, options)
+    : { objects: [], helmValues: {}, optInValues: {}, notes: input.notes };
+  const settings = options.settings ?? settingsOf(report.helmValues);
+  const objects = [
+    ...report.objects,
+    ...(gateways.checked.size === 0 ? [] : await checkGateways(gateways, input, rules, { ...options, settings })),
+  ];
+  return {
+    objects,
+    summary: Object.fromEntries(
+      VERDICTS.map((each) => [each, objects.filter(({ verdict }) => verdict === each).length]),
+    ),
+    helmValues: report.helmValues,
+    optInValues: report.optInValues,
+    notes: [...report.notes, ...gateways.notes()],
+  };
+}
+
 /** The libraries and settings of the Helm values that `checkMigration` suggests. */
 export async function suggestSettings(input: Input, rules: Rules, options: Options): Promise<Settings> {
-  return settingsOf((await checkMigration(input, rules, options)).helmValues);
+  return settingsOf((await checkIngresses(input, rules, options)).helmValues);
 }

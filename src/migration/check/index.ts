@@ -6,3 +6,4 @@ export { formatComparison, formatHelmValues, formatReport } from "./format.ts";
 export { foreignPattern, fromCluster, fromFiles, loadRules } from "./input.ts";
 export { parseAddress } from "./replay.ts";
 export { readSettings } from "./values.ts";
+export { withGatewayApi } from "./gateway/cluster.ts";

@@ -30,15 +30,29 @@ export function foreignPattern({ spec }: Rules): RegExp {
   return new RegExp((spec as Spec).templatingSettings.extraContext.migration.foreignPattern);
 }
 
+/** Matches the names of annotations that look like a protection. */
+export function protectivePattern({ spec }: Rules): RegExp {
+  type Spec = { templatingSettings: { extraContext: { migration: { foreignSecurityPattern: string } } } };
+  const { foreignSecurityPattern } = (spec as Spec).templatingSettings.extraContext.migration;
+  return new RegExp(`auth|list|source-range|${foreignSecurityPattern}`);
+}
+
 export const classOf = ({ spec, metadata }: KubeObject): string =>
   (spec as { ingressClassName?: string } | undefined)?.ingressClassName ??
   metadata.annotations?.["kubernetes.io/ingress.class"] ??
   "";
 
 /** The error for a selection without Ingresses. It lists the classes that the input has, and what was skipped. */
-export function nothingFound({ objects, notes }: Pick<Input, "objects" | "notes">): UsageError {
+export function nothingFound({
+  objects,
+  notes,
+  others = [],
+}: Pick<Input, "objects" | "notes"> & Partial<Input>): UsageError {
   const ingresses = objects.filter(({ object }) => object.kind === "Ingress");
-  const classes = [...new Set(ingresses.map(({ object }) => classOf(object)))].sort();
+  const gatewayClasses = others.flatMap(
+    ({ object }) => (object["spec"] as { gatewayClassName?: string } | undefined)?.gatewayClassName ?? [],
+  );
+  const classes = [...new Set([...ingresses.map(({ object }) => classOf(object)), ...gatewayClasses])].sort();
   const hint =
     classes.length === 0 ? "Check -f and --namespace." : `Check --class. The input has ${JSON.stringify(classes)}.`;
   return new UsageError("no Ingress found", [hint, ...notes].join("\n  "));
@@ -76,6 +90,8 @@ export function fromFiles(files: LoadedFiles, { subject, references }: Rules, na
   return {
     ...files,
     objects,
+    others: files.objects.filter(({ object }) => !known.some(({ kind }) => kind === object.kind)),
+    unreadable: [],
     knows: (kind, scope, name) => scope !== undefined && ids.has(`${kind} ${scope}/${name}`),
   };
 }
@@ -102,6 +118,8 @@ export async function fromCluster(
   }
   return {
     objects,
+    others: [],
+    unreadable: [],
     problems: [],
     notes,
     knows: (kind, scope) => listed.has(kind) && (namespace === undefined || scope === namespace),

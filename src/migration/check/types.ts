@@ -1,4 +1,4 @@
-import type { LoadedFiles } from "../../config/index.ts";
+import type { LoadedFiles, LoadedObject } from "../../config/index.ts";
 
 export interface Resource {
   readonly apiVersion: string;
@@ -28,6 +28,10 @@ export interface Rules {
 }
 
 export interface Input extends LoadedFiles {
+  /** Objects of other kinds than those of `Rules`, such as Gateways, routes and policies. */
+  readonly others: readonly LoadedObject[];
+  /** The kinds of policies that could not be listed. */
+  readonly unreadable: readonly string[];
   /** Whether the input proves that the object exists, or that it does not. */
   knows(kind: string, namespace: string | undefined, name: string): boolean;
 }

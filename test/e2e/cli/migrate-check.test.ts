@@ -6,6 +6,7 @@ import { test } from "uvu";
 import { parse } from "yaml";
 import { renderChart } from "../../cluster/chart/render.ts";
 import { missingRealPlane, startRealPlane } from "../../cluster/kube/real-plane.ts";
+import { gateway, listener, route, rule } from "../../libraries/gateway/objects.ts";
 import { ingress, service } from "../../libraries/harness/objects.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
@@ -19,6 +20,34 @@ const shop = ingress(
 );
 const manifest = JSON.stringify({ apiVersion: "v1", kind: "List", items: [shop, service("web")] });
 const folder = new Folder().write({ "shop.json": manifest, "empty.yaml": "{}" });
+
+const guarded = [
+  gateway("edge", [listener("http", "HTTP", 80)], { gatewayClassName: "eg" }),
+  route("shop", [rule("/", "web")]),
+  {
+    apiVersion: "gateway.envoyproxy.io/v1alpha1",
+    kind: "SecurityPolicy",
+    metadata: { name: "staff", namespace: "default" },
+    spec: { targetRefs: [{ group: "gateway.networking.k8s.io", kind: "HTTPRoute", name: "shop" }], basicAuth: {} },
+  },
+];
+
+function definitionOf({ apiVersion, kind }) {
+  const [group, name] = apiVersion.split("/");
+  const plural = `${kind.toLowerCase().replace(/cy$/, "cie")}s`;
+  const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+  return {
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: `${plural}.${group}`, annotations: { "api-approved.kubernetes.io": "unapproved" } },
+    spec: {
+      group,
+      scope: "Namespaced",
+      names: { kind, plural },
+      versions: [{ name, served: true, storage: true, schema }],
+    },
+  };
+}
 
 async function check(args, expectedCode, pattern, input = "") {
   const { code, out, err } = await folder.haptic(["migrate-check", ...args], input);
@@ -91,6 +120,18 @@ needing(test, missingRealPlane())(
       config.users[0].user = { token: plane.powerlessToken };
       folder.write({ reader: JSON.stringify(config) });
       await check(["--kubeconfig", "reader", "-n", "default"], 0, /nginx\): unverified.*Listing secrets is forbidden/s);
+
+      kubectl("create -f -", JSON.stringify({ apiVersion: "v1", kind: "List", items: guarded.map(definitionOf) }));
+      kubectl("wait --for=condition=Established crd --all");
+      kubectl("create -f -", JSON.stringify({ apiVersion: "v1", kind: "List", items: guarded }));
+      await check(["--kubeconfig", plane.kubeconfig, "--class", "eg"], 1, /EXPOSED +SecurityPolicy.basicAuth/);
+      kubectl("create role routes --verb=list --resource=gateways,httproutes");
+      kubectl("create rolebinding routes --role=routes --group=system:authenticated");
+      await check(
+        ["--kubeconfig", "reader", "-n", "default", "--class", "eg"],
+        1,
+        /EXPOSED +SecurityPolicy .*forbidden/s,
+      );
     } finally {
       await plane.close();
     }

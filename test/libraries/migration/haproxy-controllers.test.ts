@@ -112,6 +112,14 @@ test("the IngressClass alone selects the library and its defaults", async () => 
   }
 });
 
+test("the only workload of a controller is translated even if its flags do not name the class", async () => {
+  const unnamed = controller("haproxytech/kubernetes-ingress:3.1.0", "--configmap=edge/main");
+  for (const classes of [[], [ingressClass(TECH)]]) {
+    const report = await check([...cluster, secure, classes, unnamed, configMap("main", { "client-ca": "edge/ca" })]);
+    assert.deepEqual(verdicts(report, "main"), { "client-ca": "exposed" });
+  }
+});
+
 test("an internal Service stays internal, and a shared annotation prefix enables no second library", () => {
   for (const { helmValues } of [techReport, communityReport]) {
     assert.deepEqual(helmValues.haproxy.service, { annotations: INTERNAL, loadBalancerSourceRanges: ["10.0.0.0/8"] });
@@ -126,7 +134,6 @@ test("a protection in the ConfigMap or the flags is carried over or reported as 
   assert.deepEqual(Object.fromEntries(failing(techReport, "main")), {
     "client-ca": "exposed",
     "frontend-config-snippet": "exposed",
-    "ssl-passthrough": "lost",
     colour: "unverified",
   });
   assert.deepEqual(failing(communityReport, "main"), [["auth-tls-secret", "exposed"]]);

@@ -58,7 +58,8 @@ files:
               return false
             }
             if dialect != Nginx {
-              return len(classesOf[dialect] | filter(class => ServesClass(each, class))) > 0
+              isOnly := len(workloads | filter(other => other.dialect == dialect)) == 1
+              return isOnly or len(classesOf[dialect] | filter(class => ServesClass(each, class))) > 0
             }
             servesClassless := selected contains "" and each.flags["watch-ingress-without-class"] == "true"
             return not selected or selected contains tostring(each.flags["ingress-class"]) or servesClassless

@@ -37,7 +37,7 @@ templateSnippets:
         }
 
         // The library of the HAProxy controller that served a class, or "". The IngressClass decides, then the
-        // workloads, and then the annotations or the ConfigMap if they leave no doubt.
+        // workloads, and then the annotations or the installed controller if they leave no doubt.
         var HaproxyDialectOf = func(class string, workloads []map[string]any, ingresses []any) string {
           dialects, profiles := HaproxyDialects(), extraContext.migration.controllers
           if owner := ControllerOf(class); owner != "" {
@@ -57,8 +57,10 @@ templateSnippets:
             prefixes := toStringSlice(extraContext.migrationCoverage[dialect].detect.annotationPrefixes)
             return len(prefixes | filter(each => annotations contains `"` + each)) > 0
           })
-          if not candidates and (class == "" or class contains "haproxy" or len(resources.ingressClasses.List()) == 0) {
-            candidates = dialects | filter(each => len(LabeledConfigMaps(profiles[each])) > 0)
+          isOnlyClass := len(unique(ingresses | map(each => ClassOf(each)))) == 1 and not extraContext.migration.classes
+          if not candidates and (class == "" or class contains "haproxy" or isOnlyClass) {
+            candidates = dialects |
+              filter(dialect => len(LabeledConfigMaps(profiles[dialect])) + len(workloads | filter(each => each.dialect == dialect)) > 0)
           }
           if len(candidates) != 1 {
             return ""

@@ -17,6 +17,7 @@ templatingSettings:
             hard-stop-after: &stop {context: hardStopAfter, type: duration, as: duration}
             maxconn: &connections {context: maxconn, type: positive, as: number}
             tls-alpn: &alpn {accepts: ["h2,http/1.1"], note: HTTP/2 and HTTP/1.1 are always offered.}
+            forwarded-for: {route: forwardfor, accepts: ["true"], values: {"false": ignore}}
             http-connection-mode: {accepts: [http-keep-alive], note: Connections are kept alive.}
             client-strict-sni: {accepts: ["false"], security: true, note: Unknown names fail the handshake only without a default certificate.}
           protectiveKeys: '^((global|frontend)-config-snippet|cr-(global|defaults|frontend-(http|https|ssl)))$'

@@ -151,6 +151,10 @@ templateSnippets:
           if entry.reject and regex_search(text, entry.reject) or entry.expressions and regex_search(text, entry.expressions) {
             problem = "The value is not translated. Use literal text, or set it on each Ingress."
           }
+          if problem != "" and text == "false" {
+            set(key, nil, "", false)
+            continue
+          }
           if problem != "" {
             // Pods may trust a request header that the proxy used to overwrite.
             lose(key, problem, security or setting == "request-set-header")

@@ -1,0 +1,142 @@
+/** Finds the policies of other implementations and what they attach to. HAPTIC serves their targets without them. */
+import { selects, type Selector } from "../../../diagnosis/findings/index.ts";
+import type { KubeObject } from "../../../stores/index.ts";
+import type { Finding } from "../types.ts";
+import { adviceFor, type Catalog, type Feature, featuresOf } from "./catalog.ts";
+import {
+  backendsOf,
+  dig,
+  type Fields,
+  GATEWAY_GROUP,
+  groupOf,
+  idOf,
+  itemsAt,
+  type ObjectIndex,
+  POLICY_TYPE,
+  type Reference,
+  referenceOf,
+  rulesOf,
+  targetsOf,
+  textAt,
+  typeOf,
+} from "./objects.ts";
+
+const GATEWAY = `${GATEWAY_GROUP}/Gateway`;
+const MESH_NAMESPACE = "istio-system";
+
+export interface Attachment {
+  readonly policy: KubeObject;
+  readonly target: Reference;
+}
+
+const referenceTo = (object: KubeObject, sectionName = ""): Reference => ({
+  type: typeOf(object),
+  kind: object.kind,
+  namespace: object.metadata.namespace ?? "",
+  name: object.metadata.name,
+  sectionName,
+});
+
+function matches(selector: Fields, { metadata }: KubeObject): boolean {
+  const satisfies = (expression: Fields): boolean => {
+    const value = metadata.labels?.[textAt(expression, "key")];
+    const operator = textAt(expression, "operator");
+    const holds = operator.endsWith("In") ? [expression["values"]].flat().includes(value) : value !== undefined;
+    return holds !== operator.includes("Not");
+  };
+  return (
+    selects((selector["matchLabels"] ?? {}) as Selector, { metadata }) &&
+    itemsAt(selector, "matchExpressions").every(satisfies)
+  );
+}
+
+function selectedObjects(policy: KubeObject, index: ObjectIndex): Reference[] {
+  return itemsAt(policy, "spec", "targetSelectors").flatMap((selector) =>
+    index
+      .ofType(referenceOf(selector, policy, `${GATEWAY_GROUP}/`).type)
+      .filter(({ metadata }) => metadata.namespace === policy.metadata.namespace || "namespaces" in selector)
+      .filter((each) => matches(selector, each))
+      .map((each) => referenceTo(each, textAt(selector, "sectionName"))),
+  );
+}
+
+/** The Gateways whose pods an Istio policy covers. A Gateway of HAPTIC's class may have been Istio's. */
+function selectedGateways(policy: KubeObject, index: ObjectIndex, { gatewayLabels }: Catalog): Reference[] {
+  const [selector = {}] = [
+    ...itemsAt(policy, "spec", "selector", "matchLabels"),
+    ...itemsAt(policy, "spec", "workloadSelector", "labels"),
+  ];
+  const isCovered = (gateway: KubeObject): boolean => {
+    const { name, namespace, labels: own } = gateway.metadata;
+    if (!/istio|haptic/.test(index.implementationOf(gateway))) return false;
+    if (![namespace, MESH_NAMESPACE].includes(policy.metadata.namespace)) return false;
+    // A Gateway with an address may run on pods that were deployed by hand, whose labels it does not have.
+    if (dig(gateway, "spec", "addresses") !== undefined && /gateway/.test(JSON.stringify(Object.values(selector))))
+      return true;
+    const labels = {
+      ...own,
+      ...(itemsAt(gateway, "spec", "infrastructure", "labels")[0] as Selector | undefined),
+      ...Object.fromEntries(gatewayLabels.map((label) => [label, name])),
+    };
+    return selects(selector as Selector, { metadata: { name, labels } });
+  };
+  return index
+    .ofType(GATEWAY)
+    .filter(isCovered)
+    .map((each) => referenceTo(each));
+}
+
+/** The Services that a DestinationRule's host names. */
+function servicesOfHost(policy: KubeObject, index: ObjectIndex): Reference[] {
+  const host = textAt(policy, "spec", "host");
+  const pattern = host.includes(".") || host === "*" ? host : `${host}.${policy.metadata.namespace}.svc.cluster.local`;
+  const isNamed = ({ namespace, name }: Reference): boolean => {
+    const full = `${name}.${namespace}.svc.cluster.local`;
+    return pattern.startsWith("*") ? full.endsWith(pattern.slice(1)) : `${full}.`.startsWith(`${pattern}.`);
+  };
+  return index.all.flatMap(backendsOf).filter(isNamed);
+}
+
+export function findAttachments(index: ObjectIndex, catalog: Catalog): Attachment[] {
+  return index.all
+    .filter((object) => groupOf(object) !== GATEWAY_GROUP && typeOf(object) !== POLICY_TYPE)
+    .flatMap((policy) => {
+      const targets = [...targetsOf(policy), ...selectedObjects(policy, index)];
+      if (targets.length === 0 && catalog.kinds[typeOf(policy)]?.selectsPods)
+        targets.push(...selectedGateways(policy, index, catalog));
+      if (typeOf(policy) === "networking.istio.io/DestinationRule") targets.push(...servicesOfHost(policy, index));
+      return targets.map((target) => ({ policy, target }));
+    });
+}
+
+/** Names what already gives the target the equivalent of a feature. */
+function findReplacement(feature: Feature, target: Reference, index: ObjectIndex): string | undefined {
+  const hasField = (policy: KubeObject | undefined): boolean =>
+    feature.policy !== undefined && dig(policy, "spec", ...feature.policy.split(".")) !== undefined;
+  const object = index.find(target);
+  if (object === undefined) return undefined;
+  const covers = (other: Reference): boolean =>
+    index.find(other) === object && ["", target.sectionName].includes(other.sectionName);
+  const attached = index.ofType(POLICY_TYPE).find((policy) => hasField(policy) && targetsOf(policy).some(covers));
+  if (attached !== undefined) return idOf(attached);
+  const replaces = (filter: Fields): boolean =>
+    (feature.filter !== undefined && filter["type"] === feature.filter) ||
+    itemsAt(filter, "extensionRef")
+      .map((each) => referenceOf(each, object, "/"))
+      .some((each) => each.type === POLICY_TYPE && hasField(index.find(each)));
+  const rules = rulesOf(object).filter((rule) => ["", rule["name"]].includes(target.sectionName));
+  const isFiltered = rules.length > 0 && rules.every((rule) => itemsAt(rule, "filters").some(replaces));
+  return isFiltered ? "A filter of each rule" : undefined;
+}
+
+export function policyFindings({ policy, target }: Attachment, index: ObjectIndex, catalog: Catalog): Finding[] {
+  const section = target.sectionName && ` (${target.sectionName})`;
+  return featuresOf(policy, catalog).map((feature): Finding => {
+    const base = { object: idOf(policy), key: feature.key, security: feature.security ?? false };
+    const replacement = findReplacement(feature, target, index);
+    if (replacement !== undefined)
+      return { ...base, status: "unverified", message: `${replacement} has the equivalent. Compare their settings.` };
+    const message = `HAPTIC ignores this policy of ${target.kind} ${target.name}${section}. ${adviceFor(feature)}`;
+    return { ...base, status: "lost", message, ...(base.security && { impact: "exposed" }) };
+  });
+}

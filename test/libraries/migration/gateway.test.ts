@@ -1,0 +1,157 @@
+// runner: tier ci
+/** migrate-check names what Gateways and routes of other implementations would lose. */
+import assert from "node:assert/strict";
+import { test } from "uvu";
+import { formatReport } from "../../../src/migration/check/format.ts";
+import { backendRef, certificates, filter, gateway, listener, resource, route, rule } from "../gateway/objects.ts";
+import { service } from "../harness/objects.ts";
+import { check } from "./controller.ts";
+
+const GROUP = "gateway.networking.k8s.io";
+const http = [listener("http", "HTTP", 80)];
+const foreign = (type: string, id: string, spec: object) => {
+  const [group, kind] = type.split("/");
+  return { ...resource(kind!, id, spec), apiVersion: `${group}/v1alpha1` };
+};
+const envoy = (kind: string, id: string, spec: object) => foreign(`gateway.envoyproxy.io/${kind}`, id, spec);
+const target = (kind: string, name: string, more = {}) => ({ targetRefs: [{ group: GROUP, kind, name, ...more }] });
+const plain = (name: string, spec = {}, first = {}) =>
+  route(name, [rule("/", "web", first)], { hostnames: [`${name.replace("/", "-")}.test`], ...spec });
+const on = (name: string, sectionName?: string) => ({ parentRefs: [{ name, sectionName }] });
+const extension = (group: string, kind: string, name: string) => ({
+  filters: [filter("ExtensionRef", { group, kind, name })],
+});
+const withMetadata = (object, metadata: object) => ({ ...object, metadata: { ...object.metadata, ...metadata } });
+const parameters = (name: string) => ({
+  gatewayClassName: "eg",
+  infrastructure: { parametersRef: { group: "gateway.envoyproxy.io", kind: "EnvoyProxy", name } },
+});
+const basicAuth = { basicAuth: { users: { name: "s3cret" } } };
+
+const input = [
+  service("web"),
+  service("mtls"),
+  gateway("edge", http, { gatewayClassName: "eg" }),
+  { ...plain("open"), apiVersion: `${GROUP}/v1beta1` },
+  plain("staff"),
+  envoy("SecurityPolicy", "staff", { ...target("HTTPRoute", "staff"), ...basicAuth, cors: {} }),
+  envoy("SecurityPolicy", "other/elsewhere", { ...target("HTTPRoute", "open"), ...basicAuth }),
+  withMetadata(plain("labeled"), { labels: { tier: "admin" } }),
+  envoy("SecurityPolicy", "by-label", {
+    targetSelectors: [{ kind: "HTTPRoute", matchLabels: { tier: "admin" } }],
+    oidc: {},
+  }),
+  plain("tuned"),
+  envoy("BackendTrafficPolicy", "tuned", { ...target("HTTPRoute", "tuned"), retry: {}, tcpKeepalive: {} }),
+  plain("unknown"),
+  foreign("example.com/MagicPolicy", "magic", { targetRef: { group: GROUP, kind: "HTTPRoute", name: "unknown" } }),
+  plain("replaced"),
+  foreign("gateway.kgateway.dev/TrafficPolicy", "old", {
+    ...target("HTTPRoute", "replaced"),
+    rateLimit: {},
+    newField: {},
+  }),
+  foreign("haproxy-haptic.org/HAProxyRoutePolicy", "new", {
+    ...target("HTTPRoute", "replaced"),
+    rateLimit: { requests: 5 },
+  }),
+  plain("filtered", {}, extension("traefik.io", "Middleware", "office")),
+  foreign("traefik.io/Middleware", "office", { ipAllowList: {} }),
+  route("outside", [{ backendRefs: [backendRef("api", { group: "gateway.envoyproxy.io", kind: "Backend" })] }]),
+  route("lookahead", [rule({ path: { type: "RegularExpression", value: "/(?!admin).*" } }, "web")]),
+  route("secured", [rule("/secured", "mtls")]),
+  foreign("networking.istio.io/DestinationRule", "mtls", { host: "mtls", trafficPolicy: { tls: {} } }),
+  withMetadata(plain("kong"), { annotations: { "konghq.com/plugins": "key-auth" } }),
+  plain("parentless", on("absent")),
+  plain("in-mesh", { parentRefs: [{ group: "", kind: "Service", name: "web" }] }),
+
+  gateway("moved", [...http, listener("inner", "HTTP", 81)]),
+  envoy("SecurityPolicy", "inner", { ...target("Gateway", "moved", { sectionName: "inner" }), jwt: {} }),
+  plain("inner", on("moved", "inner")),
+  plain("outer", on("moved", "http")),
+
+  gateway(
+    "mesh",
+    [
+      listener("https", "HTTPS", 443, {
+        tls: { ...certificates("absent"), options: { "gateway.istio.io/tls-terminate-mode": "MUTUAL" } },
+      }),
+    ],
+    { gatewayClassName: "istio" },
+  ),
+  foreign("security.istio.io/AuthorizationPolicy", "deny", {
+    selector: { matchLabels: { [`${GROUP}/gateway-name`]: "mesh" } },
+  }),
+  foreign("security.istio.io/RequestAuthentication", "app", { selector: { matchLabels: { app: "web" } } }),
+  foreign("networking.istio.io/Gateway", "classic", { servers: [] }),
+
+  gateway("traefik", [listener("web", "HTTP", 8000)], { gatewayClassName: "traefik" }),
+  service(
+    "proxy",
+    { type: "LoadBalancer", loadBalancerSourceRanges: ["10.0.0.0/8"] },
+    { labels: { "app.kubernetes.io/name": "traefik" } },
+  ),
+  gateway("private", http, parameters("private")),
+  envoy("EnvoyProxy", "private", { provider: { kubernetes: { envoyService: { type: "ClusterIP" } } } }),
+  gateway("scaled", http, parameters("scaled")),
+  envoy("EnvoyProxy", "scaled", { provider: { kubernetes: { envoyDeployment: { replicas: 3 } } } }),
+  gateway("classed", http, { gatewayClassName: "custom" }),
+  resource("GatewayClass", "custom", {
+    controllerName: "gateway.envoyproxy.io/gatewayclass-controller",
+    parametersRef: { group: "gateway.envoyproxy.io", kind: "EnvoyProxy", name: "absent", namespace: "default" },
+  }),
+];
+const report = await check(input);
+
+const expected = {
+  "Gateway default/edge": {},
+  "HTTPRoute default/open": {},
+  "HTTPRoute default/staff": { "SecurityPolicy.basicAuth": "exposed", "SecurityPolicy.cors": "lost" },
+  "HTTPRoute other/open": { "SecurityPolicy.basicAuth": "exposed" },
+  "HTTPRoute default/labeled": { "SecurityPolicy.oidc": "exposed" },
+  "HTTPRoute default/tuned": { "BackendTrafficPolicy.retry": "lost", "BackendTrafficPolicy.tcpKeepalive": "lost" },
+  "HTTPRoute default/unknown": { MagicPolicy: "exposed" },
+  "HTTPRoute default/replaced": { "TrafficPolicy.rateLimit": "unverified", "TrafficPolicy.newField": "exposed" },
+  "HTTPRoute default/filtered": { "Middleware.ipAllowList": "blocked" },
+  "HTTPRoute default/outside": { Backend: "blocked" },
+  "HTTPRoute default/lookahead": { UnsupportedValue: "blocked" },
+  "HTTPRoute default/secured": { "DestinationRule.tls": "exposed" },
+  "HTTPRoute default/kong": { "konghq.com/plugins": "exposed" },
+  "HTTPRoute default/parentless": { parentRefs: "unverified" },
+  "Gateway default/moved": { "SecurityPolicy.jwt": "exposed" },
+  "HTTPRoute default/inner": { "SecurityPolicy.jwt": "exposed" },
+  "HTTPRoute default/outer": {},
+  "Gateway default/mesh": { AuthorizationPolicy: "exposed", "gateway.istio.io/tls-terminate-mode": "blocked" },
+  "Gateway default/traefik": { "listeners.web.port": "blocked", "Service.loadBalancerSourceRanges": "exposed" },
+  "Gateway default/private": { EnvoyProxy: "exposed" },
+  "Gateway default/scaled": { EnvoyProxy: "blocked" },
+  "Gateway default/classed": { EnvoyProxy: "exposed" },
+};
+const idOf = ({ kind, namespace, name }): string => `${kind} ${namespace}/${name}`;
+
+for (const [id, findings] of Object.entries(expected))
+  test(`the findings of ${id} are ${JSON.stringify(findings)}`, () => {
+    const found = report.objects.find((each) => idOf(each) === id)!.findings;
+    // The certificate of one Gateway is not in the input.
+    const relevant = found.filter(({ key }) => !/Certificate/.test(key));
+    assert.deepEqual(Object.fromEntries(relevant.map(({ key, impact, status }) => [key, impact ?? status])), findings);
+  });
+
+test("objects of a mesh are not checked, and the report names the policy and its replacement but no values", () => {
+  assert.deepEqual(report.objects.map(idOf).sort(), Object.keys(expected).sort());
+  const text = formatReport(report);
+  assert.match(text, /EXPOSED +SecurityPolicy.basicAuth on SecurityPolicy default\/staff\n.*authentication\.basic/);
+  assert.doesNotMatch(text, /s3cret/);
+});
+
+test("--class selects Gateways with their routes, and --accept waives a finding", async () => {
+  const { objects } = await check(input, { classes: ["haptic"], accept: ["SecurityPolicy.jwt"] });
+  assert.deepEqual(Object.fromEntries(objects.map(({ name, verdict }) => [name, verdict])), {
+    moved: "different",
+    inner: "different",
+    outer: "same",
+  });
+  await assert.rejects(check(input, { classes: ["absent"] }), { hint: /"eg","haptic","istio"/ });
+});
+
+test.run();
