@@ -7,7 +7,7 @@ import { compile } from "../../input/compile.ts";
 import { type Loaded, loadObjects } from "../../input/loading.ts";
 import { loadStores } from "../../input/resources.ts";
 import { InputError } from "../../input/input-error.ts";
-import { ofFile, ofTemplate } from "../../input/problems.ts";
+import { assertValid, ofFile, ofTemplate } from "../../input/problems.ts";
 import { applyEvents, applyLibraries, describeObject, renderFailure, VERDICTS, worstVerdict } from "./findings.ts";
 import { renderedObjects, renderFindings } from "./gateway/rendering.ts";
 import { GatewayCheck } from "./gateway/subjects.ts";
@@ -206,6 +206,7 @@ async function checkGateways(
 }
 
 export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {
+  assertValid(input.problems);
   const { classes = [], namespace = "default" } = options;
   const gateways = new GatewayCheck(input, rules, classes, namespace);
   const hasIngresses = input.objects.some(
