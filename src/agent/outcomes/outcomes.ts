@@ -2,7 +2,6 @@
  * Reports what the requests to each backend got, when the controller asks. The counts are differences between readings
  * of HAProxy's own counters, so no request is looked at.
  */
-import { randomUUID } from "node:crypto";
 import {
   type BackendStats,
   readBackendStats,
@@ -14,12 +13,12 @@ import type { Outcome, OutcomeReport } from "../api.ts";
 import { type Mark, takeMarks } from "./marks.ts";
 
 /** Reading all backends costs time in proportion to their number, so large configurations are read less often. */
-const SCAN_INTERVAL_MS_PER_BACKEND = 6;
+const SCAN_INTERVAL_MS_PER_BACKEND = 12;
 /**
  * HAProxy walks all backends to read one. Between scans, a request may cause this many steps, and the other backends
  * wait for their turn or for the scan.
  */
-const MAX_STEPS = 30_000;
+const MAX_STEPS = 20_000;
 /** How long a backend is read between scans after a failure, so that its repair shows soon. */
 const FOLLOW_MS = 300_000;
 /** How long readings are kept for a new leader. Counts that may be older than this are not reported. */
@@ -63,7 +62,7 @@ function subtract(now: BackendStats, known: BackendStats | undefined): Outcome {
 export class Outcomes {
   readonly #deps: OutcomesDeps;
   /** Tells this process's cursors from those of an earlier one. */
-  readonly #epoch = randomUUID();
+  readonly #epoch: string;
   #sequence = 0;
   #readings: Reading[] = [];
   #counters = new Map<string, BackendStats>();
@@ -81,6 +80,7 @@ export class Outcomes {
 
   constructor(deps: OutcomesDeps) {
     this.#deps = deps;
+    this.#epoch = String(deps.wallClock());
   }
 
   /** The readings after an earlier report's cursor, or else all that are kept. Rejects while HAProxy does not respond. */

@@ -157,10 +157,10 @@ test("one client's bad requests do not mark a working route as failing", async (
 
 test("doctor lists every failing route of the live page, and a fixed response is named as one", async () => {
   const { rows } = await readView("leader", "routes", { health: "failing" });
-  const listed = doctor.map(({ object, code, message }) => `${object} ${code} ${message}`);
+  const listed = new Set(doctor.map(({ object, code, message }) => `${object} ${code} ${message}`));
   const expected = rows.map(({ findings: [{ object, code, cause }] }) => `${object} ${code} ${cause}`);
   assert.equal(
-    expected.filter((line) => !listed.includes(line)),
+    expected.filter((line) => !listed.has(line)),
     [],
   );
   assert.match(expected.join("\n"), "Service empty/web NoEndpoints");

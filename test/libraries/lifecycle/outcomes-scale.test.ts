@@ -11,7 +11,7 @@ import { connectWorker } from "../../../src/haproxy/index.ts";
 import { podSuite } from "./pod.ts";
 import { startApps } from "./services.ts";
 
-const [BACKENDS, FAILING, MINUTES, POLL_MS] = [10_000, 100, 3, 5_000];
+const [BACKENDS, FAILING, MINUTES, POLL_MS] = [10_000, 100, 4, 5_000];
 const [[good], [bad]] = [await startApps("good", 1), await startApps("bad", 1)];
 bad.status = 500;
 const serverOf = ({ address, port }): string =>
