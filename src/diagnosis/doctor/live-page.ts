@@ -18,7 +18,12 @@ export async function findLivePage(release: Release): Promise<LivePage> {
     throw new UsageError(`namespace ${namespace} has no such release`, "Select its namespace with --namespace.");
   const merged = assemble(config, await release.libraries());
   const { spec } = merged.state === "hold" ? config : merged;
-  const deployment = await release.controller();
+  const deployment = await release.findController();
+  if (deployment === undefined)
+    throw new UsageError(
+      `no Deployment in namespace ${namespace} runs the configuration ${config.metadata.name}`,
+      "With haptic dev, open the address that it prints. Otherwise forward the controller's --debug-port yourself.",
+    );
   const [lease, pods] = await Promise.all([
     readLease(kube, { namespace, name: leaseNameOf(spec) }, signal),
     release.pods(deployment.spec.selector.matchLabels),

@@ -108,16 +108,20 @@ export class Release {
   });
 
   /** The Deployment that runs this configuration. It is found by its flags, so it need not come from the chart. */
-  readonly controller = once(async () => {
+  readonly findController = once(async () => {
     const { name } = (await this.config()).metadata;
-    const deployment = (await this.list<Deployment>(this.target("apps/v1", "deployments"))).find(
+    return (await this.list<Deployment>(this.target("apps/v1", "deployments"))).find(
       ({ spec: { template } }) =>
         findContainer(template.spec, "run") !== undefined &&
         (controllerFlag(template.spec, "--crd-name", "CRD_NAME") ?? "haproxy-config") === name,
     );
-    if (deployment === undefined) throw new Error(`no Deployment runs \`haptic run --crd-name=${name}\``);
-    return deployment;
   });
+
+  async controller(): Promise<Deployment> {
+    const deployment = await this.findController();
+    if (deployment !== undefined) return deployment;
+    throw new Error(`no Deployment runs \`haptic run --crd-name=${(await this.config()).metadata.name}\``);
+  }
 
   readonly controllerPods = once(async () => this.pods((await this.controller()).spec.selector.matchLabels));
 
