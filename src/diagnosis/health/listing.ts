@@ -33,6 +33,9 @@ export interface Page<T> {
 /** Rows without a value come last in both directions. */
 type SortKey<T> = (row: T) => string | number | undefined;
 
+/** Whether a row is about a URL, although its text does not contain it. */
+type UrlTest<T> = (row: T, url: URL) => boolean;
+
 const PAGE_SIZE = 50;
 const MAX_WORDS = 8;
 const RANKS: Record<Health, number> = { failing: 0, warning: 1, unknown: 2, healthy: 3, idle: 4 };
@@ -48,14 +51,27 @@ export function toEntry<T extends Assessed>(row: T, words: readonly string[], ob
   return { row, objects, text: [...words, ...findings].join("\n").toLowerCase() };
 }
 
+/** A word with a scheme is a URL, of which only the host and path count. */
+function parseWord(word: string): { readonly text: string; readonly url?: URL } {
+  const url = /^https?:\/\//i.test(word) ? URL.parse(word) : null;
+  if (url === null) return { text: word.toLowerCase().replace(/^https?:\/\//, "") };
+  return { text: (url.hostname + url.pathname.replace(/^\/$/, "")).toLowerCase(), url };
+}
+
 export class Listing<T extends Assessed> {
   readonly counts: Counts = { failing: 0, warning: 0, healthy: 0 };
   readonly #entries: readonly Entry<T>[];
   readonly #keys: Readonly<Record<string, SortKey<T>>>;
+  readonly #fitsUrl: UrlTest<T>;
   readonly #sorted = new Map<string, Promise<readonly Entry<T>[]>>();
 
   /** The entries' order is the default one, and breaks ties in the others. */
-  constructor(entries: readonly Entry<T>[], keys: Readonly<Record<string, SortKey<T>>>) {
+  constructor(
+    entries: readonly Entry<T>[],
+    keys: Readonly<Record<string, SortKey<T>>>,
+    fitsUrl: UrlTest<T> = () => false,
+  ) {
+    this.#fitsUrl = fitsUrl;
     this.#entries = entries;
     this.#keys = { health: ({ health }) => health && RANKS[health], ...keys };
     for (const { row } of entries)
@@ -65,16 +81,15 @@ export class Listing<T extends Assessed> {
   /** One page of the rows that match. An offset beyond the end gives the last page. */
   async page(query: TableQuery): Promise<Page<T>> {
     const { search, onlyProblems, health, object, offset: wanted } = query;
-    // Strip the scheme, so that a pasted URL finds its routes.
-    const words = (search.toLowerCase().match(/\S+/g) ?? [])
-      .slice(0, MAX_WORDS)
-      .map((word) => word.replace(/^https?:\/\//, ""));
+    const words = (search.match(/\S+/g) ?? []).slice(0, MAX_WORDS);
+    const tests = await Promise.all(words.map((word) => this.#testFor(word)));
     const found: T[] = [];
-    await forEachSliced(await this.#inOrder(query), ({ row, text, objects }) => {
+    await forEachSliced(await this.#inOrder(query), (entry) => {
+      const { row, objects } = entry;
       if (onlyProblems && row.health !== undefined && WITHOUT_PROBLEM.includes(row.health)) return;
       if (health !== undefined && row.health !== health) return;
       if (object !== undefined && !objects.includes(object)) return;
-      if (words.every((word) => text.includes(word))) found.push(row);
+      if (tests.every((test) => test(entry))) found.push(row);
     });
     const offset = wanted < found.length ? wanted : Math.max(0, Math.ceil(found.length / PAGE_SIZE) - 1) * PAGE_SIZE;
     return {
@@ -86,6 +101,16 @@ export class Listing<T extends Assessed> {
       pageSize: PAGE_SIZE,
       rows: found.slice(offset, offset + PAGE_SIZE),
     };
+  }
+
+  /** A URL that no row names finds the rows that cover it. */
+  async #testFor(word: string): Promise<(entry: Entry<T>) => boolean> {
+    const { text, url } = parseWord(word);
+    const hasText = (entry: Entry<T>): boolean => entry.text.includes(text);
+    if (url === undefined) return hasText;
+    let isNamed = false;
+    await forEachSliced(this.#entries, (entry) => void (isNamed ||= hasText(entry)));
+    return isNamed ? hasText : ({ row }) => this.#fitsUrl(row, url);
   }
 
   async #inOrder({ sort, isDescending }: TableQuery): Promise<readonly Entry<T>[]> {

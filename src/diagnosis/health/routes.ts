@@ -78,6 +78,14 @@ function describe(row: RouteRow): Entry<RouteRow> {
   return toEntry(row, [host + path, ...hosts, ...conditions, object, ...policies, ...names], objects);
 }
 
+/** Whether the route's host and path cover the URL. Another rule may still win, and patterns are not evaluated. */
+function fitsUrl({ host, path, match }: Row, { hostname, pathname }: URL): boolean {
+  const hasHost = host === "" || host === hostname || (host.startsWith("*.") && hostname.endsWith(host.slice(1)));
+  if (!hasHost) return false;
+  if (match === "exact") return pathname === path;
+  return match === "prefix" && `${pathname}/`.startsWith(path.endsWith("/") ? path : `${path}/`);
+}
+
 const SORT_KEYS = {
   host: ({ host, hosts }) => host || hosts?.[0],
   object: ({ object }) => object || undefined,
@@ -109,5 +117,5 @@ export async function assessRoutes({ rows }: RouteTable, render: DeployedRender)
     byId.set(id, route);
     entries.push(describe(route));
   });
-  return { listing: new Listing(entries, SORT_KEYS), byId };
+  return { listing: new Listing(entries, SORT_KEYS, fitsUrl), byId };
 }

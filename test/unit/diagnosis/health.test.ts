@@ -3,6 +3,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { mergeRepeats } from "../../../src/diagnosis/findings/index.ts";
 import { Listing, toEntry } from "../../../src/diagnosis/health/listing.ts";
+import { assessRoutes } from "../../../src/diagnosis/health/routes.ts";
 import { parseViewQuery } from "../../../src/observe/live/view-query.ts";
 
 const listingOf = (objects: (string | undefined)[]) =>
@@ -32,6 +33,29 @@ test("sorting and searching a dashboard table of 10,000 rows does not block the 
   clock.mock.restore();
   assert.equal([page.matches, page.offset, page.rows.length], [111, 100, 11]);
   assert.ok(turns > 400, `${turns} turns`);
+});
+
+test("searching for a URL finds the routes that cover it, whatever its port and query", async () => {
+  const rest = { conditions: [], object: "Ingress shop/web", policies: [], steps: [], backends: [], warnings: [] };
+  const rows = [
+    ["shop.test", "/", "prefix"],
+    ["shop.test", "/api", "prefix"],
+    ["shop.test", "/Login", "exact"],
+    ["*.apps.test", "/", "prefix"],
+    ["", "/status", "prefix"],
+  ].map(([host, path, match]) => ({ ...rest, host, path, match }));
+  const { listing } = await assessRoutes({ rows }, {});
+  const find = async (search: string) =>
+    (await listing.page(query(`search=${encodeURIComponent(search)}`))).rows.map(({ host, path }) => host + path);
+  assert.equal(await find("https://SHOP.test:8443/api/v1?page=2#top"), ["shop.test/", "shop.test/api"]);
+  assert.equal(await find("http://shop.test/apis"), ["shop.test/"]);
+  assert.equal(await find("http://shop.test/Login?next=/"), ["shop.test/Login"]);
+  assert.equal(await find("http://shop.test/Login/help"), ["shop.test/"]);
+  assert.equal(await find("http://a.apps.test/status"), ["*.apps.test/", "/status"]);
+  assert.equal(await find("http://other.test/"), []);
+  assert.equal(await find("http://shop.test/api/v1 absent"), []);
+  assert.equal(await find("http://["), []);
+  assert.equal(await find("shop.test/api"), ["shop.test/api"]);
 });
 
 test("merging an object's warnings drops a generic warning such as ListenersNotValid if a more specific warning is present", () => {
