@@ -201,7 +201,7 @@ async function checkGateways(
   const { result, failures } = await render(loaded, rules, input, kinds);
   const disabled = libraries.includes("gateway") ? undefined : "The values do not enable the library gateway.";
   return check
-    .subjects(renderFindings(result, rules))
+    .subjects(renderFindings(result, rules, input))
     .map((subject) => conclude(subject, failures.get(describeObject(subject)) ?? disabled, options));
 }
 

@@ -30,7 +30,10 @@ export function formatHelmValues({ objects, helmValues, notes }: Report): string
     .filter((subject) => subject.class === undefined)
     .flatMap(({ findings }) => findings)
     .filter(({ status }) => status === "lost" || status === "unverified")
-    .map(({ object, key, message }) => `${object}, ${key}: ${message}`);
+    .map(
+      ({ object, key, message, impact, accepted }) =>
+        `${impact && !accepted ? `${impact.toUpperCase()} ` : ""}${object}, ${key}: ${message}`,
+    );
   return joinLines([...notes, ...omitted].map((line) => `# ${line}`)) + formatYaml(helmValues);
 }
 

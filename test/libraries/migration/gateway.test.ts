@@ -144,6 +144,13 @@ test("objects of a mesh are not checked, and the report names the policy and its
   assert.doesNotMatch(text, /s3cret/);
 });
 
+test("a Service or a policy's target that the files lack is reported as not in the input", async () => {
+  const orphan = envoy("SecurityPolicy", "old", { ...target("HTTPRoute", "gone"), ...basicAuth });
+  const text = formatReport(await check([gateway("edge", http, { gatewayClassName: "eg" }), plain("a"), orphan]));
+  assert.match(text, /Service "web" is not in the input/);
+  assert.match(text, /EXPOSED .*default\/old\n.*Its target is not in the input/);
+});
+
 test("--class selects Gateways with their routes, and --accept waives a finding", async () => {
   const { objects } = await check(input, { classes: ["haptic"], accept: ["SecurityPolicy.jwt"] });
   assert.deepEqual(Object.fromEntries(objects.map(({ name, verdict }) => [name, verdict])), {

@@ -250,7 +250,7 @@ plainTest(
     const context = internal.helmValues.controller.config.templatingSettings.extraContext;
     assert.deepEqual(context.routeDefaults, { "max-request-body-size": "1m" });
     assert.deepEqual([context.proxyProtocol.enabled, context.trustedProxies], [true, undefined]);
-    assert.match(formatHelmValues(internal), /^# ConfigMap nginx\/internal, http-snippet: /m);
+    assert.match(formatHelmValues(internal), /^# EXPOSED ConfigMap nginx\/internal, http-snippet: /m);
     assert.deepEqual(verdicts(await check(objects)), { controller: "exposed" });
   },
 );

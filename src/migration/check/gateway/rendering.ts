@@ -4,7 +4,7 @@ import type { RenderResult } from "../../../render/index.ts";
 import type { KubeObject } from "../../../stores/index.ts";
 import { describeObject, type Notice } from "../findings.ts";
 import { asLoaded } from "../input.ts";
-import type { Finding, Rules } from "../types.ts";
+import type { Finding, Input, Rules, Subject } from "../types.ts";
 import { isForeignFilter, isOwnParameters, lost } from "./fields.ts";
 import {
   dig,
@@ -78,18 +78,21 @@ function failedConditions(status: unknown): Notice[] {
 }
 
 /** By object. */
-export function renderFindings({ effects }: RenderResult, { events }: Rules): Map<string, Finding[]> {
+export function renderFindings({ effects }: RenderResult, { events }: Rules, input: Input): Map<string, Finding[]> {
   const findings: Finding[] = [];
-  const unverified = (object: string, { reason, message }: Notice): Finding => ({
-    ...lost(object, reason, message),
-    status: "unverified",
-  });
+  const unverified = (object: Pick<Subject, "kind" | "namespace" | "name">, { reason, message }: Notice): Finding => {
+    const missing = new RegExp(events.missingReference).exec(message)?.groups;
+    const isUnknown =
+      missing && !input.knows(missing["kind"]!, missing["namespace"] ?? object.namespace, missing["name"]!);
+    const text = isUnknown ? message.replace("does not exist", "is not in the input") : message;
+    return { ...lost(describeObject(object), reason, text), status: "unverified" };
+  };
   const incomplete = new Set<string>();
   for (const { object, ...notice } of effects.events.values()) {
     const id = describeObject(object);
     if (new RegExp(events.missingReference).test(notice.message) || notice.reason === "PolicyNotFound") {
       incomplete.add(id);
-      findings.push(unverified(id, notice));
+      findings.push(unverified(object, notice));
     } else if (new RegExp(events.blocked).test(notice.message))
       findings.push(lost(id, notice.reason, notice.message, "blocked"));
     else if (IGNORED_SETTINGS.has(notice.reason) && !notice.message.includes("tls.options"))
@@ -102,7 +105,7 @@ export function renderFindings({ effects }: RenderResult, { events }: Rules): Ma
     for (const notice of failedConditions(dig(variants, "enforced") ?? dig(variants, "rendered"))) {
       if (IMPLIED.test(notice.reason)) continue;
       const isRejected = REJECTIONS.has(notice.reason) && !incomplete.has(id);
-      findings.push(isRejected ? lost(id, notice.reason, notice.message, "blocked") : unverified(id, notice));
+      findings.push(isRejected ? lost(id, notice.reason, notice.message, "blocked") : unverified(object, notice));
     }
   }
   return Map.groupBy(findings, ({ object }) => object);

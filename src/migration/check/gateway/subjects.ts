@@ -136,7 +136,10 @@ export class GatewayCheck {
         namespace: attachment.target.namespace,
         name: attachment.target.name,
         class: "",
-        findings: policyFindings(attachment, this.index, this.#catalog),
+        findings: policyFindings(attachment, this.index, this.#catalog).map((finding) => ({
+          ...finding,
+          message: `${finding.message} Its target is not in the input.`,
+        })),
       }));
   }
 
