@@ -1,4 +1,6 @@
 /** `haptic convert`: turns Ingresses into Gateway API objects, and checks that both behave the same. */
+import { fstatSync, realpathSync } from "node:fs";
+import { relative, resolve } from "node:path";
 import { UsageError } from "../common/errors.ts";
 import {
   convert,
@@ -25,6 +27,31 @@ function parseGateway(flag: string, text: string): Partial<Reference> & Pick<Ref
     `${flag}: ${JSON.stringify(text)} is not a valid name`,
     "Use NAME or NAMESPACE/NAME, in lower case.",
   );
+}
+
+/** The file that standard output is redirected to, if the system tells. */
+function redirectedTo(): string | undefined {
+  try {
+    const path = fstatSync(1).isFile() ? realpathSync("/dev/stdout") : undefined;
+    return path?.startsWith("/dev/fd/") ? undefined : path;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The file that the steps name. It is none of the inputs, which may be the output of an earlier run. */
+function objectsFile(inputs: readonly string[], isYaml: boolean): string {
+  const isInput = (path: string): boolean => inputs.some((each) => resolve(each) === resolve(path));
+  const output = redirectedTo();
+  if (output !== undefined && isInput(output))
+    throw new UsageError(
+      `${relative(".", output)} is both an input and the output`,
+      "Write each run to a file of its own. If the shell has emptied this one, restore it first.",
+    );
+  if (output !== undefined && isYaml) return relative(".", output);
+  let name = "gateway.yaml";
+  for (let number = 2; isInput(name); number++) name = `gateway-${number}.yaml`;
+  return name;
 }
 
 export const command = defineCommand({
@@ -72,6 +99,7 @@ export const command = defineCommand({
     for (const name of ["kubeconfig", "context", "crd-name"] as const)
       if (file.length > 0 && flags[name] !== undefined) throw new UsageError(`pass either -f or --${name}`);
     if (flags.recursive && file.length === 0) throw new UsageError("-R needs -f");
+    const output = objectsFile(file, flags.output === "yaml");
     const rules = loadRules();
     const given = values.length === 0 ? undefined : readSettings(values);
     const source =
@@ -102,6 +130,7 @@ export const command = defineCommand({
       installation,
       foreign: foreignPattern(rules),
       allowDifferences: flags["allow-differences"],
+      file: output,
       binary: haproxy.path,
       runLua: flags["run-lua"],
       onProgress: (done, total) => showProgress(progressBar(done, total)),
@@ -110,7 +139,7 @@ export const command = defineCommand({
     if (flags.output === "json") printJson(result);
     else {
       process.stdout.write(formatObjects(result));
-      say(formatReport(result));
+      say(formatReport(result, output));
     }
     return result.ingresses.every(({ converted }) => converted) ? 0 : 1;
   },

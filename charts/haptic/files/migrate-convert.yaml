@@ -30,7 +30,7 @@ templatingSettings:
       # What to write by hand for a setting that routes cannot have, by setting or feature.
       advice:
         client-certificates: Use a Gateway of its own with tls.frontend
-        mirrors: Use a RequestMirror filter
+        mirrors: Use a RequestMirror filter in a route that you write by hand
         protocols: Use a BackendTLSPolicy
         snippets: Replace it with other annotations first
         oauth: Use an ExternalAuth filter
@@ -100,11 +100,18 @@ files:
         unread := map[string]any{}
         for _, ingress := range resources.ingresses.List() | filter(each => IsOurs(each)) {
           annotations := to_str_map(ingress.metadata.annotations)
-          isUnread := func(key string) bool {
+          own := []any{}
+          for _, key := range keys(annotations) {
             entry := AnnotationEntry(key, annotations)
-            return isNil(entry) or entry.status == "disabled"
+            if isNil(entry) and hasPrefix(key, "haproxy.com/") {
+              own = append(own, map[string]any{"key": key, "library": "haproxytech"})
+            } else if isNil(entry) {
+              own = append(own, map[string]any{"key": key})
+            } else if entry.status == "disabled" {
+              own = append(own, map[string]any{"key": key, "library": entry.library})
+            }
           }
-          unread[ingress.metadata.namespace + "/" + ingress.metadata.name] = keys(annotations) | filter(key => isUnread(key))
+          unread[ingress.metadata.namespace + "/" + ingress.metadata.name] = own
         }
         show toJSON(map[string]any{
           "routes": incremental_values("routes", "converted-routes"),

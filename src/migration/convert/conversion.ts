@@ -16,6 +16,8 @@ export interface ConversionOptions extends ProxyOptions {
   readonly foreign: RegExp;
   /** Keeps an Ingress whose routes differ, unless they lack a guard. */
   readonly allowDifferences: boolean;
+  /** Where the steps expect the objects. */
+  readonly file: string;
   readonly onProgress?: (done: number, total: number) => void;
 }
 
@@ -117,7 +119,7 @@ function generalNotes({ installation }: ConversionOptions, output: Output): stri
     objects.length > 0 &&
       existing.gateway === undefined &&
       isFromFiles &&
-      "The input has no such Gateway. If an earlier run created it, pass that run's output with -f too.",
+      `The input has no Gateway ${target.namespace}/${target.name}. If an earlier run created it, pass that run's output with -f too.`,
     ...gateway.labelSelectors.map((each) => `${each} selects namespaces by label. Give the new ones that label.`),
     ...output.notes,
     /"hostnames":\[[^\]]*"\*\./.test(text) &&
@@ -172,7 +174,14 @@ export async function convert(options: ConversionOptions): Promise<Conversion> {
   }
   const { target, existing, knowsCertificates } = installation;
   const { objects } = output;
-  const move = planSteps({ target, existing, knowsCertificates, objects, ingresses: statesOf(converter, options) });
+  const move = planSteps({
+    target,
+    existing,
+    knowsCertificates,
+    objects,
+    file: options.file,
+    ingresses: statesOf(converter, options),
+  });
   return {
     objects,
     steps: move.steps,

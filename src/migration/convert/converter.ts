@@ -17,6 +17,7 @@ import { type Draft, hostsOf, isRoot, redirectingHosts, redirectsToHTTPS, RuleCo
 import { idOf, specOf } from "./stand-ins.ts";
 import type { Difference, HostCertificate, IngressRoute, Inventory, Style } from "./types.ts";
 import { Unconvertible } from "./types.ts";
+import { reasonsForUnread } from "./unread.ts";
 
 export interface Candidate {
   readonly ingress: KubeObject;
@@ -92,12 +93,10 @@ export class Converter {
       const relevant = (warnings.get(nameOf(ingress)) ?? []).filter(({ reason }) => !IRRELEVANT.test(reason));
       const events = relevant.map(({ message }) => message);
       const isBroken = isolated.has(nameOf(ingress)) || own.some(({ isClosed }) => isClosed);
-      const keys = (unread[idOf(ingress)] ?? []).filter((key) => !BOOKKEEPING.test(key));
-      // ingress-nginx ignored the annotations of other controllers.
+      const ignored = (unread[idOf(ingress)] ?? []).filter(({ key }) => !BOOKKEEPING.test(key));
+      const keys = ignored.map(({ key }) => key);
       const isStrict = installation.context.nginxIngress?.strictClasses?.includes(classOf(ingress)) === true;
-      const reasons = keys
-        .filter((key) => !isStrict && foreign.test(key))
-        .map((key) => `${key}: no enabled library reads it. Replace it with a haproxy-haptic.org/ annotation first.`);
+      const reasons = reasonsForUnread(ignored, foreign, isStrict);
       const lacksInput =
         installation.isFromFiles && relevant.some(({ reason }) => reason === "AnnotationReferenceUnresolved");
       const advice = lacksInput

@@ -28,7 +28,7 @@ const formatStep = ({ text, commands }: MoveStep, index: number): string[] => [
   ...commands.map((command) => `       ${command}`),
 ];
 
-export function formatReport({ ingresses, requests, notes, steps }: Conversion): string {
+export function formatReport({ ingresses, requests, notes, steps }: Conversion, file: string): string {
   const [converted, others] = [ingresses.filter((each) => each.converted), ingresses.filter((each) => !each.converted)];
   const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines, ""];
@@ -37,7 +37,7 @@ export function formatReport({ ingresses, requests, notes, steps }: Conversion):
   return [
     ...section("CONVERTED, with notes", converted.flatMap(formatIngress)),
     ...section("NOT CONVERTED", others.flatMap(formatIngress)),
-    ...section("NEXT STEPS, with the objects in gateway.yaml", steps.flatMap(formatStep)),
+    ...section(`NEXT STEPS, with the objects in ${file}`, steps.flatMap(formatStep)),
     ...notes,
     `Converted ${converted.length} of ${ingresses.length} Ingresses.${requests === 0 ? "" : ` ${requests} requests to both forms showed ${result}.`}`,
   ].join("\n");

@@ -135,6 +135,6 @@ export class Placer {
     if (field !== undefined)
       return new Unconvertible(`${key}: spec.${field} of a policy cannot take this value. Change it.`);
     const fix = advice[name] ?? advice[feature] ?? "Remove it, or keep the Ingress";
-    return new Unconvertible(`${key}: neither an HTTPRoute nor a policy has this setting. ${fix}.`);
+    return new Unconvertible(`${key}: this setting is not converted. ${fix}.`);
   }
 }

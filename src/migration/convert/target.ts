@@ -57,7 +57,7 @@ export function chooseTarget({ gateway, address, listeners }: TargetFlags, surro
   if (isShared && !sharing.includes(namespace))
     throw new UsageError(
       `the release does not share its address with Gateways in the namespace ${namespace}`,
-      "List the namespace in the Helm value sharedAddress.namespaces. With -f, pass those values with --values.",
+      "List the namespace in the Helm value sharedAddress.namespaces. With -f, pass all values of the release with --values.",
     );
   return {
     namespace,

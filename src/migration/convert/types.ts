@@ -83,7 +83,13 @@ export interface Inventory {
   readonly routes: readonly IngressRoute[];
   readonly certificates: readonly HostCertificate[];
   /** For each Ingress, the annotations that no library reads. */
-  readonly unread: Readonly<Record<string, readonly string[]>>;
+  readonly unread: Readonly<Record<string, readonly UnreadAnnotation[]>>;
+}
+
+export interface UnreadAnnotation {
+  readonly key: string;
+  /** The disabled library that would read it, or several joined by " or ". */
+  readonly library?: string;
 }
 
 /** The parts of `extraContext` that the converter reads. */

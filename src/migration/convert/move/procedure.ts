@@ -15,21 +15,21 @@ export interface Situation {
   readonly existing: Existing;
   /** The printed objects. */
   readonly objects: readonly KubeObject[];
+  /** The file that has them. */
+  readonly file: string;
   readonly ingresses: readonly IngressState[];
   /** `existing` has all Certificates of the cluster. */
   readonly knowsCertificates: boolean;
 }
 
-function create({ objects, existing }: Situation): MoveStep[] {
+function create({ objects, existing, file }: Situation): MoveStep[] {
   const changed = objects.map(objectKey).filter((key) => existing.keys.has(key));
   // Unlike apply, create overwrites no object that the input did not show.
   const [verb, text] =
     changed.length === 0
       ? ["create", "Create the objects."]
       : ["apply", `Apply the objects. This adds to ${changed.join(", ")}.`];
-  return objects.length === 0
-    ? []
-    : [{ name: "create", text, commands: [kubectl(undefined, verb, "-f", "gateway.yaml")] }];
+  return objects.length === 0 ? [] : [{ name: "create", text, commands: [kubectl(undefined, verb, "-f", file)] }];
 }
 
 function awaitStatus({ objects }: Situation, routes: readonly KubeObject[]): MoveStep {
