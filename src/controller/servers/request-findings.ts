@@ -71,15 +71,22 @@ function describeKind({ source, causes }: Kind, endings: readonly string[]): { r
   const why = fitting.map(({ text }) => text).join("; or ");
   return {
     reason: fitting[0]!.reason,
-    text: `got ${statuses.join(" or ") || "a 5xx"} from ${source}${why === "" ? "" : `: ${why}`}.`,
+    text: `${statuses.join(" or ") || "a 5xx"} from ${source}${why === "" ? "" : `: ${why}`}`,
   };
 }
 
 function describe(tally: Tally): Pick<Verdict, "reason" | "message"> {
-  const kinds = KINDS.filter(({ count }) => tally[count] > 0).sort((a, b) => tally[b.count] - tally[a.count]);
-  const parts = kinds.map((kind) => describeKind(kind, [...tally.endings]));
-  const sentences = kinds.map(({ count }, index) =>
-    [tally[count], ...(index === 0 ? [`of ${tally.requests} recent requests`] : []), parts[index]!.text].join(" "),
+  const all = KINDS.map((kind) => ({ ...describeKind(kind, [...tally.endings]), kind, count: tally[kind.count] }));
+  if (tally.isMixed) {
+    const response = all.find(({ kind }) => kind.count === "response")!;
+    const pod = all.find(({ kind }) => kind.count === "pod")!;
+    pod.text += `, or ${response.text}`;
+    pod.count += response.count;
+    response.count = 0;
+  }
+  const parts = all.filter(({ count }) => count > 0).sort((a, b) => b.count - a.count);
+  const sentences = parts.map(
+    ({ count, text }, index) => `${count} ${index === 0 ? `of ${tally.requests} recent requests ` : ""}got ${text}.`,
   );
   return { reason: parts[0]!.reason, message: sentences.join(" ") };
 }

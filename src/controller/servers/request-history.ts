@@ -24,6 +24,8 @@ export interface Tally {
   response: number;
   pod: number;
   rejected: number;
+  /** Only the sum of `response` and `pod` is exact. HAProxy's count of response errors includes retried attempts. */
+  isMixed: boolean;
   /** Termination states with their statuses, such as `sH 504`. */
   readonly endings: Set<string>;
   /** A bit for each group of client addresses that had a failure. */
@@ -37,7 +39,8 @@ export const failuresOf = ({ connection, response, pod, rejected }: Tally): numb
 
 function sum(tallies: readonly Tally[]): Tally {
   const endings = new Set(tallies.flatMap((each) => Array.from(each.endings)));
-  const total = { requests: 0, answered: 0, connection: 0, response: 0, pod: 0, rejected: 0, endings, clientGroups: 0 };
+  const counts = { requests: 0, answered: 0, connection: 0, response: 0, pod: 0, rejected: 0 };
+  const total = { ...counts, isMixed: tallies.some(({ isMixed }) => isMixed), endings, clientGroups: 0 };
   for (const each of tallies) {
     for (const name of COUNTS) total[name] += each[name];
     total.clientGroups |= each.clientGroups;
@@ -59,6 +62,7 @@ function toTally(outcome: Outcome, hasEndings: boolean, earlier: ReadonlySet<str
     response: errors?.response ?? 0,
     pod: hasPodErrors ? (errors?.other ?? 0) : 0,
     rejected,
+    isMixed: hasEndings && hasPodErrors && (errors?.response ?? 0) > 0,
     endings: new Set(endings),
     clientGroups: outcome.client_groups ?? 0,
   };

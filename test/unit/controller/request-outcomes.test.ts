@@ -54,6 +54,13 @@ test("a finding counts the pods' own errors apart from HAProxy's, over all HAPro
   );
 });
 
+test("errors of both kinds at one HAProxy pod are counted together, because retries blur its counters", () => {
+  const run = start();
+  run.poll({ ...failed("response", "SH 502", 12, TWO_CLIENTS), endings: ["SH 502", "-- 500"] });
+  assert.is(run.finding().reason, "PodErrors");
+  assert.match(run.finding().message, /^12 of 12 recent requests got 500 from the pods, or 502 from HAProxy: [^.]*\.$/);
+});
+
 test("a working backend fails only if several clients get nothing but errors, or its connections fail", () => {
   for (const [outcome, expected] of [
     [podErrors(1_000, ONE_CLIENT), "warning"],
