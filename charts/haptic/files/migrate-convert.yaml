@@ -103,9 +103,7 @@ files:
           own := []any{}
           for _, key := range keys(annotations) {
             entry := AnnotationEntry(key, annotations)
-            if isNil(entry) and hasPrefix(key, "haproxy.com/") {
-              own = append(own, map[string]any{"key": key, "library": "haproxytech"})
-            } else if isNil(entry) {
+            if isNil(entry) {
               own = append(own, map[string]any{"key": key})
             } else if entry.status == "disabled" {
               own = append(own, map[string]any{"key": key, "library": entry.library})

@@ -24,5 +24,6 @@ templatingSettings:
       libraries:
         nginx.ingress.kubernetes.io/: nginx-ingress
         haproxy.org/: haproxytech
+        haproxy.com/: haproxytech
         haproxy-ingress.github.io/: haproxy-ingress
         ingress.kubernetes.io/: haproxy-ingress or haproxytech
