@@ -262,6 +262,8 @@ export const guards = {
         },
       },
     },
+    // Beside a password, the token must come in the cookie. routes/token-providers.test.ts covers that.
+    excludes: [/^basic authentication/],
     request: token(),
     rejects: [
       ...[{ iss: "other" }, { aud: "other" }].map((claims) => ({

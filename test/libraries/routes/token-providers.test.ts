@@ -6,7 +6,7 @@ import * as assert from "uvu/assert";
 import { reasons, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { immutable, policy } from "../policies/fixtures.ts";
 import { clientEntries, sessionCookie, signInContext } from "./sessions.ts";
-import { onBothApis, site, withEdge } from "./site.ts";
+import { basic, BCRYPT, onBothApis, site, withEdge } from "./site.ts";
 
 const keysOf = (name) => `https://${name}.test/keys`;
 const declared = {
@@ -62,6 +62,8 @@ const objects = [
   site("emails", of("corp, partner", { "jwt-allowed-emails": "Bob@b.test", "jwt-allowed-domains": "a.test" })),
   site("places", of("corp", { "jwt-token-header": "X-Token", "jwt-token-cookie": "token" })),
   site("or-session", of("corp", { "jwt-token-cookie": "token", "sso-auth": "client" })),
+  immutable("users", { auth: `ann:${BCRYPT}` }),
+  site("and-password", of("corp", { "jwt-token-cookie": "token", "auth-secret": "users" })),
   site("groups", of("corp", { "jwt-allowed-groups": "staff", "jwt-required-claims": "sub" })),
   site("framing", of("corp", { "jwt-forward-claims": "sub:Host, sub:X-User" })),
   site(
@@ -185,6 +187,19 @@ trafficSuite(
         [401, { cookie: `token=other; ${cookie}` }],
       );
       await expectStatuses(get, "or-session", [200, { cookie, accept: "text/html" }], [200, bearer("corp")], [401, {}]);
+    });
+
+    both("a route can require a password and a token cookie together", (get) => {
+      const cookie = `token=${token("corp")}`;
+      return expectStatuses(
+        get,
+        "and-password",
+        [200, { cookie, ...basic("ann").headers }],
+        [401, { cookie, ...basic("ann", "wrong").headers }],
+        [401, { cookie }],
+        [401, basic("ann").headers],
+        [401, bearer("corp")],
+      );
     });
 
     both("beside sign-in, a session replaces a rejected token cookie, which the pod does not get", async (get) => {
