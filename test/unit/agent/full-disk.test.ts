@@ -15,6 +15,7 @@ import { Tree } from "../../../src/agent/state/file-tree.ts";
 const dir = mkdtempSync(join(tmpdir(), "haptic-full-"));
 test.after(() => rmSync(dir, { recursive: true, force: true }));
 
+const treeAt = (baseDir: string): Tree => new Tree({ baseDir, now: () => 0, rollbackSet: () => null });
 const noSpace = (): Error => Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
 const token = (seq: number): JournalRecord => ({ type: "token", seq, token: { leader_epoch: 1, render_seq: seq } });
 
@@ -96,18 +97,18 @@ test("the agent can open its journal even if the disk is too full to rewrite it"
 
 test("after a partial write() the agent writes the remaining bytes, so that no file is truncated", async () => {
   const base = join(dir, "short");
-  const tree = new Tree({ baseDir: base, now: () => 0 });
+  const tree = treeAt(base);
   await withShortWrites(
     (length) => Math.max(1, length >> 1),
     () => ensureSet(tree, bootstrap(base)),
   );
   assert.ok(await tree.verify(), "the folded set is what its digests say");
-  assert.equal((await new Tree({ baseDir: base, now: () => 0 }).load())?.damaged, []);
+  assert.equal((await treeAt(base).load())?.damaged, []);
 });
 
 test("saving the agent's state on a full disk leaves no partial files and keeps the configuration", async () => {
   const base = join(dir, "left");
-  const tree = new Tree({ baseDir: base, now: () => 0 });
+  const tree = treeAt(base);
   const model = await ensureSet(tree, bootstrap(base));
   const changed = bootstrapModel({ ...bootstrap(base), listenSocket: join(base, "other.sock") });
   for (let attempt = 0; attempt < 3; attempt++) {

@@ -20,7 +20,7 @@ const upload = (planId: string) => plans.store(planId, [Buffer.from(planId)], ()
 const chains = (...planIds: string[]) => planIds.map((planId) => plans.readChain(planId).join(" "));
 
 test.before.each(async () => {
-  tree = new Tree({ baseDir: mkdtempSync(join(tmpdir(), "haptic-plans-")), now: () => 0 });
+  tree = new Tree({ baseDir: mkdtempSync(join(tmpdir(), "haptic-plans-")), now: () => 0, rollbackSet: () => null });
   inUse = [];
   await restart();
   await upload("a");
