@@ -54,13 +54,15 @@ interface Published {
   readonly lagMs: number;
   readonly conditions: readonly { readonly type: string; readonly status: string }[];
 }
-/** Waits until the deployed configuration is published with Ready=True, so that no status write is pending. */
+/** Waits until no write is pending. The publisher deletes superseded files after it has written Ready=True. */
 const published = (): Promise<unknown> =>
   eventually(
     "what is in force is published",
     async () => {
       const { lagMs, conditions } = await cluster.variable<Published>("published");
-      return lagMs === 0 && conditions.some(({ type, status }) => type === "Ready" && status === "True");
+      const { publisher } = await cluster.variable<{ publisher: string }>("state");
+      const isReady = conditions.some(({ type, status }) => type === "Ready" && status === "True");
+      return lagMs === 0 && isReady && ["resting", "idle"].includes(publisher);
     },
     40_000,
   );
