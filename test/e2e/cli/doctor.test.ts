@@ -159,7 +159,7 @@ test("`haptic doctor` does not report healthy with missing RBAC or a wrong names
     "json",
   );
   const { healthy, complete, incomplete } = JSON.parse(denied.out);
-  assert.deepEqual([denied.code, healthy, complete, incomplete.length], [1, false, false, 19]);
+  assert.deepEqual([denied.code, healthy, complete, incomplete.length], [1, false, false, 20]);
   const elsewhere = await doctor("-n", "default");
   assert.equal(elsewhere.code, 1);
   assert.match(elsewhere.out, /^error ConfigMissing: Namespace default\n.*\n {2}fix: .*kubectl get htplcfg -A/);
@@ -278,15 +278,19 @@ fault(
 fault(
   "an Ingress excluded from the configuration as invalid",
   () => addIngress("broken", {}, { break: "yes" }),
-  ["ObjectQuarantined"],
+  ["ErrorResponse", "ObjectQuarantined"],
   /warning ingresses edge\/broken: .*broken on purpose/,
 );
 
 test("haptic doctor reports ApplyFailed for a ready pod whose agent does not answer", async () => {
   installed.reportsPodStatus = false;
   await installed.haproxy.withoutAgent(async () => {
-    await addIngress("new");
-    assert.match(await expectCodes(["ApplyFailed"]), /error Pod edge\/haproxy-1: The controller cannot update it/);
+    // This Ingress has no Service, so its route fails too.
+    const removeIngress = await addIngress("new");
+    const findings = await expectCodes(["ApplyFailed", "ErrorResponse"]);
+    assert.match(findings, /error Pod edge\/haproxy-1: The controller cannot update it/);
+    assert.match(findings, /warning Ingress edge\/new: The route has no usable backend/);
+    await removeIngress();
     installed.reportsPodStatus = true;
   });
   await expectCodes([]);
@@ -305,7 +309,8 @@ test("haptic doctor reports a rejected configuration, a missing leader and a mis
   await installed.controller.end(10_000);
   assert.match(await expectCodes(["ConfigInvalid", "NoLeader"]), /error Lease edge\/haptic: /);
   await installed.kubectl("delete crd haproxycrtlistfiles.haproxy-haptic.org");
-  assert.match(await expectCodes(["ConfigInvalid", "NoLeader", "CrdMissing"]), /haproxycrtlistfiles.*not installed/);
+  const codes = ["ConfigInvalid", "NoLeader", "CrdMissing", "RoutesNotChecked"];
+  assert.match(await expectCodes(codes), /haproxycrtlistfiles.*not installed/);
 });
 
 test.run();
