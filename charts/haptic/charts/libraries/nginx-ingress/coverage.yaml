@@ -36,7 +36,7 @@ templatingSettings:
           proxy-body-size:
             status: different
             setting: max-request-body-size
-            note: The default limit is that of routeDefaults, if any. With the protocol GRPC, only Content-Length is checked.
+            note: Only routeDefaults sets a default limit. With the protocol GRPC, only Content-Length is checked.
           proxy-request-buffering:
             status: different
             setting: request-buffering
