@@ -11,6 +11,7 @@ export const ADDITIONS = [
   /\[sign-in\]\.(args\[\] = "--sentinel=|env\[HAPTIC_STORE_PASSWORD\])/,
   // With extra volumes, `helm template` had no preflight Job.
   /^(Job|ServiceAccount)\/haptic-preflight /,
+  /\.rules\[HAProxyLogLinesLost\]\./,
 ];
 
 /** Different text with the same effect. */
@@ -19,4 +20,10 @@ export const EQUIVALENTS = [];
 /** `note` quotes the upgrade guide or the changelog. */
 export const CHANGES = [
   { note: "Pods no longer have that label", facts: [/\.spec\.template\.metadata\.labels\.helm\.sh\/chart /] },
+  {
+    note: "A short pause of the container runtime no longer loses access log lines",
+    facts: [
+      /\[haproxy\]\.args\[\] = "trap 'exit 0' TERM USR1; case .*; esac; (perl -e 'fcntl\(STDOUT, 1031, 1048576\)' 2>\/dev\/null; )?config=\$\(haptic agent prepare\) && exec \S*haproxy -C \/etc\/haproxy -W -db -S \S+ -f \S+$/,
+    ],
+  },
 ];
