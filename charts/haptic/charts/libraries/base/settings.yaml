@@ -36,6 +36,8 @@ templatingSettings:
     accessLog: {enabled: true}
     # The optional txn variables that name a route's object. No bundled rule reads them, and each costs every request.
     requestVariables: {resource_key: true, resource_namespace: false, resource_name: false}
+    # Whether HAProxy rules run the steps that they can. With false, Lua runs all steps, with the same results.
+    nativeSteps: true
     # Added to responses that have no Server header; "" adds none.
     serverHeader: haptic
     # Addresses and CIDRs of proxies whose forwarding headers are kept.
@@ -84,8 +86,10 @@ templateSnippets:
         checkRange("budgets.hashing", budgets.hashing, 1, 1000)
         checkRange("budgets.passwordCost", budgets.passwordCost, 0, 1 << 20)
         checkRange("budgets.rateLimitClients", budgets.rateLimitClients, 16, 1 << 24)
-        if extraContext.reserveHosts != true and extraContext.reserveHosts != false {
-          invalid("reserveHosts", extraContext.reserveHosts, "true or false")
+        for name in []string{"nativeSteps", "reserveHosts"} {
+          if extraContext[name] != true and extraContext[name] != false {
+            invalid(name, extraContext[name], "true or false")
+          }
         }
         if extraContext.routeDefaults and not glob_match(templateSnippets, "features-*-check-route-defaults") {
           fail("extraContext.routeDefaults needs the annotation libraries. Enable haptic-annotations or remove it.")

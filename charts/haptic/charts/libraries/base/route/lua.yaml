@@ -64,6 +64,13 @@ templateSnippets:
         step_table = [[{{ render "route-step-table" }}]],
       }
 
+  global-settings-110-lua:
+    template: |
+      {# This must come before the first script. #}
+          .if version_atleast(3.1)
+          tune.lua.bool-sample-conversion normal
+          .endif
+
   # A file may use the ones before it while it loads.
   global-settings-400-route-filters:
     template: |
@@ -72,7 +79,6 @@ templateSnippets:
       {%%-
         // The steps are always loaded. A snippet with such a name has no effect, and is not reported as unused.
         _ = render_glob "uses-route-filters-*"
-        show "    .if version_atleast(3.1)\n    tune.lua.bool-sample-conversion normal\n    .endif\n"
         sockets := []string{InternalSocket("subrequest"), InternalSocket("check"), InternalSocket("mirror")}
         show LoadLua("route-settings.lua", render "route-settings.lua", sockets...)
         show LoadLua("route-core.lua", render "route-core.lua")

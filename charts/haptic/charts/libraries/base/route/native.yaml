@@ -86,7 +86,7 @@ templateSnippets:
 
         // Returns "" if the chain needs Lua.
         var NativeForm = func(steps string) string {
-          if len(steps) > 3000 {
+          if len(steps) > 3000 or not extraContext.nativeSteps {
             return ""
           }
           form := &nativeForm{}
