@@ -69,7 +69,7 @@ export function checkAnnotationReads(assembled: Assembled, skipped: ReadonlySet<
     return findAccesses(code)
       .filter(({ variable, setting }) => !settings.includes(setting) && !declares(code, variable))
       .map(({ setting, offset }): ConfigProblem => {
-        const advice = describeChoices(setting, settings, "a setting that extraContext.migrationCoverage declares");
+        const advice = describeChoices(setting, settings, "a setting that extraContext.annotationDialects declares");
         const message = `no annotation has the setting "${setting}"; ${advice}`;
         return { kind: "ignored", object, field, message, templateLine: text.slice(0, offset).split("\n").length };
       });

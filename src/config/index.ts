@@ -47,7 +47,7 @@ export type * from "./types.ts";
 export { compileFileGlob } from "./file-glob.ts";
 export { debounceMs, watchedNamespaces, type WatchSpec, watchSpecs } from "./watches.ts";
 export { assembleAndCheck } from "./check.ts";
-export { readRenamedSettings, settingAt } from "./renamed-settings.ts";
+export { readRenamedSettings, settingAt, withAliases } from "./renamed-settings.ts";
 export { DECLARATIONS, findSettingRule, withRenamedSettings } from "./setting-rules.ts";
 export type { Json, JsonMap } from "./merge.ts";
 export { findRenamedResources } from "./renamed-resources.ts";

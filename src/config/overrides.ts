@@ -36,10 +36,11 @@ function checkRenamedSettings(
   ownText: string,
 ): KindedFinding[] {
   const read = new Set(ownText.match(/(?<=extraContext\W{1,4}(?:dig\W{1,2})?)\w+/g));
-  return readRenamedSettings(defaults).flatMap(([path, { to, hint, protects, accepts = [] }]): KindedFinding | [] => {
+  return readRenamedSettings(defaults).flatMap(([path, entry]): KindedFinding | [] => {
+    const { to, alias, hint, protects, accepts = [] } = entry;
     const value = settingAt(own, path) ?? undefined;
     const keys = path.split(".");
-    if (value === undefined) return [];
+    if (value === undefined || alias === true) return [];
     const field = fieldPath("spec", "templatingSettings", "extraContext", ...keys);
     if (to !== undefined)
       return settingAt(own, to) === undefined ? [] : { field, message: `${to} is also set and takes precedence` };

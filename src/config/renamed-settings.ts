@@ -6,6 +6,8 @@ import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
 
 export interface RenamedSetting {
   readonly to?: string;
+  /** For a top-level map: it may be split between both names, and templates can read all of it under either. */
+  readonly alias?: boolean;
   /** Appended to a value that is a plain number. */
   readonly unit?: string;
   readonly hint?: string;
@@ -21,6 +23,19 @@ export function readRenamedSettings(defaults: JsonMap): [path: string, RenamedSe
     string,
     RenamedSetting,
   ][];
+}
+
+const readAliases = (defaults: JsonMap): [alias: string, name: string][] =>
+  readRenamedSettings(defaults).flatMap(([path, { to, alias }]) => (alias === true && to ? [[path, to]] : []));
+
+/** The current name of a top-level setting. */
+export const resolveAlias = (defaults: JsonMap, key: string): string =>
+  readAliases(defaults).find(([alias]) => alias === key)?.[1] ?? key;
+
+/** Lets templates read a merged setting under its alias too. */
+export function withAliases(settings: JsonMap): JsonMap {
+  const aliases = readAliases(settings).filter(([, name]) => Object.hasOwn(settings, name));
+  return { ...settings, ...Object.fromEntries(aliases.map(([alias, name]) => [alias, settings[name]!])) };
 }
 
 export function settingAt(settings: Json | undefined, path: string): Json | undefined {

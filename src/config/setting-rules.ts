@@ -2,7 +2,7 @@
  * What libraries accept as settings: their defaults, their other names, and the rules in `extraContext.settingRules`.
  */
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
-import { readRenamedSettings, settingAt } from "./renamed-settings.ts";
+import { readRenamedSettings, resolveAlias, settingAt } from "./renamed-settings.ts";
 
 export interface SettingRule {
   /** The map takes keys that its default lacks. */
@@ -33,7 +33,8 @@ export function readDeclaration<T>(settings: JsonMap | undefined, key: string): 
 }
 
 /** A rule's name is a dotted path, in which `*` stands for any key. */
-export function findSettingRule(defaults: JsonMap, path: readonly string[]): SettingRule {
+export function findSettingRule(defaults: JsonMap, written: readonly string[]): SettingRule {
+  const path = written.map((key, index) => (index === 0 ? resolveAlias(defaults, key) : key));
   const matches = (pattern: readonly string[]): boolean =>
     pattern.length === path.length && pattern.every((key, index) => key === "*" || key === path[index]);
   const rule = readDeclaration<SettingRule>(defaults, "settingRules").find(([name]) => matches(name.split(".")))?.[1];

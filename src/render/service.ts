@@ -3,6 +3,7 @@
  * new render is a transaction on a copy-on-write fork of that state.
  */
 import { randomBytes } from "node:crypto";
+import { type JsonMap, withAliases } from "../config/index.ts";
 import { settingsMapName } from "../plan/index.ts";
 import { createEngine, createEngineInSlices, openCompileCache, Profile, Provenance } from "../templating/index.ts";
 import { attribute, findWriters, uniqueKeys } from "./attribution.ts";
@@ -82,7 +83,7 @@ function exposeProgram(program: Program, options: RenderServiceOptions): Created
   const provenance = options.provenance === true ? new Provenance(program.templates.pieces) : undefined;
   const createService: RenderProgram["createService"] = (overrides) => {
     const extraContext = overrides?.extraContext ?? options.spec.templatingSettings?.extraContext ?? {};
-    return new Service(program, extraContext, options, provenance);
+    return new Service(program, withAliases(extraContext as JsonMap), options, provenance);
   };
   let traced: Promise<RenderProgram> | undefined;
   const { profile: _, coverage: __, ...uninstrumented } = options;

@@ -75,7 +75,7 @@ function formatCrd(): string {
 
 function formatNames(): string {
   const names = settings.filter(({ native }) => native !== false).map(({ name }) => `          ${name}: {}\n`);
-  return `${HEADER}    migrationCoverage:
+  return `${HEADER}    annotationDialects:
       haptic-annotations:
         annotations:
 ${names.join("")}`;

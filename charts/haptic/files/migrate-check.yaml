@@ -113,11 +113,11 @@ spec:
             return regex_search(name, extraContext.annotations.securityPattern + "|" + extraContext.migration.foreignSecurityPattern)
           }
 
-          // What migrationCoverage declares. An Event overrides it if the value is invalid, unsupported or unknown.
+          // What annotationDialects declares. An Event overrides it if the value is invalid, unsupported or unknown.
           var Declared = func(id string, key string, value string) map[string]any {
             prefix := key[:index(key, "/") + 1]
             name := key[len(prefix):]
-            for library, dialect := range extraContext.migrationCoverage {
+            for library, dialect := range extraContext.annotationDialects {
               own := dialect.annotations[name]
               isShared := toSlice(dialect.detect.sharedPrefixes) contains prefix and not isNil(own)
               if toSlice(dialect.detect.annotationPrefixes) not contains prefix and not isShared {

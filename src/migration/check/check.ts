@@ -173,7 +173,7 @@ async function checkIngresses(input: Input, rules: Rules, options: Options): Pro
     notes.push(
       `The classes ${JSON.stringify(classes)} were checked as one release. Use --class to keep internal and public classes apart.`,
     );
-  const dialects = loaded.spec.templatingSettings?.extraContext?.["migrationCoverage"] as Record<string, Dialect>;
+  const dialects = loaded.spec.templatingSettings?.extraContext?.["annotationDialects"] as Record<string, Dialect>;
   return {
     objects,
     helmValues: mergeAll([suggestValues(objects, dialects), translated]),

@@ -86,7 +86,7 @@ export interface Report {
 }
 
 /**
- * The parts of a library's `migrationCoverage` declaration, which describes another controller's annotations, that
+ * The parts of a library's `annotationDialects` declaration, which describes another controller's annotations, that
  * decide the suggested Helm values.
  */
 export interface Dialect {

@@ -53,7 +53,7 @@ test("with allowCrossNamespaceSecrets, an Ingress can read its API keys from a S
     annotations: { "office-only": { setting: "allowlist-source-range", values: { true: ["10.0.0.0/8"] } } },
   };
   const annotations = { allowCrossNamespaceSecrets: true, ignore: ["haproxy-haptic.org/waf-policy"] };
-  const rendered = await new Libraries({ extraContext: { annotations, migrationCoverage: { company } } })
+  const rendered = await new Libraries({ extraContext: { annotations, annotationDialects: { company } } })
     .put(service("web"), opaque("keys", { keys: "key" }, "other"))
     .put(
       site("a", {
@@ -119,5 +119,16 @@ for (const version of ["3.0", "3.4"]) {
     }
   });
 }
+
+test("migrationCoverage is another name for annotationDialects, to declare a dialect and to read one", async () => {
+  const dialect = (prefix) => ({ detect: { annotationPrefixes: [prefix] }, annotations: { team: { type: "token" } } });
+  const extraContext = { migrationCoverage: { a: dialect("a.test/") }, annotationDialects: { b: dialect("b.test/") } };
+  const template = `{% for _, name := range []string{"a", "b", "haptic-annotations"} %}
+    {% if not extraContext.migrationCoverage[name] %}{{ fail("no dialect " + name) }}{% end %}{% end %}`;
+  const rendered = await new Libraries({ extraContext, snippets: { "global-top-500-dialects": template } })
+    .put(service("web"), site("a", { "a.test/team": "two words" }), site("b", { "b.test/team": "two words" }))
+    .render();
+  for (const name of ["a", "b"]) assert.equal(reasons(rendered, `Ingress default/${name}`), ["InvalidAnnotationValue"]);
+});
 
 test.run();

@@ -140,7 +140,7 @@ const build = (version) =>
     version,
     snippets,
     extraContext: {
-      migrationCoverage: { company },
+      annotationDialects: { company },
       routeFeatures: { teams: { kinds: ["Ingress", "HTTPRoute"] } },
       routeDefaults: { "auth-method": "POST" },
     },

@@ -54,7 +54,7 @@ const annotations = Object.fromEntries(
   ["office", "marked"].map((name) => [name, { type: "bool", kinds: ["Ingress", "HTTPRoute"] }]),
 );
 const extraContext = {
-  migrationCoverage: { company: { detect: { annotationPrefixes: ["example.com/"] }, annotations } },
+  annotationDialects: { company: { detect: { annotationPrefixes: ["example.com/"] }, annotations } },
   nginxIngress: { blockCidrs: [BLOCKED] },
 };
 

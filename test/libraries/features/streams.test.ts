@@ -71,7 +71,7 @@ const build = (version) =>
     snippets,
     libraries: ["nginx-ingress"],
     extraContext: {
-      migrationCoverage: { company: { detect: { annotationPrefixes: ["example.com/"] }, annotations } },
+      annotationDialects: { company: { detect: { annotationPrefixes: ["example.com/"] }, annotations } },
       routeDefaults: { "max-request-body-size": "1m" },
     },
   }).put(...objects, site("native", through(own("native")), "secure"));

@@ -351,7 +351,7 @@ plain(
   async () => {
     const annotations = { office: { setting: "allowlist-source-rnage", values: { true: ["10.0.0.0/8"] } } };
     const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations };
-    const live = new Libraries({ extraContext: { migrationCoverage: { company } } }).put(service("web"));
+    const live = new Libraries({ extraContext: { annotationDialects: { company } } }).put(service("web"));
     for (const key of ["example.com/office", "haptic.org/allowlist-source-range"]) {
       const admitted = live
         .put(ingress("a", { "/": "web" }, {}, { [key]: "true" }))

@@ -33,7 +33,7 @@ test("the JSON Schemas reject unknown fields and wrong types, in a configuration
 });
 
 test("the JSON Schema for template settings rejects typos and wrong types, but accepts user-defined keys", () => {
-  const entry = (fields) => ({ migrationCoverage: { acme: { annotations: { a: fields } } } });
+  const entry = (fields) => ({ annotationDialects: { acme: { annotations: { a: fields } } } });
   for (const settings of [
     { maxconn: "x" },
     { maxcon: 1 },

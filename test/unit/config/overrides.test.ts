@@ -69,13 +69,13 @@ test("an unsupported setting from Go HAPTIC, such as customResponses, is reporte
 test("a template that reads an annotation by a misspelled name gets a warning that suggests the correct name", () => {
   const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations: { team: { type: "token" } } };
   const read = (code) =>
-    warnings({ migrationCoverage: { company } }, { "annotation-backend-700-a": { template: `{%% ${code} %%}` } }).map(
+    warnings({ annotationDialects: { company } }, { "annotation-backend-700-a": { template: `{%% ${code} %%}` } }).map(
       (warning) => warning.replace(/.*has the setting /, ""),
     );
   for (const access of ["s.taem", 's["taem"]', "settings.taem", "a.settings.taem"])
     assert.equal(read(`if ${access} { add("body", s.team) }`), ['"taem"; did you mean "team"?']);
   assert.equal(read("_ = s.allowed_methods"), ['"allowed_methods"; did you mean "allowed-methods"?']);
-  assert.equal(read("_ = s.owner"), ['"owner"; use a setting that extraContext.migrationCoverage declares']);
+  assert.equal(read("_ = s.owner"), ['"owner"; use a setting that extraContext.annotationDialects declares']);
   for (const code of [
     's["owner"] = 1; _ = s.owner',
     'add("body", "# s.taem") // s.taem\n',
@@ -136,8 +136,9 @@ test("a legacy setting that no longer has an effect gets a warning that names it
 test("every renamed legacy setting maps to an existing setting and is listed in the migration guide", () => {
   const { extraContext } = assembleAndCheck(bundled.config, libraries).assembled.spec.templatingSettings;
   const page = readFileSync(new URL("../../../docs/guides/migrate-from-go-haptic.md", import.meta.url), "utf8");
-  for (const [path, { to }] of Object.entries(extraContext.renamedSettings)) {
-    assert.match(page, `\`${path.split(".")[0]}`);
+  for (const [path, { to, alias }] of Object.entries(extraContext.renamedSettings)) {
+    // Only the names of Go HAPTIC belong in that guide.
+    if (!alias) assert.match(page, `\`${path.split(".")[0]}`);
     if (to !== undefined)
       assert.is.not(
         to
@@ -176,7 +177,8 @@ test("a Go HAPTIC setting in a user's HAProxyTemplateLibrary, such as tls.minVer
   );
 });
 
-const dialect = (entry, rest = {}) => warnings({ migrationCoverage: { acme: { annotations: { a: entry }, ...rest } } });
+const dialect = (entry, rest = {}) =>
+  warnings({ annotationDialects: { acme: { annotations: { a: entry }, ...rest } } });
 const suggestions = (found) => found.map((text) => text.replace(/: .*did you mean "(.*)"\?/, " -> $1"));
 
 test("typos and wrong types get a warning in settings that use legacy names, such as tls.minVersion", () => {
@@ -215,7 +217,7 @@ test("typos and wrong types get a warning in settings that use legacy names, suc
 });
 
 test("a misspelled field or value in a custom annotation's definition gets a warning with a suggestion", () => {
-  const at = "migrationCoverage.acme";
+  const at = "annotationDialects.acme";
   assert.equal(
     suggestions([
       ...dialect({ seting: "allowlist-source-range" }),
@@ -236,7 +238,7 @@ test("a misspelled field or value in a custom annotation's definition gets a war
   assert.match(dialect({}, { detect: { annotationPrefixes: "acme.io/" } })[0], "should be a list");
   const annotations = { tier: { type: "colour", needs: "zone" }, zone: { values: ["a"] } };
   const annotationTypes = { colour: { pattern: "red|blue", expected: "a colour" } };
-  assert.equal(warnings({ annotationTypes, migrationCoverage: { acme: { annotations } } }), []);
+  assert.equal(warnings({ annotationTypes, annotationDialects: { acme: { annotations } } }), []);
 });
 
 test("a template snippet that misspells a backend option or an HAProxy map name gets a warning with the correct spelling", () => {
@@ -328,6 +330,14 @@ test("the manual lists every annotation type and backend option", () => {
   };
   assert.equal(missing("guides/add-an-annotation", Object.keys(extraContext.annotationTypes)), []);
   assert.equal(missing("reference/libraries", extraContext.argumentRules["use-service"].keys), []);
+});
+
+test("a dialect under the name migrationCoverage is checked too, and may stand beside annotationDialects", () => {
+  const acme = (entry) => ({ acme: { annotations: { a: entry } } });
+  assert.equal(warnings({ migrationCoverage: acme({ type: "token" }), annotationDialects: acme({ doc: "A" }) }), []);
+  assert.equal(suggestions(warnings({ migrationCoverage: acme({ type: "duraton" }) })), [
+    "migrationCoverage.acme.annotations.a.type -> duration",
+  ]);
 });
 
 test.run();

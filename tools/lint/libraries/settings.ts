@@ -3,7 +3,7 @@ import { isLua, type LibraryFile, lineAt } from "./sources.ts";
 
 interface Declarations {
   readonly annotationSettings?: Record<string, unknown>;
-  readonly migrationCoverage?: Record<string, { annotations?: Record<string, Entry | undefined> }>;
+  readonly annotationDialects?: Record<string, { annotations?: Record<string, Entry | undefined> }>;
 }
 interface Entry {
   readonly setting?: string;
@@ -15,8 +15,9 @@ const SETTING =
 
 /** The annotation settings that a library file declares in `annotationSettings`, or that its annotations map to. */
 export function declaredSettings({ spec }: LibraryFile): string[] {
-  const { annotationSettings = {}, migrationCoverage = {} }: Declarations = spec.templatingSettings?.extraContext ?? {};
-  const entries = Object.values(migrationCoverage).flatMap(({ annotations = {} }) => Object.entries(annotations));
+  const { annotationSettings = {}, annotationDialects = {} }: Declarations =
+    spec.templatingSettings?.extraContext ?? {};
+  const entries = Object.values(annotationDialects).flatMap(({ annotations = {} }) => Object.entries(annotations));
   const set = entries.flatMap(([name, entry]) => [entry?.setting ?? name, ...Object.keys(entry?.defaults ?? {})]);
   return [...Object.keys(annotationSettings), ...set];
 }

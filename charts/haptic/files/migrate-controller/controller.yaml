@@ -109,7 +109,7 @@ files:
           settings := tostring(extraContext.migration.controllers[library].settings)
           values["controller.templateLibraries." + settings + ".enabled"] = true
           values[Context + settings + ".classes"] = unique(classes)
-          for setting, fields := range extraContext.migrationCoverage[library].controllerDefaults {
+          for setting, fields := range extraContext.annotationDialects[library].controllerDefaults {
             for name, value := range fields {
               values[Context + setting + "." + name] = value
             }
@@ -162,7 +162,7 @@ files:
         annotations := toJSON(ingresses | map(each => each.metadata.annotations)) +
           toJSON(resources.services.List() | map(each => each.metadata.annotations))
         unused := HaproxyDialects() | filter(func(library string) bool {
-          prefixes := toStringSlice(extraContext.migrationCoverage[library].detect.annotationPrefixes)
+          prefixes := toStringSlice(extraContext.annotationDialects[library].detect.annotationPrefixes)
           isUsed := haproxies contains library or len(prefixes | filter(each => annotations contains `"` + each)) > 0
           return len(haproxies) > 0 and not isUsed
         })

@@ -36,7 +36,7 @@ templateSnippets:
           } else if flag == "watch-namespace-selector" {
             skip(flag, "lost", "All namespaces would be served. List them in controller.watchNamespaces.", true)
           } else if flag == "annotations-prefix" and dialect != Nginx {
-            detect := extraContext.migrationCoverage[dialect].detect
+            detect := extraContext.annotationDialects[dialect].detect
             known := append(toStringSlice(detect.annotationPrefixes), toStringSlice(detect.sharedPrefixes)...)
             if unknown := split(value, ",") | reject(each => known contains strip(each) + "/"); unknown {
               skip(flag, "lost", "No library reads " + join(unknown, ", ") + ". Rename those annotations to " + known[0] + ".", true)

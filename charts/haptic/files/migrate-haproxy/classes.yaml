@@ -54,7 +54,7 @@ templateSnippets:
             return ""
           }
           candidates := dialects | filter(func(dialect string) bool {
-            prefixes := toStringSlice(extraContext.migrationCoverage[dialect].detect.annotationPrefixes)
+            prefixes := toStringSlice(extraContext.annotationDialects[dialect].detect.annotationPrefixes)
             return len(prefixes | filter(each => annotations contains `"` + each)) > 0
           })
           isOnlyClass := len(unique(ingresses | map(each => ClassOf(each)))) == 1 and not extraContext.migration.classes

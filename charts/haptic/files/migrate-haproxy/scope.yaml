@@ -15,7 +15,7 @@ templateSnippets:
 
         // The key with the first prefix of the class's controller, if that controller reads it.
         var StandardKey = func(class string, key string) string {
-          detect := extraContext.migrationCoverage[dialectOfClass(class)].detect
+          detect := extraContext.annotationDialects[dialectOfClass(class)].detect
           prefix, own := key[:index(key, "/") + 1], toStringSlice(detect.annotationPrefixes)
           if key != "" and (own contains prefix or toStringSlice(detect.sharedPrefixes) contains prefix) {
             return own[0] + key[len(prefix):]

@@ -114,7 +114,7 @@ templateSnippets:
           return tostring(value)
         }
 
-        coverage := extraContext.migrationCoverage[dialect]
+        coverage := extraContext.annotationDialects[dialect]
         entries := []map[string]any{}
         for key in keys(data) | filter(each => keys(coverage.annotations) contains each) {
           isHarmless := len(keys(profile.harmlessKeys) | filter(pattern => regex_search(key, pattern))) > 0

@@ -22,7 +22,7 @@ templateSnippets:
       {%%
         var protectionAdvice = func(name string, entry map[string]any, isService bool) string {
           prefix := tostring(extraContext.migration.old.annotationsPrefix) + "/"
-          known := extraContext.migrationCoverage["nginx-ingress"].annotations
+          known := extraContext.annotationDialects["nginx-ingress"].annotations
           meant := name
           if keys(known) not contains name {
             meant = tostring(entry.suggestion)

@@ -1,7 +1,7 @@
 # The fields are described in docs/guides/annotations.md. An empty entry is supported and sets the setting of its name.
 templatingSettings:
   extraContext:
-    migrationCoverage:
+    annotationDialects:
       haproxy-ingress:
         source: HAProxy Ingress
         detect:

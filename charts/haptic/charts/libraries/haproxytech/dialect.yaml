@@ -42,7 +42,7 @@ templateSnippets:
         if route.match != "prefix" or path.pathType != "ImplementationSpecific" or hasOwnType {
           return
         }
-        sources, dialects := options.annotations.sources, keys(extraContext.migrationCoverage)
+        sources, dialects := options.annotations.sources, keys(extraContext.annotationDialects)
         isOnlyDialect := dialects not contains "nginx-ingress" and dialects not contains "haproxy-ingress"
         hasClass := toStringSlice(extraContext.haproxytech.classes) contains ClassName(ingress)
         if isOnlyDialect or hasClass or keys(sources) | filter(setting => sources[setting].library == "haproxytech") {

@@ -1,7 +1,7 @@
 # Generated from the catalog of route features by `npm run generate`. Do not edit.
 templatingSettings:
   extraContext:
-    migrationCoverage:
+    annotationDialects:
       haptic-annotations:
         annotations:
           allowlist-source-range: {}

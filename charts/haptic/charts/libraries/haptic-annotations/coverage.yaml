@@ -2,7 +2,7 @@
 # The fields are described in docs/guides/annotations.md.
 templatingSettings:
   extraContext:
-    migrationCoverage:
+    annotationDialects:
       haptic-annotations:
         source: HAPTIC
         detect: {ingressClasses: [haptic], annotationPrefixes: [haproxy-haptic.org/]}

@@ -1,7 +1,7 @@
 # The annotations of Go HAPTIC that have another name here, or no equivalent.
 templatingSettings:
   extraContext:
-    migrationCoverage:
+    annotationDialects:
       haptic-annotations:
         annotations:
           auth-tls-match-subject: {setting: auth-tls-match-cn}

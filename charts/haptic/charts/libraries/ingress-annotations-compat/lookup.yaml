@@ -56,7 +56,7 @@ templateSnippets:
         var sharedEntries = func(key string) []map[string]any {
           prefix, name := splitKey(key)
           entries := []map[string]any{}
-          for library, dialect := range extraContext.migrationCoverage {
+          for library, dialect := range extraContext.annotationDialects {
             // Without a prefix, only a known name is an annotation of ours.
             isRead := keys(dialect.annotations) contains name or prefix != "" and looksProtective(name)
             if isRead and toStringSlice(dialect.detect.sharedPrefixes) contains prefix {
@@ -101,7 +101,7 @@ templateSnippets:
         // The entry for a dialect's annotation, or a likely access rule, whose prefix is nearly that dialect's.
         var misspelledPrefix = func(key string, text string) map[string]any {
           var found map[string]any
-          for library, dialect := range extraContext.migrationCoverage {
+          for library, dialect := range extraContext.annotationDialects {
             for _, known := range toStringSlice(dialect.detect.annotationPrefixes) {
               prefix, name := splitKey(key)
               if domain := trimSuffix(known, "/"); prefix == "" and hasPrefix(key, domain) {
@@ -124,7 +124,7 @@ templateSnippets:
         // Returns nil if no library reads the key.
         var AnnotationEntry = func(key string, annotations map[string]string) map[string]any {
           prefix, name := splitKey(key)
-          for library, dialect := range extraContext.migrationCoverage {
+          for library, dialect := range extraContext.annotationDialects {
             if toSlice(dialect.detect.annotationPrefixes) contains prefix {
               return entryOf(key, library, dialect.annotations, name)
             }
@@ -147,6 +147,6 @@ templateSnippets:
         // The entry for a key of extraContext.routeDefaults.
         var DefaultEntry = func(name string) map[string]any {
           library := "haptic-annotations"
-          return entryOf(name, library, extraContext.migrationCoverage[library].annotations, name)
+          return entryOf(name, library, extraContext.annotationDialects[library].annotations, name)
         }
       %%}

@@ -145,7 +145,7 @@ templateSnippets:
           for entry in append(entries | reject(each => each.yields == true), yielding...) {
             if entry.service or not a.isService {
               read(a, entry, entry.text)
-            } else if extraContext.migrationCoverage[tostring(entry.library)].readsServices and entry.text != "false" {
+            } else if extraContext.annotationDialects[tostring(entry.library)].readsServices and entry.text != "false" {
               problem := "the annotation is not supported on a Service. Move it to the Ingress"
               Report(a, entry, "UnsupportedAnnotation", problem, true)
             }

@@ -49,7 +49,7 @@ templateSnippets:
             return key
           }
           if name := trimPrefix(key, NginxPrefix); name != key {
-            known := extraContext.migrationCoverage["nginx-ingress"].annotations
+            known := extraContext.annotationDialects["nginx-ingress"].annotations
             if isService or isNil(known[name]) and keys(known) not contains name or regex_search(name, extensions) {
               return ""
             }

@@ -7,7 +7,7 @@ templatingSettings:
         feature: headers
         type: bool
         doc: Gives a route the request headers, the CORS responses and the body limit of an ingress-nginx Ingress.
-    migrationCoverage:
+    annotationDialects:
       haptic-annotations:
         annotations:
           nginx-compatible: {status: supported, note: ""}

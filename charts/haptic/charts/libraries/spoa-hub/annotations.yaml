@@ -21,7 +21,7 @@ templatingSettings:
         security: true
         guard: true
         doc: Whether the verdict is enforced or only logged.
-    migrationCoverage:
+    annotationDialects:
       haptic-annotations:
         annotations:
           waf-policy: &supported {status: supported, note: ""}

@@ -1,6 +1,8 @@
 # What a user's dialects and hooks may contain. docs/reference/configuration.md has the format.
 templatingSettings:
   extraContext:
+    renamedSettings:
+      migrationCoverage: {to: annotationDialects, alias: true}
     argumentRules:
       add: {prefix: annotation-backend-, call: add, values: [body, profile, flags]}
     settingRules:
@@ -12,22 +14,22 @@ templatingSettings:
         fields:
           {title: "", doc: "", kinds: [], inherited: true, authenticates: false, identifiesConsumer: false,
            skipsStreams: false, enabledBy: []}
-      migrationCoverage: {open: true}
-      migrationCoverage.*:
+      annotationDialects: {open: true}
+      annotationDialects.*:
         fields: {source: "", detect: {}, annotations: {}, controllerDefaults: {}, readsServices: false}
-      migrationCoverage.*.detect: {fields: {ingressClasses: [], annotationPrefixes: [], sharedPrefixes: []}}
-      migrationCoverage.*.annotations: {open: true}
-      migrationCoverage.*.annotations.*: &entry
+      annotationDialects.*.detect: {fields: {ingressClasses: [], annotationPrefixes: [], sharedPrefixes: []}}
+      annotationDialects.*.annotations: {open: true}
+      annotationDialects.*.annotations.*: &entry
         fields:
           {status: "", note: "", doc: "", setting: "", type: "", values: "*", replace: {}, reject: "", defaults: {},
            needs: "", security: false, optional: false, lenient: false, yields: false, accepts: [], service: false,
            feature: "", guard: false, kinds: [], native: true, field: "", fieldValue: "*", fieldPrefix: "", section: "",
            narrows: false, enabledBy: [], alternative: "", expands: "", expressions: ""}
-      migrationCoverage.*.annotations.*.status: {values: [supported, different, unsupported]}
-      migrationCoverage.*.annotations.*.type: &type {keyOf: annotationTypes}
-      migrationCoverage.*.annotations.*.setting: &setting {keyOf: annotationSettings, orOwn: true}
-      migrationCoverage.*.annotations.*.needs: *setting
-      migrationCoverage.*.annotations.*.feature: &feature {keyOf: routeFeatures}
+      annotationDialects.*.annotations.*.status: {values: [supported, different, unsupported]}
+      annotationDialects.*.annotations.*.type: &type {keyOf: annotationTypes}
+      annotationDialects.*.annotations.*.setting: &setting {keyOf: annotationSettings, orOwn: true}
+      annotationDialects.*.annotations.*.needs: *setting
+      annotationDialects.*.annotations.*.feature: &feature {keyOf: routeFeatures}
       annotationSettings: {open: true}
       annotationSettings.*: *entry
       annotationSettings.*.type: *type
