@@ -2,8 +2,9 @@
  * A persistent connection to one worker's runtime API, on its stats socket (`level admin`) or relayed by the master.
  */
 import { connect, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { RuntimeError } from "../../common/errors.ts";
-import { joinCommands, ReplyFramer, tooLong, type RuntimeReply } from "./protocol.ts";
+import { isFailure, joinCommands, ReplyFramer, tooLong, type RuntimeReply } from "./protocol.ts";
 
 /** Identifies a worker process. The start time is needed because PIDs are reused. */
 export interface WorkerIdentity {
@@ -29,6 +30,16 @@ interface Waiter {
 }
 
 const DEFAULT_TIMEOUT_MS = 10_000;
+
+/**
+ * HAProxy does not wait for the lock of its certificate store, which each verification of a JWT takes for a moment. A
+ * command that finds it taken has had no effect.
+ */
+const LOCK_RETRY_DELAYS_MS = [0, 0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 1000];
+
+function isLocked(reply: RuntimeReply): boolean {
+  return isFailure(reply) && /operations on certificates are currently locked!/i.test(reply.text);
+}
 
 /**
  * Replies arrive in command order, so calls may overlap. The connection stays with its worker and keeps it alive after
@@ -113,10 +124,13 @@ export class RuntimeSession {
     const text = payload === undefined ? line : `${line} <<\n${payload}`;
     const [reply] = await this.#send(text, 1, timeoutMs);
     if (reply === undefined) throw new RuntimeError("HAProxy gave no answer");
-    return reply;
+    return isLocked(reply) ? this.#repeat(text, reply, timeoutMs) : reply;
   }
 
-  /** Commands without payload, joined by `;`; one reply each, in order. A failing one does not stop the rest. */
+  /**
+   * Commands without payload, joined by `;`; one reply each, in order. A failing one does not stop the rest. One that
+   * finds the certificate store locked is repeated after them.
+   */
   async batch(commands: readonly string[], timeoutMs = DEFAULT_TIMEOUT_MS): Promise<RuntimeReply[]> {
     const lines = joinCommands(commands);
     const replies = await Promise.all(
@@ -125,7 +139,10 @@ export class RuntimeSession {
         return tooLongError === undefined ? this.#send(line, count, timeoutMs) : Promise.resolve([tooLongError]);
       }),
     );
-    return lines.length === 1 && replies[0] !== undefined ? replies[0] : replies.flat();
+    const all = lines.length === 1 && replies[0] !== undefined ? replies[0] : replies.flat();
+    for (const [at, reply] of all.entries())
+      if (isLocked(reply)) all[at] = await this.#repeat(commands[at]!, reply, timeoutMs);
+    return all;
   }
 
   /** Allows experimental commands for the rest of the session. */
@@ -138,6 +155,15 @@ export class RuntimeSession {
     this.#onClose = undefined;
     this.#socket.destroy();
     this.#fail(new RuntimeError("the runtime session was closed"));
+  }
+
+  async #repeat(text: string, locked: RuntimeReply, timeoutMs: number): Promise<RuntimeReply> {
+    for (const delayMs of LOCK_RETRY_DELAYS_MS) {
+      if (delayMs > 0) await sleep(delayMs);
+      const [reply = locked] = await this.#send(text, 1, timeoutMs);
+      if (!isLocked(reply)) return reply;
+    }
+    return locked;
   }
 
   #send(text: string, count: number, timeoutMs: number): Promise<RuntimeReply[]> {
