@@ -4,6 +4,8 @@ templatingSettings:
     tlsCiphers: ""
     # The same for TLS 1.3.
     tlsCiphersuites: ""
+    # The groups for the key exchange, such as X25519MLKEM768:X25519:P-256:P-384.
+    tlsGroups: ""
 
 templateSnippets:
   global-settings-310-ciphers:
@@ -14,4 +16,7 @@ templateSnippets:
       {% end %}
       {% if extraContext.tlsCiphersuites %}
           ssl-default-bind-ciphersuites {{ Quote(extraContext.tlsCiphersuites) }}
+      {% end %}
+      {% if extraContext.tlsGroups %}
+          ssl-default-bind-curves {{ Quote(extraContext.tlsGroups) }}
       {% end %}
