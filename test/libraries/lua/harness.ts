@@ -13,7 +13,7 @@ import { needing } from "../../support/skip.ts";
 import { haproxyVersions, isFullTier } from "../../support/tier.ts";
 
 const SOURCES = resolve(import.meta.dirname, "../../../charts/haptic/charts/libraries/base/lua");
-const SCRIPTS = ["core", "json", "subrequests", "grpc", "passwords"];
+const SCRIPTS = ["core", "memo", "json", "subrequests", "grpc", "passwords"];
 const numRuns = Number(process.env["HAPTIC_INPUTS"] ?? (isFullTier ? 2000 : 200));
 
 export const forAll = (arbitrary, check, examples = []) =>
@@ -43,7 +43,8 @@ function startReaders(version, credentials) {
   const files = {
     "data.map": credentials,
     "settings.lua": `Routes = {
-      maps = { data = "data.map", credentials = "data.map" }, budgets = { hashing = 1 }, buffer_size = 262144,
+      maps = { data = "data.map", credentials = "data.map" }, buffer_size = 262144,
+      budgets = { hashing = 1, cache_bytes = 1 << 20 },
     }`,
     "haproxy.cfg": `global
       maxconn 20

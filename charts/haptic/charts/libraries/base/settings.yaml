@@ -16,7 +16,13 @@ templatingSettings:
     # `cookies` is added to both, for a refreshed session.
     buffers: {size: 32768, reserve: 8192, cookies: 6144, headers: 256}
     # What one tenant may use. docs/concepts/route-model.md explains each.
-    budgets: {backendShare: 90, expressions: 500, hashing: 100, passwordCost: 1024, rateLimitClients: 1048576}
+    budgets:
+      backendShare: 90
+      cacheBytes: 67108864
+      expressions: 500
+      hashing: 100
+      passwordCost: 1024
+      rateLimitClients: 1048576
     # Annotation values for all routes, by the annotation's name without its prefix.
     routeDefaults: {}
     # Gives each host to the namespace of the oldest object that names it.
@@ -82,6 +88,7 @@ templateSnippets:
         checkRange("buffers.cookies", buffers.cookies, 0, 1 << 16)
         checkRange("buffers.headers", buffers.headers, 32, 32767)
         checkRange("budgets.backendShare", budgets.backendShare, 1, 100)
+        checkRange("budgets.cacheBytes", budgets.cacheBytes, 1 << 20, 1 << 34)
         checkRange("budgets.expressions", budgets.expressions, 1, 100000)
         checkRange("budgets.hashing", budgets.hashing, 1, 1000)
         checkRange("budgets.passwordCost", budgets.passwordCost, 0, 1 << 20)

@@ -1,26 +1,10 @@
 -- Shared by all route-*.lua files. They add to the global Routes, which the generated route-settings.lua creates.
 
 local R = Routes
-local MAX_CACHED = 4096
 
 -- Handlers by phase and step name. route-policy.lua describes the phases.
 R.prepare, R.request, R.check, R.response, R.condition = {}, {}, {}, {}, {}
 R.data = Map.new(R.maps.data, Map._str)
-
--- Caches results other than nil by the first argument.
-function R.memoize(compute)
-  local cache, size = {}, 0
-  return function(key, ...)
-    local value = cache[key]
-    if value == nil then
-      value = compute(key, ...)
-      if value == nil then return nil end
-      if size >= MAX_CACHED then cache, size = {}, 0 end
-      cache[key], size = value, size + 1
-    end
-    return value
-  end
-end
 
 -- Ends the phase and fails the request. The reason goes to the access log.
 function R.fail(reason, status) error({ status = status or 500, reason = reason }) end

@@ -61,7 +61,7 @@ local function matching_names(_, patterns, kept, names)
 end
 
 -- Most requests have one of a few lists of header names.
-local cached_matching_names = R.memoize(matching_names)
+local cached_matching_names = R.memoize(matching_names, { per_client = true })
 
 -- `kept` lists exact names that stay.
 function R.remove_request_headers(txn, patterns, kept)

@@ -71,19 +71,19 @@ local function verify(txn, list, hash, password)
   return txn.c:sha1(password .. stored:sub(21)) == stored:sub(1, 20)
 end
 
--- Separate caches, so that wrong passwords cannot displace valid ones. Called without a value, they only read.
-local function remember(_, value) return value end
-local accepted, rejected, recent_failures = R.memoize(remember), R.memoize(remember), R.memoize(remember)
+-- Separate caches, so that wrong passwords cannot displace valid ones.
+local accepted, rejected = R.new_cache({ per_client = true }), R.new_cache({ per_client = true })
+local failure_times = R.new_cache({ per_client = true, expires = function(time) return (time + WAIT_MS) / 1000 end })
 
 local function known_result(key)
-  if accepted(key) then return true end
-  if rejected(key) then return false end
+  if accepted:get(key) then return true end
+  if rejected:get(key) then return false end
 end
 
 -- A client that has just sent a wrong password needs a full budget and does not wait, so other clients go first.
 local function await_budget(txn, key, cost)
   local namespace = R.namespace(txn)
-  local has_failed = R.milliseconds() - recent_failures(txn.sf:src(), { time = 0 }).time < WAIT_MS
+  local has_failed = R.milliseconds() - (failure_times:get(txn.sf:src()) or 0) < WAIT_MS
   local needed = has_failed and cost * 20 > own_budget.capacity and own_budget.capacity or 1
   for _ = 1, has_failed and 1 or WAIT_MS // POLL_MS do
     if known_result(key) ~= nil then return true end
@@ -103,9 +103,9 @@ local function is_valid(txn, list, hash, cost, password)
   local key = R.sha256(txn, hash .. "\n" .. password)
   if known_result(key) == nil and not await_budget(txn, key, cost) then return nil end
   if known_result(key) ~= nil then return known_result(key) end
-  if verify(txn, list, hash, password) then return accepted(key, true) end
-  rejected(key, true)
-  recent_failures(txn.sf:src(), {}).time = R.milliseconds()
+  if verify(txn, list, hash, password) then return accepted:put(key, true) end
+  rejected:put(key, true)
+  failure_times:put(txn.sf:src(), R.milliseconds())
   return false
 end
 

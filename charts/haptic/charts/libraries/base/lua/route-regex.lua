@@ -13,10 +13,13 @@ local MISSES, MATCHES = "^(?!%s\\E)", "^(?:%s\\E)"
 -- HAProxy's list of groups ends at the first unset one, so a first round sets all nine to "".
 local CAPTURES = "^(?|(?(1)(*F))()()()()()()()()()|(?(1)|(*F))(?:%s\\E)){2}"
 
+-- PCRE's compiled and machine code, which Lua does not see.
+local function size_of_regex(_, source) return 2048 + 16 * #source end
+
 local compile = R.memoize(function(source)
   local compiled, regex = Regex.new(source, true)
   return compiled and regex
-end)
+end, { size = size_of_regex })
 
 local function limited(limit, form, pattern)
   return compile(("(*LIMIT_MATCH=%d)" .. form):format(limit, pattern))

@@ -40,7 +40,7 @@ local function find_session(cookies, name)
   return sealed
 end
 
-local function open_session(_, txn, keys, sealed)
+local function open_session(txn, keys, sealed)
   for key in keys:gmatch("%x+") do
     local host, expires, subject, salt, digests, lines = (R.unseal(txn, key, sealed) or "")
       :match("^([^\n]*)\n(%d+)\n([^\n]*)\n([^\n]*)\n([^\n]*)\n(.*)")
@@ -58,7 +58,19 @@ local function open_session(_, txn, keys, sealed)
   end
 end
 
-local open_cached_session = R.memoize(open_session)
+local sessions = R.new_cache({ per_client = true, expires = function(session) return session.expires end })
+
+local function remember(session) return session.key and sessions:put(session.key, session) end
+
+local function open_cached_session(txn, keys, sealed)
+  local key = txn.c:sha2(keys .. "," .. sealed, 256)
+  local session = sessions:get(key)
+  if session then return session end
+  session = open_session(txn, keys, sealed)
+  if not session then return nil end
+  session.key = key
+  return remember(session)
+end
 
 -- The cookies that may hold a client's session, as in the sidecar's slots.ts.
 local list_slots = R.memoize(function(_, txn, client, entry, is_https, domain)
@@ -86,7 +98,7 @@ local function valid_session(txn, slots, cookies)
   for _, slot in ipairs(slots) do
     local sealed = find_session(cookies, slot.name)
     local open = sealed and #sealed <= MAX_CACHED_LENGTH and open_cached_session or open_session
-    local session = sealed and open(slot.keys .. "," .. sealed, txn, slot.keys, sealed)
+    local session = sealed and open(txn, slot.keys, sealed)
     local is_in_scope = session and session.host == (slot.scope or txn:get_var("txn.host"))
     if is_in_scope and core.now().sec < session.expires then return session end
   end
@@ -143,6 +155,7 @@ local function shared_groups(txn, session, step)
       if R.has_word(session.digests, digest) then shared[#shared + 1] = group end
     end
     session.groups_by_step[step.text] = shared
+    remember(session)
   end
   return session.groups_by_step[step.text]
 end
@@ -221,6 +234,7 @@ local function deny(context, session, step, reason, is_absent, wanted)
   local bare = { status = 403, reason = reason }
   if session.reported[step.text] and not is_page_load(context.txn) then return bare end
   session.reported[step.text] = true
+  remember(session)
   local function encode(text) return R.encode(text:sub(1, MAX_DETAIL_LENGTH)) end
   local account = session.values[EMAIL_HEADER] or session.values[USER_NAME_HEADER] or session.subject
   local details = ("reason=%s&absent=%s&claim=%s&wanted=%s&subject=%s&account=%s"):format(reason, is_absent,

@@ -4,8 +4,10 @@ local R = Routes
 -- Results of HAProxy's converters. Any other means that the key could not be used.
 local VALID, WRONG_SIGNATURE, MALFORMED = "1", "0", "-3"
 -- jwt_verify_cert does not wait for the lock of the certificate store. While another thread's lookup or the runtime
--- API holds it, the result is that of an unknown key (-5), so a failure is retried.
-local MAX_RETRY_DELAY_MS = 256
+-- API holds it, the result is that of an unknown key (-5), so a failure is retried. A renewal holds it while it rebuilds
+-- the TLS context of each host. A key is loaded before a route names it, so the wait is long, unless one has run out.
+local WAIT_MS, MISSING_KEY_WAIT_MS, MAX_RETRY_DELAY_MS = 8000, 300, 128
+local missing_keys = R.new_cache()
 -- Bounds the work for a forged token.
 local MAX_TRIED_KEYS = 8
 -- The key sets that the controller should download again. src/agent/worker/refresh-requests.ts empties the map.
@@ -18,7 +20,7 @@ local function decode_object(txn, part)
 end
 
 -- route/token-keys.yaml encodes them. A step without named providers has the keys of one.
-local function decode_providers(step)
+local decode_providers = R.memoize(function(_, step)
   local providers = {}
   for text in (step.providers or ""):gmatch("[^;]+") do
     local fields = {}
@@ -33,7 +35,7 @@ local function decode_providers(step)
     audience_claim = "aud",
   }
   return providers
-end
+end)
 
 local function request_refresh(txn, provider)
   local id = provider.source:find("^https?://") and R.sha256(txn, provider.source)
@@ -54,27 +56,32 @@ local function candidates(keys, wanted)
 end
 
 -- Returns VALID if one of the keys signed the token. Otherwise returns the result of a key that could not be used,
--- which is "" if no rule names it, or else WRONG_SIGNATURE.
+-- which is "" if no rule names it, and that key, or else WRONG_SIGNATURE.
 local function verify(keys, token)
-  local failure = WRONG_SIGNATURE
+  local failure, unusable = WRONG_SIGNATURE, nil
   for _, key in ipairs(keys) do
     local lines = "x-key: " .. key .. "\r\nauthorization: Bearer " .. token .. "\r\n"
     local result = R.internal_check("/token", lines).fields["x-verified"] or ""
+    local was_used = result == VALID or result == WRONG_SIGNATURE
+    if was_used and missing_keys:get(key) then missing_keys:put(key, false) end
     if result == VALID then return VALID end
-    if result ~= WRONG_SIGNATURE and result ~= MALFORMED then failure = result end
+    if not was_used and result ~= MALFORMED then failure, unusable = result, key end
   end
-  return failure
+  return failure, unusable
 end
 
 local function is_signed(keys, token)
-  local delay = 1
+  local delay, waited = 1, 0
   while true do
-    local result = verify(keys, token)
+    local result, key = verify(keys, token)
     if result == VALID or result == WRONG_SIGNATURE then return result == VALID end
-    -- A 401 would tell the client to discard a token that may be valid.
-    if result == "" or delay > MAX_RETRY_DELAY_MS then R.fail("key_not_loaded", 503) end
+    if result == "" or waited >= (missing_keys:get(key) and MISSING_KEY_WAIT_MS or WAIT_MS) then
+      missing_keys:put(key, true)
+      -- A 401 would tell the client to discard a token that may be valid.
+      R.fail("key_not_loaded", 503)
+    end
     core.msleep(delay)
-    delay = delay * 4
+    delay, waited = math.min(delay * 2, MAX_RETRY_DELAY_MS), waited + delay
   end
 end
 
@@ -108,7 +115,7 @@ local evaluate_token = R.memoize(function(_, txn, step, token, failure)
   failure.invalid = claims and "claim iss is not an accepted issuer" or "malformed token"
   if not claims then return nil end
   local result
-  for _, provider in ipairs(step.signers) do
+  for _, provider in ipairs(decode_providers(step.text, step)) do
     if accepts_issuer(step, provider, string_member(claims, "iss")) then
       failure.lacks_keys = failure.lacks_keys or provider.keys == ""
       failure.invalid = find_signature_problem(txn, provider, header, token)
@@ -116,12 +123,13 @@ local evaluate_token = R.memoize(function(_, txn, step, token, failure)
       if result and not result.invalid then break end
     end
   end
+  if result and result.expires then result.expires = result.expires + step.late end
   return result
-end)
+end, { per_client = true, expires = function(result) return result.expires or math.huge end })
 
 local function find_time_problem(result, step)
   local now = R.milliseconds() / 1000
-  return now - step.late >= result.expires and "token has expired"
+  return now >= result.expires and "token has expired"
     or now + step.early < result.starts and "token is not valid yet"
 end
 
@@ -190,7 +198,7 @@ local function digest_of(txn, text)
 end
 
 local function has_keys(step)
-  for _, provider in ipairs(step.signers) do
+  for _, provider in ipairs(decode_providers(step.text, step)) do
     if provider.keys ~= "" then return true end
   end
   return false
@@ -198,10 +206,7 @@ end
 
 function R.check.jwt(context, step)
   local txn = context.txn
-  if not step.digest then
-    step.signers = decode_providers(step)
-    step.digest = digest_of(txn, step.text)
-  end
+  step.digest = step.digest or digest_of(txn, step.text)
   local token, problem = find_token(txn, step)
   local failure = {}
   local result = token and evaluate_token(step.digest .. R.sha256(txn, token), txn, step, token, failure) or failure

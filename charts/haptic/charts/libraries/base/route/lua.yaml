@@ -56,6 +56,7 @@ templateSnippets:
         buffer_size = {{ BufferSize() }},
         buffer_reserve = {{ BufferReserve() }},
         budgets = {
+          cache_bytes = {{ toint(extraContext.budgets.cacheBytes) }},
           expressions = {{ toint(extraContext.budgets.expressions) }},
           hashing = {{ toint(extraContext.budgets.hashing) }},
         },
@@ -82,6 +83,7 @@ templateSnippets:
         sockets := []string{InternalSocket("subrequest"), InternalSocket("check"), InternalSocket("mirror")}
         show LoadLua("route-settings.lua", render "route-settings.lua", sockets...)
         show LoadLua("route-core.lua", render "route-core.lua")
+        show LoadLua("route-memo.lua", render "route-memo.lua")
         show LoadLua("route-catalog.lua", render "route-catalog.lua")
         show LoadLua("route-codec.lua", render "route-codec.lua")
         show LoadLua("route-policy.lua", render "route-policy.lua")

@@ -10,9 +10,8 @@ local REDIRECTS = { [301] = true, [302] = true, [303] = true, [307] = true, [308
 local actions, variables = {}, {}
 
 -- A block lists its rewrite directives in order, and holds all others in lists by name.
-function N.load(step)
-  if step.block then return step.block end
-  local words, stack, i = step.program, { {} }, 1
+local parse_block = R.memoize(function(_, words)
+  local stack, i = { {} }, 1
   while words[i] do
     local name, count, block = words[i], tonumber(words[i + 1]), stack[#stack]
     local directive = { name = name, args = table.move(words, i + 2, i + 1 + count, 1, {}) }
@@ -30,9 +29,10 @@ function N.load(step)
     end
     i = i + 2 + count
   end
-  step.block = stack[1]
-  return step.block
-end
+  return stack[1]
+end)
+
+function N.load(step) return parse_block(step.text, step.program) end
 
 function N.encode_path(uri) return R.encode(uri, PATH_ESCAPES) end
 

@@ -131,7 +131,7 @@ function request.nginx_proxy(context)
   local headers = expand_headers(context, state, innermost(state, "proxy_set_header", not state.location and 2))
   if state.authority then R.set_request_header(txn, "host", state.authority) end
   set_request_headers(txn, headers, true)
-  if not state.location and context.chain.named.nginx_location.block.grpc then
+  if not state.location and N.load(context.chain.named.nginx_location).grpc then
     set_request_headers(txn, expand_headers(context, state, innermost(state, "grpc_set_header", 2)), true)
   end
   if state.is_rewritten then N.set_target(txn, state) end
