@@ -4,6 +4,7 @@ import { generateKeyPairSync, sign } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { WebSocketServer } from "ws";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { solverIngress, solverRoute } from "../../libraries/acme/solvers.ts";
@@ -33,10 +34,18 @@ export const identityProvider = {
   tokens: { TOKEN: accessToken("openid invoices:read"), OTHER_TOKEN: accessToken("openid") },
 };
 
-/** Prints its name and the request as whoami does, and accepts WebSockets. */
-async function startWhoami(name: string) {
+const findObject = (objects, kind: string, name: string) =>
+  objects.find((object) => object.kind === kind && object.metadata.name === name);
+
+/** Prints its name and the request as whoami does, and accepts `?wait=` and WebSockets. With a Secret NAME-tls, it serves HTTPS. */
+async function startWhoami(name: string, objects = []) {
+  const data = findObject(objects, "Secret", `${name}-tls`)?.data;
   const backend = await startBackend(name, {
-    handle({ method, url, httpVersion, headers }, response) {
+    tls: data && { cert: atob(data["tls.crt"]), key: atob(data["tls.key"]) },
+    async handle({ method, url, httpVersion, headers }, response) {
+      const seconds = /\?wait=(\d+)s/.exec(url)?.[1];
+      if (seconds !== undefined) await sleep(Number(seconds) * 1000, undefined, { ref: false });
+      response.setHeader("content-type", "text/plain; charset=utf-8");
       const lines = Object.entries(headers).map(
         ([header, value]) => `${header.replaceAll(/\b./g, (first) => first.toUpperCase())}: ${String(value)}`,
       );
@@ -82,7 +91,7 @@ async function startInZone(name: string, zone: string) {
 
 /** Runs the recipe's own program, from the ConfigMap of this name. */
 async function startAuthorizer(name: string, objects) {
-  const { data } = objects.find(({ kind, metadata }) => kind === "ConfigMap" && metadata.name === name);
+  const { data } = findObject(objects, "ConfigMap", name);
   const child = spawn(xdsProtosPython()!, ["-c", data["server.py"], "127.0.0.1:0"], {
     stdio: ["ignore", "pipe", "inherit"],
   });
@@ -92,7 +101,18 @@ async function startAuthorizer(name: string, objects) {
   return { address: "127.0.0.1", port: Number(String(port)) };
 }
 
+/** Answers as the `return` directive in the ConfigMap of this name tells NGINX to. */
+function startErrorPages(name: string, objects) {
+  const [, status, page] = /return (\d+) "(.*)";/.exec(findObject(objects, "ConfigMap", name).data["default.conf"]);
+  return startBackend(name, {
+    handle: (_request, response) => response.writeHead(Number(status), { "content-type": "text/html" }).end(page),
+  });
+}
+
 const pods = {
+  errors: startErrorPages,
+  ledger: startWhoami,
+  vault: startWhoami,
   authorizer: startAuthorizer,
   web: startWhoami,
   "web-next": startWhoami,

@@ -6,7 +6,7 @@
  * Serves all pages of docs/recipes from one HAProxy in zone a, with zone-aware routing. A `yaml` block is saved under the name in its
  * first line, an `sh` block is run, and `kubectl` commands supply the objects. Then each other command of a `console` block is run
  * once. It must print the lines shown below it, in that order, where `…` matches any text.
- * A block named `NAME-values.yaml` has Helm values, whose `extraContext` and `signIn` apply to all pages.
+ * A block named `NAME-values.yaml` has Helm values, whose `extraContext`, `files` and `signIn` apply to all pages.
  */
 import { exec } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -32,14 +32,13 @@ const cwd = mkdtempSync(join(tmpdir(), "haptic-recipes-"));
 process.on("exit", () => rmSync(cwd, { recursive: true }));
 
 const extraContextOf = ({ controller, signIn }) => ({
-  ...controller?.config.templatingSettings.extraContext,
+  ...controller?.config.templatingSettings?.extraContext,
   ...(signIn && { ssoAuth: signIn }),
 });
 
 function readPage(name: string) {
   const page = parsePage(name, withLocalIssuer(readFileSync(join(folder, name), "utf8")));
-  const contexts = [...page.valuesFiles.values()].map((text) => extraContextOf(parse(text)));
-  return { ...page, extraContext: Object.assign({}, ...contexts) };
+  return { ...page, values: [...page.valuesFiles.values()].map((text) => parse(text)) };
 }
 
 const variables = { ...identityProvider.tokens, COOKIES: "" };
@@ -76,7 +75,9 @@ function formatCurlConfig(objects, rendered, address: string): string {
       const set = objects.find(({ kind, metadata }) => kind === "ListenerSet" && metadata.name === parentRefs[0].name);
       const { name } = set?.spec.parentRef ?? parentRefs[0];
       const { spec } = objects.find(({ kind, metadata }) => kind === "Gateway" && metadata.name === name);
-      return spec.listeners.map(({ port }) => `${hostnames[0]}:${port}:${address}:${podPort(rendered, port, name)}`);
+      return spec.listeners.map(
+        ({ port }) => `${hostnames?.[0] ?? ""}:${port}:${address}:${podPort(rendered, port, name)}`,
+      );
     });
   const rules = [...gatewayRules, `:443:${address}:8443`, `::${address}:8080`];
   return ["cacert = public-ca.crt", ...rules.map((rule) => `connect-to = "${rule}"`), ""].join("\n");
@@ -102,10 +103,11 @@ test("HAProxy serves the example manifests of all docs/recipes pages, and none c
   };
   const watched = objects.filter(({ kind }) => !["Deployment", "ClusterIssuer"].includes(kind));
   const dependents = await Promise.all(objects.map(createDependents));
-  const extraContext = Object.assign({}, ...pages.map((page) => page.extraContext));
+  const values = pages.flatMap((page) => page.values);
   const rendered = await withGatewayClass({
     libraries: ["zone-aware-routing"],
-    extraContext,
+    extraContext: Object.assign({}, ...values.map(extraContextOf)),
+    files: Object.assign({}, ...values.map(({ controller }) => controller?.config.files)),
     http: identityProvider.http,
   })
     .put(ingressClass, watched, dependents)

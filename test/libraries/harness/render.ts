@@ -31,6 +31,7 @@ interface Options {
   readonly extraContext?: Record<string, unknown>;
   /** A user's own snippets, by name. */
   readonly snippets?: Record<string, string>;
+  readonly files?: Record<string, { template: string }>;
   readonly version?: HaproxyVersion;
   /** The build options of HAProxy. Default: all. */
   readonly features?: readonly string[];
@@ -87,6 +88,7 @@ export class Libraries {
     libraries = [],
     extraContext = {},
     snippets = {},
+    files = {},
     version = "3.4",
     typed = true,
     features,
@@ -103,6 +105,7 @@ export class Libraries {
       metadata: { name: "haptic", namespace: "default" },
       spec: {
         templatingSettings: { extraContext },
+        files,
         templateSnippets: Object.fromEntries(Object.entries(snippets).map(([name, template]) => [name, { template }])),
       },
     });
