@@ -84,7 +84,7 @@ spec:
                           description: Sends the consumer's name to pods in place of the client's header.
                         header:
                           type: string
-                          description: The default is X-API-Key.
+                          description: Header that carries the key. The default is X-API-Key.
                         queryParameter:
                           type: string
                           description: Query parameter that may carry the key instead.
@@ -112,7 +112,7 @@ spec:
                             - auth-map
                         realm:
                           type: string
-                          description: Realm of the challenge.
+                          description: Realm of the challenge. The default is Authentication Required.
                         secretRef:
                           type: object
                           description: An immutable Secret in the policy's namespace. Its entry auth is an htpasswd file.
@@ -214,10 +214,10 @@ spec:
                           description: URL of the issuer's key set, instead of a Secret. It must be one of extraContext.jwt.allowedJWKSURLs.
                         leeway:
                           type: string
-                          description: Tolerance for the issuer's clock in exp and nbf. Without it, nbf has 60s and exp none.
+                          description: Tolerance for the issuer's clock. The default is 60s for nbf, and none for exp.
                         listFormat:
                           type: string
-                          description: How pods get a forwarded claim that is a list. The default is json, and sign-in uses commas.
+                          description: How pods get a forwarded claim that is a list. Sign-in uses commas. The default is json.
                           enum:
                             - json
                             - commas
@@ -378,7 +378,7 @@ spec:
                           description: Domain attribute.
                         dynamic:
                           type: boolean
-                          description: If false, the value is the pod's name instead of a hash.
+                          description: If false, the value is the pod's name instead of a hash. The default is true.
                         keywords:
                           type: array
                           description: Replaces HAProxy's cookie keywords indirect, nocache and httponly.
@@ -427,7 +427,7 @@ spec:
                           description: IPv4 address of the agent. The default is the pod's.
                         interval:
                           type: string
-                          description: Time between agent checks.
+                          description: Time between agent checks. The default is 2s.
                           pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
                         port:
                           type: integer
@@ -462,7 +462,7 @@ spec:
                       properties:
                         algorithm:
                           type: string
-                          description: The default is gzip.
+                          description: Algorithm of the compression. The default is gzip.
                           enum:
                             - gzip
                             - deflate
@@ -501,12 +501,12 @@ spec:
                           description: Any other field turns the checks on.
                         fall:
                           type: integer
-                          description: Failures until a pod is left out.
+                          description: Failures until a pod is left out. The default is 3.
                           minimum: 1
                           maximum: 999999
                         interval:
                           type: string
-                          description: Time between checks.
+                          description: Time between checks. The default is 2s.
                           pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
                         path:
                           type: string
@@ -518,7 +518,7 @@ spec:
                           maximum: 65535
                         rise:
                           type: integer
-                          description: Successes until a pod is used.
+                          description: Successes until a pod is used. The default is 2.
                           minimum: 1
                           maximum: 999999
                     initialWeight:
@@ -570,7 +570,7 @@ spec:
                       properties:
                         attempts:
                           type: integer
-                          description: Further attempts after a failure.
+                          description: Further attempts after a failure. The default is 3.
                           minimum: 0
                           maximum: 256
                         conditions:
@@ -612,19 +612,19 @@ spec:
                           pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
                         connect:
                           type: string
-                          description: Time to connect to a pod.
+                          description: Time to connect to a pod. The default is timeouts.connect.
                           pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
                         queue:
                           type: string
-                          description: Time to wait for a free connection slot.
+                          description: Time to wait for a free connection slot. The default is timeouts.queue.
                           pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
                         server:
                           type: string
-                          description: Time that a pod may be silent.
+                          description: Time that a pod may be silent. The default is timeouts.server.
                           pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
                         tunnel:
                           type: string
-                          description: Idle time of a WebSocket.
+                          description: Idle time of a WebSocket. The default is timeouts.tunnel.
                           pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
                     tls:
                       type: object
@@ -679,7 +679,7 @@ spec:
                         maxLength: 256
                     maxObjectSizeBytes:
                       type: integer
-                      description: Larger responses are not stored. The default is a sixteenth of a shard, and the most is a quarter.
+                      description: Larger responses are not stored. The most is a quarter of a shard. The default is a sixteenth of a shard.
                       minimum: 1
                       maximum: 999999999
                     negativeTTLSeconds:
@@ -762,15 +762,15 @@ spec:
                       maxLength: 6000
                     contentType:
                       type: string
-                      description: The default is text/plain.
+                      description: Type of the body. The default is text/plain.
                     statusCode:
                       type: integer
-                      description: The default is 503.
+                      description: Status of the fixed response. The default is 503.
                       minimum: 200
                       maximum: 599
                 forwardedFor:
                   type: string
-                  description: How X-Forwarded-For is set. All but add keep what the client sent.
+                  description: How X-Forwarded-For is set. All but add keep what the client sent. The default is add.
                   enum:
                     - add
                     - update
@@ -782,7 +782,7 @@ spec:
                   properties:
                     includeSubdomains:
                       type: boolean
-                      description: Adds includeSubDomains.
+                      description: Adds includeSubDomains. The default is hsts.includeSubdomains.
                     maxAgeSeconds:
                       type: integer
                       description: The default is extraContext.hsts.maxAge.
@@ -790,7 +790,7 @@ spec:
                       maximum: 999999999
                     preload:
                       type: boolean
-                      description: Adds preload.
+                      description: Adds preload. The default is hsts.preload.
                 rateLimit:
                   type: object
                   description: Each client has one budget for all rules that use the policy.
@@ -841,7 +841,7 @@ spec:
                       maximum: 999999999
                     statusCode:
                       type: integer
-                      description: The default is 429.
+                      description: Status of a rejected request. The default is 429.
                       minimum: 200
                       maximum: 599
                 request:

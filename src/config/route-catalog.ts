@@ -28,6 +28,8 @@ interface Entry {
   readonly section?: string;
   readonly defaults?: JsonMap;
   readonly doc?: string;
+  /** Describes what applies without a value. It changes nothing. */
+  readonly defaultDoc?: string;
 }
 
 export interface Setting extends Entry {

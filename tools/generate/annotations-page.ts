@@ -1,75 +1,134 @@
 /**
- * Writes docs/reference/annotations.md from the catalog of route features. With --check, fails if it is outdated.
+ * Writes the annotation reference, one page for each dialect, from the catalog of route features and
+ * annotation-examples.yaml. With --check, fails if a page is outdated.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { parse, stringify } from "yaml";
 import type { Annotation, Dialect } from "../../src/config/index.ts";
 import { loadCatalog, loadCoverage } from "./annotation-coverage.ts";
 
-const PAGE = "docs/reference/annotations.md";
+const NATIVE = "haptic-annotations";
 
 const { features } = loadCatalog();
 const dialects = loadCoverage();
+const settings = new Map(features.flatMap((feature) => feature.settings).map((each) => [each.name, each]));
+const examples = parse(readFileSync(resolve(import.meta.dirname, "annotation-examples.yaml"), "utf8")) as Record<
+  string,
+  Record<string, Record<string, string> | undefined>
+>;
 
 const code = (words: readonly string[]): string => words.map((word) => `\`${word}\``).join(", ");
 const row = (...cells: string[]): string => `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
+const pageOf = (library: string): string => (library === NATIVE ? "annotations.md" : `annotations-${library}.md`);
 
-function formatAnnotation(annotation: Annotation): string {
-  const { name, status, security, service, values, accepts, expected = "", doc = "", note = "" } = annotation;
-  const labels = `${status}${security ? ", security" : ""}${service ? ", Service" : ""}`;
-  if (status === "unsupported") return row(code([name]), labels, code(accepts ?? []), note);
+function formatName({ name, security, service }: Annotation): string {
+  return `${code([name])}${security ? " *security*" : ""}${service ? " *Service*" : ""}`;
+}
+
+/** A value that the dialect implies wins over the catalog's, as it does in a render. */
+function formatDefault({ setting, type, defaultDoc }: Annotation, { annotations }: Dialect): string {
+  const implying = annotations.filter(({ defaults }) => defaults?.[setting] !== undefined);
+  const overriding = implying.find((each) => settings.get(each.setting)?.defaults?.[setting] === undefined);
+  if (overriding === undefined && defaultDoc !== undefined) return defaultDoc;
+  const value = (overriding ?? implying[0])?.defaults?.[setting] ?? (type === "bool" ? false : undefined);
+  if (value === undefined) return "";
+  return code([value].flat().map((each) => (typeof each === "string" ? each : JSON.stringify(each))));
+}
+
+function formatAnnotation(annotation: Annotation, dialect: Dialect): string {
+  const { status, values, expected = "", doc = "", note = "" } = annotation;
   const choices = values && code(Array.isArray(values) ? values : Object.keys(values));
-  return row(code([name]), labels, choices ?? expected, note || doc);
+  const meaning = status === "different" ? `**Differs:** ${note}` : note || doc;
+  return row(formatName(annotation), choices ?? expected, formatDefault(annotation, dialect), meaning);
+}
+
+function formatExample(feature: string, { library, detect }: Dialect): string {
+  const example = Object.entries(examples[library]?.[feature] ?? {});
+  if (example.length === 0) return "";
+  const annotations = Object.fromEntries(example.map(([name, value]) => [detect.annotationPrefixes[0] + name, value]));
+  return `\`\`\`yaml\n${stringify({ annotations }, { lineWidth: 0 })}\`\`\`\n\n`;
+}
+
+function formatFeatures(dialect: Dialect): string {
+  const implemented = dialect.annotations.filter(({ status }) => status !== "unsupported");
+  const groups = Map.groupBy(implemented, ({ feature }) => features.find(({ name }) => name === feature));
+  return [...features, undefined]
+    .filter((feature) => groups.has(feature))
+    .map((feature) => {
+      const rows = groups.get(feature)!.map((annotation) => formatAnnotation(annotation, dialect));
+      return `## ${feature?.title ?? "Other"}
+
+${formatExample(feature?.name ?? "", dialect)}| Annotation | Value | Default | Meaning |
+|---|---|---|---|
+${rows.join("\n")}
+`;
+    })
+    .join("\n");
+}
+
+function formatUnsupported({ annotations }: Dialect): string {
+  const unsupported = annotations.filter(({ status }) => status === "unsupported");
+  const groups = Map.groupBy(unsupported, ({ note, accepts }) => JSON.stringify([note, accepts]));
+  const rows = [...groups.values()].map((group) =>
+    row(group.map(formatName).join(", "), code(group[0]!.accepts ?? []), group[0]!.note ?? ""),
+  );
+  return `## Unsupported
+
+These have no effect, and cause an Event unless they have an accepted value.
+
+| Annotations | Accepted values | Reason or alternative |
+|---|---|---|
+${rows.join("\n")}
+`;
 }
 
 function formatSummary({ library, source, annotations }: Dialect): string {
   const count = (wanted: string): string => String(annotations.filter(({ status }) => status === wanted).length);
-  return row(`[${library}](#${library})`, source, count("supported"), count("different"), count("unsupported"));
+  const name = library === NATIVE ? source : `[${source}](${pageOf(library)})`;
+  return row(name, code([library]), count("supported"), count("different"), count("unsupported"));
 }
 
-function formatFeature(title: string, annotations: readonly Annotation[]): string {
-  return `### ${title}
+function formatNativeIntroduction({ detect }: Dialect): string {
+  return `# HAPTIC annotations
 
-| Annotation | Status | Value | Meaning or difference |
-|---|---|---|---|
-${annotations.map(formatAnnotation).join("\n")}
+Put these under \`metadata\`, with the prefix ${code(detect.annotationPrefixes)}. The [annotation guide](../guides/annotations.md) has the rules
+that apply to all of them, and the [recipes](../recipes/README.md) have complete manifests.
+
+- *security*: if the annotation is invalid or unsupported, its routes return 503.
+- *Service*: it is also read from Services.
+- A default such as \`timeouts.server\` is a [setting of the libraries](libraries.md). \`routeDefaults\` sets your own.
+
+The annotations of other controllers have their own pages:
+
+| Annotations of | Library | Supported | Different | Unsupported |
+|---|---|---|---|---|
+${dialects.map(formatSummary).join("\n")}
 `;
 }
 
-function formatDialect({ library, detect, annotations, controllerDefaults }: Dialect): string {
-  const defaults = controllerDefaults
-    ? ` For that controller's HTTPS defaults, set \`extraContext\` to \`${JSON.stringify(controllerDefaults)}\`.`
-    : "";
-  const groups = Map.groupBy(annotations, ({ feature }) => features.find(({ name }) => name === feature));
-  const sections = [...features, undefined]
-    .filter((feature) => groups.has(feature))
-    .map((feature) => formatFeature(feature?.title ?? "Other", groups.get(feature)!));
-  return `## ${library}
+function formatIntroduction({ library, source, detect, controllerDefaults }: Dialect): string {
+  const values = { controller: { config: { templatingSettings: { extraContext: controllerDefaults } } } };
+  const defaults = `\nThese Helm values reproduce that controller's HTTPS defaults:\n\n\`\`\`yaml\n${stringify(values)}\`\`\`\n`;
+  return `# Annotations of ${source}
 
-Prefix: ${code(detect.annotationPrefixes)}.${defaults}
-
-${sections.join("\n")}`;
+The optional library \`${library}\` reads the prefix ${code(detect.annotationPrefixes)}. The [annotation guide](../guides/annotations.md)
+turns it on, and [HAPTIC annotations](annotations.md) explains the labels and defaults.
+${controllerDefaults ? defaults : ""}`;
 }
 
-const text = `# Annotation reference
-
-Generated from the [catalog](route-features.md) and each library's \`coverage.yaml\`. The [annotation guide](../guides/annotations.md) has the rules that apply to all of them,
-and the [recipes](../recipes/README.md) have complete examples. Each library's annotations are grouped by feature.
-
-- **different:** implemented, with the stated difference.
-- **unsupported:** has no effect and causes an Event, unless it has one of the listed values.
-- **security:** if it is invalid or unsupported, the routes of its Ingress return 503.
-- **Service:** also read from Services.
-
-| Library | Annotations of | Supported | Different | Unsupported |
-|---|---|---|---|---|
-${dialects.map(formatSummary).join("\n")}
-
-${dialects.map(formatDialect).join("\n")}`;
-
-const file = resolve(import.meta.dirname, "../..", PAGE);
-if (!process.argv.includes("--check")) writeFileSync(file, text);
-else if (readFileSync(file, "utf8") !== text) {
-  console.error(`${PAGE} is outdated. Run node tools/generate/annotations-page.ts.`);
-  process.exitCode = 1;
+for (const dialect of dialects) {
+  const page = `docs/reference/${pageOf(dialect.library)}`;
+  const text = [
+    "<!-- Generated by `npm run generate` from the catalog of route features. Do not edit. -->\n",
+    dialect.library === NATIVE ? formatNativeIntroduction(dialect) : formatIntroduction(dialect),
+    formatFeatures(dialect),
+    formatUnsupported(dialect),
+  ].join("\n");
+  const file = resolve(import.meta.dirname, "../..", page);
+  if (!process.argv.includes("--check")) writeFileSync(file, text);
+  else if (!existsSync(file) || readFileSync(file, "utf8") !== text) {
+    console.error(`${page} is outdated. Run npm run generate pages.`);
+    process.exitCode = 1;
+  }
 }

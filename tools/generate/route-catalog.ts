@@ -44,11 +44,15 @@ function schemaOfType({ type = "", values, fieldValue, isList }: Setting): Schem
   return typeSchemas.get(type) ?? (isList ? LIST : { type: "string" });
 }
 
+function describe({ doc, defaultDoc }: Setting): string | undefined {
+  return (defaultDoc === undefined ? doc : `${doc} The default is ${defaultDoc}.`)?.replaceAll("`", "");
+}
+
 /** A declared schema adds to that of the setting's type, or replaces it if it has a `type`. */
 function schemaOfSetting(setting: Setting): Schema {
   const declared = declaredSchemas.get(setting.field!);
   // The object around a reference's name describes it.
-  const description = setting.type === "reference" ? undefined : setting.doc?.replaceAll("`", "");
+  const description = setting.type === "reference" ? undefined : describe(setting);
   return { ...(description && { description }), ...(declared?.type ? {} : schemaOfType(setting)), ...declared };
 }
 

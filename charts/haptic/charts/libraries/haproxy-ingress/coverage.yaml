@@ -73,6 +73,7 @@ templatingSettings:
             status: different
             note: "The default is begin for `haproxyIngress.classes`, and else prefix. The longest path wins whatever
               its type."
+            defaultDoc: "`begin` or `prefix`"
           rewrite-target: {setting: prefix-rewrite}
           server-alias: {status: different, setting: host-alias, note: &own Covers only the paths of this Ingress.}
           server-alias-regex: {status: different, setting: host-alias-regex, note: *own}

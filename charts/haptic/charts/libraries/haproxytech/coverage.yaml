@@ -31,7 +31,7 @@ templatingSettings:
             note: "Counts per Ingress, and only accepted requests."
           rate-limit-period: {}
           rate-limit-size: {}
-          rate-limit-status-code: {doc: The default is 403.}
+          rate-limit-status-code: {}
           rate-limit-whitelist:
             setting: rate-limit-allowlist
             expands: pattern-files
@@ -48,14 +48,16 @@ templatingSettings:
             type: text
             security: true
             note: The expression must match the whole origin.
-          cors-allow-methods: &any {doc: "The default is `*`."}
-          cors-allow-headers: *any
+            defaultDoc: "`*`"
+          cors-allow-methods: {}
+          cors-allow-headers: {}
           cors-allow-credentials: {}
           cors-max-age:
             feature: cors
             setting: cors-max-duration
             type: duration
             doc: Time to cache a preflight response.
+            defaultDoc: "`5s`"
           request-set-header: &headers
             status: different
             expressions: '%[\[{]|(^|\s)%[A-Za-z]{1,4}\b'
@@ -68,6 +70,7 @@ templatingSettings:
             setting: forwardfor
             values: {"true": replace, "false": ignore}
             note: The client's own header is replaced.
+            defaultDoc: "`true`"
           request-capture:
             status: different
             note: "Logs headers, cookies and query parameters in the field `capture`. Converters are invalid."
@@ -117,7 +120,11 @@ templatingSettings:
               proxy-v2-ssl: send-proxy-v2-ssl
               proxy-v2-ssl-cn: send-proxy-v2-ssl-cn
           server-ssl: {service: true, status: different, setting: backend-tls, note: HTTP/2 also needs server-proto.}
-          server-proto: {service: true, setting: backend-protocol, values: [h1, h2]}
+          server-proto:
+            service: true
+            setting: backend-protocol
+            values: [h1, h2]
+            defaultDoc: "the port's `appProtocol`, or `h1`"
           server-ca:
             service: true
             setting: backend-ca-secret

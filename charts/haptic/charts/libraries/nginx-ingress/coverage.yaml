@@ -13,6 +13,7 @@ templatingSettings:
             type: seconds
             note: The client gets 503 instead of 504.
           proxy-read-timeout: &timeout
+            defaultDoc: "`timeouts.server`"
             feature: timeouts
             status: different
             type: seconds
@@ -23,15 +24,18 @@ templatingSettings:
             status: different
             type: tokens
             note: "Only GET, HEAD and OPTIONS are sent twice, even with non_idempotent. http_429 is not retried."
+            defaultDoc: "`error`"
           proxy-next-upstream-tries:
             feature: retries
             status: different
             type: weight
             note: 0 means four attempts instead of unlimited.
+            defaultDoc: "`4`"
           load-balance:
             status: different
             values: {round_robin: roundrobin, ewma: leastconn, least_conn: leastconn, ip_hash: source}
             note: ewma becomes leastconn.
+            defaultDoc: "`round_robin`"
           upstream-hash-by: {setting: consistent-hash-by, replace: {"$$": "$"}}
           proxy-body-size:
             status: different
@@ -52,6 +56,7 @@ templatingSettings:
             status: different
             values: {HTTP: h1, AUTO_HTTP: h1, HTTPS: h1-ssl, GRPC: h2, GRPCS: h2-ssl}
             note: AUTO_HTTP means HTTP. FCGI and AJP are invalid.
+            defaultDoc: the port's `appProtocol`, or `HTTP`
           proxy-ssl-secret:
             feature: protocols
             type: reference
@@ -86,6 +91,7 @@ templatingSettings:
             values: {sticky: true, legacy: false}
             note: "A second cookie keeps clients on both sides of the split. The canary's header and cookie win over it,
               and their choice lasts only with `nginxIngress.stickyCanaries`."
+            defaultDoc: "`sticky`"
           session-cookie-name: {}
           session-cookie-path: {}
           session-cookie-domain: {}
@@ -203,11 +209,11 @@ templatingSettings:
             doc: Adds CORS headers and answers OPTIONS requests before authentication.
           cors-allow-origin:
             lenient: true
-            doc: "Allowed origins. A wildcard is one label. The default is `*`, also for a value like `$http_origin`."
+            doc: Allowed origins. A wildcard is one label, and a value like `$http_origin` means `*`.
           cors-allow-methods: {lenient: true}
           cors-allow-headers: {lenient: true}
           cors-expose-headers: {lenient: true}
-          cors-allow-credentials: {doc: "The default is true. Browsers ignore it for the origin `*`."}
+          cors-allow-credentials: {doc: Allows cookies. Browsers ignore it for the origin `*`.}
           cors-max-age: {lenient: true}
 
           allowlist-source-range: {}
@@ -264,7 +270,7 @@ templatingSettings:
           canary-by-header-pattern: {}
           canary-by-cookie: {}
           canary-weight: {}
-          canary-weight-total: {doc: The default and the minimum are 100.}
+          canary-weight-total: {doc: "The weight that stands for all requests, at least 100."}
           mirror-target:
             status: different
             note: "Copies the request after rewrites, and only if its body has up to about 15 KiB."
@@ -294,6 +300,7 @@ templatingSettings:
             type: bool
             security: true
             doc: "If false, the `auth-url` of `routeDefaults` does not apply. If true, an `auth-url` is required."
+            defaultDoc: the global `auth-url` applies
           auth-tls-verify-depth: &depth
             feature: client-certificates
             status: unsupported

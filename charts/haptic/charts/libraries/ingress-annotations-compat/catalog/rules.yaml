@@ -23,6 +23,7 @@ templatingSettings:
         fields:
           {status: "", note: "", doc: "", setting: "", type: "", values: "*", replace: {}, reject: "", defaults: {},
            needs: "", security: false, optional: false, lenient: false, yields: false, accepts: [], service: false,
+           defaultDoc: "",
            feature: "", guard: false, kinds: [], native: true, field: "", fieldValue: "*", fieldPrefix: "", section: "",
            narrows: false, enabledBy: [], alternative: "", expands: "", expressions: ""}
       annotationDialects.*.annotations.*.status: {values: [supported, different, unsupported]}

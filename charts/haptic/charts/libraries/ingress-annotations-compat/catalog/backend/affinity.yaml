@@ -29,11 +29,13 @@ templatingSettings:
         type: bool
         field: backend.affinity.dynamic
         doc: "If false, the value is the pod's name instead of a hash."
+        defaultDoc: "`true`"
       session-cookie-keywords:
         feature: affinity
         type: cookie-keywords
         field: backend.affinity.keywords
-        doc: Replaces `indirect nocache httponly`.
+        doc: HAProxy's options for the cookie.
+        defaultDoc: "`indirect nocache httponly`"
       session-cookie-preserve:
         feature: affinity
         type: bool
@@ -44,7 +46,8 @@ templatingSettings:
         feature: affinity
         type: path
         field: backend.affinity.path
-        doc: Path attribute. The default is the path of the rule.
+        doc: Path attribute.
+        defaultDoc: the path of the rule
       session-cookie-max-age:
         feature: affinity
         type: number

@@ -12,13 +12,15 @@ templatingSettings:
         values: [gzip, deflate]
         field: backend.compression.algorithm
         enabledBy: [compress-enable]
-        doc: The default is gzip.
+        doc: Algorithm of the compression.
+        defaultDoc: "`gzip`"
       compress-types:
         feature: bodies
         type: media-types
         field: backend.compression.types
         enabledBy: [compress-enable]
-        doc: "The default is HTML, CSS, JavaScript, JSON, XML, SVG and plain text."
+        doc: Types to compress.
+        defaultDoc: HTML, CSS, JavaScript, JSON, XML, SVG and plain text
       request-buffering:
         feature: bodies
         type: bool

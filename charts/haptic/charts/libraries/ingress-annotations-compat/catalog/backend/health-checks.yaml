@@ -10,7 +10,8 @@ templatingSettings:
         feature: health-checks
         type: bool
         field: backend.healthCheck.enabled
-        doc: Active health checks. Any other health check annotation turns them on.
+        doc: Active health checks.
+        defaultDoc: "`true` beside another health check annotation"
       health-check-uri:
         feature: health-checks
         type: health-check
@@ -35,18 +36,21 @@ templatingSettings:
         defaults: {check: true}
         field: backend.healthCheck.interval
         doc: Time between checks.
+        defaultDoc: "`2s`"
       health-check-rise:
         feature: health-checks
         type: positive
         defaults: {check: true}
         field: backend.healthCheck.rise
         doc: Successes until a pod is used.
+        defaultDoc: "`2`"
       health-check-fall:
         feature: health-checks
         type: positive
         defaults: {check: true}
         field: backend.healthCheck.fall
         doc: Failures until a pod is left out.
+        defaultDoc: "`3`"
       agent-check-port:
         feature: health-checks
         type: port
@@ -64,6 +68,7 @@ templatingSettings:
         needs: agent-check-port
         field: backend.agentCheck.interval
         doc: Time between agent checks.
+        defaultDoc: "`2s`"
       agent-check-send:
         feature: health-checks
         type: lines

@@ -6,7 +6,12 @@ templatingSettings:
         doc: "Distributes requests among pods, and limits their load."
         kinds: [Ingress]
     annotationSettings:
-      load-balance: {feature: load-balancing, type: balance, field: backend.loadBalancing, doc: Balancing algorithm.}
+      load-balance:
+        feature: load-balancing
+        type: balance
+        field: backend.loadBalancing
+        doc: Balancing algorithm.
+        defaultDoc: "`roundrobin`"
       consistent-hash-by:
         feature: load-balancing
         type: template

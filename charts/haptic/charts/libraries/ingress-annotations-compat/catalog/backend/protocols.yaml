@@ -22,12 +22,19 @@ templatingSettings:
         security: true
         field: backend.protocol
         doc: Protocol spoken to pods.
+        defaultDoc: the port's `appProtocol`, or `h1`
       websocket-protocol:
         feature: protocols
         values: [h1, h2]
         field: backend.websocketProtocol
-        doc: Protocol for WebSockets to pods that use HTTP/2. The default is h1.
-      backend-tls: {feature: protocols, type: bool, security: true, doc: Uses TLS to pods.}
+        doc: Protocol for WebSockets to pods that use HTTP/2.
+        defaultDoc: "`h1`"
+      backend-tls:
+        feature: protocols
+        type: bool
+        security: true
+        doc: Uses TLS to pods.
+        defaultDoc: "`true` with a CA or client certificate"
       backend-ca-secret:
         feature: protocols
         type: reference
@@ -46,6 +53,7 @@ templatingSettings:
         security: true
         needs: backend-ca-secret
         doc: Verifies the pod's certificate.
+        defaultDoc: "`true` with a CA"
       backend-verify-host:
         feature: protocols
         type: host

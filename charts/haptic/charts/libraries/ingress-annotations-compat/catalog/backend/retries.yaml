@@ -6,12 +6,18 @@ templatingSettings:
         doc: Repeats failed requests.
         kinds: [Ingress]
     annotationSettings:
-      retries: {feature: retries, type: weight, field: backend.retry.attempts, doc: Further attempts after a failure.}
+      retries:
+        feature: retries
+        type: weight
+        field: backend.retry.attempts
+        doc: Further attempts after a failure.
+        defaultDoc: "`3`"
       retry-on:
         feature: retries
         type: retry-conditions
         field: backend.retry.conditions
         doc: "Failures to retry. Only GET, HEAD and OPTIONS are sent twice."
+        defaultDoc: "`conn-failure empty-response`"
       retry-methods:
         feature: retries
         type: methods

@@ -11,22 +11,26 @@ templatingSettings:
         type: duration
         field: backend.timeouts.connect
         doc: Time to connect to a pod.
+        defaultDoc: "`timeouts.connect`"
       timeout-server:
         feature: timeouts
         type: duration
         field: backend.timeouts.server
         doc: Time that a pod may be silent.
+        defaultDoc: "`timeouts.server`"
       timeout-server-fin: {feature: timeouts, type: duration, doc: Idle time of a half-closed connection to a pod.}
       timeout-queue:
         feature: timeouts
         type: duration
         field: backend.timeouts.queue
         doc: Time to wait for a free connection slot.
+        defaultDoc: "`timeouts.queue`"
       timeout-tunnel:
         feature: timeouts
         type: duration
         field: backend.timeouts.tunnel
         doc: Idle time of a WebSocket.
+        defaultDoc: "`timeouts.tunnel`"
       timeout-check:
         feature: timeouts
         type: duration

@@ -36,6 +36,7 @@ templatingSettings:
           [allowlist-source-range, auth-secret, api-key-secret, jwt-secret, jwt-jwks-url, jwt-providers, sso-auth,
            auth-url, oauth]
         doc: Whether the allow list and every authentication must pass or just one.
+        defaultDoc: "`all`"
 
 _policySchema:
   sourceAddress: {description: Rejected clients get 403., minProperties: 1}

@@ -21,7 +21,8 @@ templatingSettings:
         security: true
         needs: api-key-secret
         field: authentication.apiKey.header
-        doc: The default is X-API-Key.
+        doc: Header that carries the key.
+        defaultDoc: "`X-API-Key`"
       api-key-query:
         feature: api-keys
         type: token

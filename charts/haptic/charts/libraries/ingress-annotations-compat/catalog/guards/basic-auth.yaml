@@ -21,8 +21,14 @@ templatingSettings:
         values: [auth-file, auth-map]
         security: true
         field: authentication.basic.format
-        doc: "An htpasswd file in the key `auth` (default), or one key per user."
-      auth-realm: {feature: basic-auth, type: text, field: authentication.basic.realm, doc: Realm of the challenge.}
+        doc: An htpasswd file in the key `auth`, or one key per user.
+        defaultDoc: "`auth-file`"
+      auth-realm:
+        feature: basic-auth
+        type: text
+        field: authentication.basic.realm
+        doc: Realm of the challenge.
+        defaultDoc: "`Authentication Required`"
 
 _policySchema:
   authentication.basic: {description: Basic authentication., required: [secretRef]}

@@ -19,6 +19,7 @@ templatingSettings:
         security: true
         needs: auth-tls-secret
         doc: Whether a client certificate is required.
+        defaultDoc: "`on`"
       auth-tls-match-cn:
         feature: client-certificates
         type: regex

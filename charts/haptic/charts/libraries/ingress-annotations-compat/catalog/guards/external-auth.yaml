@@ -23,7 +23,8 @@ templatingSettings:
         feature: external-auth
         values: [GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS, "*"]
         security: true
-        doc: "Method of the auth request. `*` repeats the client's. The default is GET, or `*` with a body."
+        doc: Method of the auth request. `*` repeats the client's.
+        defaultDoc: "`GET`, or `*` with a body"
       auth-signin: {feature: external-auth, type: location, doc: Redirects here when the auth service returns 401.}
       auth-signin-redirect-param:
         feature: external-auth
@@ -33,6 +34,7 @@ templatingSettings:
         feature: external-auth
         type: template
         doc: X-Auth-Request-Redirect header of the auth request.
+        defaultDoc: "`$request_uri`"
       auth-headers-configmap:
         feature: external-auth
         type: reference
@@ -43,7 +45,8 @@ templatingSettings:
         type: tokens
         security: true
         optional: true
-        doc: "Client headers sent to the auth service. The default is `*`."
+        doc: Client headers sent to the auth service.
+        defaultDoc: "`*`"
       auth-headers-succeed:
         feature: external-auth
         type: tokens

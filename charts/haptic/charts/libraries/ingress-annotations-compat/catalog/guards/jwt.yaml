@@ -85,7 +85,8 @@ templatingSettings:
         security: true
         needs: jwt-secret
         field: authentication.jwt.leeway
-        doc: Tolerance for the issuer's clock in `exp` and `nbf`. Without it, `nbf` has 60s and `exp` none.
+        doc: Tolerance for the issuer's clock.
+        defaultDoc: "60s for `nbf`, and none for `exp`"
       jwt-required-scopes:
         feature: jwt
         type: scopes
@@ -114,7 +115,8 @@ templatingSettings:
         security: true
         needs: jwt-forward-claims
         field: authentication.jwt.listFormat
-        doc: How pods get a forwarded claim that is a list. The default is `json`, and sign-in uses `commas`.
+        doc: How pods get a forwarded claim that is a list. Sign-in uses `commas`.
+        defaultDoc: "`json`"
       jwt-allow-all-tokens:
         feature: jwt
         type: bool
@@ -134,7 +136,8 @@ templatingSettings:
         security: true
         needs: jwt-allowed-groups
         field: authentication.jwt.groupsClaim
-        doc: Claim with a group or a list of them. The default is `groups`.
+        doc: Claim with a group or a list of them.
+        defaultDoc: "`groups`"
       jwt-claim-values:
         feature: jwt
         type: claim-values

@@ -33,8 +33,13 @@ templatingSettings:
         security: true
         field: rateLimit.period
         enabledBy: [rate-limit-requests]
-        doc: The default is 1s. A bare number is milliseconds.
-      rate-limit-burst-multiplier: {feature: rate-limits, type: weight, doc: Multiplies both the limit and its period.}
+        doc: A bare number is milliseconds.
+        defaultDoc: "`1s`"
+      rate-limit-burst-multiplier:
+        feature: rate-limits
+        type: weight
+        doc: Multiplies both the limit and its period.
+        defaultDoc: "`1`"
       rate-limit-algorithm:
         feature: rate-limits
         values: [token-bucket, gcra]
@@ -46,7 +51,8 @@ templatingSettings:
         type: number
         field: rateLimit.burst
         enabledBy: [rate-limit-requests, rate-limit-rps, rate-limit-rpm]
-        doc: Requests that a shared limit admits at once. The default is the limit. Implies `token-bucket`.
+        doc: Requests that a shared limit admits at once. Implies `token-bucket`.
+        defaultDoc: the limit
       rate-limit-connections:
         feature: rate-limits
         type: number
@@ -59,18 +65,20 @@ templatingSettings:
         type: template
         security: true
         field: rateLimit.key
-        doc: "Identifies a client: `ip` (default), the authenticated `consumer`, or text such as `$http_x_tenant`."
+        doc: "Identifies a client: `ip`, the authenticated `consumer`, or text such as `$http_x_tenant`."
+        defaultDoc: "`ip`"
       rate-limit-size:
         feature: rate-limits
         type: size
         field: rateLimit.maxClients
-        doc: "Clients tracked per namespace, from the default of 100k up to 1m. The largest value in the namespace
-          counts."
+        doc: Clients tracked per namespace, up to 1m. The largest value in the namespace counts.
+        defaultDoc: "`100k`"
       rate-limit-status-code:
         feature: rate-limits
         type: status
         field: rateLimit.statusCode
-        doc: The default is 429.
+        doc: Status of a rejected request.
+        defaultDoc: "`429`"
       rate-limit-allowlist:
         feature: rate-limits
         type: networks

@@ -33,6 +33,7 @@ templatingSettings:
         type: size
         field: request.maxBodySize
         doc: A larger Content-Length gets 413. Bodies of unknown length are counted only on Ingresses of ingress-nginx.
+        defaultDoc: no limit
 
 _policySchema:
   request: {description: What a request must look like., minProperties: 1}

@@ -23,12 +23,14 @@ templatingSettings:
         feature: cache
         type: cache-ttl
         field: cache.ttlSeconds
-        doc: "Seconds to store status 200. The default, `auto`, follows the response."
+        doc: Seconds to store status 200. `auto` follows the response.
+        defaultDoc: "`auto`"
       cache-negative-ttl:
         feature: cache
         type: number
         field: cache.negativeTTLSeconds
-        doc: Seconds to store 404 and 410. The default is 0.
+        doc: Seconds to store 404 and 410.
+        defaultDoc: "`0`"
       cache-key:
         feature: cache
         type: cache-key
@@ -39,12 +41,14 @@ templatingSettings:
         feature: cache
         type: number
         field: cache.staleWhileRevalidateSeconds
-        doc: Seconds to serve an expired entry while it is refreshed. The default follows the response.
+        doc: Seconds to serve an expired entry while it is refreshed.
+        defaultDoc: the response's value
       cache-stale-if-error:
         feature: cache
         type: number
         field: cache.staleIfErrorSeconds
-        doc: Seconds to serve an expired entry in place of a 5xx response. The default follows the response.
+        doc: Seconds to serve an expired entry in place of a 5xx response.
+        defaultDoc: the response's value
       cache-revalidate:
         feature: cache
         type: number
@@ -54,7 +58,8 @@ templatingSettings:
         feature: cache
         type: size
         field: cache.maxObjectSizeBytes
-        doc: Larger responses are not stored. The default is a sixteenth of a shard, and the most is a quarter.
+        doc: Larger responses are not stored. The most is a quarter of a shard.
+        defaultDoc: a sixteenth of a shard
       cache-exclude-paths:
         feature: cache
         type: paths

@@ -17,12 +17,17 @@ templatingSettings:
       canary-by-header-value: {feature: canaries, type: text, doc: Header value that selects the canary.}
       canary-by-header-pattern: {feature: canaries, type: regex, doc: Header values that select the canary.}
       canary-by-cookie: {feature: canaries, type: token, doc: Cookie whose value `always` or `never` decides second.}
-      canary-weight: {feature: canaries, type: number, doc: Share of the remaining requests.}
-      canary-weight-total: {feature: canaries, type: positive, doc: The default is 100.}
+      canary-weight: {feature: canaries, type: number, doc: Share of the remaining requests., defaultDoc: "`0`"}
+      canary-weight-total:
+        feature: canaries
+        type: positive
+        doc: The weight that stands for all requests.
+        defaultDoc: "`100`"
       canary-sticky:
         feature: canaries
         type: bool
-        doc: "With affinity, a cookie keeps each client on its side of the split, unless this is false."
+        doc: With affinity, a cookie keeps each client on its side of the split.
+        defaultDoc: "`true`"
 
 templateSnippets:
   annotation-input-110-canary-weight:

@@ -29,19 +29,28 @@ templatingSettings:
         field: hsts
         fieldValue: true
         doc: Sends Strict-Transport-Security over HTTPS.
+        defaultDoc: "`hsts.enabled`, or `true` beside another HSTS annotation"
       hsts-max-age:
         feature: client-tls
         type: number
         defaults: {hsts: true}
         field: hsts.maxAgeSeconds
-        doc: Seconds. The default is `hsts.maxAge`.
+        doc: Seconds that browsers remember it.
+        defaultDoc: "`hsts.maxAge`"
       hsts-include-subdomains:
         feature: client-tls
         type: bool
         defaults: {hsts: true}
         field: hsts.includeSubdomains
         doc: Adds includeSubDomains.
-      hsts-preload: {feature: client-tls, type: bool, defaults: {hsts: true}, field: hsts.preload, doc: Adds preload.}
+        defaultDoc: "`hsts.includeSubdomains`"
+      hsts-preload:
+        feature: client-tls
+        type: bool
+        defaults: {hsts: true}
+        field: hsts.preload
+        doc: Adds preload.
+        defaultDoc: "`hsts.preload`"
 
 _policySchema:
   hsts: {description: Sends Strict-Transport-Security on HTTPS listeners.}

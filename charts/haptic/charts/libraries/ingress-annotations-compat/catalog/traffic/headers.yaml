@@ -27,6 +27,7 @@ templatingSettings:
         values: {add: replace, update: append, ignore: ignore, ifmissing: ifmissing}
         field: forwardedFor
         doc: How X-Forwarded-For is set. All but add keep what the client sent.
+        defaultDoc: "`add`"
       request-id:
         feature: headers
         type: bool

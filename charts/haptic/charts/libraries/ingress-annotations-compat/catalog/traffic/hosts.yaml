@@ -20,7 +20,7 @@ templatingSettings:
         doc: Serves the paths of this Ingress on matching hosts that have no rules.
       apex-www-redirect: {feature: hosts, type: bool, doc: Redirects to each host from its name with or without `www.`.}
       redirect-from: {feature: hosts, type: hosts, doc: Hosts that redirect to the first host of this Ingress.}
-      redirect-from-code: {feature: hosts, type: redirect, doc: The default is 308.}
+      redirect-from-code: {feature: hosts, type: redirect, doc: Status of that redirect., defaultDoc: "`308`"}
 
 templateSnippets:
   annotation-hosts-100-aliases:

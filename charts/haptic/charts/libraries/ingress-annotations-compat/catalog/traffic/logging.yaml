@@ -6,7 +6,12 @@ templatingSettings:
         doc: Chooses what is logged for a request.
         kinds: [Ingress, HTTPRoute, GRPCRoute]
     annotationSettings:
-      access-log: {feature: logging, type: bool, field: accessLog.enabled, doc: "If false, requests are not logged."}
+      access-log:
+        feature: logging
+        type: bool
+        field: accessLog.enabled
+        doc: "If false, requests are not logged."
+        defaultDoc: "`true`"
       request-capture:
         feature: logging
         type: samples

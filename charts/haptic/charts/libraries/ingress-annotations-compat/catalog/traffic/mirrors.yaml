@@ -10,7 +10,7 @@ templatingSettings:
         feature: mirrors
         type: url
         doc: Gets a copy of each request whose body has up to about 23 KiB.
-      mirror-host: {feature: mirrors, type: host, doc: Host header of the copies.}
+      mirror-host: {feature: mirrors, type: host, doc: Host header of the copies., defaultDoc: the target's host}
 
 templateSnippets:
   annotation-policy-800-mirror:

@@ -11,6 +11,7 @@ templatingSettings:
         values: [exact, prefix, string-prefix, begin, regex]
         doc: How ImplementationSpecific paths match. A string prefix ignores segment boundaries. Begin also ignores
           case. Expressions match from the start of the path.
+        defaultDoc: "`prefix`"
 
 templateSnippets:
   # A dialect may set route.pattern, an expression that matches from the start of the path, in an earlier snippet.

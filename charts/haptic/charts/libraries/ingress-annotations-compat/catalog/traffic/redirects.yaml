@@ -6,7 +6,12 @@ templatingSettings:
         doc: Responds without contacting a pod.
         kinds: [Ingress, HTTPRoute, GRPCRoute]
     annotationSettings:
-      https-redirect: {feature: redirects, type: bool, security: true, doc: Redirects HTTP to HTTPS.}
+      https-redirect:
+        feature: redirects
+        type: bool
+        security: true
+        doc: Redirects HTTP to HTTPS.
+        defaultDoc: "`sslRedirect.enabled`"
       https-redirect-tls-hosts:
         feature: redirects
         type: bool
@@ -14,8 +19,17 @@ templatingSettings:
         kinds: [Ingress]
         native: false
         doc: Redirects HTTP to HTTPS for hosts in spec.tls.
-      https-redirect-code: {feature: redirects, type: redirect, doc: Status of the HTTPS redirect.}
-      https-redirect-port: {feature: redirects, type: port, doc: Port in the HTTPS redirect.}
+        defaultDoc: "`sslRedirect.enabled`"
+      https-redirect-code:
+        feature: redirects
+        type: redirect
+        doc: Status of the HTTPS redirect.
+        defaultDoc: "`sslRedirect.code`"
+      https-redirect-port:
+        feature: redirects
+        type: port
+        doc: Port in the HTTPS redirect.
+        defaultDoc: "`publicPorts.https`"
       permanent-redirect:
         feature: redirects
         type: location
@@ -25,7 +39,7 @@ templatingSettings:
         feature: redirects
         type: redirect
         enabledBy: [permanent-redirect]
-        doc: The default is 301.
+        doc: Status of that redirect.
       temporary-redirect:
         feature: redirects
         type: location
@@ -35,7 +49,8 @@ templatingSettings:
         feature: redirects
         type: redirect
         enabledBy: [temporary-redirect]
-        doc: The default is 302.
+        doc: Status of that redirect.
+        defaultDoc: "`302`"
       root-redirect: {feature: redirects, type: location, doc: "Redirects `/`, unless another Ingress serves it."}
       default-backend-redirect:
         feature: redirects
@@ -48,7 +63,7 @@ templatingSettings:
         type: redirect
         kinds: [Ingress]
         enabledBy: [default-backend-redirect]
-        doc: The default is 302.
+        doc: Status of that redirect.
       fixed-response:
         feature: redirects
         type: bool
@@ -64,7 +79,8 @@ templatingSettings:
         type: status
         field: fixedResponse.statusCode
         enabledBy: [fixed-response]
-        doc: The default is 503.
+        doc: Status of the fixed response.
+        defaultDoc: "`503`"
       fixed-response-body:
         feature: redirects
         type: lines
@@ -76,7 +92,8 @@ templatingSettings:
         type: text
         field: fixedResponse.contentType
         enabledBy: [fixed-response]
-        doc: The default is text/plain.
+        doc: Type of the body.
+        defaultDoc: "`text/plain`"
 
 _policySchema:
   fixedResponse: {description: "Responds after the guards, without contacting a pod."}

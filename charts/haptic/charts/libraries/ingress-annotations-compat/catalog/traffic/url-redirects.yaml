@@ -18,12 +18,14 @@ templatingSettings:
         feature: redirects
         values: [keep, drop]
         enabledBy: &targets [redirect-scheme, redirect-host, redirect-port, redirect-path, redirect-path-prefix]
-        doc: Whether that redirect keeps the query (default).
+        doc: Whether that redirect keeps the query.
+        defaultDoc: "`keep`"
       redirect-code:
         feature: redirects
         type: redirect
         enabledBy: *targets
-        doc: Status of that redirect. The default is 302.
+        doc: Status of that redirect.
+        defaultDoc: "`302`"
 
 templateSnippets:
   # A change of the scheme alone is the HTTPS redirect, which precedes the guards and lets ACME challenges pass.
