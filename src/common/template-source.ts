@@ -8,6 +8,8 @@ export interface TemplateSource {
    */
   readonly name: string;
   readonly text: string;
+  /** The template belongs to a bundled library. An error in it is shown at the user's call, if there is one. */
+  readonly isBundled?: boolean;
   /** Where the text came from, so that an error can name `file.yaml:line` as well. */
   readonly origin?: {
     /** `HAProxyTemplateConfig default/haproxy-config` or `HAProxyTemplateLibrary …`. */

@@ -49,6 +49,8 @@ export interface Assembled {
   /** The names and revisions of the libraries and the configuration. Equal lists mean equal input. */
   readonly members: readonly string[];
   readonly isolatedTests: IsolatedTests;
+  /** The names of the bundled libraries among the members. */
+  readonly bundled?: readonly string[];
   /** Set by `resolveConfig`: snippets that were removed from `spec` because an optional resource is unavailable. */
   readonly strippedSnippets?: NonNullable<HAProxyTemplateConfigSpec["templateSnippets"]>;
 }
@@ -203,6 +205,7 @@ function mergeMembers(members: readonly Member[]): Assembled {
     problems,
     members: members.map((member) => `${member.object}@${member.revision}`),
     isolatedTests: findIsolatedTests(members.slice(0, -1)),
+    bundled: members.filter(({ isolated }) => isolated).map(({ object }) => object),
   };
 }
 

@@ -8,6 +8,7 @@ import type { PostProcessor } from "./types.ts";
 export interface ConfigTemplate {
   readonly name: string;
   readonly text: string;
+  readonly isBundled?: boolean;
   readonly origin: {
     readonly object: string;
     readonly field: string;
@@ -51,6 +52,7 @@ export function toTemplateSources(
     sources.push({
       name,
       text,
+      ...(assembled.bundled?.includes(origin.object) === true && { isBundled: true }),
       configuration: assembled.object,
       origin: { ...origin, field, ...(loaded !== undefined && loaded.text === text ? loaded.position : {}) },
       ...(locations.length > 0 && { processors: locations }),

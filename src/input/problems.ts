@@ -44,13 +44,14 @@ export function ofTemplate(problem: TemplateProblem): ReportedProblem {
 }
 
 export function ofConfig(problem: ConfigProblem): ReportedProblem {
-  const { object, field, message, hint, position } = problem;
+  const { object, field, message, hint, position, templateLine } = problem;
   return {
     code: "HAPTIC_E_CONFIG_INVALID",
     message,
     ...(hint !== undefined && { hint }),
     object,
     ...(field !== "" && { field }),
+    ...(templateLine !== undefined && { line: templateLine }),
     ...(position !== undefined && { file: position.file, fileLine: position.line }),
     text: formatProblem(problem),
   };

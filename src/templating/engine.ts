@@ -9,7 +9,7 @@ import type { Linker } from "./linker.ts";
 import { natives } from "./functions/registry.ts";
 import { FailFault, LimitFault, TemplateFault } from "./runtime/faults.ts";
 import { Interruption, Runtime, type UnitSource } from "./runtime/runtime.ts";
-import { makeProblem, formatChainStep, type SourceLocation } from "./syntax/problems.ts";
+import { makeProblem, MAX_CALLERS, type SourceLocation } from "./syntax/problems.ts";
 import type {
   CompiledSet,
   EntryKind,
@@ -175,14 +175,15 @@ class Engine implements CompiledSet {
 }
 
 /**
- * Formats the call chain of an error: inlined macro calls, then the stack's callers. If the stack has no callers, it
+ * Lists the call chain of an error: inlined macro calls, then the stack's callers. If the stack has no callers, it
  * lists the `render` expressions through which the compiler reached the template.
  */
-function chain(location: SourceLocation | undefined, callers: readonly SourceLocation[]): string[] {
-  const steps: string[] = [];
+function chain(location: SourceLocation | undefined, callers: readonly SourceLocation[]): SourceLocation[] {
+  const steps: SourceLocation[] = [];
   const add = (at: SourceLocation): void => {
-    const line = formatChainStep(at);
-    if (steps.at(-1) !== line && steps.length < 16) steps.push(line);
+    const last = steps.at(-1);
+    const isRepeated = last?.source.name === at.source.name && last.offset === at.offset;
+    if (!isRepeated && steps.length < MAX_CALLERS) steps.push(at);
   };
   let within = location?.from;
   for (; within?.called === true; within = within.from) add(within);

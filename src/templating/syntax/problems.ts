@@ -40,11 +40,11 @@ export class SyntaxFault extends Error {
   }
 }
 
-/** Formats `from NAME:line:column`, followed by `(FILE:line)` if the template came from a file. */
-export function formatChainStep(location: SourceLocation): string {
+/** Formats `NAME:line:column`, followed by `(FILE:line)` if the template came from a file. */
+function formatLocation(location: SourceLocation): string {
   const { line, column } = lineColumn(location.source.text, location.offset);
   const file = fileLocation(location.source.origin, line);
-  return `from ${location.source.name}:${line}:${column}${file === undefined ? "" : ` (${file.file}:${file.line})`}`;
+  return `${location.source.name}:${line}:${column}${file === undefined ? "" : ` (${file.file}:${file.line})`}`;
 }
 
 /** Maps a template's line to the line in the file that contains the template. */
@@ -52,50 +52,71 @@ function fileLocation(origin: TemplateSource["origin"], line: number): TemplateP
   return origin?.file === undefined ? undefined : { file: origin.file, line: (origin.line ?? 1) + line - 1 };
 }
 
-/** Formats the renders and macro calls that lead to a location, innermost first. */
-export function formatCallChain(location: SourceLocation): string[] {
-  const chain: string[] = [];
-  for (let at = location.from; at !== undefined && chain.length < 16; at = at.from) chain.push(formatChainStep(at));
-  return chain;
+export const MAX_CALLERS = 16;
+
+/** The renders and macro calls that lead to a location, innermost first. */
+function listCallers(location: SourceLocation): SourceLocation[] {
+  const callers: SourceLocation[] = [];
+  for (let at = location.from; at !== undefined && callers.length < MAX_CALLERS; at = at.from) callers.push(at);
+  return callers;
+}
+
+function readSourceLine({ text }: TemplateSource, lineStart: number): string {
+  const lineEnd = text.indexOf("\n", lineStart);
+  return maskCredentials(text.slice(lineStart, lineEnd === -1 ? undefined : lineEnd).replace(/\r$/, ""));
+}
+
+/** The message, the source line with a caret, and the object and file that hold the template. */
+function formatExcerpt({ source, offset }: SourceLocation, message: string): string[] {
+  const { line, column, lineStart } = lineColumn(source.text, offset);
+  const raw = readSourceLine(source, lineStart);
+  // Show only the part of a long line that is around the caret.
+  const cut = Math.max(0, offset - lineStart - 100);
+  const shown = (cut > 0 ? "…" : "") + raw.slice(cut, cut + 200);
+  const before = (cut > 0 ? "…" : "") + raw.slice(cut, offset - lineStart);
+  const indent = [...before].map((c) => (c === "\t" ? "\t" : " ")).join("");
+  const lines = [`${source.name}:${line}:${column}: ${message}`, `  ${shown}`, `  ${indent}^`];
+  const { origin } = source;
+  if (origin === undefined) return lines;
+  const file = fileLocation(origin, line);
+  const where = [origin.object, origin.field, file === undefined ? "" : `(${file.file}:${file.line})`];
+  lines.push(`  in ${where.filter((word) => word !== "").join(" ")}`);
+  if (origin.overrode !== undefined) lines.push(`  this template overrides the one in ${origin.overrode}`);
+  return lines;
 }
 
 /**
- * Builds the problem with its text for terminals:
+ * Builds the problem with its text for terminals. The text starts at the innermost location that the user wrote:
  *
- *     haproxy.cfg:3:8: undefined: hots
- *       {{ hots }}
+ *     backends-900-a:3:4: Backend: unknown key "nmae"
+ *       {{ Backend(options) }}
  *          ^
- *       from haproxy.cfg:9:4 (config.yaml:31)
- *       hint: did you mean "host"?
+ *       in HAProxyTemplateConfig default/a spec.templateSnippets.backends-900-a.template (config.yaml:9)
+ *       reported by util-backend:40:7
+ *       from haproxy.cfg:9:4
+ *       hint: did you mean "name"?
  */
 export function makeProblem(
   code: string,
   location: SourceLocation,
   message: string,
   given?: string | null,
-  chain: readonly string[] = formatCallChain(location),
+  callers: readonly SourceLocation[] = listCallers(location),
 ): TemplateProblem {
   // Null suppresses the default hint.
   const hint = given === null ? undefined : (given ?? hintFor(message));
+  const shown = [location, ...callers].find(({ source }) => source.isBundled !== true) ?? location;
+  const formatCaller = (caller: SourceLocation): string => `from ${formatLocation(caller)}`;
+  const lines = [
+    ...formatExcerpt(shown, message),
+    ...(shown === location ? [] : [`  reported by ${formatLocation(location)}`]),
+    ...callers.filter((caller) => shown === location || caller !== shown).map((caller) => `  ${formatCaller(caller)}`),
+    ...(hint === undefined ? [] : [`  hint: ${hint}`]),
+  ];
   const { source } = location;
-  const { line, column, lineStart } = lineColumn(source.text, location.offset);
-  const lineEnd = source.text.indexOf("\n", lineStart);
-  const raw = maskCredentials(source.text.slice(lineStart, lineEnd === -1 ? undefined : lineEnd).replace(/\r$/, ""));
-  // Show only the part of a long line that is around the caret.
-  const cut = Math.max(0, location.offset - lineStart - 100);
-  const shown = (cut > 0 ? "…" : "") + raw.slice(cut, cut + 200);
-  const before = (cut > 0 ? "…" : "") + raw.slice(cut, location.offset - lineStart);
-  const indent = [...before].map((c) => (c === "\t" ? "\t" : " ")).join("");
-  const lines = [`${source.name}:${line}:${column}: ${message}`, `  ${shown}`, `  ${indent}^`];
-  for (const step of chain) lines.push(`  ${step}`);
   const { origin } = source;
+  const { line, column, lineStart } = lineColumn(source.text, location.offset);
   const file = fileLocation(origin, line);
-  if (origin !== undefined) {
-    const where = [origin.object, origin.field, file === undefined ? "" : `(${file.file}:${file.line})`];
-    lines.push(`  in ${where.filter((word) => word !== "").join(" ")}`);
-    if (origin.overrode !== undefined) lines.push(`  this template overrides the one in ${origin.overrode}`);
-  }
-  if (hint !== undefined) lines.push(`  hint: ${hint}`);
   return {
     code,
     template: source.name,
@@ -105,8 +126,8 @@ export function makeProblem(
     ...(hint === undefined ? {} : { hint }),
     ...(origin === undefined ? {} : { origin }),
     ...(file === undefined ? {} : { file }),
-    sourceLine: raw,
-    chain,
+    sourceLine: readSourceLine(source, lineStart),
+    chain: callers.map(formatCaller),
     text: lines.join("\n"),
   };
 }

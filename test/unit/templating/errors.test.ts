@@ -326,7 +326,7 @@ test("a template error serialized as JSON has its template location, file locati
     sourceLine: "  {{ toLowr(1) }}",
     chain: ["from main:2:4 (config.yaml:11)"],
   });
-  assert.match(String(text), /\n {2}from main:2:4 \(config\.yaml:11\)\n {2}in HAProxyTemplateConfig default\/c spec/);
+  assert.match(String(text), /\^\n {2}in HAProxyTemplateConfig .*\(config\.yaml:21\)\n.*\n {2}from main:2:4 \(config/);
 });
 
 test("a run-time template error gives the YAML file and line where the template is written", () => {
