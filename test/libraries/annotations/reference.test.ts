@@ -6,7 +6,6 @@ import * as assert from "uvu/assert";
 import { parse } from "yaml";
 import { withBundledLibraries } from "../../../src/config/index.ts";
 import { ingress, service } from "../harness/index.ts";
-import { signInContext } from "../routes/sessions.ts";
 import { allDialects, opaque, withTls } from "./fixtures.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -21,7 +20,7 @@ const dependencies = [
   ["web", "next", "error-pages", "auth", "shadow"].map((name) => service(name)),
 ];
 const extraContext = {
-  signIn: { ...signInContext.signIn, allowedIssuers: ["https://id.test"] },
+  ssoAuth: { enabled: true, allowedIssuers: ["https://id.test"] },
   sharedCache: { enabled: true },
   annotations: { allowSnippets: true },
 };
