@@ -90,8 +90,17 @@ Set resources.limits.memory beside that value to twice the size, or lower the si
 {{- end -}}
 {{- end -}}
 
+{{/* HAProxy ignores a CPU quota. More than 64 threads would need thread groups. 0 leaves the choice to HAProxy. */}}
+{{- define "haptic.threads" -}}
+{{- $limit := dig "resources" "limits" "cpu" "" .Values.haproxy | default 0 | toString -}}
+{{- $cores := divf (trimSuffix "m" $limit) (ternary 1000 1 (hasSuffix "m" $limit)) -}}
+{{- .Values.haproxy.threads | int | default (ceil $cores | int | min 64) -}}
+{{- end -}}
+
 {{- define "haptic.maxconn" -}}
 {{- $bytes := include "haptic.bytes" (dig "resources" "limits" "memory" "" .Values.haproxy | default "1Gi") -}}
+{{- /* A thread needs 2 MiB for its Lua state and free buffers, and as much in an old worker. */ -}}
+{{- $bytes = sub $bytes (mul (include "haptic.threads" .) 4194304) -}}
 {{- /* A busy TLS connection needs two buffers and 32 KiB. The other half is for old workers and internal hops. */ -}}
 {{- $buffer := dig "templatingSettings" "extraContext" "buffers" "size" 32768 (.Values.controller.config | default dict) -}}
 {{- if .Values.config.spec }}{{ $buffer = 16384 }}{{ end -}}
@@ -130,6 +139,9 @@ templatingSettings:
     {{- end }}
     classlessIngresses: {{ .Values.ingressClass.classless }}
     maxconn: {{ include "haptic.maxconn" . }}
+    {{- with include "haptic.threads" . | int }}
+    threads: {{ . }}
+    {{- end }}
     ports: {{ toJson $haproxy.ports }}
     {{- with .haptic.telemetry }}
     telemetry: {enabled: true, port: {{ int .port }}}

@@ -26,6 +26,19 @@ test("the chart renders the same template libraries and watchedResources as the 
   assert.deepEqual(grants(get("ClusterRole", "edge-haptic"), "ingresses/status"), ["patch"]);
 });
 
+test("the threads follow haproxy.threads or else the CPU limit, and their memory lowers maxconn", async () => {
+  const derive = async (haproxy) => {
+    const { extraContext } = (await renderChart({ haproxy })).get("HAProxyTemplateConfig").spec.templatingSettings;
+    return [extraContext.threads, extraContext.maxconn];
+  };
+  const limited = (cpu) => ({ resources: { limits: { cpu } } });
+  assert.deepEqual(await derive({}), [undefined, 5461]);
+  assert.deepEqual(await derive(limited("1500m")), [2, 5418]);
+  assert.deepEqual(await derive(limited(0.5)), [1, 5440]);
+  assert.deepEqual(await derive(limited(96)), [64, 4096]);
+  assert.deepEqual(await derive({ ...limited(2), threads: 16 }), [16, 5120]);
+});
+
 test("a custom resource added to controller.config.watchedResources gets matching RBAC and admission webhook rules", async () => {
   const routes = { apiVersions: ["example.com/v1"], resources: "routes", enableValidationWebhook: true };
   const config = {

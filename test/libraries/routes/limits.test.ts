@@ -2,8 +2,10 @@
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { connect as connectTcp } from "node:net";
+import { connect as connectTls } from "node:tls";
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
+import { eventually } from "../../support/poll.ts";
 import { native, opaque, repeat } from "../annotations/fixtures.ts";
 import { filter, podPort, rule } from "../gateway/objects.ts";
 import { ingress, Libraries, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
@@ -189,10 +191,18 @@ async function untilHeld(count) {
   while (held.length < count) await once(hanging.server, "request").then(() => new Promise(setImmediate));
 }
 
+const OWN_PORT = 8090;
+const OWN_FRONTEND = `
+frontend own from haptic-frontend
+    bind "\${HAPTIC_BIND_ADDRESS-*}:${OWN_PORT}"
+{{ render "frontend-connection" }}
+    http-request return status 204
+`;
+
 trafficSuite(
   "connections",
   (version) =>
-    withEdge({ version, extraContext: { maxconn: 200 } }).put(
+    withEdge({ version, extraContext: { maxconn: 200 }, snippets: { "frontends-900-own": OWN_FRONTEND } }).put(
       [web, hanging].map((backend) => workload(backend)),
       site("plain"),
       site("hanging", {}, undefined, "hanging"),
@@ -229,17 +239,24 @@ trafficSuite(
       },
     );
 
-    test("HAProxy passes its readiness probe even when Ingress and Gateway connections together have reached maxconn", async (context) => {
+    test("HAProxy passes its readiness probe even when the connections of all client frontends together have reached maxconn", async (context) => {
       const { proxy, rendered } = context;
-      const idle = await Promise.all(
-        Array.from({ length: 200 }, async (_, i) => {
-          const socket = connectTcp(i % 2 ? 8080 : podPort(rendered), proxy.address);
-          await once(socket.setNoDelay(), "connect");
-          socket.write("GET / HTTP/1.1\r\nhost: unknown.test\r\n\r\n");
-          await once(socket, "data");
-          return socket;
-        }),
-      );
+      // The TLS connections pass the passthrough frontend and the HTTPS frontend, and count once.
+      const connectors = [
+        () => connectTcp(8080, proxy.address),
+        () => connectTcp(podPort(rendered), proxy.address),
+        () => connectTls({ port: 8443, host: proxy.address, servername: "plain.test", rejectUnauthorized: false }),
+        () => connectTcp(OWN_PORT, proxy.address),
+      ];
+      const open = async (i) => {
+        const socket = connectors[i % connectors.length]();
+        socket.write("GET / HTTP/1.1\r\nhost: unknown.test\r\n\r\n");
+        await Promise.race([once(socket, "data"), once(socket, "end").then(() => assert.unreachable("closed"))]);
+        return socket;
+      };
+      const idle = await Promise.all(Array.from({ length: 190 }, (_, i) => open(i)));
+      // A thread that looks for a further connection counts it in advance, which can take the last place for a moment.
+      while (idle.length < 200) idle.push(await eventually("a connection is kept", () => open(idle.length)));
       const further = await proxy.request({ host: "plain.test" }).catch(() => "refused");
       assert.equal([further, await isReady(proxy)], ["refused", true]);
       for (const socket of idle) socket.destroy();

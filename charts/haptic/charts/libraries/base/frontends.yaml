@@ -21,6 +21,9 @@ templateSnippets:
           stats enable
           stats uri /stats
 
+  client-frontends-200-http:
+    template: '{% if templateSnippets contains "frontends-200-http" %}http{% end %}'
+
   frontends-200-http:
     template: |
       {% import "util-bind" for Bind %}

@@ -28,6 +28,13 @@ templateSnippets:
         }
       %%}
 
+  # Before users' snippets, so that a line of theirs wins.
+  global-settings-000-threads:
+    template: |
+      {% if toint(extraContext.threads) > 0 %}
+          nbthread {{ toint(extraContext.threads) }}
+      {% end %}
+
   # HAProxy derives its global limit from the open files. They cover the sum of all other limits, so that full frontends
   # cannot block the probes or an internal hop. Unlike a global maxconn, this also works where the system allows fewer.
   # Each internal-hops-* snippet prints how many further connections a client's connection can need.
@@ -68,12 +75,33 @@ templateSnippets:
           option use-small-buffers l7-retries
           .endif
 
-  # All client frontends share maxconn. Connections from an internal hop have no source address yet.
+  # All client frontends share maxconn. The sum is taken only while the process has that many connections of any kind.
+  # A client-frontends-* snippet prints names of frontends. A client-relays-* snippet prints names of backends that pass
+  # connections from one client frontend to another, which would count twice. Other frontends that render this snippet
+  # count in a table, whose lock every request takes. Connections from a relay have no source address yet.
   frontend-client-limit:
     template: |
-      {# A single full frontend stops accepting instead, and its clients wait. #}
-          tcp-request connection track-sc4 int(0) table client_connections if { src -m found }
-          tcp-request connection reject if { sc_conn_cur(4) gt {{ extraContext.maxconn }} }
+      {%%
+        namesIn := func(text string) []string { return regexp(`\S+`).FindAll(text, -1) }
+        frontends := namesIn(on_own_lines(render_glob "client-frontends-*"))
+        counts := frontends | map(name => "fe_conn(" + name + ")")
+        for name in namesIn(on_own_lines(render_glob "client-relays-*")) {
+          counts = append(counts, "be_conn(" + name + "),neg")
+        }
+        const setSum, isSumming = "tcp-request connection set-var(sess.clients)", "{ var(sess.clients) -m found }"
+        isCounted := "{ src -m found }"
+        if frontends {
+          isCounted += " !{ fe_name " + join(frontends, " ") + " }"
+        }
+        isBusy := sprintf("{ act_conn gt %d } { src -m found }", toint(extraContext.maxconn))
+      %%}
+          {# A single full frontend stops accepting instead, and its clients wait. #}
+          tcp-request connection track-sc4 int(0) table client_connections if {{ isCounted }} # haptic:no-guard
+          {{ setSum }} int(0),table_conn_cur(client_connections) if {{ isBusy }} # haptic:no-guard
+          {% for count in counts %}
+          {{ setSum }} {{ count }},add(sess.clients) if {{ isSumming }} # haptic:no-guard
+          {% end %}
+          tcp-request connection reject if { var(sess.clients) -m int gt {{ extraContext.maxconn }} } # haptic:no-guard
 
   backends-110-client-connections:
     template: |

@@ -12,6 +12,8 @@ templatingSettings:
     publicPorts: {http: 80, https: 443}
     # Client connections per pod. A busy TLS connection needs two buffers and about 32 KiB more.
     maxconn: 8000
+    # 0 starts one thread for each of the node's cores.
+    threads: 0
     # A message's headers must fit into `size` bytes, of which `reserve` are kept free for the headers that routes add.
     # `cookies` is added to both, for a refreshed session.
     buffers: {size: 32768, reserve: 8192, cookies: 6144, headers: 256}
@@ -83,6 +85,7 @@ templateSnippets:
           }
         }
         buffers, budgets := extraContext.buffers, extraContext.budgets
+        checkRange("threads", extraContext.threads, 0, 64)
         checkRange("buffers.size", buffers.size, 16384, 1 << 20)
         checkRange("buffers.reserve", buffers.reserve, 1024, toint(buffers.size) / 2)
         checkRange("buffers.cookies", buffers.cookies, 0, 1 << 16)

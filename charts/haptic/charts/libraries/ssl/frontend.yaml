@@ -92,6 +92,18 @@ templateSnippets:
       {% end %}
       {{ render "frontend-dispatch" }}
 
+  client-frontends-300-https:
+    template: |
+      {% if templateSnippets contains "frontends-300-https" %}
+      https {% if incremental_value_count("routes", "ssl-passthrough.map") > 0 %}ssl-tcp{% end %}
+      {% end %}
+
+  client-relays-300-passthrough:
+    template: |
+      {% if templateSnippets contains "frontends-300-https" %}
+      {% if incremental_value_count("routes", "ssl-passthrough.map") > 0 %}ssl-loopback{% end %}
+      {% end %}
+
   internal-hops-300-passthrough:
     template: '{{ min(1, incremental_value_count("routes", "ssl-passthrough.map")) }}'
 

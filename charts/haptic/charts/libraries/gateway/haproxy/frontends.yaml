@@ -121,6 +121,22 @@ templateSnippets:
       {{ min(1, incremental_value_count("routes", "gateway-binds/tls")) }}
       {{ min(1, incremental_value_count("routes", "gateway-relays")) }}
 
+  client-frontends-500-gateway:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {% for i, kind := range []string{"http", "tls", "tcp"} %}
+      {% exists := templateSnippets contains sprintf("frontends-5%d0-gateway-%s", i, kind) %}
+      {% if exists and incremental_value_count("routes", "gateway-binds/" + kind) > 0 %}gateway-{{ kind }}{% end %}
+      {% end %}
+
+  client-relays-500-gateway:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {% httpBinds := incremental_values("routes", "gateway-binds/http") %}
+      {% for bind in append(httpBinds, incremental_values("routes", "gateway-binds/tcp")...) %}
+      {% if bind.relay %}{{ bind.relay }}{% end %}
+      {% end %}
+
   frontends-500-gateway-http:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
