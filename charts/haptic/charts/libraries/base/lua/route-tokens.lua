@@ -123,13 +123,13 @@ local evaluate_token = R.memoize(function(_, txn, step, token, failure)
       if result and not result.invalid then break end
     end
   end
-  if result and result.expires then result.expires = result.expires + step.late end
+  if result then result.kept_until = (result.expires or math.huge) + step.late end
   return result
-end, { per_client = true, expires = function(result) return result.expires or math.huge end })
+end, { per_client = true, expires = function(result) return result.kept_until end })
 
 local function find_time_problem(result, step)
   local now = R.milliseconds() / 1000
-  return now >= result.expires and "token has expired"
+  return now - step.late >= result.expires and "token has expired"
     or now + step.early < result.starts and "token is not valid yet"
 end
 
