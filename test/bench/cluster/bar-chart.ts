@@ -27,7 +27,7 @@ function drawPanel({ title, bars }: Panel, labels: string[], x: number, y: numbe
     text(x, y, title, "muted"),
     ...labels.map((label, line) => {
       const [bar, top] = [bars.find((each) => each.label === label), y + LINE * (line + 1)];
-      if (!bar) return text(x, top, "not available", "muted");
+      if (!bar) return text(x, top, "not measured", "muted");
       const width = Math.max(1, Math.round((BAR * bar.value) / most));
       const shape = `<rect x="${x}" y="${top - 11}" width="${width}" height="14" class="${bar.isOwn ? "own" : "peer"}"/>`;
       return shape + text(x + width + 5, top, bar.text);

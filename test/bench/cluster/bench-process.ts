@@ -1,4 +1,4 @@
-/** `npm run bench`: for each size, starts a kube-apiserver in a network namespace and runs the measurements inside it. */
+/** `npm run bench`: measures the proxies alone. Then, for each size, it starts a kube-apiserver in a network namespace and runs the measurements inside it. */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -7,10 +7,13 @@ import { join, resolve } from "node:path";
 import { locateHaproxy } from "../../../src/haproxy/index.ts";
 import { crdFiles } from "../../conformance/cluster.ts";
 import { isMissing, programPath, providePrograms, realControlPlane } from "../../parts/index.ts";
-import { comparesWithTraefik, exitWith, isSelected, options } from "./options.ts";
+import { provideNginx } from "../../parts/nginx.ts";
+import { measureCpu } from "../requests/cpu.ts";
+import { countInstructions, missingValgrind } from "../requests/instructions.ts";
+import { comparesWithTraefik, exitWith, isSelected, options, PROXY_ROWS } from "./options.ts";
 import { updateDocs } from "./docs.ts";
 import { provideVegeta } from "./vegeta.ts";
-import { printFigures, printTargets } from "./report.ts";
+import { printFigures, printRequests, printTargets } from "./report.ts";
 
 try {
   if (options.logs) mkdirSync(options.logs, { recursive: true });
@@ -24,8 +27,16 @@ const missingHelm = await providePrograms(["helm"]);
 if (missingHelm) exitWith(`The benchmark ${missingHelm.reason}.`);
 const missingTraefik = comparesWithTraefik && (await providePrograms(["traefik"], { compile: false }));
 if (missingTraefik) exitWith(`The benchmark ${missingTraefik.reason}. --no-traefik runs without it.`);
+if (isSelected("instructions") && missingValgrind()) exitWith(`The instructions row ${missingValgrind()}.`);
+if (isSelected("requests", "data-plane")) await provideNginx(console.error);
 if (isSelected("data-plane")) provideVegeta();
-execFileSync(process.execPath, [join(import.meta.dirname, "../../../tools/bundle.ts")]);
+
+const requests = {
+  instructions: isSelected("instructions") && (await countInstructions()),
+  cpu:
+    isSelected("requests") && (await measureCpu({ rounds: Math.min(5, options.rounds), withTraefik: options.traefik })),
+};
+printRequests(requests);
 
 const interruption = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => interruption.abort());
@@ -72,7 +83,7 @@ async function measureCluster(kind: string, size: number, rows: string[]) {
   }
 }
 
-const rows = options.only.filter((row) => row !== "httproutes");
+const rows = options.only.filter((row) => ![...PROXY_ROWS, "httproutes"].includes(row));
 // With more routes, Traefik would spend all its time on the changes that run beside the load.
 const hasDataPlane = (size) => size === options.sizes[0] && options.tls && !options.gateway;
 const rowsOf = (size) => rows.filter((row) => row !== "data-plane" || hasDataPlane(size));
@@ -83,6 +94,7 @@ if (isSelected("httproutes"))
   for (const size of [Math.round(options.httproutes / 10), options.httproutes])
     clusters.push(["httproute", size, ["cold-start"]]);
 
+if (clusters.length > 0) execFileSync(process.execPath, [join(import.meta.dirname, "../../../tools/bundle.ts")]);
 const results = [];
 try {
   for (const cluster of clusters) {
@@ -95,7 +107,7 @@ try {
   process.exitCode = 130;
 } finally {
   if (results.length > 0) printTargets(results);
-  if (options.json) writeFileSync(options.json, `${JSON.stringify({ options, results }, null, 2)}\n`);
+  if (options.json) writeFileSync(options.json, `${JSON.stringify({ options, requests, results }, null, 2)}\n`);
 }
 if (results.some(({ failed }) => failed.length > 0)) process.exitCode = 1;
-else if (options.docs && results.length === clusters.length) updateDocs(results);
+else if (options.docs && results.length === clusters.length) updateDocs(requests, results);

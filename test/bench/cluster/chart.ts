@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { catalog, chart, helm } from "../../cluster/chart/render.ts";
-import { signInContext } from "../../libraries/routes/sessions.ts";
+import { TLS_GROUPS } from "../requests/peers.ts";
 import { createToken, kubeconfig, patch, read, remove } from "./api.ts";
 import { POD_IP } from "./objects.ts";
 import { options } from "./options.ts";
@@ -23,16 +23,14 @@ function chartValues() {
   const libraries = catalog
     .filter(({ name }) => options.library.includes(name) || options.library.includes("all"))
     .map(({ valuesKey }) => [valuesKey, { enabled: true }]);
+  // No Service proxy runs here, so HAProxy must listen on the Gateway's own port.
+  const extraContext = { tlsGroups: TLS_GROUPS, ...(options.gateway && { gateway: { service: { enabled: false } } }) };
   return {
     controller: {
       templateLibraries: Object.fromEntries(libraries),
       webhook: { objectSelector: { matchExpressions: [{ key: "unchecked", operator: "DoesNotExist" }] } },
-      // No Service proxy runs here, so HAProxy must listen on the Gateway's own port.
-      ...(options.gateway && {
-        config: { templatingSettings: { extraContext: { gateway: { service: { enabled: false } } } } },
-      }),
+      config: { templatingSettings: { extraContext } },
     },
-    ...(options["sign-in"] && { signIn: signInContext.ssoAuth }),
   };
 }
 

@@ -3,10 +3,11 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { barChart, type Panel } from "./bar-chart.ts";
 import { comparisons, isMet } from "./targets.ts";
-import { WORKLOADS } from "./workloads.ts";
+import { ALONE, CHANGING, WORKLOADS } from "./workloads.ts";
 
 const DOCS = join(import.meta.dirname, "../../../docs");
 const PROXIES = { haptic: "HAPTIC", traefik: "Traefik", haproxy: "HAProxy by hand", nginx: "NGINX by hand" };
+const CHARTED_ROUTES = ["Plain", "Regex rewrite with TLS", "Basic auth", "External auth"];
 
 const digits = (value: number): string => Number(value.toPrecision(value < 100 ? 2 : 3)).toLocaleString("en-US");
 const time = (ms: number): string => (ms < 1000 ? `${digits(ms)} ms` : `${digits(ms / 1000)} s`);
@@ -15,79 +16,98 @@ const micro = (value: number): string => `${digits(value)} µs`;
 
 /** The label, the name of the comparison in targets.ts, and its unit. */
 const ROWS = [
+  ["New Ingress / Traefik", "new Ingress / Traefik", time],
+  ["New TLS Ingress / Traefik", "new TLS Ingress / Traefik", time],
+  ["Endpoint change after a new route / Traefik", "endpoint change after a new route / Traefik", time],
+  ["Certificate renewal / Traefik", "certificate renewal / Traefik", time],
   ["Cold start / Traefik", "cold start / Traefik", time],
-  ["New HAProxy pod / HAProxy's own load", "new pod / HAProxy's own load", time],
-  ["Failover after SIGTERM / Lease handover", "SIGTERM: change served / Lease handover", time],
-  ["Failover after SIGKILL / Lease handover", "SIGKILL: change served / Lease handover", time],
+  ["PSS of leader, agent and HAProxy / Traefik", "memory: total PSS, MiB / Traefik", mib],
+  ["New Ingress in the first minute / at rest", "starting: new Ingress / at rest", time],
+  ["New Ingress / without the webhook", "new Ingress / no webhook", time],
+  ["New TLS Ingress / without the webhook", "new TLS Ingress / no webhook", time],
+  ["Per Ingress, 1,000 at once / 100 at once", "Ingress burst: time per Ingress / in a tenth of the burst", time],
   ["Endpoint change / write to watch", "endpoint change / write to watch", time],
   ["Endpoint change in the first seconds / write to watch", "starting: endpoint change / write to watch", time],
   ["Endpoint change while busy / write to watch", "busy: endpoint change / write to watch", time],
-  ["Endpoint change after a new route / Traefik", "endpoint change after a new route / Traefik", time],
-  ["New Ingress / Traefik", "new Ingress / Traefik", time],
-  ["New Ingress / without the webhook", "new Ingress / no webhook", time],
-  ["New TLS Ingress / without the webhook", "new TLS Ingress / no webhook", time],
-  ["Certificate renewal / Traefik", "certificate renewal / Traefik", time],
-  ["Per Ingress, 1,000 at once / 100 at once", "Ingress burst: time per Ingress / in a tenth of the burst", time],
   ["Lag in an endpoint burst / write to watch", "endpoint burst: lag / write to watch", time],
-  ["Leader RSS", "memory: leader RSS, MiB", mib],
-  ["Standby RSS", "memory: standby RSS, MiB", mib],
-  ["PSS of leader, agent and HAProxy / Traefik", "memory: total PSS, MiB / Traefik", mib],
+  ["New HAProxy pod / HAProxy's own load", "new pod / HAProxy's own load", time],
+  ["Failover after SIGTERM / Lease handover", "SIGTERM: change served / Lease handover", time],
+  ["Failover after SIGKILL / Lease handover", "SIGKILL: change served / Lease handover", time],
   ["Peak of the controller container / its limit", "memory: leader container peak, MiB / limit", mib],
   ["Peak of the agent container / its limit", "memory: agent container peak, MiB / limit", mib],
   ["Peak of the HAProxy container / its limit", "memory: HAProxy container peak, MiB / limit", mib],
-  ["CPU per plain request / hand-written HAProxy", "request: plain, µs / hand-written", micro],
-  ["CPU per guarded request / hand-written HAProxy", "request: guarded, µs / hand-written", micro],
 ];
 
 const table = (header: string[], rows: string[][]): string =>
   [header, header.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 const sizeOf = ({ size }): string => size.toLocaleString("en-US");
 
+const boldUnless = (isGood: boolean, text: string): string => (isGood ? text : `**${text}**`);
+
 function controlPlaneTable(results): string {
   const rows = ROWS.map(([label, name, unit]) => {
     const found = results.map((result) => comparisons(result, results[0]).find((each) => each.name === name));
-    const cells = found.map((comparison) => {
-      const text = [comparison.value, comparison.baseline ?? []].flat().map(unit).join(" / ");
-      return isMet(comparison) ? text : `**${text}**`;
-    });
-    const targets = found.map(({ atMost, within, baseline }) => {
-      if (within !== undefined) return `+ ${unit(within)}`;
-      return atMost === undefined ? "" : baseline === undefined ? unit(atMost) : `${atMost} ×`;
-    });
-    return [label, ...cells, [...new Set(targets)].join("; ")];
+    return [label, ...found.map((each) => boldUnless(isMet(each), `${unit(each.value)} / ${unit(each.baseline)}`))];
   });
-  return table(["Measurement / baseline", ...results.map((result) => `${sizeOf(result)} Ingresses`), "Target"], rows);
+  return table(["Measurement / baseline", ...results.map((result) => `${sizeOf(result)} Ingresses`)], rows);
+}
+
+function routeTable({ instructions, cpu }): string {
+  const rows = instructions.map((row) => {
+    const { haptic, traefik } = cpu[row.name] ?? {};
+    const ratio = `${(row.value / row.baseline).toFixed(2)} × ${row.against.replace(/^Plain/, "plain")}`;
+    return [
+      row.name,
+      `${digits(row.value / 1000)}k`,
+      boldUnless(isMet(row), ratio),
+      row.atMost ? `${row.atMost} ×` : "",
+      haptic ? boldUnless(!traefik || haptic < traefik, micro(haptic)) : "–",
+      traefik ? micro(traefik) : "–",
+    ];
+  });
+  const { haproxy, nginx } = cpu.Plain;
+  const byHand = `By hand, a plain request takes ${micro(haproxy)} in HAProxy and ${micro(nginx)} in NGINX.`;
+  return `${table(["Route", "Instructions", "Ratio", "Target", "CPU time", "Traefik"], rows)}\n\n${byHand}`;
 }
 
 function dataPlaneTable(result): string {
-  const row = (label, figure, unit) => [
-    label,
-    ...Object.keys(PROXIES).map((proxy) => (figure in result[proxy] ? unit(result[proxy][figure]) : "–")),
-  ];
+  const row = (label, figure, unit, isBetter = (own, other) => own <= other) => {
+    const [own, ...others] = Object.keys(PROXIES).map((proxy) => result[proxy][figure]);
+    const cells = others.map((value) => (value === undefined ? "–" : unit(value)));
+    return [label, boldUnless(isBetter(own, others[0]), unit(own)), ...cells];
+  };
+  const runs = WORKLOADS.flatMap(({ name, rate }) => [ALONE, CHANGING].map((mode) => [`${name}, ${mode}`, rate]));
   return table(
     ["Measurement", ...Object.values(PROXIES)],
     [
-      ...WORKLOADS.map(({ name }) => row(`${name}: requests/s per core`, `${name}: requests/s per core`, digits)),
-      ...WORKLOADS.map(({ name, rate }) => row(`${name}: p99 at ${digits(rate)} requests/s`, `${name}: p99`, time)),
+      ...runs.map(([run]) => `${run}: requests/s per core`).map((name) => row(name, name, digits, (a, b) => a >= b)),
+      ...runs.map(([run, rate]) => row(`${run}: p99 at ${digits(rate)} requests/s`, `${run}: p99`, time)),
       row("Failed requests", "data plane: failed requests", digits),
       row("PSS of one proxy pod", "data plane: proxy pod PSS, MiB", mib),
     ],
   );
 }
 
-function panel(title: string, result, figure: string, unit): Panel {
-  const bars = Object.entries(PROXIES).filter(([proxy]) => figure in result[proxy]);
-  return {
-    title,
-    bars: bars.map(([proxy, label]) => {
-      const value = result[proxy][figure];
-      return { label, value, text: unit(value), isOwn: proxy === "haptic" };
-    }),
-  };
+/** `read` returns a proxy's figure, if it has one. */
+function panel(title: string, read, unit): Panel {
+  const bars = Object.entries(PROXIES).map(([proxy, label]) => ({
+    label,
+    value: read(proxy),
+    isOwn: proxy === "haptic",
+  }));
+  return { title, bars: bars.filter(({ value }) => value).map((bar) => ({ ...bar, text: unit(bar.value) })) };
 }
 
-function chart(results): string {
+function chart({ cpu }, results): string {
   const [small] = results;
+  const figurePanel =
+    (result) =>
+    ([title, figure, unit]) =>
+      panel(title, (proxy) => result[proxy][figure], unit);
+  const traffic = [
+    ...WORKLOADS.map(({ name }) => [name, `${name}, ${CHANGING}: requests/s per core`, digits]),
+    ["HTTP/1.1, p99 (less is better)", `HTTP/1.1, ${CHANGING}: p99`, time],
+  ];
   const changes = [
     ["New route", "new Ingress", time],
     ["Endpoint change", "endpoint change after a new route", time],
@@ -96,29 +116,33 @@ function chart(results): string {
   ];
   return barChart([
     {
-      title: `Requests per second per core, with ${sizeOf(small)} changing routes (more is better)`,
-      panels: WORKLOADS.map(({ name }) => panel(name, small, `${name}: requests/s per core`, digits)),
+      title: "CPU time per request (less is better)",
+      panels: CHARTED_ROUTES.map((route) => panel(route, (proxy) => cpu[route][proxy], micro)),
     },
     {
-      title: "99th percentile of latency at a fixed rate (less is better)",
-      panels: WORKLOADS.map(({ name }) => panel(name, small, `${name}: p99`, time)),
+      title: `Requests per second per core, with ${sizeOf(small)} changing routes (more is better)`,
+      panels: traffic.map(figurePanel(small)),
     },
     ...results.map((result) => ({
       title: `${sizeOf(result)} Ingresses with TLS (less is better)`,
-      panels: changes.map(([title, figure, unit]) => panel(title, result, figure, unit)),
+      panels: changes.map(figurePanel(result)),
     })),
   ]);
 }
 
-export function updateDocs(all): void {
+export function updateDocs(requests, all): void {
   const results = all.filter(({ kind }) => kind === "ingress");
   const path = join(DOCS, "reference/performance.md");
-  const tables = { installation: controlPlaneTable(results), "data-plane": dataPlaneTable(results[0]) };
+  const tables = {
+    routes: routeTable(requests),
+    installation: controlPlaneTable(results),
+    "data-plane": dataPlaneTable(results[0]),
+  };
   const marked = /(<!-- bench: ([\w-]+) -->\n).*?(<!-- \/bench -->)/gs;
   const page = readFileSync(path, "utf8").replace(
     marked,
     (_, start, name, end) => `${start}\n${tables[name]}\n\n${end}`,
   );
   writeFileSync(path, page);
-  writeFileSync(join(DOCS, "img/benchmark.svg"), chart(results));
+  writeFileSync(join(DOCS, "img/benchmark.svg"), chart(requests, results));
 }

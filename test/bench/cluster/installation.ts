@@ -47,7 +47,7 @@ export class Installation {
   async untilReady(): Promise<void> {
     await this.addStandbys();
     for (const controller of this.controllers) await controller.untilReady();
-    if (this.#webhookUrl !== this.leader.webhookUrl) await this.#registerWebhook();
+    await this.registerWebhook();
     await this.untilIdle();
   }
 
@@ -55,7 +55,8 @@ export class Installation {
 
   reloads = () => this.pod.metric("haptic_agent_reloads_total");
 
-  async #registerWebhook(): Promise<void> {
+  async registerWebhook(): Promise<void> {
+    if (this.#webhookUrl === this.leader.webhookUrl) return;
     const { config, webhookSettings } = this.release;
     const registration = webhookRegistration(config, this.leader.webhookUrl, authority, webhookSettings);
     await (this.#webhookUrl ? patch(registration, registration) : create(registration));

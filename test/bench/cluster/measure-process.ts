@@ -9,14 +9,13 @@ import { startStaticHaproxy, stopAll } from "./processes.ts";
 import { measureAdmission } from "./rows/admission.ts";
 import { measureChanges } from "./rows/changes.ts";
 import { measureColdStart } from "./rows/cold-start.ts";
-import { measureHapticDataPlane, measureHandWritten } from "./rows/data-plane.ts";
+import { measureDataPlane } from "./rows/data-plane.ts";
 import { measureEndpointBurst } from "./rows/endpoint-burst.ts";
 import { measureEndpoints, measureWriteToWatch } from "./rows/endpoints.ts";
 import { measureFailover } from "./rows/failover.ts";
 import { measureIngressBurst } from "./rows/ingress-burst.ts";
 import { measurePeakMemory, measureSteadyMemory } from "./rows/memory.ts";
 import { measureNewPod } from "./rows/new-pod.ts";
-import { measureRequests } from "./rows/requests.ts";
 import { measureTraefik } from "./rows/traefik.ts";
 
 /** The benchmarks, by the row name that `--only` selects. Those that add many routes or replace the leader come last. */
@@ -26,8 +25,7 @@ const STEPS = [
   // measureChanges times new routes with and without the webhook, so the "admission" row needs it too.
   [isSelected("changes") ? "changes" : "admission", measureChanges],
   ["admission", measureAdmission],
-  ["requests", measureRequests],
-  ["data-plane", measureHapticDataPlane],
+  ["data-plane", recordDataPlane],
   ["new-pod", measureNewPod],
   ["memory", measurePeakMemory],
   ["endpoint-burst", measureEndpointBurst],
@@ -47,6 +45,12 @@ async function step(name: string, run) {
 
 const results = { haptic: {}, traefik: {}, haproxy: {}, nginx: {}, failed: [] };
 
+async function recordDataPlane(installation) {
+  const { haptic: own, ...peers } = await measureDataPlane(installation);
+  for (const [name, figures] of Object.entries(peers)) Object.assign(results[name], figures);
+  return own;
+}
+
 /** A row that fails does not discard the figures of the others. */
 async function record(name: string, figures, measure): Promise<void> {
   try {
@@ -65,10 +69,8 @@ startStaticHaproxy(
 const haptic = new Installation(await step("helm install", installChart));
 await step("filling the cluster", fillCluster);
 if (isSelected("endpoints")) await record("write to watch", results.haptic, measureWriteToWatch);
-if (comparesWithTraefik) await record("Traefik", results.traefik, measureTraefik);
-if (isSelected("data-plane"))
-  for (const name of ["haproxy", "nginx"])
-    await record(`hand-written ${name}`, results[name], () => measureHandWritten(name));
+if (comparesWithTraefik && isSelected("cold-start", "memory", "changes"))
+  await record("Traefik", results.traefik, measureTraefik);
 
 const coldStart = await step("starting HAPTIC", () => measureColdStart(haptic));
 if (isSelected("cold-start")) Object.assign(results.haptic, coldStart);

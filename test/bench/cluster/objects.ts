@@ -71,7 +71,7 @@ export function ingress(id, tls) {
 /** The webhook is not called for such an object. */
 export const unchecked = (route) => ({ ...route, metadata: { ...route.metadata, labels: { unchecked: "true" } } });
 
-export const annotated = (route, annotations) => ({ ...route, metadata: { ...route.metadata, annotations } });
+const annotated = (route, annotations) => ({ ...route, metadata: { ...route.metadata, annotations } });
 
 /** An Ingress that only HAProxy's check rejects. Each `variant` needs a check of its own. */
 export const invalidIngress = (id, variant) =>

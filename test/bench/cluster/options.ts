@@ -2,13 +2,16 @@
 import { parseArgs } from "node:util";
 import { catalog } from "../../cluster/chart/render.ts";
 
+/** These need no cluster. */
+export const PROXY_ROWS = ["instructions", "requests"];
+
 const ROWS = [
+  ...PROXY_ROWS,
   "cold-start",
   "memory",
   "endpoints",
   "changes",
   "admission",
-  "requests",
   "data-plane",
   "new-pod",
   "ingress-burst",
@@ -28,7 +31,6 @@ const FLAGS = {
   rounds: { type: "string", default: "15" },
   replicas: { type: "string", default: "2" },
   expiring: { type: "boolean", default: false },
-  "sign-in": { type: "boolean", default: false },
   tls: { type: "boolean", default: true },
   traefik: { type: "boolean", default: true },
   docs: { type: "boolean", default: false },
@@ -86,7 +88,7 @@ export const options = {
 export const isSelected = (...rows: string[]): boolean => rows.some((row) => options.only.includes(row));
 
 export const comparesWithTraefik =
-  options.traefik && !options.gateway && isSelected("cold-start", "memory", "changes", "data-plane");
+  options.traefik && !options.gateway && isSelected("cold-start", "memory", "changes", "data-plane", "requests");
 
 for (const row of options.only) if (!ROWS.includes(row)) exitWith(`--only: "${row}" is not one of ${ROWS.join(", ")}`);
 if (!["ingress", "httproute"].includes(options.kind)) exitWith("--kind must be ingress or httproute");

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { get } from "node:https";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { writeIdentity } from "../../../src/devcluster/host/certificates.ts";
+import { GLIBC_MALLOC } from "../requests/peers.ts";
 import { create, patch, remove } from "./api.ts";
 import { NAMESPACE } from "./chart.ts";
 import { authority } from "./objects.ts";
@@ -126,6 +127,7 @@ export class HaproxyPod {
   #startHaproxy(name: string, command: string[]): void {
     const env = {
       ...environmentOf(name, this.container),
+      ...GLIBC_MALLOC,
       HAPTIC_BIND_ADDRESS: this.address,
       HAPTIC_WORKER_SOCKET: join(this.volume, "haproxy-worker.sock"),
     };

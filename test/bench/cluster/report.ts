@@ -18,21 +18,35 @@ export function printTargets(results): void {
     const [smallest] = results.filter(({ kind }) => kind === result.kind).sort((a, b) => a.size - b.size);
     const rows = {};
     for (const comparison of comparisons(result, smallest)) {
-      const { name, value, baseline, atMost, atLeast, within } = comparison;
+      const { name, value, baseline, atMost } = comparison;
       const compared = value / (baseline ?? 1);
       if (Number.isNaN(compared)) continue;
       rows[name] = {
         value: round(value),
         ...(baseline !== undefined && { baseline: round(baseline), ratio: round(compared) }),
         ...(atMost !== undefined && { target: `<= ${atMost}`, met: isMet(comparison) }),
-        ...(within !== undefined && { target: `+ ${within}`, met: isMet(comparison) }),
-        ...(atLeast !== undefined && { target: `>= ${atLeast}`, met: isMet(comparison) }),
       };
     }
     if (Object.keys(rows).length > 0) {
-      console.log(`\nTargets at ${titleOf(result)}; times are in ms`);
+      console.log(`\nComparisons at ${titleOf(result)}; times are in ms`);
       console.table(rows, ["value", "baseline", "ratio", "target", "met"]);
     }
     if (result.failed.length > 0) console.log(`Failed at ${titleOf(result)}: ${result.failed.join(", ")}`);
+  }
+}
+
+export function printRequests({ instructions, cpu }): void {
+  if (instructions) {
+    console.log("\nInstructions per request");
+    const rowOf = ({ value, against, baseline, atMost }) => ({
+      ...{ value: round(value), against, ratio: round(value / baseline) },
+      ...(atMost && { target: `<= ${atMost}`, met: isMet({ value, baseline, atMost }) }),
+    });
+    console.table(Object.fromEntries(instructions.map((row) => [row.name, rowOf(row)])));
+  }
+  if (cpu) {
+    console.log("\nCPU time per request in µs; the target is less than Traefik");
+    const rounded = (figures) => Object.fromEntries(Object.entries(figures).map(([name, us]) => [name, round(us)]));
+    console.table(Object.fromEntries(Object.entries(cpu).map(([route, figures]) => [route, rounded(figures)])));
   }
 }

@@ -54,6 +54,19 @@ export async function timeChanges(untilIdle, { hasWebhook }) {
   };
 }
 
+/** Runs in the first minute after a start, while the leader writes statuses and the standby renders. */
+export async function measureFirstRoutes(haptic) {
+  const [ids, samples, created] = [await prepareRoutes(options.rounds), [], []];
+  await haptic.registerWebhook();
+  for (const round of rounds()) {
+    await sleep(PAUSE_MS);
+    const write = async () => created.push(await create(ingress(ids[round], false)));
+    samples.push(await timeChange("a new Ingress", write, () => isServed(hostOf(ids[round]), PORTS.http)));
+  }
+  await Promise.all(created.map(remove));
+  return { "starting: new Ingress": median(samples) };
+}
+
 export async function measureChanges(haptic) {
   const reloads = await haptic.reloads();
   const figures = await timeChanges(haptic.untilIdle, { hasWebhook: true });

@@ -5,6 +5,7 @@ import { watchStatuses } from "../probes.ts";
 import { readLog } from "../processes.ts";
 import { timeUntil } from "../timing.ts";
 import { isLastRouteServed } from "../traffic.ts";
+import { measureFirstRoutes } from "./changes.ts";
 import { measureFirstChanges } from "./endpoints.ts";
 
 /** The time at which each phase ended, from the leader's log. */
@@ -47,10 +48,11 @@ export async function measureColdStart(haptic) {
   const phases = await readPhases(haptic.leader);
   await haptic.addStandbys();
   const firstChanges = isSelected("endpoints") && (await measureFirstChanges());
+  const firstRoutes = isSelected("changes") && (await measureFirstRoutes(haptic));
   const statusAt = await statuses.untilWritten(range(SIZE).map(nameOf));
   statuses.stop();
   const timeline = Object.entries({ ...phases, "first response": servedAt, "all statuses": statusAt })
     .sort(([, a], [, b]) => a - b)
     .map(([phase, at]) => [`cold start: ${phase}`, at - startedAt]);
-  return { "cold start": servedAt - startedAt, ...Object.fromEntries(timeline), ...firstChanges };
+  return { "cold start": servedAt - startedAt, ...Object.fromEntries(timeline), ...firstChanges, ...firstRoutes };
 }

@@ -1,25 +1,15 @@
 /** Measures Traefik on the same Ingresses, with its throttling of configuration updates turned off. */
-import { programPath } from "../../../parts/index.ts";
-import { POD_IP, PORTS } from "../objects.ts";
+import { POD_IP } from "../objects.ts";
 import { isSelected } from "../options.ts";
-import { start, stop } from "../processes.ts";
+import { stop } from "../processes.ts";
+import { startTraefik } from "../reference-proxies.ts";
 import { timeUntil } from "../timing.ts";
 import { isLastRouteServed } from "../traffic.ts";
 import { pssMiB, untilIdle } from "../usage.ts";
 import { timeChanges } from "./changes.ts";
-import { measureTraefikDataPlane } from "./data-plane.ts";
 
 export async function measureTraefik() {
-  const traefik = start("traefik", [
-    programPath("traefik"),
-    "--global.checkNewVersion=false",
-    "--global.sendAnonymousUsage=false",
-    "--providers.kubernetesIngress",
-    "--providers.providersThrottleDuration=0",
-    `--entryPoints.web.address=${POD_IP}:${PORTS.http}`,
-    `--entryPoints.websecure.address=${POD_IP}:${PORTS.https}`,
-    "--entryPoints.websecure.http.tls",
-  ]);
+  const traefik = startTraefik(POD_IP).process;
   try {
     const figures = { "cold start": await timeUntil("Traefik's cold start", () => isLastRouteServed()) };
     if (isSelected("memory")) {
@@ -28,7 +18,6 @@ export async function measureTraefik() {
     }
     if (isSelected("changes"))
       Object.assign(figures, await timeChanges(() => untilIdle(traefik), { hasWebhook: false }));
-    if (isSelected("data-plane")) Object.assign(figures, await measureTraefikDataPlane(traefik));
     return figures;
   } finally {
     // A graceful stop would wait for the client's idle connections.
