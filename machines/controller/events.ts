@@ -63,9 +63,12 @@ export type CoordinatorEmitted =
       readonly seq: number;
       readonly iteration: number;
       readonly reasons: readonly TriggerReason[];
+      /** Set if a template waits for a time. */
+      readonly renderAgainInMs?: number;
     }
   | {
       readonly type: "RENDER.FAILED";
+      readonly renderAgainInMs?: number;
       readonly iteration: number;
       readonly message: string;
       /** Set when the templates rendered, but an output validator did not pass the result. */
@@ -220,7 +223,8 @@ export type TriggerReason =
   | "http_content"
   | "pods_changed"
   | "became_leader"
-  | "drift_prevention";
+  | "drift_prevention"
+  | "time_passed";
 
 export type ReconcilerEmitted = { readonly type: "RECONCILE.TRIGGERED"; readonly reason: TriggerReason };
 

@@ -4,13 +4,16 @@
  *
  * Runs as long as one iteration.
  * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, HTTP.CHANGED,
- * VALIDATORS.RECOVERED, DRIFT.FIRED.
+ * VALIDATORS.RECOVERED, DRIFT.FIRED, PLAN.RENDERED, RENDER.FAILED.
  * Emits: RECONCILE.TRIGGERED.
  *
  * It triggers at once, because the watchers already debounce. It ignores resources that this iteration does not watch,
  * and the watch of the HAProxy pods, whose relevant changes arrive as PODS.CHANGED.
+ *
+ * A template that calls `timeHasPassed` waits for a time, which the leader's renders report. A failed render may not
+ * know that time, so it does not stop the timer. A new leader learns the time from its first render.
  */
-import { emit, setup } from "xstate";
+import { assign, emit, setup } from "xstate";
 import type { BusEventOf, ReconcilerEmitted, TriggerReason } from "./events.ts";
 
 export const reconcilerReads = [
@@ -22,13 +25,30 @@ export const reconcilerReads = [
   "HTTP.CHANGED",
   "VALIDATORS.RECOVERED",
   "DRIFT.FIRED",
+  "PLAN.RENDERED",
+  "RENDER.FAILED",
 ] as const;
+
+interface ReconcilerInput {
+  readonly iteration: number;
+  readonly watches: readonly string[];
+}
+
+type RenderEnded = BusEventOf<"PLAN.RENDERED" | "RENDER.FAILED">;
+
+const delayOf = ({ event }: { event: RenderEnded }) => ({ delayMs: event.renderAgainInMs });
+
+const startTimer = {
+  guard: { type: "templateWaitsForTime", params: delayOf },
+  target: ".timed",
+  actions: { type: "storeDelay", params: delayOf },
+} as const;
 
 export const reconcilerMachine = setup({
   types: {
-    context: {} as { readonly iteration: number; readonly watches: readonly string[] },
+    context: {} as ReconcilerInput & { readonly delayMs: number },
     events: {} as BusEventOf<(typeof reconcilerReads)[number]>,
-    input: {} as { readonly iteration: number; readonly watches: readonly string[] },
+    input: {} as ReconcilerInput,
     emitted: {} as ReconcilerEmitted,
   },
   actions: {
@@ -36,13 +56,16 @@ export const reconcilerMachine = setup({
       type: "RECONCILE.TRIGGERED",
       ...params,
     })),
+    storeDelay: assign((_, { delayMs = 0 }: { delayMs: number | undefined }) => ({ delayMs })),
   },
+  delays: { nextTime: ({ context }) => context.delayMs },
   guards: {
+    templateWaitsForTime: (_, { delayMs }: { delayMs: number | undefined }) => delayMs !== undefined,
     isWatchedByActiveConfig: ({ context }, params: { watch: string }) => context.watches.includes(params.watch),
   },
 }).createMachine({
   id: "reconciler",
-  context: ({ input }) => input,
+  context: ({ input }) => ({ ...input, delayMs: 0 }),
   initial: "beginning",
   states: {
     beginning: {
@@ -50,7 +73,18 @@ export const reconcilerMachine = setup({
       always: "watching",
     },
     watching: {
+      initial: "untimed",
+      states: {
+        untimed: {},
+        timed: {
+          after: {
+            nextTime: { target: "untimed", actions: { type: "triggerRender", params: { reason: "time_passed" } } },
+          },
+        },
+      },
       on: {
+        "PLAN.RENDERED": [startTimer, { target: ".untimed" }],
+        "RENDER.FAILED": startTimer,
         "RESOURCES.CHANGED": {
           guard: { type: "isWatchedByActiveConfig", params: ({ event }) => ({ watch: event.watch }) },
           actions: { type: "triggerRender", params: { reason: "resource_change" } },

@@ -12,6 +12,7 @@ import type { Program } from "./compile/program.ts";
 import { EffectIndex } from "./effects/effect-index.ts";
 import { RenderedResources } from "./effects/resources.ts";
 import { findDerivers } from "./graph/bindings.ts";
+import { findNextTime } from "./graph/clock.ts";
 import type { Slices } from "./graph/time-slicer.ts";
 import { templateProblem } from "./problems.ts";
 import { Dependency } from "./state/dependency-index.ts";
@@ -72,7 +73,9 @@ export class RenderState {
         source === undefined ? [] : [{ source: source.alias, id: source.id, object: item!, problem: problem! }],
       );
     const problems = this.failures.map(({ problem }) => problem);
-    if (this.#plan === undefined) return { result: undefined, problems, isolated };
+    const nextTime = findNextTime(this.graph);
+    const common = { problems, isolated, ...(nextTime !== undefined && { nextTime }) };
+    if (this.#plan === undefined) return { result: undefined, ...common };
     const { events, statusPatches, externalReads } = this.#effects;
     const result: RenderResult = {
       plan: this.#plan,
@@ -87,7 +90,7 @@ export class RenderState {
       },
       ...report,
     };
-    return { result, problems, isolated };
+    return { result, ...common };
   }
 
   externalReads(only?: "failed"): readonly ExternalRead[] {

@@ -161,7 +161,7 @@ class Service implements RenderService {
     signal.throwIfAborted();
     const sliceMs = (base === undefined ? this.#options.coldSliceMs : undefined) ?? this.#slices.sliceMs;
     const slices = new Slices({ ...this.#slices, sliceMs }, signal);
-    const inputs = new Inputs(context, (this.#options.wallClock ?? Date.now)());
+    const inputs = new Inputs(context, context.now ?? (this.#options.wallClock ?? Date.now)());
     for (let attempt = 1; ; attempt++) {
       try {
         const transaction = await this.#attempt(base, inputs, slices);

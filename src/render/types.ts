@@ -26,6 +26,8 @@ export interface RenderContext {
   readonly subjects?: readonly ObjectKey[];
   /** Content outside the stores, by source name. See globals/http.ts. */
   readonly external?: Readonly<Record<string, ExternalSource>>;
+  /** Fixes the time that templates see, in milliseconds since 1970. */
+  readonly now?: number | undefined;
 }
 
 /**
@@ -150,6 +152,8 @@ export interface RenderOutcome {
   /** The errors that prevented a result. They come from root templates or from assembling the output. */
   readonly problems: readonly TemplateProblem[];
   readonly isolated: readonly IsolatedFault[];
+  /** When the next answer of `timeHasPassed` changes, in milliseconds since 1970. */
+  readonly nextTime?: number;
 }
 
 /** A template run and the watched objects that its output depends on. */

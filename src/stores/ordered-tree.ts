@@ -74,6 +74,11 @@ export class TreeVersion<V> {
     return out;
   }
 
+  /** The smallest key that is not below `key`. */
+  firstKeyFrom(key: string): string | undefined {
+    return findKeyFrom(this.root, key);
+  }
+
   /**
    * Entries whose values are not identical to those of `other`, in key order. Nodes that both trees share are skipped.
    */
@@ -138,6 +143,13 @@ function collectPrefix<V>(node: Node<V>, prefix: string, out: V[], limit: number
     if (!collectPrefix(node.values[i]!, prefix, out, limit)) return false;
   }
   return true;
+}
+
+function findKeyFrom<V>(node: Node<V>, key: string): string | undefined {
+  if (node.leaf) return node.keys[lowerBound(node.keys, key)];
+  const at = childOf(node.keys, key);
+  const next = node.values[at + 1];
+  return findKeyFrom(node.values[at]!, key) ?? (next && findKeyFrom(next, key));
 }
 
 /** Index of the first key that is not below `key`. */

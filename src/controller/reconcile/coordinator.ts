@@ -3,6 +3,7 @@ import { fromPromise } from "xstate";
 import { coordinatorMachine, coordinatorReads } from "../../../machines/controller/leader/coordinator.ts";
 import type { RenderReply, RenderRequest } from "../../../machines/controller/leader/coordinator.ts";
 import { ControllerError, ValidatorError } from "../../common/errors.ts";
+import type { RenderOutcome } from "../../render/index.ts";
 import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";
@@ -23,7 +24,18 @@ import type { Term } from "../leader/term.ts";
  */
 const RESTORE_MS = 2_000;
 
+/**
+ * Renders for `timeHasPassed` start only at multiples of this, so that objects with many timestamps cannot keep the
+ * controller busy. Whole minutes are not delayed.
+ */
+const TIME_STEP_MS = 10_000;
+/** Timers may fire slightly early by the wall clock. */
+const TIME_MARGIN_MS = 20;
+/** A timer does not follow steps of the wall clock, and overflows after 24 days. */
+const MAX_WAIT_MS = 3_600_000;
+
 export interface CoordinatorDeps {
+  readonly wallClock: () => number;
   readonly iterations: IterationManager;
   readonly term: Term;
   readonly quarantineStore: QuarantineStore;
@@ -52,13 +64,34 @@ async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Pr
   deps.term.isRestored = true;
 }
 
+function delayUntil(time: number, now: number): number {
+  const step = Math.ceil(time / TIME_STEP_MS) * TIME_STEP_MS;
+  return Math.min(Math.max(step - now, 0) + TIME_MARGIN_MS, MAX_WAIT_MS);
+}
+
 export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal): Promise<RenderReply> {
-  const { iterations, term, plans, faultReporter, observation, log } = deps;
+  const { iterations, term, observation } = deps;
   const { serving, count } = iterations;
   observation.renderStarted();
   if (serving === undefined) throw new ControllerError("no configuration is active");
   if (!term.isRestored) await restoreQuarantine(deps, signal);
-  const { result, problems } = await serving.render(signal);
+  const outcome = await serving.render(signal);
+  const reply = await recordRender(deps, { serving, count, outcome }, signal);
+  const { nextTime } = outcome;
+  return nextTime === undefined ? reply : { ...reply, renderAgainInMs: delayUntil(nextTime, deps.wallClock()) };
+}
+
+interface FinishedRender {
+  readonly serving: NonNullable<IterationManager["serving"]>;
+  readonly count: number;
+  readonly outcome: RenderOutcome;
+}
+
+async function recordRender(
+  { term, plans, faultReporter, observation, log }: CoordinatorDeps,
+  { serving, count, outcome: { result, problems } }: FinishedRender,
+  signal: AbortSignal,
+): Promise<RenderReply> {
   if (result === undefined) {
     return { type: "RENDER.FAILED", iteration: count, message: problems.map((problem) => problem.text).join("\n") };
   }

@@ -120,7 +120,7 @@ const SETTINGS: readonly Provided[] = [
   {
     name: "timeHasPassed",
     where: "both",
-    doc: "Whether an RFC 3339 timestamp lies before the start of the current hour. The caller reruns only when the answer changes, so incremental snippets can use it too.",
+    doc: "Whether an RFC 3339 timestamp is now or in the past. The controller renders again at that time, or up to 10 seconds later. Only the callers whose answer changes run again, so incremental snippets can use it too.",
     examples: [
       ['{{ timeHasPassed("1969-07-20T20:17:00Z") }} {{ timeHasPassed("2999-01-01T00:00:00Z") }}', "true false\n"],
     ],

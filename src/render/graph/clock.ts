@@ -1,30 +1,42 @@
 /**
- * Implements the template function `timeHasPassed`, with a resolution of one hour. A template depends on the hour of
- * each timestamp that it tested, so it reruns only when the clock passes that hour.
+ * Implements the template function `timeHasPassed`. A template depends on each timestamp that it tested, so it reruns
+ * only when the clock passes one of them.
  */
+import { parseTimestamp } from "../../common/timestamps.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import { Dependency } from "../state/dependency-index.ts";
 import type { Graph } from "../state/graph.ts";
 import type { Run } from "./run.ts";
 
-const HOUR_MS = 3_600_000;
-const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/;
+/** Gives the times of all four-digit years the same number of digits, so that their keys sort by time. */
+const KEY_OFFSET_MS = 1e15 + 1e14;
+
+const keyOf = (time: number): string => Dependency.time + (KEY_OFFSET_MS + time);
 
 export function timeHasPassed(run: Run, timestamp: string): boolean {
-  const hour = RFC_3339.test(timestamp) ? Math.floor(Date.parse(timestamp) / HOUR_MS) : Number.NaN;
-  if (Number.isNaN(hour))
+  const time = parseTimestamp(timestamp);
+  if (time === undefined)
     throw new TemplateFault("timeHasPassed requires an RFC 3339 timestamp", "pass a text such as 2030-01-31T12:00:00Z");
-  run.reads.add(Dependency.hour + hour);
-  return hour < run.scope.graph.hour;
+  run.reads.add(keyOf(time));
+  return time <= run.scope.graph.time;
+}
+
+/** The earliest timestamp after `time` that a template has tested. */
+export function findNextTime(graph: Graph, time = graph.time): number | undefined {
+  const key = graph.dependencies.firstKeyFrom(keyOf(time + 1));
+  return key?.startsWith(Dependency.time) ? Number(key.slice(Dependency.time.length)) - KEY_OFFSET_MS : undefined;
 }
 
 /**
- * Sets the time that templates see, forward or back. Returns the dependency keys of the hours in between, whose readers
- * must rerun.
+ * Sets the time that templates see, forward or back. Returns the dependency keys of the timestamps in between, whose
+ * readers must rerun.
  */
-export function setClock(graph: Graph, instant: number, isCold: boolean): string[] {
-  const [before, after] = [graph.hour, Math.floor(instant / HOUR_MS)];
-  graph.hour = after;
-  const length = isCold ? 0 : Math.abs(after - before);
-  return Array.from({ length }, (_, index) => Dependency.hour + (Math.min(before, after) + index));
+export function setClock(graph: Graph, instant: number): string[] {
+  const before = graph.time;
+  graph.time = Math.floor(instant);
+  const keys: string[] = [];
+  let time = findNextTime(graph, Math.min(before, graph.time));
+  for (; time !== undefined && time <= Math.max(before, graph.time); time = findNextTime(graph, time))
+    keys.push(keyOf(time));
+  return keys;
 }

@@ -96,7 +96,7 @@ export class Evaluator {
     const { program, graph, inputs } = this.#scope;
     const { capabilities, external } = inputs.context;
     const previous = this.#previous;
-    for (const key of setClock(graph, inputs.instant, previous === undefined)) this.work.invalidate(key);
+    for (const key of setClock(graph, inputs.instant)) this.work.invalidate(key);
     const sameVersions = [...program.types.keys()].every(
       (alias) => views.get(alias)?.apiVersion === graph.rawViews.get(alias)?.apiVersion,
     );

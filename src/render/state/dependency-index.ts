@@ -25,8 +25,8 @@ export const Dependency = {
   snippetText: "t",
   /** The `incremental.group`s whose snippets haproxy.cfg has all rendered. */
   mainGroups: "g",
-  /** Whether an hour, counted from 1970, has passed. */
-  hour: "h",
+  /** Whether a timestamp has passed. */
+  time: "h",
 } as const;
 
 /**
@@ -78,6 +78,11 @@ export class DependencyIndex {
 
   readers(key: string): readonly NodeId[] {
     return this.#readers.all(key);
+  }
+
+  /** The smallest key with readers that is not below `key`. */
+  firstKeyFrom(key: string): string | undefined {
+    return this.#readers.firstKeyFrom(key);
   }
 
   /** The nodes that read an external value from this source that has since changed. */

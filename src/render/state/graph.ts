@@ -20,8 +20,8 @@ export class Graph {
   rawViews: Views;
   views: Views;
   instanceCount: number;
-  /** The hour of the last evaluation, counted from 1970. */
-  hour: number;
+  /** The time of the last evaluation, in milliseconds since 1970. */
+  time: number;
   readonly #nodes: OrderedTree<GraphNode>;
   readonly #failed: OrderedTree<GraphNode>;
   /**
@@ -37,7 +37,7 @@ export class Graph {
     this.rawViews = from?.rawViews ?? new Map();
     this.views = from?.views ?? new Map();
     this.instanceCount = from?.instanceCount ?? 0;
-    this.hour = from?.hour ?? 0;
+    this.time = from?.time ?? 0;
     this.#nodes = new OrderedTree(from && from.#nodes);
     this.#failed = new OrderedTree(from && from.#failed);
     this.#texts = new OrderedTree(from && from.#texts);

@@ -55,6 +55,11 @@ export class MultiMap<V extends { readonly order: string }> {
     return this.#buckets.withPrefix(prefix).map((bucket) => head(bucket)!);
   }
 
+  /** The smallest key that is not below `key`. */
+  firstKeyFrom(key: string): string | undefined {
+    return this.#buckets.firstKeyFrom(key);
+  }
+
   /** Replaces a value with the same `order`. */
   add(key: string, value: V): void {
     const bucket = this.#touch(key);

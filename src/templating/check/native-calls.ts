@@ -167,7 +167,9 @@ export abstract class NativeCalls extends Arguments {
       this.fail(
         x.at,
         `${name} is not available in an incremental snippet`,
-        "its output is cached, so it cannot depend on time or randomness",
+        /rand/i.test(name)
+          ? "its output is cached, so it cannot depend on randomness"
+          : "its output is cached; use timeHasPassed(timestamp), which runs it again at that time",
       );
     // `??` skips its right operand, so inline fallback() only if that operand has no side effects.
     const passes =

@@ -182,7 +182,7 @@ export const timeFunctions: readonly TemplateFunction[] = [
   define({
     name: "now",
     signature: "func() Time",
-    doc: "Returns the render time, which is constant within a render. Not available in incremental snippets. The template runs again in the first render after the result changes; time alone does not trigger a render.",
+    doc: "Returns the render time, which is constant within a render. Not available in incremental snippets, which can use `timeHasPassed`. The template runs again in the first render after the result changes; time alone does not trigger a render.",
     examples: [['{{ now().Format("2006-01-02") }}', "2026-11-30"]],
     clock: true,
     run: (runtime: Runtime) => makeTime(BigInt(Math.trunc(clockOf(runtime, "now"))) * 1_000_000n, UTC),

@@ -58,6 +58,9 @@ templateSnippets:
             return min(time, 24 * 86400000), time > 0
           case "size":
             return scale(text, map[string]int{"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}), true
+          case "timestamp":
+            _, problem := parseTime("", text)
+            return text, problem == nil
           case "networks":
             return text, IsCIDR(trimPrefix(text, "!"))
           case "address":

@@ -18,6 +18,7 @@ const WORDS = /** @type {Record<string, string>} */ ({
   pods_changed: "pods changed",
   became_leader: "became leader",
   drift_prevention: "drift check",
+  time_passed: "a time has passed",
 });
 
 /**

@@ -10,6 +10,9 @@ templatingSettings:
       weight: {pattern: '\d{1,3}', max: 256, expected: a number from 0 to 256}
       duration: {pattern: '\d{1,10}(ms|s|m|h|d)?', expected: a duration such as 30s}
       seconds: {pattern: '\d{1,10}(ms|s|m|h|d)?', expected: a number of seconds}
+      timestamp:
+        pattern: '\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)'
+        expected: "a time with its zone, such as 2030-01-31T22:00:00Z or 2030-01-31T23:00:00+01:00"
       size: {pattern: '(?i)\d{1,13}|\d{1,8}[kmg]|unlimited', expected: a size such as 10m}
       status: {pattern: '20[0-24]|30[12378]|40\d|41[0358]|42[1-9]|451|50[0-4]', expected: a common HTTP status code}
       redirect: {pattern: "30[12378]", expected: "301, 302, 303, 307 or 308"}
