@@ -607,6 +607,7 @@ spec:
                                 - jsonpath
                                 - match_order
                                 - deterministic
+                                - request
                             description:
                               description: Description of the assertion.
                               type: string
@@ -636,6 +637,119 @@ spec:
                               items:
                                 type: string
                                 maxLength: 65536
+                            request:
+                              description: The request that an assertion of the type request sends.
+                              type: object
+                              required:
+                                - url
+                              properties:
+                                url:
+                                  description: URL as a client would request it.
+                                  type: string
+                                  maxLength: 16384
+                                method:
+                                  description: The default is GET.
+                                  type: string
+                                  maxLength: 64
+                                headers:
+                                  description: Header values by name.
+                                  type: object
+                                  maxProperties: 128
+                                  additionalProperties:
+                                    type: string
+                                    maxLength: 65536
+                                body:
+                                  description: Request body.
+                                  type: string
+                                  maxLength: 1048576
+                                client:
+                                  description: IP address of the client. The default is 192.0.2.1.
+                                  type: string
+                                  maxLength: 64
+                                gateway:
+                                  description: The Gateway that gets the request, as NAME or NAMESPACE/NAME.
+                                  type: string
+                                  maxLength: 512
+                            verdicts:
+                              description: The verdict of each auth service and WAF that the request passes.
+                              type: array
+                              maxItems: 32
+                              items:
+                                description: One verdict.
+                                type: object
+                                required:
+                                  - service
+                                  - verdict
+                                properties:
+                                  service:
+                                    description: A Service as NAME or NAMESPACE/NAME, the host of an auth URL, waf, or an SPOE engine.
+                                    type: string
+                                    maxLength: 512
+                                  verdict:
+                                    description: What the service decides.
+                                    type: string
+                                    enum:
+                                      - allow
+                                      - deny
+                                      - unavailable
+                                  status:
+                                    description: Status of an auth service's response. The default is 200, 403 or 503.
+                                    type: integer
+                                  headers:
+                                    description: Headers of an auth service's response.
+                                    type: object
+                                    maxProperties: 128
+                                    additionalProperties:
+                                      type: string
+                                      maxLength: 65536
+                                  variables:
+                                    description: The variables that an SPOP agent sets, by full name.
+                                    type: object
+                                    maxProperties: 128
+                                    additionalProperties:
+                                      type: string
+                                      maxLength: 65536
+                            expect:
+                              description: The expected result of the request.
+                              type: object
+                              properties:
+                                status:
+                                  description: Status of the response, or 0 if HAProxy closes the connection.
+                                  type: integer
+                                reason:
+                                  description: Why HAProxy answers itself, as in the access log.
+                                  type: string
+                                  maxLength: 256
+                                backend:
+                                  description: The Service whose pod answers, as NAME or NAMESPACE/NAME, or the name of the backend.
+                                  type: string
+                                  maxLength: 512
+                                path:
+                                  description: The path and query that the pod gets.
+                                  type: string
+                                  maxLength: 16384
+                                requestHeaders:
+                                  description: Headers that the pod gets. An empty value means that the header is absent.
+                                  type: object
+                                  maxProperties: 128
+                                  additionalProperties:
+                                    type: string
+                                    maxLength: 65536
+                                responseHeaders:
+                                  description: Headers that the client gets. An empty value means that the header is absent.
+                                  type: object
+                                  maxProperties: 128
+                                  additionalProperties:
+                                    type: string
+                                    maxLength: 65536
+                                body:
+                                  description: Text that the body of the response contains.
+                                  type: string
+                                  maxLength: 65536
+                      now:
+                        description: The time that templates and requests see, as an RFC 3339 timestamp.
+                        type: string
+                        maxLength: 64
                       httpResources:
                         description: Mock responses for http.Fetch.
                         type: array

@@ -33,7 +33,7 @@ const result = await build({
   absWorkingDir: root,
   entryPoints: {
     main: "src/main.ts",
-    "test-process": "src/validation/gate/test-process.ts",
+    "test-process": "src/cli/validate/test-process.ts",
     "explain-process": "src/diagnosis/routes/explain-process.ts",
   },
   outdir: "dist",

@@ -1,10 +1,9 @@
 /** `haptic explain`: shows what HAProxy does with a request, and why. */
 import { UsageError } from "../common/errors.ts";
-import { explainForClient } from "../diagnosis/client/index.ts";
+import { explainForClient, formatExplanation } from "../diagnosis/client/index.ts";
 import { parseClient, parseHeader, parseMethod, parseRequest, startSandbox } from "../diagnosis/explain/index.ts";
 import { loadsLua } from "../haproxy/index.ts";
 import { withAssumedClasses } from "./explain/assumed-classes.ts";
-import { formatExplanation } from "./explain/report.ts";
 import { type Content, fromCluster, renderSubject } from "./explain/subject.ts";
 import { withCluster } from "../input/cluster.ts";
 import { findHaproxy } from "./input/haproxy.ts";

@@ -400,6 +400,10 @@ export interface ValidationTest {
    */
   readonly assertions: readonly TestAssertion[];
   /**
+   * The time that templates and requests see, as an RFC 3339 timestamp.
+   */
+  readonly now?: string;
+  /**
    * Mock responses for http.Fetch.
    */
   readonly httpResources?: readonly TestHttpResource[];
@@ -465,7 +469,8 @@ export interface TestAssertion {
     | "equals"
     | "jsonpath"
     | "match_order"
-    | "deterministic";
+    | "deterministic"
+    | "request";
   /**
    * Description of the assertion.
    */
@@ -490,6 +495,112 @@ export interface TestAssertion {
    * Regular expressions whose first matches must come in this order.
    */
   readonly patterns?: readonly string[];
+  readonly request?: TestRequest;
+  /**
+   * The verdict of each auth service and WAF that the request passes.
+   */
+  readonly verdicts?: readonly TestVerdict[];
+  readonly expect?: TestExpectation;
+}
+
+/**
+ * The request that an assertion of the type request sends.
+ */
+export interface TestRequest {
+  /**
+   * URL as a client would request it.
+   */
+  readonly url: string;
+  /**
+   * The default is GET.
+   */
+  readonly method?: string;
+  /**
+   * Header values by name.
+   */
+  readonly headers?: {
+    readonly [k: string]: string;
+  };
+  /**
+   * Request body.
+   */
+  readonly body?: string;
+  /**
+   * IP address of the client. The default is 192.0.2.1.
+   */
+  readonly client?: string;
+  /**
+   * The Gateway that gets the request, as NAME or NAMESPACE/NAME.
+   */
+  readonly gateway?: string;
+}
+
+/**
+ * One verdict.
+ */
+export interface TestVerdict {
+  /**
+   * A Service as NAME or NAMESPACE/NAME, the host of an auth URL, waf, or an SPOE engine.
+   */
+  readonly service: string;
+  /**
+   * What the service decides.
+   */
+  readonly verdict: "allow" | "deny" | "unavailable";
+  /**
+   * Status of an auth service's response. The default is 200, 403 or 503.
+   */
+  readonly status?: number;
+  /**
+   * Headers of an auth service's response.
+   */
+  readonly headers?: {
+    readonly [k: string]: string;
+  };
+  /**
+   * The variables that an SPOP agent sets, by full name.
+   */
+  readonly variables?: {
+    readonly [k: string]: string;
+  };
+}
+
+/**
+ * The expected result of the request.
+ */
+export interface TestExpectation {
+  /**
+   * Status of the response, or 0 if HAProxy closes the connection.
+   */
+  readonly status?: number;
+  /**
+   * Why HAProxy answers itself, as in the access log.
+   */
+  readonly reason?: string;
+  /**
+   * The Service whose pod answers, as NAME or NAMESPACE/NAME, or the name of the backend.
+   */
+  readonly backend?: string;
+  /**
+   * The path and query that the pod gets.
+   */
+  readonly path?: string;
+  /**
+   * Headers that the pod gets. An empty value means that the header is absent.
+   */
+  readonly requestHeaders?: {
+    readonly [k: string]: string;
+  };
+  /**
+   * Headers that the client gets. An empty value means that the header is absent.
+   */
+  readonly responseHeaders?: {
+    readonly [k: string]: string;
+  };
+  /**
+   * Text that the body of the response contains.
+   */
+  readonly body?: string;
 }
 
 /**

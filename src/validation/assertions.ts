@@ -59,12 +59,15 @@ export function targetOf({ type, target = "" }: TestAssertion): string | undefin
 /** Undefined when the assertion passes. */
 export async function evaluate(assertion: TestAssertion, subject: Subject): Promise<Failure | undefined> {
   const { rendered } = subject;
+  if ((assertion.request ?? assertion.expect ?? assertion.verdicts) !== undefined)
+    return { error: "request, verdicts and expect need type: request" };
   try {
     const output = rendered.get(assertion.target || MAIN_TEMPLATE);
     if (assertion.type === "haproxy_valid") return await checkWithHaproxy(rendered, subject.checks);
     if (assertion.type === "deterministic") return compareRenders(rendered, await subject.renderAgain());
     if (assertion.type === "jsonpath") return checkJsonPath(subject.context(), assertion);
-    if (targetOf(assertion) === undefined) return { error: `unknown assertion type "${assertion.type}"` };
+    if (assertion.type === "request" || targetOf(assertion) === undefined)
+      return { error: `unknown assertion type "${assertion.type}"` };
     return textAssertions[assertion.type](output, assertion);
   } catch (error) {
     if (error instanceof DefinitionError || error instanceof JsonPathError) return { error: error.message };

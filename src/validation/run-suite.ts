@@ -1,13 +1,13 @@
 /** Runs the validation tests of a configuration. The command line and the controller share this runner. */
 import { availableParallelism } from "node:os";
-import { mapConcurrently } from "../common/concurrency.ts";
+import { createLimiter, mapConcurrently } from "../common/concurrency.ts";
 import { GLOBAL_TEST, type HAProxyTemplateConfigSpec } from "../config/index.ts";
 import { capabilitiesOf } from "../haproxy/index.ts";
 import type { Schemas } from "../templating/index.ts";
 import { CheckPool } from "./check-pool.ts";
 import { createFixtureLoader } from "./fixtures.ts";
 import { runTest, type TestEnvironment } from "./run-test.ts";
-import type { SuiteResult, TestResult } from "./types.ts";
+import type { EvaluateRequests, SuiteResult, TestResult } from "./types.ts";
 
 export interface SuiteOptions extends Pick<
   TestEnvironment,
@@ -19,11 +19,12 @@ export interface SuiteOptions extends Pick<
     readonly version: string;
     readonly features?: readonly string[] | undefined;
   };
+  readonly evaluateRequests: EvaluateRequests;
   /** The tests to run. Default: all. */
   readonly names?: readonly string[];
   /** Tests removed by `requires` or `requiresFields`, with the reason. They are reported as skipped. */
   readonly stripped?: Readonly<Record<string, string>>;
-  /** Parallel `haproxy -c` processes. Default, and for 0: the number of CPUs. */
+  /** Parallel `haproxy -c` processes, and parallel private HAProxies. Default, and for 0: the number of CPUs. */
   readonly workers?: number;
   /** Masks the input that HAProxy quotes. Set it if others than the author see the results. */
   readonly masksInput?: boolean;
@@ -49,10 +50,15 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteResult> {
   const { spec, haproxy, signal, stripped = {}, names = listTests(spec) } = options;
   const elapsed = startStopwatch();
   const workers = options.workers || availableParallelism();
-  const checks = new CheckPool(haproxy.path, workers, signal, options.masksInput ?? false);
+  const { masksInput = false, evaluateRequests } = options;
+  const checks = new CheckPool(haproxy.path, workers, signal, masksInput);
+  const limit = createLimiter(workers);
+  const shared = { aliases: Object.keys(spec.watchedResources ?? {}), haproxy: haproxy.path, masksInput, signal };
   const environment: TestEnvironment = {
     ...options,
     checks,
+    send: ({ source }, assertions) =>
+      limit(() => evaluateRequests({ ...shared, ...source, now: source.context.now! }, assertions)),
     haproxyVersion: haproxy.version,
     capabilities: capabilitiesOf(haproxy.version, haproxy.features),
     loadFixtures: createFixtureLoader(spec, options.schemas),

@@ -1,15 +1,20 @@
 /** Runs one validation test. */
-import { fieldPath, type SourcePosition, type ValidationTest } from "../config/index.ts";
+import { fieldPath, type SourcePosition, type TestAssertion, type ValidationTest } from "../config/index.ts";
 import { compareVersions } from "../haproxy/index.ts";
 import { checkWithHaproxy, evaluate, type Subject, targetOf } from "./assertions.ts";
 import type { CheckPool } from "./check-pool.ts";
 import { DefinitionError } from "./definition-error.ts";
 import { type Environment, Scenario } from "./scenario.ts";
-import { RENDERING_ERROR } from "./targets.ts";
+import { type Rendered, RENDERING_ERROR } from "./targets.ts";
 import type { AssertionResult, Failure, TestResult } from "./types.ts";
 
 export interface TestEnvironment extends Environment {
   readonly checks: CheckPool;
+  /** Sends the requests of one test. */
+  readonly send: (
+    rendered: Rendered,
+    assertions: readonly TestAssertion[],
+  ) => Promise<readonly (Failure | undefined)[]>;
   readonly haproxyVersion: string;
   readonly keepOutput?: boolean;
   /** Finds a field of a test in its source file. */
@@ -44,6 +49,12 @@ async function checkDeployed(
   return test.assertions.some(({ type }) => type === "haproxy_valid") ? checkWithHaproxy(rendered, checks) : undefined;
 }
 
+function describe({ type, description, request }: TestAssertion): string {
+  if (description !== undefined || type !== "request" || request === undefined) return description ?? type;
+  // The controller's status shows the description, so it omits the parts of a URL that may hold a credential.
+  return `${request.method ?? "GET"} ${request.url.replace(/[?#].*/s, "").replace(/(?<=^|\/\/)[^/]*@/, "")}`;
+}
+
 async function runAssertions(
   name: string,
   test: ValidationTest,
@@ -63,13 +74,12 @@ async function runAssertions(
   const expectsError = test.assertions.some((assertion) => targetOf(assertion) === RENDERING_ERROR);
   if (rendered.error !== "" && !expectsError)
     record(RENDERING, { error: rendered.error, position: rendered.settingPosition });
+  const requests = rendered.hasOutput ? test.assertions.filter(({ type }) => type === "request") : [];
+  const responses = requests.length === 0 ? [] : [...(await environment.send(rendered, requests))];
   for (const [index, assertion] of test.assertions.entries()) {
-    const check = {
-      type: assertion.type,
-      description: assertion.description ?? assertion.type,
-      target: targetOf(assertion),
-    };
-    if (rendered.hasOutput || check.target === RENDERING_ERROR)
+    const check = { type: assertion.type, description: describe(assertion), target: targetOf(assertion) };
+    if (requests.includes(assertion)) record(check, responses.shift(), "assertions", index);
+    else if (rendered.hasOutput || check.target === RENDERING_ERROR)
       record(check, await evaluate(assertion, subject), "assertions", index);
     else if (expectsError)
       record(check, { error: "there is no output to check, because rendering failed" }, "assertions", index);

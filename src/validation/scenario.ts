@@ -1,4 +1,5 @@
 /** The inputs of one test, merged over the `_global` entry that all tests share, ready to render. */
+import { parseTimestamp } from "../common/timestamps.ts";
 import {
   dataplaneOf,
   GLOBAL_TEST,
@@ -10,9 +11,13 @@ import {
 import { type RenderContext, type RenderProgram, traceOrigins } from "../render/index.ts";
 import { sameJson } from "../stores/index.ts";
 import { buildCurrentConfig, type ExtraContext, mergeContext } from "./context.ts";
+import { DefinitionError } from "./definition-error.ts";
 import type { FixtureLoader } from "./fixtures.ts";
 import { mockHttp } from "./http-mocks.ts";
 import { Rendered } from "./targets.ts";
+
+/** The clock of a test that sends requests and sets none. With the real clock, it could start to fail any day. */
+const DEFAULT_NOW = "2026-01-01T00:00:00Z";
 
 /** Shared by all tests of a suite. */
 export interface Environment {
@@ -22,6 +27,16 @@ export interface Environment {
   readonly loadFixtures: FixtureLoader;
   readonly capabilities: RenderContext["capabilities"];
   readonly signal: AbortSignal;
+}
+
+/** Undefined for the real clock. */
+function readClock({ now, assertions }: ValidationTest, inherited: string | undefined): number | undefined {
+  const text = now ?? inherited ?? (assertions.some(({ type }) => type === "request") ? DEFAULT_NOW : undefined);
+  if (text === undefined) return undefined;
+  const time = parseTimestamp(text);
+  if (time === undefined || time < 0)
+    throw new DefinitionError(`now must be a time since 1970 with its zone, such as ${DEFAULT_NOW}`, "now");
+  return time;
 }
 
 export class Scenario {
@@ -55,6 +70,7 @@ export class Scenario {
       haproxyPods: snapshot.alias(PODS_ALIAS),
       capabilities,
       renderMode: "reconcile",
+      now: readClock(test, this.#isIsolated ? undefined : global.now),
       deployed: {
         currentConfig,
         currentFiles: { ...global.currentFiles, ...test.currentFiles },
@@ -79,8 +95,9 @@ export class Scenario {
       { strict: values === "test" && !this.#isIsolated },
     );
     const context = { ...this.#context, external };
+    const service = program.createService(overrides);
     return new Rendered(
-      await program.createService(overrides).render(context, signal),
+      { outcome: await service.render(context, signal), context, service, ...overrides },
       Object.keys(spec.k8sResources ?? {}),
       (files) => traceOrigins(files, program, context, { ...overrides, signal }),
     );

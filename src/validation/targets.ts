@@ -3,8 +3,9 @@ import { MAIN_TEMPLATE, type SourcePosition } from "../config/index.ts";
 import { formatYaml } from "../manifest/index.ts";
 import { canonicalJson, joinBlocks } from "../plan/index.ts";
 import type { FileKind, PlanFile } from "../plan/types.ts";
-import { type ExplainedFile, type RenderOutcome, type RenderResult, sanitizeName } from "../render/index.ts";
+import { type ExplainedFile, type RenderResult, sanitizeName } from "../render/index.ts";
 import { DefinitionError } from "./definition-error.ts";
+import type { RequestSubject } from "./types.ts";
 
 export const RENDERING_ERROR = "rendering_error";
 
@@ -78,11 +79,15 @@ export class Rendered {
   /** Renders again to find the origin of each line. */
   readonly trace: () => Promise<readonly ExplainedFile[]>;
 
+  readonly source: Pick<RequestSubject, "outcome" | "context" | "service" | "extraContext">;
+
   constructor(
-    { result, problems, isolated }: RenderOutcome,
+    source: Rendered["source"],
     k8sTemplates: readonly string[],
     trace: (files: readonly PlanFile[]) => Promise<readonly ExplainedFile[]>,
   ) {
+    const { result, problems, isolated } = source.outcome;
+    this.source = source;
     this.trace = () => trace(this.files);
     const errors = [...problems, ...isolated.map(({ problem }) => problem)];
     this.hasOutput = result !== undefined;

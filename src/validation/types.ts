@@ -1,16 +1,40 @@
 /** Results of validation tests. `haptic validate -o json` prints them as they are. */
-import type { SourcePosition } from "../config/index.ts";
+import type { SourcePosition, TestAssertion } from "../config/index.ts";
+import type { RenderContext, RenderOutcome, RenderService } from "../render/index.ts";
 import type { LineOrigin } from "../templating/index.ts";
 
 export interface Failure {
   readonly error: string;
   /** The value that caused the failure, if it is a setting. */
   readonly position?: SourcePosition | undefined;
-  /** Numbered lines of the output near the failure. Never from a file that may hold a private key. */
+  /** A request's trace, or numbered lines of the output near the failure. Never from a file that may hold a private key. */
   readonly excerpt?: string | undefined;
   /** The template line that wrote the first line that HAProxy rejected. */
   readonly origin?: LineOrigin | undefined;
 }
+
+/** A successful render, to send requests through. */
+export interface RequestSubject {
+  readonly outcome: RenderOutcome;
+  readonly context: RenderContext;
+  /** The service that rendered `outcome`. */
+  readonly service: RenderService;
+  /** The keys of `watchedResources`. */
+  readonly aliases: readonly string[];
+  readonly extraContext: Readonly<Record<string, unknown>>;
+  /** Milliseconds since 1970. */
+  readonly now: number;
+  /** The path of the HAProxy binary. */
+  readonly haproxy: string;
+  readonly masksInput: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** Returns the failure of each `request` assertion, or undefined if it passed. src/diagnosis/requests implements it. */
+export type EvaluateRequests = (
+  subject: RequestSubject,
+  assertions: readonly TestAssertion[],
+) => Promise<readonly (Failure | undefined)[]>;
 
 export interface AssertionResult extends Partial<Failure> {
   /** An assertion type, or one of the implicit checks `setup`, `rendering` and `deployed_context`. */

@@ -63,6 +63,21 @@ test("the template playground opens with its output scrolled to a line that the 
   await page.click("#theme");
 });
 
+test("the playground sends a request through the edited files, and offers it as an assertion", async () => {
+  const send = async (fields, text) => {
+    for (const [name, value] of Object.entries(fields)) await page.fill(`#request-form [name=${name}]`, value);
+    await page.getByRole("button", { name: "Send" }).click();
+    await shows("#request-result:not(.stale)", text);
+  };
+  await page.getByRole("tab", { name: "Request" }).click();
+  await send({ url: "http://demo.localhost/api/cart", headers: "X-A: <b>" }, "200 from default/api");
+  await shows("#request-result", /Rule: +Ingress default\/demo[^]*x-a: <b>[^]*x-region: eu-west/);
+  await shows("#request-result .assertion", "backend: default/api");
+  await picture("playground-request");
+  await send({ now: "tomorrow" }, "not sent: write the time with its zone");
+  await page.getByRole("tab", { name: "Problems" }).click();
+});
+
 test("the template playground marks a misspelled function name, and updates the rendered output once the name is corrected", async () => {
   await badge("tests", "1 test passed");
   await badge("reload", "No change");

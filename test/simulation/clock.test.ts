@@ -14,7 +14,7 @@ const TEMPLATE = `global
 /** Gives one object to each of these seconds after the start, which is 20 s into a minute. */
 async function begin(seconds: readonly number[]) {
   const world = makeWorld(1);
-  const { ports } = world;
+  const ports = world.ports.bind(world);
   const { wallClock } = ports({});
   const start = wallClock();
   const compile = (assembled) =>

@@ -2,8 +2,10 @@
 import { hash } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { agentOpsForVersion } from "../../agent/index.ts";
+import { UsageError } from "../../common/errors.ts";
 import { CONFIG_KIND, fieldPath, type HAProxyTemplateConfig, parseObjects, PODS_ALIAS } from "../../config/index.ts";
 import { MAX_OPS } from "../../controller/index.ts";
+import { evaluateRequests } from "../../diagnosis/requests/index.ts";
 import {
   capabilitiesOf,
   type Checker,
@@ -19,10 +21,11 @@ import {
   type RenderContext,
   type RenderOutcome,
   type RenderProgram,
+  type RenderService,
   traceOrigins,
 } from "../../render/index.ts";
 import { type LineOrigin, openCompileCache } from "../../templating/index.ts";
-import { listTests, runSuite, type TestResult } from "../../validation/index.ts";
+import { listTests, type RequestSubject, runSuite, type TestResult } from "../../validation/index.ts";
 import { diffText } from "../diff/report.ts";
 import { compile } from "../../input/compile.ts";
 import { httpSources } from "../input/http.ts";
@@ -33,6 +36,7 @@ import { listObjects, type Output, selectOutputs } from "../render/outputs.ts";
 import { formatAssertion } from "../validate/summary.ts";
 import { problemsOf, toProblem } from "./problems.ts";
 import type { EvaluateRequest, LineSource, Problem, SourceFile, TestReport, Update } from "./protocol.ts";
+import { withStandInEndpoints } from "./stand-in-endpoints.ts";
 
 /** Longer outputs are cut off in the page. */
 const MAX_OUTPUT_BYTES = 2 * 1024 * 1024;
@@ -46,6 +50,7 @@ interface EvaluatorOptions {
 interface Rendering {
   readonly loaded: Loaded;
   readonly program: RenderProgram;
+  readonly service: RenderService;
   readonly context: RenderContext;
   readonly outcome: RenderOutcome;
   readonly warnings: readonly ReportedProblem[];
@@ -140,6 +145,18 @@ export class Evaluator {
     yield await this.#test(rendering, withBundledTests, signal);
   }
 
+  /** Renders with a fixed clock, to send a request. Throws UsageError. */
+  async renderAt(files: readonly SourceFile[], now: number, signal: AbortSignal): Promise<RequestSubject> {
+    const haproxy = this.#options.haproxy?.path;
+    if (haproxy === undefined) throw new UsageError("HAProxy is not installed");
+    const render = async (): Promise<Rendering> => this.#render(withStandInEndpoints(files), signal, now);
+    const rendering = await render().catch((error: unknown) => void problemsOf(error, files));
+    if (rendering?.outcome.result === undefined) throw new UsageError("the files do not render; see Problems");
+    const { watchedResources = {}, templatingSettings: { extraContext = {} } = {} } = rendering.loaded.spec;
+    const aliases = Object.keys(watchedResources);
+    return { ...rendering, aliases, extraContext, now, haproxy, masksInput: false, signal };
+  }
+
   /** The configuration in these files, or the last one that loaded. */
   loadLeniently(files: readonly SourceFile[]): Loaded | undefined {
     try {
@@ -169,7 +186,7 @@ export class Evaluator {
     );
   }
 
-  async #render(files: readonly SourceFile[], signal: AbortSignal): Promise<Rendering> {
+  async #render(files: readonly SourceFile[], signal: AbortSignal, now?: number): Promise<Rendering> {
     const loaded = this.#load(files);
     const { stores, notes, warnings } = loadStores(loaded);
     const program = await compile(loaded, { cache: this.#cache });
@@ -180,10 +197,13 @@ export class Evaluator {
       haproxyPods: snapshot.alias(PODS_ALIAS),
       capabilities: capabilitiesOf(this.#version),
       renderMode: "reconcile",
+      now,
       external: httpSources(false, (note) => allNotes.push(note)),
     };
-    const outcome = await program.createService().render(context, signal);
+    const service = program.createService();
+    const outcome = await service.render(context, signal);
     return {
+      service,
       loaded,
       program,
       context,
@@ -247,6 +267,7 @@ export class Evaluator {
       schemas,
       program,
       haproxy,
+      evaluateRequests,
       names,
       isolatedTests,
       signal,

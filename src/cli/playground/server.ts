@@ -14,6 +14,7 @@ import { packagePath } from "../../common/package-path.ts";
 import { complete } from "./completions.ts";
 import type { Evaluator } from "./evaluator.ts";
 import type { SourceFile, Workspace } from "./protocol.ts";
+import { readForm, sendForm } from "./requests.ts";
 
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 
@@ -127,6 +128,13 @@ async function route(
       return send(response, "text/plain", readLibraryFile(searchParams.get("file") ?? ""));
     case "POST evaluate":
       return streamEvaluation(evaluator, request, response);
+    case "POST request": {
+      const closed = new AbortController();
+      response.on("close", () => closed.abort());
+      const { files, form } = await readJson(request);
+      const result = await sendForm(readForm(form), (now) => evaluator.renderAt(toFiles(files), now, closed.signal));
+      return send(response, "application/json", JSON.stringify(result));
+    }
     case "POST complete": {
       const { files, before } = await readJson(request);
       const loaded = evaluator.loadLeniently(toFiles(files));

@@ -1,6 +1,7 @@
 /** Compiles a loaded configuration and runs its validation tests. */
 import { fieldPath } from "../../config/index.ts";
 import { UsageError } from "../../common/errors.ts";
+import { evaluateRequests } from "../../diagnosis/requests/index.ts";
 import { loadsLua } from "../../haproxy/index.ts";
 import type { RenderServiceOptions } from "../../render/index.ts";
 import { nearestName } from "../../common/spelling.ts";
@@ -50,6 +51,7 @@ export async function runTests(loaded: Loaded, options: RunOptions = {}): Promis
     schemas,
     program,
     haproxy,
+    evaluateRequests,
     names,
     isolatedTests: merged.isolatedTests,
     stripped: loaded.resolution.strippedTests,

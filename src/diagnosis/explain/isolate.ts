@@ -178,6 +178,7 @@ class Rewriter {
     if (sectionKeyword(keyword) !== undefined) return this.#startSection(keyword, words, line);
     if (this.#keyword === "global") return this.#global(keyword, words);
     if (PROXIES.has(this.#keyword)) return this.#proxy(keyword, words);
+    if (keyword === "log-stderr") return [];
     const isKept = PASSIVE_SECTIONS.has(this.#keyword) || (this.#keyword === "peers" && keyword === "table");
     return isKept ? [words.join(" ")] : [];
   }

@@ -30,25 +30,34 @@ if HapticExplain then return end
 HapticExplain = true
 local stdout, tcp, prefix = io.stdout, core.tcp, "unix@" .. os.getenv("HAPTIC_WORKER_SOCKET") .. "."
 
-function core.tcp()
-  local socket = tcp()
-  local connect = socket.connect
-  rawset(socket, "connect", function(_, address)
-    if address:sub(1, #prefix) ~= prefix or address:find("/", #prefix, true) then return nil, "isolated" end
-    return connect(socket, address)
-  end)
-  rawset(socket, "connect_ssl", function() return nil, "isolated" end)
-  return socket
-end
-core.httpclient = nil
-if not os.getenv("HAPTIC_EXPLAIN_RUN_LUA") then
-  io, package, require, dofile, loadfile, load, debug = nil
-  os.execute, os.remove, os.rename = nil
-end
-
 local function report(...)
   stdout:write(table.concat({ ... }, " "), "\n")
   stdout:flush()
+end
+
+local function refuse()
+  report("note", "isolated")
+  return nil, "isolated"
+end
+
+-- The class is changed, because a script could reach it past any one socket.
+local sub, find, type, getmetatable, connect = string.sub, string.find, type, getmetatable, nil
+function core.tcp()
+  local socket = tcp()
+  if connect then return socket end
+  local class = getmetatable(socket).__index
+  connect, class.connect_ssl = class.connect, refuse
+  function class.connect(self, address)
+    local is_internal = type(address) == "string" and sub(address, 1, #prefix) == prefix
+    if not is_internal or not find(address, "^[%w_-]+$", #prefix + 1) then return refuse() end
+    return connect(self, address)
+  end
+  return socket
+end
+function core.httpclient() error(select(2, refuse())) end
+if not os.getenv("HAPTIC_EXPLAIN_RUN_LUA") then
+  io, package, require, dofile, loadfile, load, debug = nil
+  os.execute, os.remove, os.rename = nil
 end
 
 core.register_init(function()

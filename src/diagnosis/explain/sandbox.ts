@@ -7,6 +7,7 @@ import { connect, isIPv6, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
+import { finished } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { ConfigError } from "../../common/errors.ts";
@@ -28,6 +29,7 @@ export interface Probe {
   /** Includes Host. */
   readonly headers: Readonly<Record<string, string | string[]>>;
   readonly client: string;
+  readonly body?: string | undefined;
 }
 
 type ConnectionField = "frontend" | "client" | "backend" | "server" | "server_timeout" | "termination" | "error";
@@ -37,6 +39,11 @@ export interface Observation {
   /** Undefined if the connection ended without a response. */
   readonly status: number | undefined;
   readonly location: string | undefined;
+  readonly headers?: IncomingMessage["headersDistinct"];
+  /** The start of the response's body. */
+  readonly body?: string;
+  /** What else happened in Lua, such as `isolated` for a refused connection, or `lua-error`. */
+  readonly notes?: ReadonlySet<string>;
   /** The request that reached the stub backend. */
   readonly forwarded: { readonly host: string; readonly target: string } | undefined;
   readonly certificate: Certificate | undefined;
@@ -66,6 +73,10 @@ export interface Instruments {
   readonly lua: string;
   /** Answers in place of the stub backend. */
   readonly pods: RequestListener;
+  /** Further files, by name. */
+  readonly files?: Readonly<Record<string, string>>;
+  /** Edits the isolated haproxy.cfg. */
+  readonly rewrite?: (config: string) => string;
 }
 
 /** Tells `Instruments.pods` the backend's name, its server and tunnel timeouts, and the route's flags. */
@@ -82,13 +93,32 @@ function withPods(config: string): string {
 const RESPONSE_TIMEOUT_MS = 20_000;
 const LOG_TIMEOUT_MS = 5_000;
 const POLL_MS = 2;
+const MAX_BODY_BYTES = 1 << 20;
+const LUA_ERROR = /^Lua (function|sample-fetch|converter|applet)\b/;
 
-type Exchange = Pick<Observation, "status" | "location" | "forwarded"> & {
+type Exchange = Pick<Observation, "status" | "location" | "forwarded" | "body"> & {
   readonly headers: IncomingMessage["headersDistinct"];
   readonly fingerprint: string | undefined;
 };
 
-async function exchange(path: string, bind: Bind, probe: Probe, clientPort: number): Promise<Exchange> {
+async function readBody(response: IncomingMessage, signal: AbortSignal): Promise<string> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  response.on("data", (chunk: Buffer) => {
+    if ((size += chunk.length) > MAX_BODY_BYTES) response.destroy();
+    chunks.push(chunk);
+  });
+  await finished(response, { signal }).catch(() => {});
+  return Buffer.concat(chunks).toString();
+}
+
+async function exchange(
+  path: string,
+  bind: Bind,
+  probe: Probe,
+  clientPort: number,
+  readsBody = false,
+): Promise<Exchange> {
   const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
   const plain = connect(path).on("error", () => {});
   let socket: Socket = plain;
@@ -105,11 +135,13 @@ async function exchange(path: string, bind: Bind, probe: Probe, clientPort: numb
     }
     const { method, target, headers } = probe;
     const sent = request({ createConnection: () => socket, method, path: target, headers, maxHeaderSize: 1 << 17 });
-    const [response] = (await once(sent.on("error", () => {}).end(), "response", { signal })) as [IncomingMessage];
+    sent.on("error", () => {}).end(probe.body === undefined ? undefined : Buffer.from(probe.body));
+    const [response] = (await once(sent, "response", { signal })) as [IncomingMessage];
     const [received, host = ""] = [response.headers[STUB_HEADERS.target], response.headers[STUB_HEADERS.host]];
     const forwarded = received === undefined ? undefined : { host: String(host), target: String(received) };
     const { statusCode: status, headersDistinct } = response;
-    return { status, location: response.headers.location, headers: headersDistinct, forwarded, fingerprint };
+    const body = readsBody ? await readBody(response, signal) : "";
+    return { status, location: response.headers.location, headers: headersDistinct, body, forwarded, fingerprint };
   } catch {
     // There was no response. HAProxy's log record has the reason.
     return { status: undefined, location: undefined, headers: {}, forwarded: undefined, fingerprint };
@@ -129,21 +161,26 @@ function readLog(lines: readonly string[], clientPort: number): Observation["log
   return Object.fromEntries(fields.flatMap(([name, value]) => (value ? [[name, String(value)]] : [])));
 }
 
-function readProbe(lines: readonly string[]): Pick<Observation, "steps" | "candidates"> {
+function readProbe(lines: readonly string[]): Pick<Observation, "steps" | "candidates" | "notes"> {
+  const notes = new Set(lines.some((line) => LUA_ERROR.test(line)) ? ["lua-error"] : []);
   const steps = new Map<string, number>();
   const candidates = new Map<string, string | undefined>();
   for (const [kind, text = "", value = "", holds] of lines.map((line) => line.split(" "))) {
+    if (kind === "note") notes.add(text);
     if (kind === "step") steps.set(text, Number(value));
     if (kind === "condition") candidates.set(value, holds === "true" ? candidates.get(value) : text);
   }
-  return { steps, candidates };
+  return { steps, candidates, notes };
 }
 
-/** `runLua` allows scripts that are not bundled. Throws ConfigError. */
+/**
+ * `runLua` allows scripts that are not bundled. If they are `confined`, they cannot use files, programs or modules.
+ * Throws ConfigError.
+ */
 export async function startSandbox(
   plan: RenderPlan,
   binary: string,
-  runLua: boolean,
+  runLua: boolean | "confined",
   instruments?: Instruments,
 ): Promise<Sandbox> {
   const rendered = new Map([...plan.files.values()].map(({ path, blocks }) => [path, Buffer.from(joinBlocks(blocks))]));
@@ -156,7 +193,9 @@ export async function startSandbox(
       "It would run on this machine with your permissions. If you trust it, pass --run-lua.",
     );
   const { files, certificates } = await replaceKeys(rendered, new Date());
-  files.set("haproxy.cfg", instruments === undefined ? config.text : withPods(config.text));
+  const text = instruments?.rewrite?.(config.text) ?? config.text;
+  files.set("haproxy.cfg", instruments === undefined ? text : withPods(text));
+  for (const [name, content] of Object.entries(instruments?.files ?? {})) files.set(name, content);
   files.set(PROBE_FILE, PROBE + (instruments?.lua ?? ""));
 
   const scratch = await claimScratch(tmpdir(), "haptic-explain-");
@@ -173,7 +212,7 @@ export async function startSandbox(
     env: {
       ...haproxyEnvironment(process.env),
       HAPTIC_WORKER_SOCKET: join(directory, "worker"),
-      HAPTIC_EXPLAIN_RUN_LUA: runLua ? "1" : undefined,
+      HAPTIC_EXPLAIN_RUN_LUA: runLua === true ? "1" : undefined,
     },
   });
   let [messages, hasExited] = ["", false];
@@ -209,11 +248,7 @@ export async function startSandbox(
     // The port identifies the request's log record.
     const clientPort = 10_000 + (requests++ % 50_000);
     lines.length = 0;
-    const {
-      fingerprint,
-      headers: _,
-      ...response
-    } = await exchange(join(directory, bind.socket), bind, probe, clientPort);
+    const { fingerprint, ...response } = await exchange(join(directory, bind.socket), bind, probe, clientPort, true);
     for (let waited = 0; waited < LOG_TIMEOUT_MS && readLog(lines, clientPort) === undefined; waited += POLL_MS)
       await sleep(POLL_MS).then(assertRunning);
     const certificate = certificates.get(fingerprint ?? "");

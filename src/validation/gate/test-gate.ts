@@ -10,7 +10,7 @@ import { listTests } from "../run-suite.ts";
 import type { SuiteResult } from "../types.ts";
 import type { GateRequest, GateResponse } from "./messages.ts";
 
-const ENTRY = import.meta.filename.endsWith(".ts") ? "src/validation/gate/test-process.ts" : "dist/test-process.mjs";
+const ENTRY = import.meta.filename.endsWith(".ts") ? "src/cli/validate/test-process.ts" : "dist/test-process.mjs";
 const MAX_REPORTED_FAILURES = 20;
 
 /** Settles once the process has exited. */

@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { formatExplanation } from "../../../src/cli/explain/report.ts";
+import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
 import { renderSubject } from "../../../src/cli/explain/subject.ts";
 import { load } from "../../../src/input/loading.ts";
 import { allWatches, loadStores } from "../../../src/input/resources.ts";

@@ -10,7 +10,7 @@ import { explain } from "../../../src/diagnosis/explain/explanation.ts";
 import { isolateConfig } from "../../../src/diagnosis/explain/isolate.ts";
 import { findListeners } from "../../../src/diagnosis/explain/listeners.ts";
 import { findForeignScripts } from "../../../src/diagnosis/explain/lua.ts";
-import { formatExplanation } from "../../../src/cli/explain/report.ts";
+import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
 import { parseRequest } from "../../../src/diagnosis/explain/request.ts";
 import { startSandbox } from "../../../src/diagnosis/explain/sandbox.ts";
 import { stepDescription } from "../../../src/diagnosis/route-maps/step-descriptions.ts";

@@ -7,7 +7,7 @@
 import { once } from "node:events";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { formatExplanation } from "../../../src/cli/explain/report.ts";
+import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
 import { fromCluster, renderSubject } from "../../../src/cli/explain/subject.ts";
 import { explainForClient } from "../../../src/diagnosis/client/index.ts";
 import { Release } from "../../../src/diagnosis/doctor/release.ts";

@@ -2,7 +2,7 @@
 /** Zone-aware routing and slow start on a pod whose node is in zone a. */
 import * as assert from "uvu/assert";
 import { explain } from "../../../src/diagnosis/explain/explanation.ts";
-import { formatExplanation } from "../../../src/cli/explain/report.ts";
+import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
 import { parseRequest } from "../../../src/diagnosis/explain/request.ts";
 import { startSandbox } from "../../../src/diagnosis/explain/sandbox.ts";
 import { classifyDifference } from "../../../src/controller/fast-lane/structure.ts";

@@ -4,7 +4,7 @@ import { createPrivateKey, generateKeyPairSync, sign } from "node:crypto";
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
 import { explain } from "../../../src/diagnosis/explain/explanation.ts";
-import { formatExplanation } from "../../../src/cli/explain/report.ts";
+import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
 import { startSandbox } from "../../../src/diagnosis/explain/sandbox.ts";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { testHaproxy } from "../../support/parts.ts";

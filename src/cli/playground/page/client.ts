@@ -1,5 +1,6 @@
 /** Requests to the playground's server. */
-import type { CompleteRequest, Completions, EvaluateRequest, Update, Workspace } from "../protocol.ts";
+import type { CompleteRequest, Completions, EvaluateRequest, SourceFile, Update, Workspace } from "../protocol.ts";
+import type { RequestForm, RequestResult } from "../request-protocol.ts";
 
 async function request(path: string, body?: object, signal: AbortSignal | null = null): Promise<Response> {
   const post = body && { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
@@ -16,6 +17,12 @@ export const fetchLibraryFile = async (file: string): Promise<string> =>
 
 export const fetchCompletions = async (body: CompleteRequest): Promise<Completions> =>
   (await request("complete", body)).json() as Promise<Completions>;
+
+export const sendRequest = async (
+  files: readonly SourceFile[],
+  form: RequestForm,
+  signal: AbortSignal,
+): Promise<RequestResult> => (await request("request", { files, form }, signal)).json() as Promise<RequestResult>;
 
 export async function* evaluate(body: EvaluateRequest, signal: AbortSignal): AsyncGenerator<Update> {
   const reader = (await request("evaluate", body, signal)).body!.pipeThrough(new TextDecoderStream()).getReader();

@@ -4,6 +4,7 @@ import type { Position, SourceFile, Update, Workspace } from "../protocol.ts";
 import { evaluate, fetchWorkspaces } from "./client.ts";
 import { element } from "./dom.ts";
 import { Editor } from "./editor.ts";
+import { RequestPanel } from "./request-panel.ts";
 import { Results } from "./results.ts";
 import { Viewer } from "./viewer.ts";
 
@@ -21,6 +22,7 @@ const editor = new Editor(scheduleEvaluation);
 const reveal = (position: Position): void => void editor.reveal(position).catch(showFailure);
 const viewer = new Viewer(reveal);
 const results = new Results(reveal);
+const requestPanel = new RequestPanel(() => editor.files);
 
 let baseline: readonly SourceFile[] = [];
 let running = new AbortController();
@@ -71,6 +73,7 @@ function scheduleEvaluation(): void {
   running.abort();
   running = new AbortController();
   results.markPending();
+  requestPanel.markStale();
   saveDraft();
   clearTimeout(timer);
   timer = setTimeout(() => void runEvaluation(running), DEBOUNCE_MS);

@@ -2,7 +2,7 @@
 import type { Position, Problem, Update } from "../protocol.ts";
 import { createRow, element } from "./dom.ts";
 
-const PANELS = ["problems", "haproxy", "tests", "reload", "events"];
+const PANELS = ["problems", "haproxy", "tests", "request", "reload", "events"];
 const BADGES = ["render", "haproxy", "tests", "reload"];
 
 const VERDICTS: Readonly<Record<string, readonly [text: string, className: string]>> = {

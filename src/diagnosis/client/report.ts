@@ -1,6 +1,6 @@
 /** The text form of an explanation. */
-import type { ClientView } from "../../diagnosis/client/index.ts";
-import type { Explanation } from "../../diagnosis/explain/index.ts";
+import type { Explanation } from "../explain/index.ts";
+import type { ClientView } from "./client-explanation.ts";
 
 const MAX_ITEMS = 10;
 
@@ -68,7 +68,7 @@ export function formatExplanation(explanation: Explanation & Partial<ClientView>
   const { client, findings = [], possibleFailures = [] } = explanation;
   const result = describeOutcome(explanation);
   const others = findings.filter((finding) => cause?.message.endsWith(finding.cause) !== true);
-  const rows: Record<string, string | readonly string[] | undefined> = {
+  return formatRows({
     Result:
       certificate?.finding?.severity === "error"
         ? ["Clients reject the certificate", `Without verification: ${result}`]
@@ -102,7 +102,11 @@ export function formatExplanation(explanation: Explanation & Partial<ClientView>
     Events: limit(explanation.events.map(({ object, reason, message }) => `${reason} ${object}: ${message}`)),
     "Based on": explanation.basis?.description,
     "Not checked": explanation.notChecked,
-  };
+  });
+}
+
+/** Formats labels with their lines. Empty rows are left out. */
+export function formatRows(rows: Readonly<Record<string, string | readonly string[] | undefined>>): string {
   return (
     Object.entries(rows)
       .flatMap(([label, value = []]) => [value].flat().map((line, i) => (i === 0 ? `${label}:` : "").padEnd(13) + line))

@@ -1,10 +1,10 @@
 /** Entry point of the process that runs one suite for the controller. It exits when the IPC channel closes. */
 import { availableParallelism } from "node:os";
 import { toTemplateSources } from "../../config/index.ts";
+import { evaluateRequests } from "../../diagnosis/requests/index.ts";
 import { compileConfiguration } from "../../render/index.ts";
 import { readSchemas } from "../../templating/index.ts";
-import { runSuite } from "../run-suite.ts";
-import type { GateRequest, GateResponse } from "./messages.ts";
+import { type GateRequest, type GateResponse, runSuite } from "../../validation/index.ts";
 
 /** Each `haproxy -c` counts against the controller's memory limit, however many CPUs the node has. */
 const MAX_WORKERS = 2;
@@ -22,7 +22,7 @@ async function run({ assembled, documents, haproxy }: GateRequest): Promise<Gate
       sources: toTemplateSources(assembled),
     });
     const workers = Math.min(MAX_WORKERS, availableParallelism());
-    const suite = { spec, isolatedTests, schemas, program, haproxy, workers };
+    const suite = { spec, isolatedTests, schemas, program, haproxy, workers, evaluateRequests };
     return { result: await runSuite({ ...suite, masksInput: true, signal: stop.signal }) };
   } catch (error) {
     return { error: String(error) };

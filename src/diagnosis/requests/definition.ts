@@ -1,0 +1,41 @@
+/** Checks the request and the verdicts that a test describes. */
+import { UsageError } from "../../common/errors.ts";
+import type { TestRequest, TestVerdict } from "../../config/index.ts";
+import { parseClient, parseHeader, parseMethod, parseRequest, type Probe } from "../explain/index.ts";
+
+const STATUS_RANGES = { allow: [200, 299], deny: [300, 499], unavailable: [500, 599] } as const;
+/** These go into haproxy.cfg and into commands of the runtime API. */
+const VARIABLE = /^(txn|sess|req|res)\.[\w.]+$/;
+const WORD = /^[\w.:/-]+$/;
+
+const parseHeaders = (field: string, headers: TestRequest["headers"] = {}): (readonly [string, string])[] =>
+  Object.entries(headers).map(([name, value]) =>
+    // A colon in the name would start the value.
+    parseHeader(`${field}.${name}`, `${name.replace(":", " ")}: ${value}`),
+  );
+
+/** Throws UsageError. */
+export function toProbe(request: TestRequest): Probe & { readonly port: number } {
+  const { url, method = "GET", client = "192.0.2.1", body } = request;
+  const header = parseHeaders("request.headers", request.headers);
+  if (body !== undefined && !header.some(([name]) => name === "content-length" || name === "transfer-encoding"))
+    header.push(["content-length", String(Buffer.byteLength(body))]);
+  const options = { request: parseMethod("request.method", method), client: parseClient("request.client", client) };
+  return { ...parseRequest(url, { ...options, header }), body };
+}
+
+/** Throws UsageError. */
+export function checkVerdicts(verdicts: readonly TestVerdict[]): void {
+  for (const [index, { service, verdict, status, headers, variables = {} }] of verdicts.entries()) {
+    const field = `verdicts[${index}]`;
+    const [min, max] = STATUS_RANGES[verdict];
+    if (!WORD.test(service)) throw new UsageError(`${field}.service must name a Service, a host or an agent`);
+    if (verdicts.findIndex((other) => other.service === service) < index)
+      throw new UsageError(`${field}: ${service} already has a verdict`);
+    if (status !== undefined && (status < min || status > max))
+      throw new UsageError(`${field}.status must be from ${min} to ${max} for the verdict ${verdict}`);
+    parseHeaders(`${field}.headers`, headers);
+    if (!Object.entries(variables).every(([name, value]) => VARIABLE.test(name) && WORD.test(value)))
+      throw new UsageError(`${field}.variables needs names such as txn.agent.score, and values of one word`);
+  }
+}
