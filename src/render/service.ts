@@ -17,7 +17,7 @@ import type { RunScope } from "./graph/run.ts";
 import { type SliceOptions, Slices, StarvedError, systemMilliseconds } from "./graph/time-slicer.ts";
 import { ProfileCache } from "./registry/plan-registry.ts";
 import { RenderState } from "./render-state.ts";
-import { atSetting, withReplacementHint } from "./setting-problems.ts";
+import { atSetting, withReplacementHint, withWholePaths } from "./setting-problems.ts";
 import { instanceId } from "./state/nodes.ts";
 import type {
   RenderContext,
@@ -209,9 +209,15 @@ class Service implements RenderService {
         longestSliceMs: slices.longestMs,
       },
     });
-    if (outcome.problems.length === 0) return this.#transaction(state, outcome);
-    const problems = outcome.problems.map((problem) => atSetting(problem, this.#options, this.#settings));
-    return this.#transaction(state, { ...outcome, problems });
+    if (outcome.problems.length + outcome.isolated.length === 0) return this.#transaction(state, outcome);
+    const problems = outcome.problems.map((problem) =>
+      withWholePaths(atSetting(problem, this.#options, this.#settings), this.#settings),
+    );
+    const isolated = outcome.isolated.map((each) => ({
+      ...each,
+      problem: withWholePaths(each.problem, this.#settings),
+    }));
+    return this.#transaction(state, { ...outcome, problems, isolated });
   }
 
   #transaction(state: RenderState, outcome: RenderOutcome): RenderTransaction {

@@ -3,6 +3,7 @@
  * template libraries have replaced.
  */
 import { isRecord } from "../common/json.ts";
+import { expandSettingPaths, type SettingsLocation } from "../common/setting-paths.ts";
 import { type JsonMap, settingAt } from "../config/index.ts";
 import { sameJson } from "../stores/index.ts";
 import type { TemplateProblem } from "../templating/index.ts";
@@ -16,6 +17,13 @@ export function withReplacementHint(problem: TemplateProblem, { spec }: CompileO
   if (names.length === 0) return problem;
   const hint = names.map((name) => `the libraries have no ${name}: ${String(replaced[name])}`).join("; ");
   return { ...problem, hint, text: `${problem.text.replace(/\n {2}hint: .*$/, "")}\n  hint: ${hint}` };
+}
+
+/** Prints the settings that a template's `fail` names with their whole path. Quoted source lines stay as they are. */
+export function withWholePaths(problem: TemplateProblem, settings: SettingsLocation): TemplateProblem {
+  const message = expandSettingPaths(problem.message, settings);
+  if (message === problem.message) return problem;
+  return { ...problem, message, text: problem.text.replace(problem.message, () => message) };
 }
 
 /** Moves an error that starts with `extraContext.PATH` from the template that found it to the user's value. */

@@ -133,6 +133,7 @@ templatingSettings:
     defaultCertificate: {namespace: {{ quote .Release.Namespace }}, name: {{ include "haptic.defaultCertificate" . | quote }}}
     ingressController: {{ quote .Values.ingressClass.controller }}
     {{- if .haptic.libraries }}
+    settingsPath: controller.config.templatingSettings.extraContext
     classCheck:
       enabled: {{ not .Values.ingressClass.shared }}
       ingressClass: {{ ternary .Values.ingressClass.name "" .Values.ingressClass.create | quote }}

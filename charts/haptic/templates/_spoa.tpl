@@ -42,7 +42,7 @@ But its files arrive only once HAProxy runs, and a native sidecar that exits wit
   {{- fail "spoaHub needs its library, or no request is inspected. Set controller.templateLibraries.spoaHub.enabled=true." -}}
 {{- end -}}
 {{- if and (.haptic.context.spoaHub).allowCatalogs (contains "corazawaf/coraza-spoa" (toString ($values.agent).image)) -}}
-  {{- fail "Coraza SPOA loads no catalogs, so their policies would get its default rules or fail. Remove extraContext.spoaHub.allowCatalogs." -}}
+  {{- fail "Coraza SPOA loads no catalogs, so their policies would get its default rules or fail. Remove controller.config.templatingSettings.extraContext.spoaHub.allowCatalogs." -}}
 {{- end -}}
 {{- if $values.validator -}}
   {{- $validator := dict "name" "spoa-hub" "socketPath" "/var/run/haptic-validators/spoa-hub.sock" -}}
@@ -51,7 +51,7 @@ But its files arrive only once HAProxy runs, and a native sidecar that exits wit
     {{- $_ := set $validator $field (append (default list (get $validator $field)) (print "general/spoa-hub-" $name)) -}}
   {{- end -}}
   {{- if not $validator.files -}}
-    {{- fail "spoaHub.validator has nothing to check. Add a file named config.EXTENSION to extraContext.spoaHub.files." -}}
+    {{- fail "spoaHub.validator has nothing to check. Add a file named config.EXTENSION to controller.config.templatingSettings.extraContext.spoaHub.files." -}}
   {{- end -}}
   {{- $_ := set .haptic.spec "validators" (append (default list .haptic.spec.validators) $validator) -}}
 {{- end -}}

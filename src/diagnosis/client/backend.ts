@@ -127,7 +127,7 @@ export function listPossibleFailures(subject: Subject, explanation: Explanation)
   const oversized = {
     status: 502,
     message: `${source}: The pod's response headers exceed buffers.size or buffers.headers.`,
-    fix: "Send smaller or fewer headers, or raise that setting in extraContext.",
+    fix: "Send smaller or fewer headers, or raise that setting in extraContext.buffers.",
   };
   const timeout = ms !== undefined && {
     status: 504,

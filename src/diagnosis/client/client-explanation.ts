@@ -1,4 +1,5 @@
 /** Completes what HAProxy does with one request by what its client experiences. */
+import { withSettingPaths } from "../../common/setting-paths.ts";
 import { UsageError } from "../../common/errors.ts";
 import { type Note, secretOfCertificateFile } from "../certificates/index.ts";
 import {
@@ -217,14 +218,17 @@ export async function explainForClient(
   request: Request,
   now = Date.now(),
 ): Promise<ClientExplanation> {
-  const context = { subject, sandbox, settings, now };
+  return withSettingPaths(await explainWithRedirects({ subject, sandbox, settings, now }, request), settings);
+}
+
+async function explainWithRedirects(context: Context, request: Request): Promise<ClientExplanation> {
   const first = await send(context, request);
   const { redirects, destination, loop } = await followRedirects({ request, explanation: first }, (next) =>
     sendRedirected(context, request, next),
   );
   const explanation = await assess(context, { request, explanation: { ...first, cause: loop ?? first.cause } });
   const isOnReleaseAddress = first.listener.owner === undefined || ["http", "https"].includes(first.listener.frontend);
-  const entry = isOnReleaseAddress ? findBrokenEntry(subject.objects, request.port) : undefined;
+  const entry = isOnReleaseAddress ? findBrokenEntry(context.subject.objects, request.port) : undefined;
   if (entry !== undefined) return withBrokenEntry(explanation, entry);
   if (destination === undefined) return { ...explanation, redirects };
   const { outcome, status, findings } = await assess(context, destination);

@@ -1,8 +1,9 @@
 /** The keys of `extraContext` that an explanation reads. */
+import type { SettingsLocation } from "../../common/setting-paths.ts";
 import type { CertificateSettings } from "../certificates/index.ts";
 import type { PortSettings } from "../explain/index.ts";
 
-export interface ClientSettings extends PortSettings, CertificateSettings {
+export interface ClientSettings extends PortSettings, CertificateSettings, SettingsLocation {
   readonly ingressController?: string | undefined;
   readonly gatewayClass?: { readonly controllerName?: string } | undefined;
   readonly proxyProtocol?:
@@ -21,7 +22,8 @@ export function pickClientSettings({
   publicPorts,
   defaultCertificate,
   proxyProtocol,
+  settingsPath,
 }: ClientSettings): ClientSettings {
   const sources = proxyProtocol?.sources?.map(() => "***") ?? [];
-  return { ports, publicPorts, defaultCertificate, proxyProtocol: { ...proxyProtocol, sources } };
+  return { ports, publicPorts, defaultCertificate, settingsPath, proxyProtocol: { ...proxyProtocol, sources } };
 }

@@ -1,4 +1,5 @@
 /** The severity and the fix for each reason of an Event, a fault or a failed condition. */
+import { describeSetting } from "../../common/setting-paths.ts";
 import type { Finding } from "./finding.ts";
 
 export type Advice = Pick<Finding, "severity" | "fix">;
@@ -41,7 +42,7 @@ const ROUTES = {
   QueueTimeout: fails("Add pods, or raise their connection limit or the queue timeout."),
   ResponseTimeout: fails("Find out why the pods are slow, or raise the route's server timeout."),
   InvalidResponse: fails(
-    "Send smaller or fewer response headers, or raise extraContext.buffers.size or buffers.headers. If they are small, check the pods' protocol.",
+    `Send smaller or fewer response headers, or raise size or headers in ${describeSetting("buffers")}. If they are small, check the pods' protocol.`,
   ),
   ConnectionClosed: fails(
     "Set the Service port's appProtocol to what the pods speak, such as https, or send the PROXY protocol if they expect it. Else read their logs.",

@@ -1,4 +1,5 @@
 /** Renders the input with the annotation libraries and builds the report. */
+import { HELM_SETTINGS, withSettingPaths } from "../../common/setting-paths.ts";
 import { EMPTY_CONFIG, mergeAll, parseObjects, PODS_ALIAS } from "../../config/index.ts";
 import { capabilitiesOf } from "../../haproxy/index.ts";
 import { joinBlocks } from "../../plan/index.ts";
@@ -45,7 +46,12 @@ function loadWithRules(
   { classes = [], namespace, settings }: Options,
   migration: object,
 ): Loaded {
-  const extraContext = { ...settings?.extraContext, migration: { classes, ...migration } };
+  // The keys of findings come from Events, so paths stay short until `conclude`.
+  const extraContext = {
+    ...settings?.extraContext,
+    settingsPath: "extraContext",
+    migration: { classes, ...migration },
+  };
   const spec = mergeAll([rules.spec, { templatingSettings: { extraContext } }]);
   const config = parseObjects(JSON.stringify({ ...EMPTY_CONFIG, spec }), "migrate-check.yaml");
   return loadObjects({ ...input, objects: [...config.objects, ...input.objects] }, "the input", {
@@ -137,7 +143,11 @@ function conclude(subject: Subject, failure: string | undefined, { accept = [] }
     finding.status !== "same" && accept.includes(finding.key) ? { ...finding, accepted: true } : finding,
   );
   if (failure !== undefined) findings.push(renderFailure(subject, failure));
-  return { ...subject, verdict: worstVerdict(findings), findings };
+  return {
+    ...subject,
+    verdict: worstVerdict(findings),
+    findings: withSettingPaths(findings, { settingsPath: HELM_SETTINGS }),
+  };
 }
 
 async function checkIngresses(input: Input, rules: Rules, options: Options): Promise<Omit<Report, "summary">> {

@@ -1,6 +1,7 @@
 /** Reads and suggests Helm values. */
 import { isDeepStrictEqual } from "node:util";
 import { isRecord } from "../../common/json.ts";
+import { HELM_SETTINGS } from "../../common/setting-paths.ts";
 import { mergeAll, readCatalog } from "../../config/index.ts";
 import { readDocuments } from "../../manifest/index.ts";
 import { InputError } from "../../input/input-error.ts";
@@ -8,7 +9,6 @@ import { ofFile } from "../../input/problems.ts";
 import type { Dialect, Finding, Subject, Translation } from "./types.ts";
 
 const LIBRARIES = "controller.templateLibraries";
-const CONTEXT = "controller.config.templatingSettings.extraContext";
 
 export interface Settings {
   readonly libraries: readonly string[];
@@ -47,7 +47,7 @@ export function settingsOf(values: object): Settings {
 }
 
 export function extraContextOf(values: object): object {
-  const context = get(values, CONTEXT);
+  const context = get(values, HELM_SETTINGS);
   return isRecord(context) ? context : {};
 }
 
@@ -56,13 +56,13 @@ export const oldScopeOf = (translated: object): object => ({
   annotationsPrefix: "nginx.ingress.kubernetes.io",
   sslPassthrough: true,
   snippetAnnotations: true,
-  ...(get(translated, `${CONTEXT}.nginxIngress`) as object | undefined),
+  ...(get(translated, `${HELM_SETTINGS}.nginxIngress`) as object | undefined),
 });
 
 /** The classes that the old controllers served, by library. */
 export const classesOf = (translated: object): object =>
   Object.fromEntries(
-    readCatalog().map(({ name, valuesKey }) => [name, get(translated, `${CONTEXT}.${valuesKey}.classes`) ?? []]),
+    readCatalog().map(({ name, valuesKey }) => [name, get(translated, `${HELM_SETTINGS}.${valuesKey}.classes`) ?? []]),
   );
 
 export const nestValues = ({ values }: Translation): object =>
@@ -72,7 +72,7 @@ export const nestValues = ({ values }: Translation): object =>
  * Downgrades a finding about a setting of the old controller if the user's Helm values differ from the suggested ones.
  */
 export function applyValues(finding: Finding, suggested: Translation, settings: Settings): Finding {
-  const values = settings.values ?? nest(CONTEXT, settings.extraContext);
+  const values = settings.values ?? nest(HELM_SETTINGS, settings.extraContext);
   const changed = finding.helmValues?.filter((path) => !includes(get(values, path), suggested.values[path])) ?? [];
   if (changed.length === 0) return finding;
   const message = `The values differ from the suggested ones in ${changed.join(", ")}.`;
@@ -110,7 +110,10 @@ export function suggestValues(subjects: readonly Subject[], dialects: Readonly<R
       .filter(({ name }) => used.has(name))
       .flatMap(({ name, valuesKey }) => {
         const defaults = dialects[name]?.controllerDefaults;
-        return [nest(`${LIBRARIES}.${valuesKey}.enabled`, true), defaults === undefined ? {} : nest(CONTEXT, defaults)];
+        return [
+          nest(`${LIBRARIES}.${valuesKey}.enabled`, true),
+          defaults === undefined ? {} : nest(HELM_SETTINGS, defaults),
+        ];
       }),
   );
 }
@@ -121,5 +124,5 @@ export function suggestOptIns(subjects: readonly Subject[], pattern: RegExp): ob
     .flatMap(({ findings }) => findings)
     .filter(({ status }) => status === "lost")
     .flatMap(({ message }) => pattern.exec(message)?.[1] ?? []);
-  return mergeAll([...new Set(paths)].map((path) => nest(`${CONTEXT}.${path}`, true)));
+  return mergeAll([...new Set(paths)].map((path) => nest(`${HELM_SETTINGS}.${path}`, true)));
 }

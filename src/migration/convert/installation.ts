@@ -1,6 +1,7 @@
 /** The configuration that serves both forms, and their renders. */
 import { readFileSync } from "node:fs";
 import { UsageError } from "../../common/errors.ts";
+import { HELM_SETTINGS } from "../../common/setting-paths.ts";
 import { packagePath } from "../../common/package-path.ts";
 import {
   CONFIG_KIND,
@@ -82,7 +83,7 @@ function loadConfiguration({ members, settings, namespace }: InstallationOptions
   const own = members.find(({ object }) => object.kind === CONFIG_KIND) ?? generated(EMPTY_CONFIG);
   const classes = classSettings(settings);
   const spec = mergeAll([
-    { templatingSettings: { extraContext: classes.extraContext } },
+    { templatingSettings: { extraContext: { ...classes.extraContext, settingsPath: HELM_SETTINGS } } },
     { templatingSettings: { extraContext: settings.extraContext } },
     own.object.spec ?? {},
     overlay,

@@ -1,4 +1,5 @@
 /** Replaces the header directives of NGINX snippets with settings. */
+import { HELM_SETTINGS } from "../../common/setting-paths.ts";
 import { answerOf } from "./locations.ts";
 import { type Directive, type Programs, programsOf } from "./nginx-program.ts";
 import type { Settings } from "./placement.ts";
@@ -68,7 +69,10 @@ const expand = (text: string, constants: ReadonlyMap<string, string>): string =>
 function refusal(scope: keyof Programs, { settings }: IngressRoute, context: ConversionContext): Unconvertible {
   const { name, global } = SNIPPETS[scope];
   const hasGlobal = Boolean(context.nginxIngress?.[global]);
-  const sources = [(settings[name] || !hasGlobal) && PREFIX + name, hasGlobal && `extraContext.nginxIngress.${global}`];
+  const sources = [
+    (settings[name] || !hasGlobal) && PREFIX + name,
+    hasGlobal && `${HELM_SETTINGS}.nginxIngress.${global}`,
+  ];
   const fix = hasGlobal
     ? "Routes do not run the release's snippet, so replace it with a template snippet first"
     : "Replace the others first";

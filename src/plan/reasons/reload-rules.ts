@@ -2,6 +2,7 @@
  * Every kind of reload, with its trigger and how to avoid it. The table in docs/concepts/reloads.md is generated from
  * this. A hint that begins with `unavoidable` or `no action` is printed without the prefix "to avoid it".
  */
+import { describeSetting } from "../../common/setting-paths.ts";
 
 interface ReloadRule {
   readonly when: string;
@@ -10,7 +11,7 @@ interface ReloadRule {
 
 /** Application teams cause these reloads with annotations and policies, and cannot change the templates. */
 const SEE_EDITS = 'see "Edits that still reload" in docs/concepts/reloads.md';
-const PRELOAD = `use preloaded values (for retries, extraContext.preloadedRetries); ${SEE_EDITS}`;
+const PRELOAD = `use preloaded values, for retries those of ${describeSetting("preloadedRetries")}; ${SEE_EDITS}`;
 
 export const RELOAD_RULES = {
   "unknown-baseline": {

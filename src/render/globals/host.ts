@@ -2,6 +2,7 @@
  * Builds the globals of templates. Objects such as `resources` are created once, and act on whichever template run is
  * executing. A root template produces a whole file or Kubernetes objects.
  */
+import { expandSettingPaths, type SettingsLocation, withSettingPaths } from "../../common/setting-paths.ts";
 import { deepFreeze, isClosedForm, originalOf } from "../../stores/index.ts";
 import { type HostMethod, hostObject } from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";
@@ -39,7 +40,7 @@ export class Host {
         runtimeEnvironment: { GOMAXPROCS: 1 },
       }),
       ...resourceGlobals(program, current),
-      ...effectFunctions(current),
+      ...effectFunctions(current, extraContext),
       pathResolver: hostObject("PathResolver", {
         GetPath: (name: string, kind: string) => paths.resolve(name, kind),
         GetBaseDir: () => paths.baseDir,
@@ -113,16 +114,18 @@ function trackedFiles(run: Run, field: "file" | "sensitiveFile"): Globals {
   }));
 }
 
-function effectFunctions(current: () => Run): Readonly<Record<string, HostMethod>> {
+function effectFunctions(current: () => Run, settings: SettingsLocation): Readonly<Record<string, HostMethod>> {
   return {
     statusPatch(resource: unknown, variants: unknown, ...ownership: readonly unknown[]): string {
       current().require("statusPatch");
-      current().recorder.statusPatches.push(parseStatusPatch(resource, variants, ownership));
+      current().recorder.statusPatches.push(
+        withSettingPaths(parseStatusPatch(resource, variants, ownership), settings),
+      );
       return "";
     },
     recordEvent(resource: unknown, reason: string, message: string, ...severity: readonly string[]): string {
       current().require("recordEvent");
-      current().recorder.events.push(parseEvent(resource, reason, message, severity));
+      current().recorder.events.push(parseEvent(resource, reason, expandSettingPaths(message, settings), severity));
       return "";
     },
   };

@@ -12,6 +12,7 @@ export const ADDITIONS = [
   // With extra volumes, `helm template` had no preflight Job.
   /^(Job|ServiceAccount)\/haptic-preflight /,
   /\.rules\[HAProxyLogLinesLost\]\./,
+  /\.extraContext\.settingsPath = /,
 ];
 
 /** Different text with the same effect. */

@@ -85,7 +85,7 @@ test("`haptic render` reports an invalid timeoutClient value at its line in the 
   const render = await haptic("render -f value.yaml --library default");
   assert.match(
     render.err,
-    /^\S*value.yaml:5: extraContext.timeouts.client is "soon".*\n.*extraContext.timeoutClient\n/,
+    /^\S*value.yaml:5: spec.templatingSettings.extraContext.timeouts.client is "soon".*\n.*extraContext.timeoutClient\n/,
   );
   assert.not.match(render.err, "libraries/");
   const validate = await haptic("validate -f value.yaml --library default --test *ingress* -o json");

@@ -185,7 +185,10 @@ ofRelease(
 );
 
 ofRelease("if a global NGINX server snippet blocks a conversion, the reason names that setting", ({ ingresses }) => {
-  assert.match(ingresses.at(-1).reasons.join(), /^extraContext\.nginxIngress\.serverSnippet: .*template snippet/);
+  assert.match(
+    ingresses.at(-1).reasons.join(),
+    /^controller\.config\.templatingSettings\.extraContext\.nginxIngress\.serverSnippet: .*template snippet/,
+  );
 });
 
 test("haptic convert exits with 2 for mixed Ingress classes, no Ingress or an invalid Gateway name", async () => {

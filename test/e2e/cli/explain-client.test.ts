@@ -190,7 +190,7 @@ for (const [url, source] of [
     assert.match(cause.message, source);
     assert.match(
       cause.message,
-      `X-Forwarded-Proto was ignored, because ${BALANCER} is not in extraContext.trustedProxies`,
+      `X-Forwarded-Proto was ignored, because ${BALANCER} is not in spec.templatingSettings.extraContext.trustedProxies`,
     );
     await assertFixed(url, OFFLOADED);
   });

@@ -89,7 +89,7 @@ test("the template playground points to the line in the user's file when a bundl
   };
   const value = await firstProblem("  templatingSettings:\n    extraContext: {timeouts: {client: soon}}\n");
   assert.equal(value.position, { file: "c.yaml", line: 6 });
-  assert.match(value.text, /^c.yaml:6: extraContext.timeouts.client is "soon"/);
+  assert.match(value.text, /^c.yaml:6: spec.templatingSettings.extraContext.timeouts.client is "soon"/);
   const call = await firstProblem(`  templateSnippets:
     backends-900-a:
       template: |

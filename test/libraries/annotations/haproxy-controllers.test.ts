@@ -153,8 +153,14 @@ trafficSuite(
     }) => {
       for (const name of ["allow-agents", "deny-agents", "allow-missing", "deny-missing"])
         assert.is((await get(name, OFFICE)).status, 503);
-      assert.match(events.join("\n"), /deny-agents: .*line 2 of extraContext.haproxytech.patternFiles.agents/);
-      assert.match(events.join("\n"), /deny-missing: .*"missing". Add it to extraContext.haproxytech.patternFiles/);
+      assert.match(
+        events.join("\n"),
+        /deny-agents: .*line 2 of spec.templatingSettings.extraContext.haproxytech.patternFiles.agents/,
+      );
+      assert.match(
+        events.join("\n"),
+        /deny-missing: .*"missing". Add it to spec.templatingSettings.extraContext.haproxytech.patternFiles/,
+      );
     });
 
     test("fetches in header values are expanded, and the other lines stay literal", async (get) => {

@@ -167,7 +167,7 @@ test("a policy that takes WAF rules from a ConfigMap is rejected, and the error 
   const waf = { waf: { policy: "strict", catalogRef: { name: "rules" } } };
   for (const [libraries, spec, message] of [
     [[], waf, "needs the library spoa-hub"],
-    [["spoa-hub"], waf, "needs extraContext.spoaHub.allowCatalogs"],
+    [["spoa-hub"], waf, "needs spec.templatingSettings.extraContext.spoaHub.allowCatalogs"],
   ]) {
     const live = withEdge({ libraries }).put(serviceOf("web"), guarded("app", spec));
     const rendered = await live.put(immutableMap("rules", { "policies.yaml": "strict: {}" })).render();

@@ -98,7 +98,7 @@ restriction would leave the load balancer public. Other unknown fields pass, bec
 {{- range .haptic.services -}}
   {{- $isPlain := has (toString .https.targetPort) (list "http" (toString (int $ports.http))) -}}
   {{- if and .https.enabled $isPlain $.haptic.libraries (not $.haptic.context.trustedProxies) -}}
-    {{- fail (printf "%s.https.targetPort is the HTTP port, so redirects to HTTPS would loop. Set it to `offload`. If the load balancer sends X-Forwarded-Proto, you can instead list it in extraContext.trustedProxies." .key) -}}
+    {{- fail (printf "%s.https.targetPort is the HTTP port, so redirects to HTTPS would loop. Set it to `offload`. If the load balancer sends X-Forwarded-Proto, you can instead list it in controller.config.templatingSettings.extraContext.trustedProxies." .key) -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}

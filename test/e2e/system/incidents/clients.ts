@@ -78,7 +78,7 @@ export const CLIENT_INCIDENTS: Incident[] = [
     broken: [site("loop", { "https-redirect": "true" })],
     client: 308,
     cause: /^Redirect loop: \S+https-redirect of Ingress loop\/site .*X-Forwarded-Proto was ignored/,
-    fix: /If 127.0.0.5 is your load balancer, add it to extraContext.trustedProxies/,
+    fix: /If 127.0.0.5 is your load balancer, add it to spec.templatingSettings.extraContext.trustedProxies/,
     settings: { trustedProxies: [BALANCER] },
   },
   {
@@ -88,7 +88,7 @@ export const CLIENT_INCIDENTS: Incident[] = [
     broken: [site("office", { "allowlist-source-range": "203.0.113.0/24" })],
     client: 403,
     cause: /allow list rejects the address 127.0.0.5. X-Forwarded-For was ignored/,
-    fix: /127.0.0.5, add it to extraContext.trustedProxies. The request then passes as 203.0.113.7/,
+    fix: /127.0.0.5, add it to spec.templatingSettings.extraContext.trustedProxies. The request then passes as 203.0.113.7/,
     settings: { trustedProxies: [BALANCER] },
   },
 ];

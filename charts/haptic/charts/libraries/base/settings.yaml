@@ -5,6 +5,8 @@ watchedResourcesIgnoreFields:
 templatingSettings:
   extraContext:
     controllerNamespace: default
+    # Where users write these settings. Errors, Events and conditions print it before a name. The chart sets it.
+    settingsPath: spec.templatingSettings.extraContext
     # Warns of another release's class that names this controller. ingressClass is this release's. The chart sets both.
     classCheck: {enabled: false, ingressClass: ""}
     # The ports that HAProxy binds, and those that clients connect to.

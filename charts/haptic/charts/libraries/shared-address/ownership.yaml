@@ -60,7 +60,8 @@ templateSnippets:
           trusted := append([]any{split(tostring(routes[0].gateway), "/")[1]}, namespaces...)
           for key in toStringSlice(unique(map_extract(own, "key"))) {
             if rival := findRival(key, trusted); rival != "" {
-              return sprintf("the older %s has a match of %s. Remove it, or set reserveHosts", rival, key)
+              const advice = "Remove it, or set extraContext.reserveHosts"
+              return sprintf("the older %s has a match of %s. %s", rival, key, advice)
             }
           }
           attached := map_extract(own, "listener")

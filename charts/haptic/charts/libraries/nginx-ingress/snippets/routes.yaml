@@ -202,7 +202,8 @@ templateSnippets:
         show step("nginx_location", []any{match, tostring(path.path), pattern, access, rewrite, target}, words)
         hasAddressRules := own.Words contains "access" or server.Words contains "access"
         if hasAddressRules and s["ssl-passthrough"] {
-          problem := "allow and deny in a snippet cannot be enforced on encrypted traffic. Use allowlist-source-range"
+          problem := "allow and deny in a snippet cannot be enforced on encrypted traffic. " +
+            "Remove passthrough, or move the addresses from the snippet to allowlist-source-range"
           Report(a, a.sources["ssl-passthrough"], "InvalidAnnotationValue", problem, false)
         }
         defers := s.satisfy == "any" and hasAddressRules

@@ -157,7 +157,7 @@ templateSnippets:
         if not route.closed {
           if lost := strip(render_glob "passthrough-check-*" inherit_context); lost != "" {
             problem := split(lost, "\n")[0] + " cannot be enforced on encrypted traffic. " +
-              "Use allowlist-source-range or denylist-source-range instead, or remove passthrough"
+              "Remove passthrough, or remove that rule for this Ingress, which may need the operator"
             Report(a, a.sources["ssl-passthrough"], "InvalidAnnotationValue", problem, false)
           }
         }
