@@ -92,7 +92,7 @@ function formatSummary({ library, source, annotations }: Dialect): string {
 function formatNativeIntroduction({ detect }: Dialect): string {
   return `# HAPTIC annotations
 
-Put these under \`metadata\`, with the prefix ${code(detect.annotationPrefixes)}. The [annotation guide](../guides/annotations.md) has the rules
+Put these under \`metadata\`, with the prefix ${code(detect.annotationPrefixes)}. [Rules for annotations](annotation-rules.md) has those
 that apply to all of them, and the [recipes](../recipes/README.md) have complete manifests.
 
 - *security*: if the annotation is invalid or unsupported, its routes return 503.

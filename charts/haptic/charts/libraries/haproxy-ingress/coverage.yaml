@@ -1,4 +1,4 @@
-# The fields are described in docs/guides/annotations.md. An empty entry is supported and sets the setting of its name.
+# docs/reference/annotation-rules.md describes the fields. An empty entry is supported and sets the setting of its name.
 templatingSettings:
   extraContext:
     annotationDialects:

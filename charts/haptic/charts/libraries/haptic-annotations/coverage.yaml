@@ -1,5 +1,5 @@
 # catalog.generated.yaml gives each setting of the catalog an annotation of its name. These entries add to that.
-# The fields are described in docs/guides/annotations.md.
+# The fields are described in docs/reference/annotation-rules.md.
 templatingSettings:
   extraContext:
     annotationDialects:
