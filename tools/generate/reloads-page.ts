@@ -1,5 +1,5 @@
 /**
- * Puts the table of all reasons for a reload into docs/concepts/reloads.md, between `<!-- reasons -->` and
+ * Puts the table of all reasons for a reload into docs/reference/reloads.md, between `<!-- reasons -->` and
  * `<!-- end of reasons -->`.
  *
  *     node tools/generate/reloads-page.ts            writes
@@ -9,7 +9,7 @@ import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { RELOAD_RULES } from "../../src/plan/index.ts";
 
-const page = resolve(import.meta.dirname, "../../docs/concepts/reloads.md");
+const page = resolve(import.meta.dirname, "../../docs/reference/reloads.md");
 const [begin, end] = ["<!-- reasons -->\n", "<!-- end of reasons -->"];
 const cell = (text: string): string => text.replaceAll("|", String.raw`\|`);
 const rows = Object.entries(RELOAD_RULES).map(
@@ -29,13 +29,13 @@ for (const rule of Object.keys(RELOAD_RULES)) {
 const before = readFileSync(page, "utf8");
 const [from, to] = [before.indexOf(begin), before.indexOf(end)];
 if (from < 0 || to < from)
-  throw new Error(`docs/concepts/reloads.md: the markers for the table are missing (${begin.trim()} … ${end})`);
+  throw new Error(`docs/reference/reloads.md: the markers for the table are missing (${begin.trim()} … ${end})`);
 const after = before.slice(0, from + begin.length) + table + before.slice(to);
 if (!process.argv.includes("--check")) {
   if (after !== before) writeFileSync(page, after);
 } else if (after !== before) {
   console.error(
-    "docs/concepts/reloads.md: the table of reasons is not that of src/plan/reasons/reload-rules.ts; run node tools/generate/reloads-page.ts",
+    "docs/reference/reloads.md: the table of reasons is not that of src/plan/reasons/reload-rules.ts; run node tools/generate/reloads-page.ts",
   );
   process.exitCode = 1;
 }

@@ -5,7 +5,7 @@
 import { RELOAD_RULES, type ReloadRuleName } from "./reload-rules.ts";
 
 export interface ReloadReason {
-  /** The kind of reload, a row of the table in docs/concepts/reloads.md; "" for the "and N more" entry. */
+  /** The kind of reload, a row of the table in docs/reference/reloads.md; "" for the "and N more" entry. */
   readonly rule: ReloadRuleName | "";
   /** A short sentence, such as `backend a changed its balance`. */
   readonly text: string;

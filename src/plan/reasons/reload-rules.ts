@@ -1,5 +1,5 @@
 /**
- * Every kind of reload, with its trigger and how to avoid it. The table in docs/concepts/reloads.md is generated from
+ * Every kind of reload, with its trigger and how to avoid it. The table in docs/reference/reloads.md is generated from
  * this. A hint that begins with `unavoidable` or `no action` is printed without the prefix "to avoid it".
  */
 import { describeSetting } from "../../common/setting-paths.ts";

@@ -9,7 +9,9 @@ import { certificates, filter, gateway, listener, podPort, route, rule } from ".
 import { ingress, issue, secret, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { httpRoute, onBothApis, site, withEdge } from "../routes/site.ts";
 
-const manual = readFileSync(new URL("../../../docs/guides/access-log.md", import.meta.url), "utf8");
+const manual = ["guides", "reference"]
+  .map((folder) => readFileSync(new URL(`../../../docs/${folder}/access-log.md`, import.meta.url), "utf8"))
+  .join("\n");
 const identity = await issue(["secure.test", "a.test", "b.test"]);
 const PROXY_HEADER = "PROXY TCP4 192.0.2.1 192.0.2.2 1000 80\r\n";
 

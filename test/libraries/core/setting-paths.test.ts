@@ -6,7 +6,8 @@ import { renderChart } from "../../cluster/chart/render.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { ingress, Libraries, service } from "../harness/index.ts";
-import { guarded, serviceOf, withEdge } from "../policies/fixtures.ts";
+import { guarded, serviceOf } from "../policies/fixtures.ts";
+import { withEdge } from "../routes/site.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const settingsOf = async (values) =>

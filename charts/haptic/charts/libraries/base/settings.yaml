@@ -19,7 +19,7 @@ templatingSettings:
     # A message's headers must fit into `size` bytes, of which `reserve` are kept free for the headers that routes add.
     # `cookies` is added to both, for a refreshed session.
     buffers: {size: 32768, reserve: 8192, cookies: 6144, headers: 256}
-    # What one tenant may use. docs/concepts/route-model.md explains each.
+    # What one tenant may use. docs/reference/routes.md explains each.
     budgets:
       backendShare: 90
       cacheBytes: 67108864
