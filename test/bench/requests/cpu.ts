@@ -66,6 +66,7 @@ async function microsecondsPerRequest({ name, address, gatewayPort, child, log }
   const used = cpuMs(child) - before;
   assert.doesNotMatch(stdout, /Non-2xx|Socket errors/, `${name}, ${route.name}: ${stdout}`);
   const requests = Number(/(\d+) requests in/.exec(stdout)[1]);
+  assert.ok(requests > 0, `${name}, ${route.name}: no response within a second. Is the machine overloaded?`);
   const lines = readFileSync(log, "utf8").match(/^\{.*\}$/gm) ?? [];
   assert.ok(lines.length >= 0.95 * requests, `${name}, ${route.name}: ${lines.length} log lines, ${requests} requests`);
   if (route === MEASURED[0])
@@ -89,7 +90,7 @@ export async function measureCpu({ rounds, withTraefik }) {
     const child = spawn(program, args, {
       cwd: dirname(log),
       env: { ...process.env, HAPTIC_BIND_ADDRESS: address, HAPTIC_WORKER_SOCKET: join(folder, name, "sock"), ...env },
-      stdio: ["ignore", openSync(log, "a"), "inherit"],
+      stdio: ["ignore", openSync(log, "a"), openSync(log, "a")],
     });
     subjects.push({ name, routes, address, gatewayPort, child, log, exited: once(child, "exit") });
   };
@@ -125,8 +126,9 @@ export async function measureCpu({ rounds, withTraefik }) {
       return having.map((subject) => ({ route, subject, script, samples: [] }));
     });
     for (const { route, subject } of runs)
-      await eventually(route.name, () =>
-        verify(subject.name, route, subject.address, portOf(route, subject.gatewayPort)).then(() => true),
+      await eventually(
+        () => `${subject.name} serves ${route.host}:\n${readFileSync(subject.log, "utf8").slice(-2000)}`,
+        () => verify(subject.name, route, subject.address, portOf(route, subject.gatewayPort)).then(() => true),
       );
     for (let round = 0; round < rounds; round++)
       for (const { route, subject, script, samples } of round % 2 === 0 ? runs : runs.toReversed())

@@ -5,7 +5,7 @@ import { issue, secret, send, workload } from "../../libraries/harness/index.ts"
 import { serve } from "../../libraries/harness/proxy.ts";
 import { signInContext } from "../../libraries/routes/sessions.ts";
 import { withEdge } from "../../libraries/routes/site.ts";
-import { BROWSER_HEADERS, haproxySections } from "./peers.ts";
+import { BROWSER_HEADERS, haproxySections, TLS_GROUPS } from "./peers.ts";
 import { type Route, ROUTES, SECRETS, USERS } from "./routes.ts";
 
 const OWN_ADDRESS = "${HAPTIC_BIND_ADDRESS}";
@@ -34,6 +34,7 @@ export async function renderHaptic({ address, port }) {
     extraContext: {
       ...signInContext,
       hsts: { enabled: true, includeSubdomains: true },
+      tlsGroups: TLS_GROUPS,
       budgets: { expressions: 1000 },
     },
     snippets: { "global-settings-900-threads": ONE_THREAD },
