@@ -18,7 +18,7 @@ import type { Failure } from "./trials.ts";
 
 const CONSEQUENCES = {
   "last accepted revision": "The last accepted revision stays in use",
-  "closed form": "The object keeps its claims but serves no traffic",
+  "closed form": "The object is out of service",
   nothing: "The object is ignored",
 } as const;
 
