@@ -8,7 +8,7 @@
  * Emits: nothing. Its actions and actors respond to the requests.
  */
 import { assign, fromPromise, raise, sendTo, setup, stateIn } from "xstate";
-import { agentApplyMachine } from "./agentApply.ts";
+import { agentApplyMachine, type NextStep } from "./agentApply.ts";
 import { agentReloadMachine } from "./agentReload.ts";
 import { agentRemovalsMachine } from "./agentRemovals.ts";
 
@@ -20,6 +20,7 @@ export type AgentEvent =
   | { readonly type: "REMOVALS.QUEUED" }
   | { readonly type: "FILES.CHANGED" }
   | { readonly type: "RELOAD.STARTED" }
+  | { readonly type: "RELOAD.POSTPONED" }
   | { readonly type: "RELOAD.WANTED" }
   | { readonly type: "RELOAD.REQUIRED" };
 
@@ -111,6 +112,8 @@ export const agentMachine = setup({
     respondWithError: (_args, _params: { readonly id: number | undefined; readonly error: unknown }) => {},
     /** Records that the old worker's connection closed during a reload. */
     logOldWorkerDisconnected: () => {},
+    /** Starts the rate limit's interval without a reload. */
+    startInterval: () => {},
     /** The agent accepts applies once this has run for the first time. */
     markReady: () => {},
     /** Frees the memory of recent applies while no request is waiting, to make room for the next one. */
@@ -125,7 +128,8 @@ export const agentMachine = setup({
     hasUnwrittenChanges: (_args, params: { end: CheckpointResult }) => params.end === "more",
     doWrittenFilesStillNeedReload: (_args, params: { end: CheckpointResult }) => params.end === "reloadPending",
     workerNeedsReload: (_args, params: { value: boolean }) => params.value,
-    applyNeedsReload: (_args, params: { next: "done" | "reload" }) => params.next === "reload",
+    applyNeedsReload: (_args, params: { next: NextStep }) => params.next === "reload",
+    mustReloadWaitForRepeat: (_args, params: { next: NextStep }) => params.next === "postpone",
     isHAProxyUnreachable: (_args, params: { end: "loaded" | "refused" | "lost" }) => params.end === "lost",
     isReloadAllowedAndNoneDue: stateIn({ ready: { pacing: "open" } }),
     isReloadRequestedAndIntervalOver: stateIn({ ready: { pacing: "due" } }),
@@ -266,6 +270,11 @@ export const agentMachine = setup({
                     guard: { type: "applyNeedsReload", params: ({ event }) => ({ next: event.output.next }) },
                     target: "deciding",
                   },
+                  {
+                    guard: { type: "mustReloadWaitForRepeat", params: ({ event }) => ({ next: event.output.next }) },
+                    target: "scheduling",
+                    actions: raise({ type: "RELOAD.POSTPONED" }),
+                  },
                   { target: "idle", actions: raise({ type: "FILES.CHANGED" }) },
                 ],
                 onError: {
@@ -402,7 +411,13 @@ export const agentMachine = setup({
           description: "The first reload is immediate. Later ones are rate limited, and the newest file set wins.",
           initial: "open",
           states: {
-            open: { on: { "RELOAD.STARTED": "quiet", "RELOAD.WANTED": "due" } },
+            open: {
+              on: {
+                "RELOAD.STARTED": "quiet",
+                "RELOAD.POSTPONED": { target: "quiet", actions: "startInterval" },
+                "RELOAD.WANTED": "due",
+              },
+            },
             quiet: {
               description: "The interval starts at the last reload.",
               type: "parallel",

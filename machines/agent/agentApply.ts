@@ -15,9 +15,12 @@ export interface ApplyInput {
   readonly id: number;
 }
 
+/** With `postpone`, the reload waits for one interval, in which the leader can repeat the skipped operations. */
+export type NextStep = "done" | "reload" | "postpone";
+
 export interface ApplyOutput {
   readonly id: number;
-  readonly next: "done" | "reload";
+  readonly next: NextStep;
 }
 
 interface Failure {
@@ -27,7 +30,7 @@ interface Failure {
 
 interface ApplyContext {
   readonly id: number;
-  readonly next: "done" | "reload";
+  readonly next: NextStep;
 }
 
 const missing = <O>() =>
@@ -51,8 +54,11 @@ export const agentApplyMachine = setup({
     operate: missing<boolean>(),
     /** Writes the journal's `done` record, makes the new files the current set, and responds. */
     commit: missing<void>(),
-    /** Makes the new files the current set although an operation failed, and marks a reload as pending. */
-    acceptFilesAndRequireReload: missing<void>(),
+    /**
+     * Makes the new files the current set although an operation failed, and marks a reload as pending. Resolves to true
+     * if a rejected certificate has held up other changes. HAProxy would probably reject their reload too.
+     */
+    acceptFilesAndRequireReload: missing<boolean>(),
   },
   actions: {
     /** Responds with the error. The previous files stay in place. */
@@ -60,11 +66,13 @@ export const agentApplyMachine = setup({
     /** Reports why a reload is needed, in the log and in the response. */
     reportReloadCause: (_args, _params: Failure) => {},
     requestReload: assign({ next: "reload" }),
+    postponeReload: assign({ next: "postpone" }),
   },
   guards: {
     isResponseSent: (_args, params: { decision: StageDecision }) => params.decision === "answered",
     needsReload: (_args, params: { decision: StageDecision }) => params.decision === "reload",
     allOperationsSucceeded: (_args, params: { ok: boolean }) => params.ok,
+    didCertificateHoldUpChanges: (_args, params: { value: boolean }) => params.value,
   },
 }).createMachine({
   id: "agentApply",
@@ -152,7 +160,14 @@ export const agentApplyMachine = setup({
         id: "requireReload",
         src: "acceptFilesAndRequireReload",
         input: ({ context }) => ({ id: context.id }),
-        onDone: { target: "done", actions: "requestReload" },
+        onDone: [
+          {
+            guard: { type: "didCertificateHoldUpChanges", params: ({ event }) => ({ value: event.output }) },
+            target: "done",
+            actions: "postponeReload",
+          },
+          { target: "done", actions: "requestReload" },
+        ],
         onError: {
           target: "done",
           actions: {

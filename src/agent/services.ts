@@ -115,7 +115,7 @@ export class AgentServices {
       },
       onFailure: (what, error) => this.logFailure(what, error),
       onHandover: () => log.debug({ event: "agent.worker_replaced" }, "the old worker closed its connection"),
-      onReloadStarted: () => pacer.reloadBegins(),
+      startInterval: () => pacer.reloadBegins(),
       onReloaded: onWorkerReplaced,
       collectGarbage: () => memory.collectIfNeeded(),
       weigh: () => this.#computeReloadDelay(),

@@ -20,7 +20,8 @@ export interface AgentDeps {
   readonly onReady: () => void;
   /** Reports that the step named `what` failed. The agent keeps running. */
   readonly onFailure: (what: string, error: unknown) => void;
-  readonly onReloadStarted: () => void;
+  /** Starts the interval until the next reload. */
+  readonly startInterval: () => void;
   readonly onReloaded: () => void;
   /** The old worker's connection ended during a reload. */
   readonly onHandover: () => void;
@@ -49,7 +50,9 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       write: fromPromise(({ input }: { input: ById }) => handler.write(input.id)),
       operate: fromPromise(({ input }: { input: ById }) => handler.operate(input.id)),
       commit: fromPromise(({ input }: { input: ById }) => handler.commit(input.id)),
-      acceptFilesAndRequireReload: fromPromise(({ input }: { input: ById }) => handler.requireReload(input.id)),
+      acceptFilesAndRequireReload: fromPromise(
+        async ({ input }: { input: ById }) => (await handler.requireReload(input.id)) && deps.reloadIntervalMs() > 0,
+      ),
     },
     actions: {
       respondWithError: (_, { id, error }) => handler.fail(id, error),
@@ -62,7 +65,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
   const reload = agentReloadMachine.provide({
     actors: {
       writeFilesKeepingPrevious: fromPromise(({ input }: { input: ByReload }) => {
-        deps.onReloadStarted();
+        deps.startInterval();
         return handler.takeForReload(input.id);
       }),
       load: fromPromise(async ({ input }: { input: ByReload }) => {
@@ -138,6 +141,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       },
       logOldWorkerDisconnected: () => deps.onHandover(),
       freeMemoryOfRecentApplies: () => deps.collectGarbage(),
+      startInterval: () => deps.startInterval(),
       markReady: () => deps.onReady(),
       logFailure: (_, { what, error }) => deps.onFailure(what, error),
     },

@@ -1,7 +1,7 @@
 /** Plans, the output of a render: building, serializing and comparing them. */
 export { attachmentOf, compress, decodePlan, decompress, encodePlan, MAX_BLOB_BYTES, type Pause } from "./blob.ts";
 export { decodeChain, encodeDelta, encodeSnapshot } from "./delta.ts";
-export { type MissedOp, missedOps } from "./missed-ops.ts";
+export { isTlsOp, type MissedOp, missedOps, stopsAtCertificate } from "./missed-ops.ts";
 export {
   blockOf,
   type BlockSplice,

@@ -21,3 +21,9 @@ export function missedOps(ops: readonly Op[], outcomes: readonly { ok: boolean; 
     };
   });
 }
+
+export const isTlsOp = ({ kind }: MissedOp): boolean => /^(cert|ca|crtlist|jwt)_/.test(kind);
+
+/** Certificates and CA files come first in an update, and the agent stops at a rejected certificate. */
+export const stopsAtCertificate = ([first]: readonly MissedOp[]): boolean =>
+  first !== undefined && /^(cert_(new|set)|crtlist_add)$/.test(first.kind);

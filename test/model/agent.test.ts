@@ -59,6 +59,7 @@ modelTests({
         done("reconcile", true),
         apply,
         done("apply", { id: 1, next: "reload" }),
+        done("apply", { id: 1, next: "postpone" }),
         done("schedule"),
         failed("schedule"),
         done("reload", { id: 1, end: "refused" }),
@@ -103,7 +104,11 @@ modelTests({
       ({ after: { context } }) => context.applies.length + context.starts.length === 0 && context.current === undefined,
     ),
     "no apply waits while HAProxy is away": whenever("in detached", ({ after }) => after.context.applies.length === 0),
-    "every reload starts a rate limit interval": exactlyWhen("starts reload", [
+    "a postponed reload does not start at once": whenever(
+      ["done apply next=postpone", "from ready.pacing.open"],
+      ["in ready.pacing.quiet.wish.pending", "does startInterval", "starts schedule"],
+    ),
+    "every reload starts a rate limit interval": exactlyWhen(anyOf("starts reload", "does startInterval"), [
       "in ready.pacing.quiet.wait.least",
       not("from ready.pacing.quiet.wait.least"),
     ]),

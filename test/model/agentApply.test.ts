@@ -22,7 +22,8 @@ modelTests({
     failed("operate"),
     done("commit"),
     failed("commit"),
-    done("requireReload"),
+    done("requireReload", false),
+    done("requireReload", true),
     failed("requireReload"),
   ],
   invariants: {
@@ -34,7 +35,11 @@ modelTests({
     ),
     "a reload follows only when one is needed": exactlyWhen(
       "finishes next=reload",
-      anyOf("done stage value=reload", "done requireReload"),
+      anyOf("done stage value=reload", "done requireReload value=false"),
+    ),
+    "the reload waits if a certificate has held up other changes": exactlyWhen(
+      "finishes next=postpone",
+      "done requireReload value=true",
     ),
     "an answered request ends the apply": whenever(
       anyOf("does respondWithError", "done stage value=answered"),

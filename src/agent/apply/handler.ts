@@ -7,7 +7,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { AgentRequestError, messageOf } from "../../common/errors.ts";
 import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
 import { summarizeRejection } from "../../haproxy/index.ts";
-import { missedOps } from "../../plan/index.ts";
+import { isTlsOp, missedOps, stopsAtCertificate } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { AppliedMode, Manifest, OwnReload } from "../api.ts";
 import * as changes from "./steps.ts";
@@ -173,13 +173,16 @@ export class ApplyHandler {
     this.#context(id).failure = messageOf(error);
   }
 
-  async requireReload(id: number): Promise<void> {
+  /** Returns true if a rejected certificate has held up other changes. */
+  async requireReload(id: number): Promise<boolean> {
     const context = this.#context(id);
     const rejected = context.outcomes.find((outcome) => !outcome.ok)?.output;
     const reason =
       rejected === undefined ? (context.failure ?? "an operation failed") : summarizeRejection(rejected).message;
     await changes.requireReload(this.#store, context.entry!, context.set!, reason, context.outcomes);
     context.taken = true;
+    const missed = missedOps(context.ops, context.outcomes);
+    return stopsAtCertificate(missed) && missed.some((op) => op.skipped && !isTlsOp(op));
   }
 
   /**

@@ -4,9 +4,11 @@ import {
   type BackendRecord,
   changedEntries,
   fileDigest,
+  isTlsOp,
   type MissedOp,
   type PlanFile,
   type RenderPlan,
+  stopsAtCertificate,
   treeDifferences,
   type WorkerView,
   workerView,
@@ -18,9 +20,7 @@ export interface WorkerChange {
   readonly after: WorkerView;
 }
 
-const isTls = ({ kind }: MissedOp): boolean => /^(cert|ca|crtlist|jwt)_/.test(kind);
 const isPattern = ({ kind }: MissedOp): boolean => /^(map|acl)_/.test(kind);
-const loadsCertificate = ({ kind }: MissedOp): boolean => /^(cert_(new|set)|crtlist_add)$/.test(kind);
 
 const fileOf = ({ files, base }: WorkerView, path: string): PlanFile | undefined =>
   files.has(path) ? files.get(path) : base.files.get(path);
@@ -28,10 +28,8 @@ const fileOf = ({ files, base }: WorkerView, path: string): PlanFile | undefined
 /** The worker after an update from `base` to `plan` that was meant to need no reload. */
 export function viewAfterRuntimeUpdate(base: RenderPlan, plan: RenderPlan, missed: readonly MissedOp[]): WorkerView {
   const before = workerView(base);
-  const [first] = missed;
-  if (first === undefined || !loadsCertificate(first))
-    return viewWithout(missed, { before, after: { ...before, base: plan, isAssumed: missed.some(isTls) } });
-  // Certificates and CA files come first, and the agent stops at a rejected certificate.
+  if (!stopsAtCertificate(missed))
+    return viewWithout(missed, { before, after: { ...before, base: plan, isAssumed: missed.some(isTlsOp) } });
   const missedPaths = new Set(missed.map(({ path }) => path));
   const files = new Map<string, PlanFile>();
   for (const { key, after } of treeDifferences(base.files, plan.files, fileDigest))

@@ -42,6 +42,29 @@ podSuite("a skipped revocation", { agent }, (test) => {
 
 let now = 0;
 
+podSuite(
+  "a rejected certificate while a reload is allowed",
+  { agent: { reloadIntervalMs: 50, monotonic: () => now } },
+  (test) => {
+    test("a revocation in the same update waits for no reload, and outlasts the rejected one", async (pod) => {
+      const other = ingress("other", { "weak.test/": "web" }, { tls: [{ hosts: ["weak.test"], secretName: "weak" }] });
+      const outcomes = () =>
+        Promise.all(["old", "new"].map((key) => pod.outcome("api.test", { headers: { "x-api-key": key } })));
+      await pod.deploy(serving("web", [one]), keySecret("default", "old"), guarded(), other);
+      const [valid, pid] = [(await pod.client.state()).applied_plan_id, await pod.workerPid()];
+      // A new agent may reload at once.
+      await pod.agent().close();
+      await pod.startAgent();
+      assert.is(await pod.deploy(weak, keySecret("default", "new")), "scheduled");
+      await pod.deploy();
+      assert.equal(await outcomes(), [401, "app-1"]);
+      now += 3_600_000;
+      await until("the files are restored", async () => (await pod.client.state()).applied_plan_id === valid);
+      assert.equal([await outcomes(), await pod.workerPid()], [[401, "app-1"], pid]);
+    });
+  },
+);
+
 podSuite("a rejected reload", { agent: { reloadIntervalMs: 50, monotonic: () => now } }, (test) => {
   test("a key that was revoked during the wait stays revoked when HAProxy rejects the reload", async (pod) => {
     const other = ingress("other", { "weak.test/": "web" }, { tls: [{ hosts: ["weak.test"], secretName: "weak" }] });
