@@ -1,10 +1,11 @@
 -- The access check that asks an auth service over HTTP.
 
 local R = Routes
+local MAX_CACHED_LENGTH = 2048
 
--- The client's headers that the step forwards, and those that describe the request, which the client cannot set.
-local function request_headers(context, step)
-  local own = {
+-- The headers that describe the request, which the client cannot set: `templates` by name, and those to be `sent`.
+local own_headers = R.memoize(function(_, step)
+  local templates = {
     ["host"] = step.authority,
     ["x-original-url"] = "$scheme://$http_host$request_uri",
     ["x-original-uri"] = "$request_uri",
@@ -12,17 +13,40 @@ local function request_headers(context, step)
     ["x-original-method"] = "$request_method",
     ["x-forwarded-method"] = "$request_method",
   }
-  for i = 1, #step.headers, 2 do own[step.headers[i]] = step.headers[i + 1] end
-  own["x-haptic-target"], own["x-haptic-client"] = "", step.backend == "" and "$remote_addr" or ""
-  local lines = {}
-  for name, template in pairs(own) do
-    if template ~= "" then lines[#lines + 1] = name .. ": " .. R.expand(context, template) .. "\r\n" end
+  for i = 1, #step.headers, 2 do templates[step.headers[i]] = step.headers[i + 1] end
+  templates["x-haptic-target"], templates["x-haptic-client"] = "", step.backend == "" and "$remote_addr" or ""
+  local sent = {}
+  for name, template in pairs(templates) do
+    if template ~= "" then sent[#sent + 1] = { name .. ": ", template } end
   end
-  for line, name in context.txn.sf:req_hdrs():gmatch("(([^:\r\n]+):[^\n]*\n)") do
-    local is_forwarded = not R.is_framing(name) and R.forwards_header(step, name)
-    if is_forwarded and not (own[name] or own[name:gsub("[_.]", "-")]) then lines[#lines + 1] = line end
+  return { templates = templates, sent = sent }
+end)
+
+-- Maps the names of the client's headers that the step does not forward to "".
+local function find_withheld(_, step, names)
+  local own, withheld = own_headers(step.text, step).templates, {}
+  for name in names:gmatch("[^,]+") do
+    local is_own = own[name] or own[name:gsub("[_.]", "-")]
+    if is_own or R.is_framing(name) or not R.forwards_header(step, name) then withheld[name] = "" end
   end
-  return table.concat(lines)
+  return withheld
+end
+
+-- Most requests have one of a few lists of header names.
+local cached_withheld = R.memoize(find_withheld, { per_client = true })
+
+local function request_headers(context, step)
+  local txn, lines, expanded = context.txn, {}, {}
+  for i, header in ipairs(own_headers(step.text, step).sent) do
+    local template = header[2]
+    expanded[template] = expanded[template] or R.expand(context, template)
+    lines[i] = header[1] .. expanded[template] .. "\r\n"
+  end
+  local names = txn.f:req_hdr_names() or R.fail("request_headers_too_large")
+  local key = step.text .. "\n" .. names
+  local withheld = (#key <= MAX_CACHED_LENGTH and cached_withheld or find_withheld)(key, step, names)
+  -- The block ends with an empty line.
+  return table.concat(lines) .. txn.sf:req_hdrs():sub(1, -3):gsub("([^:]+)[^\n]*\n", withheld)
 end
 
 local function relay(response, step)
@@ -48,7 +72,9 @@ local function ask(context, step, is_strict, body)
   if is_relayed(response) and step.signin == "" then return relay(response, step) end
 
   -- The auth service refreshes its session with these.
-  for _, cookie in ipairs(R.select_headers(response, "set-cookie")) do R.add_session_cookie(txn, cookie[2]) end
+  for _, header in ipairs(response.headers) do
+    if header[1] == "set-cookie" then R.add_session_cookie(txn, header[2]) end
+  end
   if response.status < 300 then
     return nil, response
   elseif step.signin ~= "" and (response.status == 401 or is_relayed(response)) then

@@ -24,11 +24,26 @@ local function matches_wildcard(pattern, name)
   return #name - #last + 1 >= position and name:sub(#name - #last + 1) == last
 end
 
--- Whether a header name is in a list of names with * wildcards. Some applications read "_" and "." as "-".
+-- Some applications read "_" and "." as "-".
+local function canonical(name) return name:find("^[%l%d-]*$") and name or (name:lower():gsub("[_.]", "-")) end
+
+-- Some lists name the headers of a response, so they do not come from the configuration.
+local read_patterns = R.memoize(function(patterns)
+  local list = { names = {}, wildcards = {} }
+  for pattern in canonical(patterns):gmatch("%S+") do
+    if pattern:find("*", 1, true) then table.insert(list.wildcards, pattern) else list.names[pattern] = true end
+  end
+  return list
+end, { per_client = true })
+
+-- Whether a header name is in a list of names with * wildcards.
 function R.matches_header(patterns, name)
-  name = name:lower():gsub("[_.]", "-")
-  for pattern in patterns:lower():gsub("[_.]", "-"):gmatch("%S+") do
-    if matches_wildcard(pattern, name) then return true end
+  if patterns == "" or patterns == "*" then return patterns == "*" end
+  local list = read_patterns(patterns)
+  name = canonical(name)
+  if list.names[name] then return true end
+  for i = 1, #list.wildcards do
+    if matches_wildcard(list.wildcards[i], name) then return true end
   end
   return false
 end

@@ -152,8 +152,9 @@ end
 
 function R.select_headers(response, patterns)
   local selected = {}
+  if patterns == "" then return selected end
   for _, header in ipairs(response.headers) do
-    if not R.is_framing(header[1]) and R.matches_header(patterns, header[1]) then selected[#selected + 1] = header end
+    if R.matches_header(patterns, header[1]) and not R.is_framing(header[1]) then selected[#selected + 1] = header end
   end
   return selected
 end
