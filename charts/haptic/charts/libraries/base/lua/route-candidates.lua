@@ -7,6 +7,10 @@ local lists, entries = Map.new(R.maps.candidate_lists, Map._str), Map.new(R.maps
 -- A candidate that cannot be evaluated takes the request and fails it. So its guards hold, and it affects only
 -- requests that it could have matched.
 local UNDECIDED = "BACKEND:service_unavailable:"
+-- Four ids. Fewer candidates are faster to try one by one.
+local MIN_INDEXED_BYTES = 64
+-- A build ends with its request if the client goes away.
+local BUILD_RETRY_MS = 5000
 
 -- A query describes one request to a matcher: txn, path, and the counts of route-regex.lua. For the request that a
 -- CORS preflight announces, it also has its method, and maybe announced_headers: names whose values are unknown.
@@ -26,19 +30,32 @@ function condition.if_path(query, candidate, step)
 end
 
 -- Repeated headers count as one comma-separated value (RFC 9110, section 5.3).
+function R.header_value(txn, name)
+  local value = txn.f:req_fhdr(name, 1)
+  for i = 2, value and txn.f:req_fhdr_cnt(name) or 0 do value = value .. "," .. txn.sf:req_fhdr(name, i) end
+  return value
+end
+
 function condition.if_header(query, candidate, step)
   if query.announced_headers and query.announced_headers[step.name] then return true end
-  local txn = query.txn
-  local value = txn.f:req_fhdr(step.name, 1)
-  for i = 2, txn.f:req_fhdr_cnt(step.name) do value = value .. "," .. txn.sf:req_fhdr(step.name, i) end
-  return compare(query, candidate, step, value)
+  return compare(query, candidate, step, R.header_value(query.txn, step.name))
+end
+
+-- The first value of each parameter, still encoded.
+function R.query_parameters(query)
+  if query.parameters then return query.parameters end
+  local parameters = {}
+  for key, value in query.txn.sf:query():gmatch("([^&=]+)=?([^&]*)") do
+    local name = key:find("[%%+]") and R.decode_query(key) or key
+    parameters[name] = parameters[name] or value
+  end
+  query.parameters = parameters
+  return parameters
 end
 
 function condition.if_query(query, candidate, step)
-  for key, value in query.txn.sf:query():gmatch("([^&=]+)=?([^&]*)") do
-    if R.decode_query(key) == step.name then return compare(query, candidate, step, R.decode_query(value)) end
-  end
-  return false
+  local value = R.query_parameters(query)[step.name]
+  return compare(query, candidate, step, value and R.decode_query(value))
 end
 
 function condition.if_unclaimed_host(query, candidate, step)
@@ -47,25 +64,62 @@ function condition.if_unclaimed_host(query, candidate, step)
   return (R.test_regex(query.counts, candidate.namespace, R.anywhere(step.pattern), host))
 end
 
--- An id covers the owner and the conditions, so those can be cached. The route is read when it is needed.
-local read_candidate = R.memoize(function(id)
-  local conditions, route = (entries:lookup(id) or ""):match("^([^:]+):(.*)")
+-- Returns the conditions, as a list and by name, and the namespace. A candidate without an entry was just removed.
+local function decode_candidate(id)
+  local text, route = (entries:lookup(id) or ""):match("^([^:]+):(.*)")
   if not route then return nil end
-  return { id = id, conditions = R.decode_chain(conditions), namespace = R.namespace_of(R.decode_route(route).id) }
-end)
-
-local parse_list = R.memoize(function(text)
-  local groups = {}
-  for group in R.stored_text(text):gmatch("[^|]+") do
-    local members = {}
-    for id, mark in group:gmatch("(%x+)(%+?)") do members[#members + 1] = { id = id, wins_tie = mark ~= "" } end
-    groups[#groups + 1] = members
+  local candidate = { conditions = {}, named = {}, namespace = R.namespace_of(R.decode_route(route).id) }
+  for entry in R.stored_text(text):gmatch("[^!]+") do
+    local step = R.decode_step(entry)
+    candidate.conditions[#candidate.conditions + 1], candidate.named[step.step] = step, step
   end
-  return groups
-end)
+  return candidate
+end
 
--- The groups of candidates under a key, each in order of precedence.
-function R.candidate_groups(key) return parse_list(lists:lookup(key) or "") end
+-- An id covers the owner and the conditions, so those can be cached. The route is read when it is needed.
+local read_candidate = R.memoize(decode_candidate)
+
+-- A member without conditions is tried for every request, so one that cannot be decoded fails only those that reach it.
+local function read_members(ids, has_conditions)
+  local members, group = {}, 0
+  for separator, position, id in ids:gmatch("(|?)()(%x+)") do
+    local is_decoded, candidate = false, nil
+    if has_conditions then is_decoded, candidate = pcall(decode_candidate, id) end
+    local member = is_decoded and candidate or { conditions = {} }
+    group = group + #separator
+    members[#members + 1], member.position, member.group = member, position, group
+  end
+  return members
+end
+
+local cached_lists = R.new_cache()
+
+-- HAProxy runs other requests during the build. Those try the candidates in turn, so that they do not build too.
+local function build_index(key, list)
+  list.build_at = R.milliseconds() + BUILD_RETRY_MS
+  local index = R.build_index(read_members(list.ids, true))
+  -- An index that crowds out the thread's other data would be evicted and rebuilt all the time.
+  if cached_lists:fits(2 * R.size_of(index)) then list.index = index end
+  list.build_at = nil
+  if cached_lists:get(key) == list then cached_lists:put(key, list) end
+end
+
+-- Cached by key, because hashing the text would take longer than the match.
+local function read_list(key)
+  local text = lists:lookup(key)
+  if not text then return nil end
+  local list = cached_lists:get(key)
+  if not list or list.text ~= text then
+    local ids = R.stored_text(text)
+    list = { text = text, ids = ids, index = R.build_index(read_members(ids, false)) }
+    list.build_at = #ids >= MIN_INDEXED_BYTES and 0
+    cached_lists:put(key, list)
+  end
+  if list.build_at and list.build_at <= R.milliseconds() and cached_lists:get(key) == list then
+    build_index(key, list)
+  end
+  return list
+end
 
 local function holds(query, candidate)
   local result = true
@@ -77,16 +131,24 @@ local function holds(query, candidate)
   return result
 end
 
--- Returns the route and the member of the first candidate that matches and that `accepts`, if given, lets win.
--- One without an entry was just removed.
-function R.first_candidate(query, group, accepts)
-  for _, member in ipairs(group) do
-    member.candidate = member.candidate or read_candidate(member.id)
-    local result = member.candidate ~= nil and holds(query, member.candidate)
-    local is_chosen = result ~= false and (not accepts or accepts(member))
-    local route = is_chosen and (entries:lookup(member.id) or ""):match(":(.*)")
-    if route then return result and route or UNDECIDED .. R.decode_route(route).id .. ":,undecided,", member end
-  end
+-- Returns the route and the candidate that win among those under a key. In each group of the list, that is the first
+-- one that matches and that `accepts`, if given, lets win. It replaces the winner of the earlier groups. `accepts` gets
+-- the candidate, whether its id has the mark "+", and the winner so far.
+function R.find_candidate(query, key, accepts)
+  local list = read_list(key)
+  if not list then return nil end
+  local best_route, best
+  R.walk_index(list.index, query, function(position)
+    local id, mark = list.ids:match("^(%x+)(%+?)", position)
+    local candidate = read_candidate(id)
+    local result = candidate ~= nil and holds(query, candidate)
+    local is_chosen = result ~= false and (not accepts or accepts(candidate, mark ~= "", best))
+    local route = is_chosen and (entries:lookup(id) or ""):match(":(.*)")
+    if not route then return nil end
+    best_route, best = result and route or UNDECIDED .. R.decode_route(route).id .. ":,undecided,", candidate
+    return list.ids:find("|", position, true) or false
+  end)
+  return best_route, best
 end
 
 -- txn.path_match names an error backend until the matcher has finished.

@@ -24,6 +24,8 @@ local function decode_step(text)
   return step
 end
 
+R.decode_step = decode_step
+
 -- "@ID/COUNT" stands for a text that is stored in several map entries.
 function R.stored_text(text)
   local id, count = text:match("^@(%x+)/(%d+)$")

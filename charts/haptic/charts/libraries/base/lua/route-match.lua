@@ -6,34 +6,28 @@ local exact, prefixes = Map.new(R.maps.exact, Map._str), Map.new(R.maps.prefixes
 local custom_expressions = Map.new(R.maps.expressions, Map._reg)
 local custom_exact = R.maps.prefix_exact and Map.new(R.maps.prefix_exact, Map._str)
 
-local function start_length(member) return #member.candidate.conditions.named.if_path.start:gsub("/$", "") end
+local function start_length(candidate) return #candidate.named.if_path.start:gsub("/$", "") end
 
 -- Within a namespace, a prefix wins if it is at least as long as the expression. Between namespaces, an expression
 -- counts as the literal text that it starts with: the longer one wins, and then the older.
-local function beats_prefix(member, prefix, scope, path)
+local function beats_prefix(candidate, wins_tie, prefix, scope, path)
   if not prefix then return true end
   local function prefix_exceeds(length) return prefixes:lookup(scope .. (path .. "/"):sub(1, length)) ~= prefix end
   local id = R.decode_route(prefix).id
-  if R.namespace_of(id) == member.candidate.namespace then
-    return not prefix_exceeds(member.candidate.conditions.named.if_path.length)
-  end
-  local wins_tie = member.wins_tie or id:find("/default$")
-  return not prefix_exceeds(start_length(member) + (wins_tie and 1 or 0))
+  if R.namespace_of(id) == candidate.namespace then return not prefix_exceeds(candidate.named.if_path.length) end
+  return not prefix_exceeds(start_length(candidate) + ((wins_tie or id:find("/default$")) and 1 or 0))
 end
 
 local function match_scope(query, scope)
   local key = scope .. query.path
   local route = exact:lookup(key) or custom_expressions:lookup(key)
   if route then return route end
-  local prefix, best = prefixes:lookup(key .. "/"), nil
-  local function wins(member)
-    return (not best or start_length(member) > start_length(best)) and beats_prefix(member, prefix, scope, query.path)
-  end
+  local prefix = prefixes:lookup(key .. "/")
   -- There is one group for each namespace, oldest first.
-  for _, group in ipairs(R.candidate_groups(scope .. "~")) do
-    local candidate, member = R.first_candidate(query, group, wins)
-    if candidate then route, best = candidate, member end
-  end
+  route = R.find_candidate(query, scope .. "~", function(candidate, wins_tie, best)
+    if best and start_length(candidate) <= start_length(best) then return false end
+    return beats_prefix(candidate, wins_tie, prefix, scope, query.path)
+  end)
   return route or custom_exact and custom_exact:lookup(key) or prefix
 end
 

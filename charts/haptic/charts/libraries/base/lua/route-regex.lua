@@ -6,6 +6,9 @@ local R = Routes
 -- Work is PCRE's match limit times the subject's length, because one backtracking step can scan the whole subject.
 local FIRST_EXPRESSIONS, FIRST_WORK, LATER_WORK, BUDGETED_WORK = 16, 1 << 22, 1 << 16, 1 << 25
 local MAX_FREE_STEPS = 4096
+-- A union of at least four expressions gets the free work of four later ones. The tests of unions that prove nothing
+-- together get that of one first expression.
+local UNION_STEPS, MAX_UNION_SUBJECT, MAX_WASTED_UNIONS = 1024, 256, 16
 local budget = R.budget(50, 50)
 
 -- HAProxy reports an exceeded limit as "no match". Testing the negation too tells the two apart.
@@ -33,8 +36,10 @@ local function attempt(limit, pattern, subject)
   return matches and matches:exec(subject) or nil
 end
 
--- Returns true, false, or nil if the result is unknown, and the match limit that was used.
 -- `counts` holds the number of expressions that each namespace has run for this request.
+function R.count_expressions(counts, namespace, number) counts[namespace] = (counts[namespace] or 0) + number end
+
+-- Returns true, false, or nil if the result is unknown, and the match limit that was used.
 function R.test_regex(counts, namespace, pattern, subject)
   local count = (counts[namespace] or 0) + 1
   counts[namespace] = count
@@ -51,6 +56,23 @@ function R.test_regex(counts, namespace, pattern, subject)
   limit = math.max(BUDGETED_WORK // size, 4 * size)
   budget:spend(namespace, limit * size / BUDGETED_WORK)
   return attempt(limit, pattern, subject), limit
+end
+
+-- Joins patterns for R.misses_union. Each keeps its own flags and the numbers of its groups.
+function R.union(patterns)
+  return ("(*LIMIT_MATCH=%d)(?J)^(?!(?|(?:%s\\E)))"):format(UNION_STEPS, table.concat(patterns, "\\E)|(?:"))
+end
+
+-- Whether one test proves that all `size` patterns of a union miss. The caller then counts them. False means nothing:
+-- the union may also be too complex, or exceed the namespace's budget.
+function R.misses_union(counts, namespace, union, size, subject)
+  local wasted = "wasted " .. namespace
+  local is_affordable = (counts[namespace] or 0) + size <= R.budgets.expressions
+  if not is_affordable or #subject > MAX_UNION_SUBJECT or counts[wasted] == MAX_WASTED_UNIONS then return false end
+  local regex = compile(union)
+  if regex and regex:exec(subject) then return true end
+  R.count_expressions(counts, wasted, 1)
+  return false
 end
 
 -- Makes a pattern match anywhere in its subject.

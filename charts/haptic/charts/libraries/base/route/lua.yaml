@@ -90,6 +90,7 @@ templateSnippets:
         show LoadLua("route-regex.lua", render "route-regex.lua")
         show LoadLua("route-variables.lua", render "route-variables.lua")
         show LoadLua("route-subrequests.lua", render "route-subrequests.lua")
+        show LoadLua("route-candidate-index.lua", render "route-candidate-index.lua")
         show LoadLua("route-candidates.lua", render "route-candidates.lua")
         show LoadLua("route-match.lua", render "route-match.lua")
         show LoadLua("route-readings.lua", render "route-readings.lua")

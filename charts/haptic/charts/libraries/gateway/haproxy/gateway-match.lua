@@ -10,8 +10,8 @@ local MAX_HOSTNAME, MAX_PREFIX = 253, 1025
 
 -- The conditional matches of a path come before its unconditional match.
 local function match_key(query, key)
-  local route, member = R.first_candidate(query, R.candidate_groups(key)[1] or {})
-  query.matched_method = member and member.candidate.conditions.named.if_method
+  local route, candidate = R.find_candidate(query, key)
+  query.matched_method = candidate and candidate.named.if_method
   return route or query.txn:get_var("txn.grpc") and paths:lookup("grpc|" .. key) or paths:lookup(key)
 end
 
