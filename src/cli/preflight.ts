@@ -6,13 +6,16 @@ import { existsSync } from "node:fs";
 import { type LoadedFiles, loadFiles } from "../config/index.ts";
 import { KubeConfigError, UsageError } from "../common/errors.ts";
 import { withCluster } from "../input/cluster.ts";
-import { loadObjects } from "../input/loading.ts";
+import { loadObjects, type LoadOptions } from "../input/loading.ts";
 import { listing } from "../input/input-error.ts";
 import { say } from "./output/print.ts";
 import { resolveBundledReferences } from "./preflight/bundled-references.ts";
+import { describeInstallation, type Installed, readInstalled } from "./preflight/installed.ts";
 import { findConfig, readClusterInputs, renderRelease } from "./preflight/release.ts";
 import { checkResources } from "./preflight/resources.ts";
 import { readStoredRelease } from "./preflight/stored-release.ts";
+import { RELEASES } from "./preflight/upgrade-steps.generated.ts";
+import { formatUpgradeSteps, VERSION } from "./preflight/upgrade-steps.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
 import { clusterFlags, haproxyFlag, schemaDirFlag, strictFlag } from "./program/flags.ts";
 import { checkStrict, runTests } from "./validate/run-tests.ts";
@@ -46,7 +49,8 @@ const flagSpecs = {
     env: "HAPTIC_EXPECT_CHART_VERSION",
     help: "Fail unless the chart has this version",
   },
-  offline: { help: "Do not read schemas and libraries from the cluster; implied by --schema-dir" },
+  from: { value: "version", help: "Print the required steps since this version; defaults to the installed one" },
+  offline: { help: "Read nothing from the cluster; implied by --schema-dir" },
   "schema-dir": schemaDirFlag,
   haproxy: haproxyFlag,
   strict: strictFlag,
@@ -78,7 +82,7 @@ function suggestOffline(error: unknown): never {
 
 export const command = defineCommand({
   description:
-    "Render the Helm chart, compile its templates against the cluster's schemas and run their validation tests.",
+    "Render the Helm chart, compile its templates against the cluster's schemas and run their validation tests. Print the upgrade steps that apply.",
   flags: flagSpecs,
   epilog:
     "It changes nothing in the cluster. Exit codes: 0 passed; 1 the values, a template, a test or a resource failed; 2 usage error.",
@@ -88,6 +92,8 @@ export const command = defineCommand({
         "--resources-from-cluster is not supported",
         "Save the watched objects with `kubectl get KINDS -A -o yaml`, and pass that file with --resources.",
       );
+    if (flags.from !== undefined && !VERSION.test(flags.from))
+      throw new UsageError(`--from: "${flags.from}" is not a version`, "Use a form such as 0.3.0.");
     const { namespace, "schema-dir": schemaDirs, "expect-chart-version": expected } = flags;
     const release = readRelease(flags);
     if (release === undefined) {
@@ -95,11 +101,11 @@ export const command = defineCommand({
       return 0;
     }
     const config = findConfig(release, expected);
-    const inputs =
+    const [inputs, installed]: [LoadOptions, Installed] =
       flags.offline || schemaDirs.length > 0
-        ? { schemaDirs }
+        ? [{ schemaDirs }, { version: undefined, isNew: false, objects: [], hasAllObjects: flags.resources.length > 0 }]
         : await withCluster({ ...flags, namespace: config.metadata.namespace ?? namespace }, (cluster) =>
-            readClusterInputs(cluster, config, release),
+            Promise.all([readClusterInputs(cluster, config, release), readInstalled(cluster, config)]),
           ).catch(suggestOffline);
     const own = loadFiles(flags.resources);
     const files = {
@@ -112,6 +118,10 @@ export const command = defineCommand({
     // Only a warning: the CRD may be installed together with the release.
     for (const alias of loaded.resolution.missing)
       say(`watchedResources.${alias} is not served. Install its CRD, or set optional: true.`);
+    if (flags.from !== undefined || !installed.isNew) {
+      const installation = describeInstallation(loaded, installed, inputs.clusterLibraries);
+      process.stdout.write(formatUpgradeSteps(RELEASES, flags.from ?? installed.version, installation));
+    }
     const warnings = [...loaded.warnings];
     const result = await runTests(loaded, {
       haproxy: flags.haproxy,

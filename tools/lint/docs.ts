@@ -61,7 +61,7 @@ function checkCommands(page: string, scripts: ReadonlySet<string>): void {
   const text = read(page);
   for (const [, script] of text.matchAll(/\bnpm (?:run (?:-s )?)([a-z][a-z:-]*)/g)) {
     // Entries of earlier releases name the scripts of their time.
-    if (!scripts.has(script!) && page !== "CHANGELOG.md")
+    if (!scripts.has(script!) && !page.startsWith("docs/releases/"))
       problems.push(`${page}: package.json has no script ${JSON.stringify(script)}`);
   }
   if (/\bnpx haptic\b/.test(text))

@@ -30,6 +30,11 @@ export const GENERATORS: readonly Task[] = [
       "node tools/generate/annotations-page.ts",
     ],
   },
+  {
+    name: "steps",
+    summary: "preflight's copy of the upgrade steps",
+    commands: ["node tools/generate/upgrade-steps.ts"],
+  },
   { name: "examples", summary: "examples/ingress/config.yaml", commands: ["node tools/generate/ingress-example.ts"] },
   { name: "diagrams", summary: "diagrams of the state machines", commands: ["node tools/machines/diagrams.ts"] },
 ];

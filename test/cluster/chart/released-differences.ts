@@ -18,7 +18,7 @@ export const ADDITIONS = [
 /** Different text with the same effect. */
 export const EQUIVALENTS = [];
 
-/** `note` quotes the upgrade guide or the changelog. */
+/** `note` quotes the release notes. */
 export const CHANGES = [
   { note: "Pods no longer have that label", facts: [/\.spec\.template\.metadata\.labels\.helm\.sh\/chart /] },
   {

@@ -1,7 +1,7 @@
 // runner: tier full
 /** Values that were written for the last release render the same objects today, apart from released-differences.ts. */
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
+import { globSync, globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import { parse } from "yaml";
@@ -114,8 +114,10 @@ test("this file's list of expected manifest differences between the released and
     [],
   ));
 
-test("the upgrade guide or changelog mentions every known change from the last released chart", () => {
-  const notes = read(root, "docs/guides/upgrade.md") + read(root, "CHANGELOG.md");
+test("the release notes mention every known change from the last released chart", () => {
+  const notes = globSync("docs/releases/*.md", { cwd: root })
+    .map((page) => read(root, page))
+    .join("\n");
   assert.deepEqual(
     CHANGES.map(({ note }) => note).filter((note) => !notes.includes(note)),
     [],

@@ -1,0 +1,99 @@
+/** Decides whether an upgrade step applies. docs/development/releasing.md describes the conditions. */
+import { matchesGlob } from "node:path";
+import { isRecord } from "../../common/json.ts";
+import { type HAProxyTemplateConfigSpec, readRouteCatalog } from "../../config/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
+
+type Spec = Pick<HAProxyTemplateConfigSpec, "templatingSettings" | "templateSnippets">;
+
+export interface Installation {
+  /** Merged with its libraries. */
+  readonly spec: Spec;
+  /** The configuration, and the libraries that are not bundled. */
+  readonly ownSpecs: readonly Spec[];
+  /** The names of their objects, which start with that of the release. */
+  readonly bundledLibraries: readonly string[];
+  /** The release's workloads. The Helm hook does not have them. */
+  readonly workloads: readonly KubeObject[];
+  /** Ingresses, Gateway API objects and policies. */
+  readonly objects: readonly KubeObject[];
+  /** If false, further objects may exist. */
+  readonly hasAllObjects: boolean;
+}
+
+/** The settings and objects that meet a condition. Empty if none does, and undefined if that is unknown. */
+type Evidence = readonly string[] | undefined;
+
+/** Follows a path through maps and lists. False and empty values count as absent. */
+function hasField(value: unknown, path: readonly string[]): boolean {
+  if (Array.isArray(value)) return value.some((item) => hasField(item, path));
+  const [key, ...rest] = path;
+  if (key === undefined) return Boolean(value);
+  return isRecord(value) && Object.hasOwn(value, key) && hasField(value[key], rest);
+}
+
+const contextOf = (spec: Spec) => spec.templatingSettings?.extraContext ?? {};
+const nameOf = ({ kind, metadata: { namespace, name } }: KubeObject): string =>
+  `${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
+const orUnknown = (found: readonly string[], isComplete: boolean): Evidence =>
+  found.length > 0 || isComplete ? found : undefined;
+
+/** Finds a route setting as an annotation of any dialect, a policy field or a cluster default. */
+function findRouteSetting(pattern: string, { spec, objects, hasAllObjects }: Installation): Evidence {
+  const context = contextOf(spec);
+  const { features, dialects } = readRouteCatalog(context);
+  const isWanted = (name: string): boolean => matchesGlob(name, pattern);
+  const annotations = dialects.flatMap((each) => each.annotations).filter(({ setting }) => isWanted(setting));
+  const settings = features.flatMap((each) => each.settings).filter(({ name }) => isWanted(name));
+  const names = new Set(annotations.map(({ name }) => name));
+  const fields = settings.flatMap(({ field }) => (field === undefined ? [] : [["spec", ...field.split(".")]]));
+  const users = objects.filter(
+    (object) =>
+      Object.keys(object.metadata.annotations ?? {}).some((key) => names.has(key.slice(key.indexOf("/") + 1))) ||
+      (object.kind === "HAProxyRoutePolicy" && fields.some((path) => hasField(object, path))),
+  );
+  const defaults = [...names].filter((name) => hasField(context, ["routeDefaults", name]));
+  return orUnknown([...defaults.map((name) => `routeDefaults.${name}`), ...users.map(nameOf)], hasAllObjects);
+}
+
+function findTerm(term: string, installation: Installation): Evidence {
+  const { spec, ownSpecs, bundledLibraries, workloads, objects, hasAllObjects } = installation;
+  const [type, argument = ""] = term.split(" ");
+  const path = argument.split(".");
+  switch (type) {
+    case "always":
+      return ["this release"];
+    case "library":
+      return bundledLibraries.some((name) => name.endsWith(`-${argument}`)) ? [`the library ${argument}`] : [];
+    case "setting":
+      return hasField(contextOf(spec), path) ? [`the setting ${argument}`] : [];
+    case "own":
+      return ownSpecs.some((own) => hasField(contextOf(own), path)) ? [`the setting ${argument}`] : [];
+    case "snippet": {
+      const names = ownSpecs.flatMap(({ templateSnippets }) => Object.keys(templateSnippets ?? {}));
+      return names.filter((name) => matchesGlob(name, argument)).map((name) => `the snippet ${name}`);
+    }
+    case "manifest":
+      return orUnknown(workloads.filter((each) => hasField(each, path)).map(nameOf), workloads.length > 0);
+    case "object": {
+      const found = objects.filter((each) => each.kind === path[0] && hasField(each, path.slice(1)));
+      return orUnknown(found.map(nameOf), hasAllObjects);
+    }
+    case "route":
+      return findRouteSetting(argument, installation);
+    default:
+      throw new Error(`unknown condition "${term}" in the release notes`);
+  }
+}
+
+function findAll(terms: readonly string[], installation: Installation): Evidence {
+  const results = terms.map((term) => findTerm(term, installation));
+  if (results.some((each) => each?.length === 0)) return [];
+  return results.includes(undefined) ? undefined : results.flatMap((each) => each ?? []);
+}
+
+/** `condition` has alternatives separated by commas, each with terms joined by `+`. */
+export function findEvidence(condition: string, installation: Installation): Evidence {
+  const results = condition.split(", ").map((each) => findAll(each.split(" + "), installation));
+  return orUnknown([...new Set(results.flatMap((each) => each ?? []))], !results.includes(undefined));
+}

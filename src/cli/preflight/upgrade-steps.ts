@@ -1,0 +1,66 @@
+/** Selects and formats the required steps of the release notes. */
+import { findEvidence, type Installation } from "./upgrade-conditions.ts";
+
+interface Step {
+  readonly subject: string;
+  readonly change: string;
+  readonly action: string;
+  /** Absent if only the user can tell whether the step applies. */
+  readonly condition?: string;
+}
+
+export interface Release {
+  readonly version: string;
+  /** Empty if the page has no table of steps. */
+  readonly steps: readonly Step[];
+}
+
+export const VERSION = /^v?(\d+\.\d+\.\d+)(-[\w.-]+)?(?:[+_][\w.-]+)?$/;
+const MAX_EVIDENCE = 3;
+
+function isNewer(version: string, installed: string): boolean {
+  const [, number = "", prerelease] = VERSION.exec(version) ?? [];
+  const [, installedNumber = "", installedPrerelease] = VERSION.exec(installed) ?? [];
+  const order = number.localeCompare(installedNumber, "en", { numeric: true });
+  return order > 0 || (order === 0 && prerelease === undefined && installedPrerelease !== undefined);
+}
+
+function formatStep({ subject, change, action }: Step, evidence: readonly string[]): string {
+  const more = evidence.length > MAX_EVIDENCE ? ` and ${evidence.length - MAX_EVIDENCE} more` : "";
+  return [
+    `- If you have: ${subject}`,
+    `  Check:       ${evidence.slice(0, MAX_EVIDENCE).join(", ")}${more}`,
+    `  Now:         ${change}`,
+    `  Do this:     ${action}`,
+  ].join("\n");
+}
+
+function formatRelease({ version, steps }: Release, installation: Installation): string {
+  const page = `docs/releases/${version}.md`;
+  if (steps.length === 0) return `Version ${version} has required steps. Read ${page}.\n\n`;
+  const matched: string[] = [];
+  const unchecked: string[] = [];
+  for (const step of steps) {
+    const evidence = step.condition === undefined ? undefined : findEvidence(step.condition, installation);
+    if (evidence === undefined) unchecked.push(`- ${step.subject}`);
+    else if (evidence.length > 0) matched.push(formatStep(step, evidence));
+  }
+  return [
+    `Required steps of version ${version}: ${matched.length} of ${steps.length} may apply.`,
+    ...matched,
+    ...(unchecked.length > 0 ? [`Not checked. Read ${page} if you have one of these:`, ...unchecked] : []),
+    "\n",
+  ].join("\n");
+}
+
+/** `releases` is sorted, oldest first. Without an `installed` version, formats the latest. */
+export function formatUpgradeSteps(
+  releases: readonly Release[],
+  installed: string | undefined,
+  installation: Installation,
+): string {
+  const selected =
+    installed === undefined ? releases.slice(-1) : releases.filter(({ version }) => isNewer(version, installed));
+  const note = "The installed version is unknown. For the steps of earlier versions, pass --from VERSION.\n";
+  return (installed === undefined ? note : "") + selected.map((each) => formatRelease(each, installation)).join("");
+}

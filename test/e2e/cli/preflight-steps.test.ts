@@ -1,0 +1,142 @@
+// runner: tier ci
+// runner: needs haproxy
+/** The required steps of the release notes that `haptic preflight` prints. */
+import { readFileSync } from "node:fs";
+import { join, matchesGlob } from "node:path";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { parse } from "yaml";
+import { findEvidence } from "../../../src/cli/preflight/upgrade-conditions.ts";
+import { RELEASES } from "../../../src/cli/preflight/upgrade-steps.generated.ts";
+import { formatUpgradeSteps } from "../../../src/cli/preflight/upgrade-steps.ts";
+import { mergeAll, readCatalog } from "../../../src/config/bundled.ts";
+import { readRouteCatalog, withBundledLibraries } from "../../../src/config/index.ts";
+import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
+import { testHaproxy } from "../../support/parts.ts";
+import { eventually } from "../../support/poll.ts";
+import { Folder, root } from "./harness.ts";
+
+const bundled = mergeAll(withBundledLibraries(["nginx-ingress"]).libraries.map(({ object }) => object.spec));
+const installation = (changes = {}) => ({
+  spec: bundled,
+  ownSpecs: [],
+  bundledLibraries: [],
+  workloads: [],
+  objects: [],
+  hasAllObjects: true,
+  ...changes,
+});
+const withContext = (extraContext) => mergeAll([bundled, { templatingSettings: { extraContext } }]);
+const ingress = (name, annotations) => ({
+  apiVersion: "networking.k8s.io/v1",
+  kind: "Ingress",
+  metadata: { name, namespace: "shop", annotations },
+  spec: { defaultBackend: { service: { name: "web", port: { number: 80 } } } },
+});
+
+test("every condition of the release notes is valid, and names route settings and libraries that exist", () => {
+  const { features, dialects } = readRouteCatalog(bundled.templatingSettings.extraContext);
+  const known = {
+    route: [...features.flatMap((each) => each.settings), ...dialects.flatMap((each) => each.annotations)].map(
+      ({ name, setting }) => setting ?? name,
+    ),
+    library: readCatalog().map(({ name }) => name),
+  };
+  const terms = RELEASES.flatMap(({ steps }) => steps).flatMap(({ condition }) => condition?.split(/, | \+ /) ?? []);
+  assert.ok(terms.length > 50);
+  for (const term of new Set(terms)) {
+    const [type, argument] = term.split(" ");
+    findEvidence(term, installation());
+    assert.ok(known[type]?.some((name) => matchesGlob(name, argument)) ?? true, term);
+  }
+});
+
+test("a route setting is found as an annotation of any dialect, a policy field or a default", () => {
+  const policy = {
+    kind: "HAProxyRoutePolicy",
+    metadata: { name: "auth", namespace: "shop" },
+    spec: { request: { allowedMethods: ["GET"] } },
+  };
+  const objects = [ingress("a", { "nginx.ingress.kubernetes.io/auth-response-headers": "X-User" }), policy];
+  const spec = withContext({ routeDefaults: { "timeout-server": "5s" } });
+  const find = (condition) => findEvidence(condition, installation({ spec, objects }));
+  assert.equal(find("route auth-headers-succeed"), ["Ingress shop/a"]);
+  assert.equal(find("route allowed-methods"), ["HAProxyRoutePolicy shop/auth"]);
+  assert.equal(find("route timeout-*"), ["routeDefaults.timeout-server"]);
+  assert.equal(find("route jwt-audience"), []);
+});
+
+test("a condition on objects that were not read is unknown, unless its other terms decide", () => {
+  const spec = withContext({ http3: { enabled: true } });
+  const find = (condition) => findEvidence(condition, installation({ spec, hasAllObjects: false }));
+  assert.is(find("setting http3.enabled + object Gateway"), undefined);
+  assert.is(find("manifest spec.template.spec.hostNetwork"), undefined);
+  assert.equal(find("setting hsts.enabled + object Gateway"), []);
+  assert.equal(find("setting http3.enabled, object Gateway"), ["the setting http3.enabled"]);
+  assert.equal(find("own http3, snippet *"), []);
+});
+
+test("only versions after the installed one are printed", () => {
+  const releases = ["0.2.0", "0.9.0", "0.10.0"].map((version) => ({ version, steps: [] }));
+  const printed = (from) => formatUpgradeSteps(releases, from, installation()).match(/(?<=^Version )\S+/gm) ?? [];
+  assert.equal(printed("0.2.1"), ["0.9.0", "0.10.0"]);
+  assert.equal(printed("v0.10.0-rc.1"), ["0.10.0"]);
+  assert.equal(printed("0.10.0"), []);
+  assert.equal(printed(undefined), ["0.10.0"]);
+});
+
+const config = (version) => ({
+  apiVersion: "haproxy-haptic.org/v1alpha1",
+  kind: "HAProxyTemplateConfig",
+  metadata: { name: "haptic", namespace: "default", labels: { "app.kubernetes.io/version": version } },
+  spec: {
+    podSelector: { matchLabels: { app: "haproxy" } },
+    watchedResources: {
+      ingresses: { apiVersion: "networking.k8s.io/v1", resources: "ingresses", indexBy: ["metadata.name"] },
+    },
+    templatingSettings: {
+      extraContext: {
+        annotationDialects: { own: { annotations: { "jwt-audience": {} } } },
+      },
+    },
+    templateSnippets: { "backend-directives-500-own": { template: "global" } },
+    haproxyConfig: { template: '{{ render "backend-directives-500-own" }}' },
+  },
+});
+const folder = new Folder().write({ "release.json": JSON.stringify(config("9.0.0")) });
+test.after(() => folder.remove());
+const preflight = (...args) =>
+  folder.haptic(["preflight", "--rendered=release.json", `--haproxy=${testHaproxy("3.4")}`, ...args]);
+
+test("preflight prints the steps since the cluster's version that its objects and snippets select", async () => {
+  const api = await startEmbeddedApi();
+  try {
+    folder.write({ kubeconfig: api.kubeconfig });
+    const first = await preflight("--kubeconfig=kubeconfig");
+    assert.is(first.code, 0, first.err);
+    assert.not.match(first.out, "Required steps");
+
+    api.objects.apply(parse(readFileSync(join(root, "crds/haproxytemplateconfigs.yaml"), "utf8")));
+    api.objects.apply({ apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } });
+    api.objects.apply(ingress("api", { "haproxy-haptic.org/jwt-audience": "a,b" }));
+    await eventually("the CRD is served", () => api.objects.apply(config("0.3.0")));
+    const { code, out, err } = await preflight("--kubeconfig=kubeconfig", "--strict");
+    assert.is(code, 0, err);
+    assert.match(out, /A JWT audience that contains a comma\n +Check: +Ingress shop\/api\n.*\n +Do this: +Require/);
+    assert.match(out, /Check: +the snippet backend-directives-500-own/);
+    assert.match(out, /Not checked[^]*Your own `NODE_IMAGE`/);
+    assert.not.match(out, /TCPRoute|version 0\.3\.0/);
+  } finally {
+    await api.close();
+  }
+});
+
+test("without a cluster, --from selects the versions, and steps about routes are listed as not checked", async () => {
+  const { code, out, err } = await preflight("--offline", "--from=0.2.0");
+  assert.is(code, 0, err);
+  assert.match(out, /steps of version 0\.3\.0[^]*Argo CD/);
+  assert.match(out, /steps of version 0\.4\.0[^]*Not checked[^]*A JWT audience/);
+  assert.is((await preflight("--offline", "--from=latest")).code, 2);
+});
+
+test.run();
