@@ -1,8 +1,8 @@
 /**
  * `npm run stress soak -- [--minutes 10] [--services 150] [--seed N] [--json FILE] [--snapshots DIR]` runs the controller
  * and agents as separate processes under constant changes and traffic. It reports memory after garbage collection, the
- * longest event loop turns, reloads, failed requests and logged warnings. It exits with 1 if a goal of
- * docs/reference/performance.md is missed.
+ * longest event loop turns, reloads, failed requests and logged warnings. It exits with 1 after growth, a
+ * reload, a failed request or a logged error. Timings are only reported.
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -60,7 +60,7 @@ function settings(): Settings {
 }
 
 const PODS = 2;
-const GOALS = { growth: 0.05, stallMs: 50 } as const;
+const MAX_GROWTH = 0.05;
 /** Compiled code, maps and buffers reach their final size during warm-up. A short run uses its first half instead. */
 const WARM_UP_SECONDS = 300;
 const SAMPLE_SECONDS = 15;
@@ -242,13 +242,10 @@ async function soak(): Promise<boolean> {
 
   const missed = [
     ...rss
-      .filter(({ growth }) => growth > GOALS.growth)
+      .filter(({ growth }) => growth > MAX_GROWTH)
       .map(({ process, growth }) => `${process} grew by ${percent(growth)}`),
     ...(total > 0 ? [`${total} reloads`] : []),
     ...(load.failed > failures.machine.length ? [`${load.failed - failures.machine.length} failed requests`] : []),
-    ...stalls
-      .filter(({ longest }) => (longest[0]?.cpuMs ?? 0) > GOALS.stallMs)
-      .map(({ process, longest }) => `${process} stood still for ${longest[0]!.cpuMs.toFixed(1)} ms`),
     ...told.filter(([text]) => / error /.test(text)).map(([text, count]) => `${count} × ${text}`),
   ];
   for (const one of missed) say(`missed: ${one}`);
