@@ -22,24 +22,22 @@ export interface Load {
   readonly port: number;
   readonly host: string;
   readonly tls: boolean;
-  /** Each request has the next of these paths and headers. */
-  readonly requests: readonly { readonly path: string; readonly header?: Record<string, string[]> }[];
+  /** Each request has the next of these. */
+  readonly paths: readonly string[];
+  readonly headers: Readonly<Record<string, string>>;
   readonly flags: readonly string[];
   readonly seconds: number;
   /** Requests per second. Without one, 32 clients send as fast as they can. */
   readonly rate?: number;
 }
 
-export async function sendLoad({ address, port, host, tls, requests, flags, seconds, rate }: Load) {
-  const [targets, results] = [join(folder, "targets.json"), join(folder, "results.bin")];
+export async function sendLoad({ address, port, host, tls, paths, headers, flags, seconds, rate }: Load) {
+  const [targets, results] = [join(folder, "targets.txt"), join(folder, "results.bin")];
   const origin = `${tls ? "https" : "http"}://${host}:${port}`;
-  const lines = requests.map(({ path, header }) =>
-    JSON.stringify({ method: "GET", url: origin + path, header: { ...header, Host: [host] } }),
-  );
-  writeFileSync(targets, `${lines.join("\n")}\n`);
+  writeFileSync(targets, paths.map((path) => `GET ${origin}${path}\n`).join(""));
   await run(VEGETA, [
     "attack",
-    "-format=json",
+    ...Object.entries({ ...headers, Host: host }).map(([name, value]) => `-header=${name}: ${value}`),
     `-targets=${targets}`,
     `-output=${results}`,
     `-connect-to=${host}:${port}:${address}:${port}`,

@@ -17,9 +17,8 @@ import { ALONE, CHANGING, WORKLOADS } from "../workloads.ts";
 const [ROUNDS, SECONDS] = [Math.min(3, options.rounds), 4];
 /** A run of one workload gets one route change and one endpoint change. */
 const CHANGE_INTERVAL_MS = (SECONDS * 1000) / 2;
-const header = Object.fromEntries(Object.entries(BROWSER_HEADERS).map(([name, value]) => [name, [value]]));
 /** More paths than HAProxy's pattern cache holds. */
-const REQUESTS = range(20_000).map((n) => ({ path: `/items/${n}`, header }));
+const PATHS = range(20_000).map((n) => `/items/${n}`);
 
 /** Creates or deletes a route and moves the endpoint of the loaded route, in turn, until `signal` aborts. */
 async function keepChanging(id: number, signal: AbortSignal): Promise<void> {
@@ -35,7 +34,7 @@ async function keepChanging(id: number, signal: AbortSignal): Promise<void> {
 /** `changedId` is the route to create and delete meanwhile, if any. */
 async function run({ name, address, processes }, { tls, flags, rate }, changedId?: number) {
   const port = tls ? PORTS.https : PORTS.http;
-  const load = { host: hostOf(0), requests: REQUESTS, address, port, tls, flags, seconds: SECONDS };
+  const load = { host: hostOf(0), paths: PATHS, headers: BROWSER_HEADERS, address, port, tls, flags, seconds: SECONDS };
   const done = new AbortController();
   const changes = changedId !== undefined && keepChanging(changedId, done.signal);
   try {
