@@ -10,6 +10,7 @@ import { parseJson } from "../common/json.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { unreachable, watchError } from "./http/errors.ts";
 import { type Clock, sleep } from "./clock.ts";
+import { discoverGroupVersion } from "./discovery.ts";
 import { LineSplitter } from "./http/json-lines.ts";
 import { readPages } from "./list.ts";
 import { objectName, resourcePath } from "./http/resource-path.ts";
@@ -88,6 +89,8 @@ class ListWatchSession {
   /** True if the last attempt ended in a relist. */
   #relisted = false;
   #retries = 0;
+  /** Replaces the kind of objects that come as metadata only. */
+  #kind: string | undefined;
 
   constructor(deps: ListWatchDeps, target: ResourceTarget, options: WatchOptions, subscriber: Subscriber<WatchSignal>) {
     this.#deps = deps;
@@ -166,12 +169,16 @@ class ListWatchSession {
 
   async #list(): Promise<void> {
     this.#emit({ type: "RELIST", reason: this.#reason });
+    if (this.#options.restoresKind === true) {
+      const served = await discoverGroupVersion(this.#deps.transport, this.#target.apiVersion, this.#abort.signal);
+      this.#kind = served.find(({ resource }) => resource === this.#target.resource)?.kind;
+    }
     let version = "";
     const pages = readPages(this.#deps.transport, this.#target, this.#options, this.#abort.signal, () =>
       this.#deps.counted?.("list"),
     );
     for await (const page of pages) {
-      this.#emit({ type: "PAGE", objects: page.items });
+      this.#emit({ type: "PAGE", objects: page.items.map((object) => this.#withKind(object)) });
       version = page.resourceVersion;
       if (this.stopped) return;
     }
@@ -185,8 +192,12 @@ class ListWatchSession {
    * behind would let the watch wait silently.
    */
   async #probe(version: string): Promise<void> {
-    const pages = readPages(this.#deps.transport, this.#target, { pageSize: 1 }, this.#abort.signal, () =>
-      this.#deps.counted?.("list"),
+    const pages = readPages(
+      this.#deps.transport,
+      this.#target,
+      { pageSize: 1, metadataOnly: true },
+      this.#abort.signal,
+      () => this.#deps.counted?.("list"),
     );
     const first = await pages.next();
     await pages.return();
@@ -272,8 +283,12 @@ class ListWatchSession {
       throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${what}: an event has no resourceVersion`);
     if (versionDecreased(this.#version, version)) throw new Relist("stale");
     if (event.type === "BOOKMARK") this.#emit({ type: "BOOKMARK", resourceVersion: version });
-    else this.#emit({ type: event.type, object: event.object });
+    else this.#emit({ type: event.type, object: this.#withKind(event.object) });
     this.#version = version;
+  }
+
+  #withKind(object: KubeObject): KubeObject {
+    return this.#kind === undefined ? object : { ...object, apiVersion: this.#target.apiVersion, kind: this.#kind };
   }
 
   #emit(signal: WatchSignal): void {

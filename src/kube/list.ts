@@ -5,7 +5,7 @@ import type { KubeTransport } from "./http/transport.ts";
 import type { ListOptions, ResourceTarget } from "./types.ts";
 
 const PAGE_SIZE = 100;
-const METADATA_ONLY = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
+const METADATA_ONLY = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io,application/json";
 
 interface ListBody {
   readonly kind?: string;

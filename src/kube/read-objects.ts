@@ -5,6 +5,8 @@ import { objectId } from "../stores/index.ts";
 import type { KubeObject } from "../stores/types.ts";
 import type { KubeClient, ResourceTarget } from "./types.ts";
 
+export const HELM_RELEASE = "helm.sh/release.v1";
+
 const CONCURRENCY = 16;
 /** One GET costs about as much as listing this many objects. */
 const OBJECTS_PER_GET = 10;
@@ -27,6 +29,11 @@ export interface Collection {
   readonly size: number;
 }
 
+/** Leaves out Helm's releases, which are large and many. Undefined for other resources than Secrets. */
+export function withoutHelmReleases({ apiVersion, resource }: ResourceTarget): string | undefined {
+  return apiVersion === "v1" && resource === "secrets" ? `type!=${HELM_RELEASE}` : undefined;
+}
+
 /** The current version of each object, or undefined. Uses one paged list when that is cheaper than a GET for each. */
 export async function readObjects(
   kube: KubeClient,
@@ -34,17 +41,18 @@ export async function readObjects(
   wanted: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<(KubeObject | undefined)[]> {
+  const found = new Map<string, KubeObject>();
   if (wanted.length > 4 * CONCURRENCY && wanted.length * OBJECTS_PER_GET > size) {
     const ids = new Set(wanted.map(objectId));
-    const { items } = await kube.list(
-      target,
-      { labelSelector, namespaces, filter: (object) => ids.has(objectId(object)) },
-      signal,
-    );
-    const found = new Map(items.map((object) => [objectId(object), object]));
-    return wanted.map((object) => found.get(objectId(object)));
+    const fieldSelector = withoutHelmReleases(target);
+    const filter = (object: KubeObject): boolean => ids.has(objectId(object));
+    const options = { labelSelector, namespaces, filter, ...(fieldSelector !== undefined && { fieldSelector }) };
+    for (const object of (await kube.list(target, options, signal)).items) found.set(objectId(object), object);
+    if (fieldSelector === undefined) return wanted.map((object) => found.get(objectId(object)));
   }
-  return mapConcurrently(wanted, CONCURRENCY, ({ metadata: { name, namespace } }) =>
-    ignoreNotFound(kube.get({ ...target, ...(namespace !== undefined && { namespace }) }, name, signal)),
-  );
+  return mapConcurrently(wanted, CONCURRENCY, async (stub) => {
+    const { name, namespace } = stub.metadata;
+    const scoped = { ...target, ...(namespace !== undefined && { namespace }) };
+    return found.get(objectId(stub)) ?? ignoreNotFound(kube.get(scoped, name, signal));
+  });
 }

@@ -23,6 +23,8 @@ export interface WatchOptions {
   readonly idleLimitMs?: number;
   /** Objects come without spec, status and data. */
   readonly metadataOnly?: boolean;
+  /** With `metadataOnly`, watched objects get their resource's kind instead of PartialObjectMetadata. */
+  readonly restoresKind?: boolean;
   /** Watch without `fieldSelector` if the server does not support it for this resource. The caller filters as well. */
   readonly fieldSelectorOptional?: boolean;
 }

@@ -8,4 +8,4 @@ export { deepFreeze, sameContent, sameJson } from "./content.ts";
 export { encodePart, ObjectStore, objectId } from "./object-store.ts";
 export { changesBetween, createStoreSet, type StoreSet } from "./store-set.ts";
 export { storeKey, streamKey, type Shared, type StreamIdentity } from "./sharing.ts";
-export { OnDemandStore } from "./on-demand-store.ts";
+export { needsOnlyMetadata, OnDemandStore } from "./on-demand-store.ts";

@@ -6,7 +6,7 @@ import { hash } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { deepFreeze } from "./content.ts";
 import type { PathSegment } from "../common/json-path.ts";
-import { parseJsonPath } from "./json-path.ts";
+import { parseJsonPath, parsePrefix } from "./json-path.ts";
 import { ObjectStore } from "./object-store.ts";
 import type { KubeObject, ObjectLoader, StoreOptions } from "./types.ts";
 
@@ -23,7 +23,21 @@ const STUB_PATHS = [
   ),
 ];
 
+/** Whether an on-demand store selects and indexes objects by their metadata alone. */
+export function needsOnlyMetadata({ onDemand, fieldSelector, indexBy }: Omit<StoreOptions, "alias">): boolean {
+  const paths = fieldSelector.trim() === "" ? indexBy : [fieldSelector, ...indexBy];
+  return (
+    onDemand === true &&
+    paths.every((path) => {
+      const [first] = parsePrefix(path).segments;
+      return first?.type === "key" && first.key === "metadata";
+    })
+  );
+}
+
+/** If `needsOnlyMetadata`, the store takes what it is given for metadata, and any new resourceVersion for a change. */
 export class OnDemandStore extends ObjectStore {
+  readonly #getsContent: boolean;
   readonly #paths: readonly (readonly PathSegment[])[];
   /** Stub → digest of the content it stands for. */
   readonly #digests = new WeakMap<KubeObject, string>();
@@ -32,6 +46,7 @@ export class OnDemandStore extends ObjectStore {
 
   constructor(options: Omit<StoreOptions, "alias">, apiVersion: string, fetch: FetchObjects, cacheBytes = CACHE_BYTES) {
     super(options, apiVersion);
+    this.#getsContent = !needsOnlyMetadata({ ...options, onDemand: true });
     this.#paths = [...STUB_PATHS, ...options.indexBy].map((path) => parseJsonPath(path).segments);
     this.#cache = new LRUCache({ maxSize: cacheBytes, sizeCalculation: (object) => JSON.stringify(object).length });
     this.loader = {
@@ -46,6 +61,12 @@ export class OnDemandStore extends ObjectStore {
     };
   }
 
+  override upsert(object: KubeObject): boolean {
+    // The copy is digested, and `ignoreFields` cannot remove it.
+    const { uid, resourceVersion } = object.metadata;
+    return super.upsert(this.#getsContent ? object : { ...object, stubRevision: `${uid} ${resourceVersion}` });
+  }
+
   protected override toStored(object: KubeObject, previous: KubeObject | undefined): KubeObject {
     const digest = contentDigest(object);
     if (previous !== undefined && this.#digests.get(previous) === digest) return previous;
@@ -53,7 +74,8 @@ export class OnDemandStore extends ObjectStore {
     const stub = { ...(pick(object, this.#paths) as KubeObject), stubRevision: `${digest} ${this.revision}` };
     this.#digests.set(stub, digest);
     // Cache the new content at once if the previous content was cached, because the same templates will read it.
-    if (previous !== undefined && this.#cache.has(previous)) this.#cache.set(stub, deepFreeze(object));
+    if (this.#getsContent && previous !== undefined && this.#cache.has(previous))
+      this.#cache.set(stub, deepFreeze(object));
     return stub;
   }
 }

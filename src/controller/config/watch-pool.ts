@@ -1,17 +1,26 @@
 /**
  * Shares watches and their stores by reference count, so a new configuration that watches the same resources, or fewer,
  * does not list them again. Aliases for the same objects share one stream, with separate stores if their index, ignored
- * fields or field selector differ. Each watch has a `watcher` actor that runs until the watch is released. An alias is
+ * fields or field selector differ. On-demand stores that need only metadata share a stream without content.
+ * Each watch has a `watcher` actor that runs until the watch is released. An alias is
  * a key of `spec.watchedResources`.
  */
 import { exhaustMap, Subject } from "rxjs";
 import { createActor, fromCallback } from "xstate";
 import { watcherMachine } from "../../../machines/controller/watcher.ts";
 import type { Tally, WatcherEvent } from "../../../machines/controller/watcher.ts";
-import { type Clock, readObjects, sleep } from "../../kube/index.ts";
+import { type Clock, HELM_RELEASE, readObjects, sleep, withoutHelmReleases } from "../../kube/index.ts";
 import type { KubeClient, WatchOptions } from "../../kube/types.ts";
 import { CFG_LABEL } from "../../publish/index.ts";
-import { type KubeObject, objectId, ObjectStore, OnDemandStore, storeKey, streamKey } from "../../stores/index.ts";
+import {
+  type KubeObject,
+  needsOnlyMetadata,
+  objectId,
+  ObjectStore,
+  OnDemandStore,
+  storeKey,
+  streamKey,
+} from "../../stores/index.ts";
 import type { Shared } from "../../stores/index.ts";
 import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
@@ -101,7 +110,10 @@ export class WatchPool {
 
   /** Acquires one watch for each group of requests with the same stream and debounce window, in request order. */
   acquire(requests: readonly WatchRequest[]): readonly Acquired[] {
-    const streams = Map.groupBy(requests, (request) => `${streamKey(request)} ${request.windowMs}`);
+    const streams = Map.groupBy(
+      requests,
+      (request) => `${streamKey(request)} ${request.windowMs}${needsOnlyMetadata(request) ? " metadata" : ""}`,
+    );
     return [...streams].map(([stream, streamRequests]) => ({
       watch: this.#acquire(stream, streamRequests),
       requests: streamRequests,
@@ -152,11 +164,16 @@ const READ_RETRY_MS = 2_000;
 /** How many changed objects an event names. */
 const NAMED_OBJECTS = 3;
 
-/** Lets the API server filter when all stores of a stream share a selector that has the same meaning there. */
+/**
+ * Lets the API server filter when all stores of a stream share a selector that has the same meaning there. Stores for
+ * several types of Secrets at least leave out Helm's releases.
+ */
 function serverSideSelector(requests: readonly WatchRequest[]): WatchOptions {
-  const [fieldSelector = "", ...others] = new Set(requests.map((request) => request.fieldSelector));
-  const isPlain = /^\w+(\.\w+)*==?[\w./-]+$/.test(fieldSelector);
-  return isPlain && others.length === 0 ? { fieldSelector, fieldSelectorOptional: true } : {};
+  const selectors = [...new Set(requests.map((request) => request.fieldSelector))];
+  if (!selectors.every((each) => /^\w+(\.\w+)*==?[\w./-]+$/.test(each))) return {};
+  const namesOtherTypes = selectors.every((each) => each.startsWith("type=") && !each.endsWith(HELM_RELEASE));
+  const fieldSelector = selectors.length === 1 ? selectors[0] : namesOtherTypes && withoutHelmReleases(requests[0]!);
+  return typeof fieldSelector === "string" ? { fieldSelector, fieldSelectorOptional: true } : {};
 }
 
 /** Starts a watch. `requests` holds at least one request, keyed by store, and all are for the same stream. */
@@ -172,6 +189,7 @@ function openWatch(
   // Exclude the objects in which the controller publishes its output. Otherwise a template that copies every Secret
   // would trigger renders forever.
   const labelSelector = [first!.labelSelector, `!${CFG_LABEL}`].filter((part) => part !== "").join(",");
+  const content = needsOnlyMetadata(first!) && { metadataOnly: true, restoresKind: true };
   const failedReads = new Subject<void>();
   const createStore = (request: WatchRequest): ObjectStore => {
     if (request.onDemand !== true) return new ObjectStore(request, apiVersion);
@@ -225,7 +243,7 @@ function openWatch(
       queueMicrotask(() => send({ type: "STREAM.DIRTY" }));
     };
     const subscription = kube
-      .listWatch(target, { labelSelector, namespaces, ...serverSideSelector([...requests.values()]) })
+      .listWatch(target, { labelSelector, namespaces, ...content, ...serverSideSelector([...requests.values()]) })
       .subscribe({
         next: (signal) => {
           if (signal.type === "FAULT") {

@@ -4,6 +4,8 @@ import type { AddressInfo } from "node:net";
 
 export interface TcpRelay {
   readonly port: number;
+  /** The bytes that the server has sent so far. */
+  received(): number;
   /** Breaks every open connection, but accepts new ones. */
   cut(): void;
   /** Breaks every open connection and every new one until up(). */
@@ -23,6 +25,7 @@ export async function tcpRelay(host: string, port: number): Promise<TcpRelay> {
   const forgotten = new Set<[Socket, Socket]>();
   let reachable = true;
   let frozen = false;
+  let received = 0;
   const apply = (): void => {
     for (const pair of pairs)
       for (const socket of pair)
@@ -40,6 +43,7 @@ export async function tcpRelay(host: string, port: number): Promise<TcpRelay> {
     const far = connect({ host, port, noDelay: true });
     const pair: [Socket, Socket] = [near, far];
     pairs.add(pair);
+    far.on("data", (chunk) => (received += chunk.length));
     for (const [from, to] of [
       [near, far],
       [far, near],
@@ -57,6 +61,7 @@ export async function tcpRelay(host: string, port: number): Promise<TcpRelay> {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return {
     port: (server.address() as AddressInfo).port,
+    received: () => received,
     cut,
     down() {
       reachable = false;

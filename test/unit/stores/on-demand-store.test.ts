@@ -10,8 +10,9 @@ const secret = (name: string, value: string, resourceVersion = "1") => ({
   noise: resourceVersion,
 });
 
-function setUp(cacheBytes?: number) {
-  const options = { indexBy: ["metadata.annotations.group"], ignoreFields: ["noise"], fieldSelector: "" };
+/** The field selector makes the store need whole objects. */
+function setUp(cacheBytes?: number, more = {}) {
+  const options = { indexBy: ["metadata.annotations.group"], ignoreFields: ["noise"], fieldSelector: "type=", ...more };
   const store = new OnDemandStore(
     options,
     "v1",
@@ -40,6 +41,18 @@ test("a Secret watched with 'store: on-demand' counts as changed when its data c
     [stubs[0], store.version().get("n/a")].map((stub) => loader.peek(stub).data.value),
     ["hidden", "new"],
   );
+});
+
+test("an on-demand store that gets only metadata loads an object again for each resourceVersion, even an ignored one", async () => {
+  const { store, loader, stubs } = setUp(undefined, { fieldSelector: "", ignoreFields: ["metadata.resourceVersion"] });
+  await loader.load(stubs);
+  const upsert = (resourceVersion: string) => {
+    const { apiVersion, kind, metadata } = secret("a", "hidden", resourceVersion);
+    return store.upsert({ apiVersion, kind, metadata });
+  };
+  upsert("2");
+  assert.equal([upsert("2"), upsert("3")], [false, true]);
+  assert.equal([loader.peek(stubs[0]).data.value, loader.peek(store.version().get("n/a"))], ["hidden", undefined]);
 });
 
 test("with 'store: on-demand', the oldest object is evicted when the cache exceeds its size limit", async () => {
