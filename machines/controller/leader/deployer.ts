@@ -8,7 +8,7 @@
  *
  * A deployment is complete when each pod has applied the plan or failed. A pod that does
  * neither within `slowPodTimeout` counts as pending: its apply continues, but does not delay newer plans for the other
- * pods.
+ * pods. Later deployments wait for such a late pod only if no other has reported, until it has caught up.
  */
 import { assign, emit, enqueueActions, setup } from "xstate";
 import type { BusEventOf, DeployerEmitted, PodRef } from "../events.ts";
@@ -23,6 +23,8 @@ interface DeployerContext {
   readonly pods: readonly PodRef[];
   /** Pods that have not yet reported a result for the current deployment. */
   readonly waiting: readonly string[];
+  /** Pods that were pending when a deployment ended, and have not applied the newest plan since. */
+  readonly late: readonly string[];
   readonly succeeded: number;
   readonly failed: number;
 }
@@ -64,7 +66,11 @@ export const deployerMachine = setup({
         if (known.has(pod.id)) continue;
         enqueue.spawnChild("podApply", { id: childId(pod.id), input: { pod: pod.id, backoffMs: context.backoffMs } });
       }
-      enqueue.assign({ pods: params.pods, waiting: context.waiting.filter((id) => wanted.has(id)) });
+      enqueue.assign({
+        pods: params.pods,
+        waiting: context.waiting.filter((id) => wanted.has(id)),
+        late: context.late.filter((id) => wanted.has(id)),
+      });
     }),
     sendPlanToPods: enqueueActions(
       ({ context, enqueue }, params: { deployment: number; planId: string; seq: number; verify: boolean }) => {
@@ -96,6 +102,11 @@ export const deployerMachine = setup({
       succeeded: context.succeeded + (report.outcome === "failed" ? 0 : 1),
       failed: context.failed + (report.outcome === "failed" ? 1 : 0),
     })),
+    markPendingPodsAsLate: assign(({ context }) => ({ late: [...new Set([...context.late, ...context.waiting])] })),
+    noteIfPodCaughtUp: assign(({ context }, { report }: { report: Settled }) => {
+      const hasCaughtUp = report.outcome === "applied" && report.planId === context.planId;
+      return { late: context.late.filter((id) => !hasCaughtUp || id !== report.pod) };
+    }),
     announcePodResult: emit((_, { report }: { report: Settled }) => {
       const { pod, planId } = report;
       if (report.outcome === "reverted") return { type: "POD.REVERTED", pod, planId };
@@ -134,21 +145,36 @@ export const deployerMachine = setup({
     }),
   },
   guards: {
-    allPodsReported: ({ context }) => context.waiting.length === 0,
+    allPunctualPodsReported: ({ context: { waiting, late, succeeded, failed } }) =>
+      waiting.length === 0 || (succeeded + failed > 0 && waiting.every((id) => late.includes(id))),
     isAwaitedResultOfCurrentDeployment: ({ context }, { report }: { report: Settled }) =>
       report.planId === context.planId && report.outcome !== "reverted" && context.waiting.includes(report.pod),
   },
   delays: { slowPodTimeout: 1_000 },
 }).createMachine({
   id: "deployer",
-  context: ({ input }) => ({ ...input, deployment: 0, planId: "", pods: [], waiting: [], succeeded: 0, failed: 0 }),
+  context: ({ input }) => ({
+    ...input,
+    deployment: 0,
+    planId: "",
+    pods: [],
+    waiting: [],
+    late: [],
+    succeeded: 0,
+    failed: 0,
+  }),
   initial: "idle",
   entry: { type: "syncChildrenWithPods", params: ({ context }) => ({ pods: context.admitted }) },
   on: {
     "PODS.CHANGED": { actions: { type: "syncChildrenWithPods", params: ({ event }) => ({ pods: event.pods }) } },
     "PLAN.PASSED": { actions: { type: "sendPromoteToPods", params: ({ event }) => ({ planId: event.planId }) } },
     "PLAN.ABANDONED": { actions: { type: "sendRevertToPods", params: ({ event }) => ({ planId: event.planId }) } },
-    "POD.SETTLED": { actions: { type: "announcePodResult", params: ({ event }) => ({ report: event }) } },
+    "POD.SETTLED": {
+      actions: [
+        { type: "noteIfPodCaughtUp", params: ({ event }) => ({ report: event }) },
+        { type: "announcePodResult", params: ({ event }) => ({ report: event }) },
+      ],
+    },
     "POD.DEPOSED": { actions: { type: "announceDeposed", params: ({ event }) => ({ epoch: event.epoch }) } },
     "xstate.error.actor.*": {
       actions: [
@@ -181,13 +207,14 @@ export const deployerMachine = setup({
             guard: { type: "isAwaitedResultOfCurrentDeployment", params: ({ event }) => ({ report: event }) },
             actions: [
               { type: "countPodResult", params: ({ event }) => ({ report: event }) },
+              { type: "noteIfPodCaughtUp", params: ({ event }) => ({ report: event }) },
               { type: "announcePodResult", params: ({ event }) => ({ report: event }) },
             ],
           },
         ],
       },
-      always: { guard: "allPodsReported", target: "idle", actions: "announceCompleted" },
-      after: { slowPodTimeout: { target: "idle", actions: "announceCompleted" } },
+      always: { guard: "allPunctualPodsReported", target: "idle", actions: "announceCompleted" },
+      after: { slowPodTimeout: { target: "idle", actions: ["markPendingPodsAsLate", "announceCompleted"] } },
     },
   },
 });

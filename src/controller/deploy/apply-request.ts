@@ -20,6 +20,7 @@ import type { ApplyPart } from "../agents/port.ts";
 import { definitionsBetween, inPlaceChange, type KnownWorker, MAX_OPS_BYTES, partialId } from "./in-place.ts";
 import { loadedFiles, type PodInventory } from "./inventory.ts";
 import { agentReload, describeReasons } from "./reload-reasons.ts";
+import { SharedChanges } from "./shared-changes.ts";
 
 /** With more runtime operations than this, reloading a small configuration is faster. */
 export const MAX_OPS = LIMITS.opsPerBatch * LIMITS.opBatches;
@@ -178,18 +179,16 @@ export const diffOptionsOf = (pod: PodState, plan: RenderPlan): DiffOptions => (
   ...(pod.loaded !== undefined && { loaded: pod.loaded }),
 });
 
-/**
- * Builds a request with the difference from `baseline`, which must be the pod's applied plan. `known` describes a
- * worker that is behind that plan.
- */
-export function deltaDelivery(
-  plan: RenderPlan,
-  baseline: RenderPlan,
-  pod: PodState,
-  token: Token,
-  known: readonly KnownWorker[] = [],
-): Delivery {
-  const options = diffOptionsOf(pod, baseline);
+interface Difference {
+  readonly diff: PlanDiff;
+  readonly changed: readonly ManifestFile[];
+  readonly parts: readonly ApplyPart[];
+}
+
+const differences = new SharedChanges<Difference>();
+const inPlaceChanges = new SharedChanges<ReturnType<typeof inPlaceChange>>();
+
+function differenceOf(plan: RenderPlan, baseline: RenderPlan, options: DiffOptions): Difference {
   let diff = diffPlans(plan, baseline, options);
   if (diff.ops.length > MAX_OPS && JSON.stringify(diff.ops).length > MAX_OPS_BYTES)
     diff = diffPlans(plan, baseline, { ...options, maxOps: MAX_OPS });
@@ -197,7 +196,7 @@ export function deltaDelivery(
   const parts: ApplyPart[] = [];
   for (const file of diff.changed) {
     const before = baseline.files.get(file.path);
-    if (before === undefined || before.blocks.length === 0 || !pod.features.includes("file_patch")) {
+    if (before === undefined || before.blocks.length === 0 || options.features?.has("file_patch") !== true) {
       changed.push({ ...describe(file), blocks: refs(file.blocks) });
       parts.push({ path: file.path, bytes: bytesOf(file.blocks) });
       continue;
@@ -212,13 +211,34 @@ export function deltaDelivery(
     });
     parts.push({ path: file.path, bytes: cuts.flatMap(({ insert }) => bytesOf(insert)) });
   }
+  return { diff, changed, parts };
+}
+
+/**
+ * Builds a request with the difference from `baseline`, which must be the pod's applied plan. `known` describes a
+ * worker that is behind that plan.
+ */
+export function deltaDelivery(
+  plan: RenderPlan,
+  baseline: RenderPlan,
+  pod: PodState,
+  token: Token,
+  known: readonly KnownWorker[] = [],
+): Delivery {
+  const options = diffOptionsOf(pod, baseline);
+  const share = (own: DiffOptions): Difference =>
+    differences.get(plan, baseline, own, (recorded) => differenceOf(plan, baseline, recorded));
+  const { diff, changed, parts } = share(options);
   // A worker that is behind the applied plan has a pending or rejected reload. Only a reload can bring it up to date.
   const behind = pod.pendingReload === "" ? WORKER_BEHIND : agentReload(pod.pendingReload);
   const worker = pod.workerOps === pod.applied && pod.worker === undefined ? [] : [behind];
   const reload = diff.verdict === "reload" || worker.length > 0;
-  const inPlace = reload
-    ? inPlaceChange({ plan, baseline, diff, options, workerOps: pod.workerOps, known })
-    : undefined;
+  const changeInPlace = (own: DiffOptions): ReturnType<typeof inPlaceChange> =>
+    inPlaceChange({ plan, baseline, diff: share(own).diff, options: own, workerOps: pod.workerOps, known });
+  let inPlace: ReturnType<typeof inPlaceChange> | undefined;
+  // A worker that already waits for a reload has a state of its own.
+  if (worker.length > 0 || known.length > 0) inPlace = reload ? changeInPlace(options) : undefined;
+  else if (reload) inPlace = inPlaceChanges.get(plan, baseline, options, changeInPlace);
   const inPlaceOps = inPlace?.ops ?? [];
   const [ops = [], ...batches] = reload ? [] : inBatches(diff.ops);
   const definitions = inPlace?.definitions ?? definitionsBetween(diff.ops, baseline, plan);
@@ -235,7 +255,7 @@ export function deltaDelivery(
       }),
       ...(inPlaceOps.length > 0 &&
         pod.workerOps !== "" && { worker_ops_plan_id: partialId(plan), worker_ops_plan_proof: planChecksum(plan) }),
-      changed,
+      changed: [...changed],
       removed: [...diff.removed],
       ops,
       ...(batches.length > 0 && { op_batches: batches }),

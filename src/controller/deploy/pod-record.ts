@@ -10,7 +10,6 @@ import {
   decodeView,
   decompress,
   encodeDelta,
-  encodeSnapshot,
   encodeView,
   type Pause,
   planChecksum,
@@ -23,6 +22,7 @@ import type { Delivery, PodState } from "./apply-request.ts";
 import type { KnownWorker } from "./in-place.ts";
 import { viewAfterRuntimeUpdate, viewWithout, type WorkerChange } from "./partial-update.ts";
 import { blobForApply, restoredWorkers } from "./older-releases.ts";
+import type { SharedSnapshot } from "./shared-changes.ts";
 
 /** A quarter of the agent's limit for a manifest. */
 const MAX_VIEWS_BYTES = 4 * 1024 * 1024;
@@ -55,6 +55,7 @@ export class PodRecord {
     { manifest: bare, baseline, workers = [] }: Delivery,
     plan: RenderPlan,
     state: PodState,
+    snapshot: SharedSnapshot,
   ): Promise<{ manifest: Manifest; blob: Buffer | undefined }> {
     if (!state.features.includes(RECORD_FEATURE))
       return { manifest: bare, blob: await blobForApply(plan, workers, this.#pause) };
@@ -62,7 +63,7 @@ export class PodRecord {
     if (baseline?.id === plan.id && state.isRecorded) return { manifest, blob: undefined };
     const delta = baseline !== undefined && state.isRecorded ? deltaBetween(baseline, plan) : undefined;
     if (delta !== undefined) return { manifest: { ...manifest, plan_is_delta: true }, blob: delta };
-    const blob = this.isPlanTooLarge ? undefined : await encodeSnapshot(plan, this.#pause);
+    const blob = this.isPlanTooLarge ? undefined : await snapshot.acquire(plan).blob;
     this.isPlanTooLarge = blob === undefined;
     return { manifest, blob };
   }

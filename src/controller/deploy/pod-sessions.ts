@@ -5,14 +5,7 @@
 import type { PodRef } from "../../../machines/controller/events.ts";
 import type { AppliedMode, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
 import { AgentClientError, ControllerError } from "../../common/errors.ts";
-import {
-  agentVersion,
-  encodeSnapshot,
-  missedOps,
-  REFUSED_PLAN,
-  UNKNOWN_BASELINE,
-  WHOLE_SET,
-} from "../../plan/index.ts";
+import { agentVersion, missedOps, REFUSED_PLAN, UNKNOWN_BASELINE, WHOLE_SET } from "../../plan/index.ts";
 import { hideSecrets } from "../../haproxy/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { ApplyForm, ApplyReply, BlobReport, KnownState } from "../../../machines/controller/leader/podApply.ts";
@@ -36,6 +29,7 @@ import { PodRecord } from "./pod-record.ts";
 import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
 import { describeRejection } from "./apply-error.ts";
 import { agentReasons, agentReload, describeReasons } from "./reload-reasons.ts";
+import { SharedSnapshot } from "./shared-changes.ts";
 
 export interface ApplyRecord {
   readonly pod: string;
@@ -101,16 +95,13 @@ export interface PodView {
 export class PodSessions {
   readonly #deps: PodSessionsDeps;
   readonly #sessions = new Map<string, Session>();
-  /**
-   * The buffer of the last serialized plan, free for reuse. Allocating one for each change would cause a full V8 heap
-   * mark every eighth change.
-   */
-  #spareBuffer: Buffer | undefined;
+  readonly #snapshot: SharedSnapshot;
   /** The last epoch in which this process wrote to an agent. */
   #served = 0;
 
   constructor(deps: PodSessionsDeps) {
     this.#deps = deps;
+    this.#snapshot = new SharedSnapshot(deps.pause);
     deps.plans.retain(() => this.#sessions.values().flatMap(({ baseline, sent }) => [baseline, sent]));
   }
 
@@ -191,7 +182,7 @@ export class PodSessions {
     for (let attempt = 0; ; attempt += 1) {
       assertWithinLimits(delivery, state);
       const { parts, reasons } = delivery;
-      const { manifest, blob } = await session.record.attachTo(delivery, plan, state);
+      const { manifest, blob } = await session.record.attachTo(delivery, plan, state, this.#snapshot);
       const reply = await this.#post(session, manifest, parts, reasons, signal, blob).catch(replyIfUnavailable);
       if (reply.kind !== "missing") return reply;
       if (attempt > 0 || form === "delta") return { kind: "baseline_unknown" };
@@ -266,16 +257,12 @@ export class PodSessions {
     const session = this.#session(podId);
     const plan = this.#deps.plans.get(planId);
     if (plan === undefined) return;
-    const buffer = this.#spareBuffer;
-    this.#spareBuffer = undefined;
-    const worker = storedWorker(session.workers, session.state?.workerOps ?? "", plan);
-    const blob = await encodeSnapshot(plan, this.#deps.pause, buffer, worker);
+    const snapshot = this.#snapshot.acquire(plan, storedWorker(session.workers, session.state?.workerOps ?? "", plan));
+    const blob = await snapshot.blob;
     session.record.isPlanTooLarge = blob === undefined;
-    if (signal.aborted && blob !== undefined) this.#spareBuffer = Buffer.from(blob.buffer);
-    signal.throwIfAborted();
-    if (blob === undefined) return;
-    const stored = await session.port.storePlan(planId, blob, signal);
-    this.#spareBuffer = Buffer.from(blob.buffer);
+    const stored = blob !== undefined && !signal.aborted && (await session.port.storePlan(planId, blob, signal));
+    snapshot.release();
+    if (!stored) signal.throwIfAborted();
     if (stored && session.state?.applied === planId)
       session.state = { ...session.state, blobStored: true, isRecorded: true };
   }

@@ -7,18 +7,20 @@ import type { Op, OpKind } from "../ops.ts";
 import { MAX_REASONS, moreReasons, type ReasonDetails, reloadReason, type ReloadReason } from "../reasons/reasons.ts";
 import type { ReloadRuleName } from "../reasons/reload-rules.ts";
 
+type Paths = Pick<ReadonlySet<string>, "has">;
+
 /**
  * The files that the HAProxy worker has loaded, as its agent reports them. Paths are relative to the base directory.
  */
 export interface LoadedFiles {
-  readonly maps: ReadonlySet<string>;
+  readonly maps: Paths;
   /** Pattern files of ACLs. */
-  readonly acls?: ReadonlySet<string>;
-  readonly certs: ReadonlySet<string>;
-  readonly caFiles: ReadonlySet<string>;
-  readonly crtLists: ReadonlySet<string>;
+  readonly acls?: Paths;
+  readonly certs: Paths;
+  readonly caFiles: Paths;
+  readonly crtLists: Paths;
   /** Absent if the agent does not report it. */
-  readonly crlFiles?: ReadonlySet<string>;
+  readonly crlFiles?: Paths;
 }
 
 /**
