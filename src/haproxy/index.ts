@@ -41,7 +41,7 @@ export { getEntry, parseMapFile } from "./runtime/maps.ts";
 export { runOps } from "./runtime/ops.ts";
 export { isWord, type OpOutcome, safeWord } from "./runtime/protocol.ts";
 export { type Removal, removeBackend, removeServer, unpublishBackend } from "./runtime/removal.ts";
-export { readServers, type ServerRow } from "./runtime/servers.ts";
+export { hasServers, readServers, readServersById, type ServerRow } from "./runtime/servers.ts";
 export { type BackendStats, readBackendStats, readServerStats, type ServerStats } from "./runtime/stats.ts";
 export { RuntimeSession, sameWorker, type WorkerIdentity, type WorkerInfo } from "./runtime/runtime.ts";
 export { connectWorker, type HaproxySockets } from "./runtime/worker-connection.ts";

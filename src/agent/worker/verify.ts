@@ -7,6 +7,7 @@ import { pemBlocks } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { Difference } from "../telemetry/events.ts";
 import type { StateStore } from "../state/state-store.ts";
+import { ServerReader } from "./server-reader.ts";
 import { weighsServers } from "./weights.ts";
 
 /** What is expected of one server after all operations. Absent fields were not touched. */
@@ -99,19 +100,36 @@ async function backendDifference(
   return undefined;
 }
 
+const readers = new WeakMap<StateStore, ServerReader>();
+
 async function serverDifference(
   session: RuntimeSession,
   store: StateStore,
   { servers }: Expected,
 ): Promise<Difference | undefined> {
-  const backends = new Map<string, Map<string, ServerRow> | undefined>();
-  for (const [name, expected] of servers) {
-    const [backend = "", server = ""] = name.split("/");
-    if (!backends.has(backend)) backends.set(backend, await readServers(session, backend));
-    const row = backends.get(backend)?.get(server);
-    const isRaised = expected.weight === 1 && row !== undefined && row.weight > 1 && weighsServers(store.inventory);
-    const text = compareServer(name, expected, isRaised ? { ...row, weight: 1 } : row);
+  const reader = readers.get(store) ?? new ServerReader();
+  readers.set(store, reader);
+  for (const [backend, group] of Map.groupBy(servers, ([name]) => name.split("/")[0]!)) {
+    const serverOf = (name: string): string => name.slice(backend.length + 1);
+    const findDifference = (rows: ReadonlyMap<string, ServerRow> | undefined): string | undefined =>
+      group
+        .map(([name, expected]) => {
+          const row = rows?.get(serverOf(name));
+          const isRaised =
+            expected.weight === 1 && row !== undefined && row.weight > 1 && weighsServers(store.inventory);
+          return compareServer(name, expected, isRaised ? { ...row, weight: 1 } : row);
+        })
+        .find((text) => text !== undefined);
+    const some = await reader.readSome(
+      session,
+      backend,
+      group.map(([name]) => serverOf(name)),
+    );
+    // A difference causes a reload, so only the full table, which is more exact, can establish one.
+    const isConfirmed = some !== undefined && findDifference(some) === undefined;
+    const text = isConfirmed ? undefined : findDifference(await reader.readAll(session, backend));
     if (text !== undefined) return { object: "server", text };
+    for (const [name, { present }] of group) if (!present) reader.forget(backend, serverOf(name));
   }
   return undefined;
 }

@@ -27,9 +27,8 @@ export interface ServerStats {
 
 const RESPONSES = ["1xx", "2xx", "3xx", "4xx", "5xx", "other"].map((status) => `hrsp_${status}`);
 
-/** Without a backend, reads all servers. Empty if there is no such backend. */
-export async function readServerStats(session: RuntimeSession, backend?: string): Promise<ServerStats[]> {
-  const { text } = await session.command(`show stat ${backend === undefined ? -1 : safeWord("backend", backend)} 4 -1`);
+/** For each row of a `show stat` table, a function that returns a field by its column's name. */
+export function parseStats(text: string): ((column: string) => string)[] {
   const [head = "", ...lines] = text.split("\n");
   const columns = new Map(
     head
@@ -40,7 +39,14 @@ export async function readServerStats(session: RuntimeSession, backend?: string)
   return lines.map((line) => {
     // Descriptions of check results are quoted, and may contain commas.
     const fields = line.replaceAll(/"[^"]*"/g, "").split(",");
-    const field = (name: string): string => fields[columns.get(name) ?? -1] ?? "";
+    return (name) => fields[columns.get(name) ?? -1] ?? "";
+  });
+}
+
+/** Without a backend, reads all servers. Empty if there is no such backend. */
+export async function readServerStats(session: RuntimeSession, backend?: string): Promise<ServerStats[]> {
+  const { text } = await session.command(`show stat ${backend === undefined ? -1 : safeWord("backend", backend)} 4 -1`);
+  return parseStats(text).map((field) => {
     const sum = (...names: string[]): number => names.reduce((total, name) => total + Number(field(name)), 0);
     return {
       backend: field("pxname"),

@@ -341,4 +341,49 @@ check34("the agent verifies an added backend by querying HAProxy for that backen
   }
 });
 
+check34(
+  "in a large backend, the agent reads back only the servers that changed, and finds their differences",
+  async () => {
+    const { pod } = await start("3.4", "127.107.19.2");
+    const store = new StateStore({ ...agentPaths({ baseDir: pod.baseDir }), now: Date.now });
+    await store.attach();
+    try {
+      const session = store.session!;
+      const add = async (server: string): Promise<Op[]> => {
+        await session.batch([`add server one/${server} [fd00::1]:80`, `enable server one/${server}`]);
+        const target = { backend: "one", server };
+        return [
+          { kind: "server_add", ...target, address: "fd00::1", port: 80 },
+          { kind: "server_enable", ...target },
+        ];
+      };
+      for (let i = 0; i < 300; i++) await add(`old${i}`);
+      assert.is(await differsFrom(store, await add("first")), undefined);
+
+      let rows = 0;
+      const count = (reply) => ((rows += reply.text.match(/^(\d+ )?one\W/gm)?.length ?? 0), reply);
+      const [command, batch] = [session.command.bind(session), session.batch.bind(session)];
+      session.command = async (line) => count(await command(line));
+      session.batch = async (lines) => (await batch(lines)).map(count);
+      for (let i = 0; i < 10; i++) {
+        // Every other removed server still exists at its read-back, and frees its id only afterwards.
+        const ops = [...(await add(`new${i}`)), { kind: "server_del", backend: "one", server: `old${i}` }];
+        await session.batch([`disable server one/old${i}`, ...(i % 2 === 0 ? [`del server one/old${i}`] : [])]);
+        assert.is(await differsFrom(store, ops), undefined);
+        await session.batch([`del server one/old${i}`]);
+      }
+      assert.ok(rows >= 10 && rows <= 30, `${rows} servers were read`);
+
+      const after = async (op: object) =>
+        (await differsFrom(store, [{ backend: "one", server: "old99", ...op }]))?.text;
+      assert.is(await after({ kind: "server_del" }), "server one/old99 still takes traffic");
+      assert.is(await after({ kind: "server_enable", server: "absent" }), "server one/absent is not there");
+      assert.is(await after({ kind: "server_set_weight", weight: 7 }), "server one/old99 has the weight 1, not 7");
+      assert.match(await after({ kind: "server_set_addr", address: "fd00::2", port: 80 }), "has the address fd00::1");
+    } finally {
+      store.close();
+    }
+  },
+);
+
 test.run();
