@@ -287,7 +287,7 @@ spec:
                         properties:
                           source:
                             description: Name of the watchedResources entry whose objects the snippet renders. Exactly one of source and
-                              bindingsTemplate is required.
+                              bindingsTemplate is required, except in a function.
                             type: string
                             minLength: 1
                             maxLength: 253
@@ -297,12 +297,13 @@ spec:
                             minLength: 1
                             maxLength: 1048576
                           mode:
-                            description: resourceProjection publishes one exactly indexed object without running the snippet's template; absent or
-                              empty, the template runs.
+                            description: resourceProjection publishes one exactly indexed object without running the snippet's template. function runs
+                              the template once for each distinct shared.Call. Absent or empty, it runs for each object.
                             type: string
                             enum:
                               - ""
                               - resourceProjection
+                              - function
                           runsWhenRejected:
                             description: >-
                               Whether the snippet also runs for a quarantined object that has no accepted revision, with

@@ -191,7 +191,10 @@ function checkSnippet(name: string, snippet: TemplateSnippet, spec: HAProxyTempl
   }
   const { incremental } = snippet;
   if (incremental === undefined) return;
-  if ((incremental.source === undefined) === (incremental.bindingsTemplate === undefined)) {
+  if (
+    incremental.mode !== "function" &&
+    (incremental.source === undefined) === (incremental.bindingsTemplate === undefined)
+  ) {
     reject("exactly one of source and bindingsTemplate is required", at("incremental", "source"));
   }
   const { source } = incremental;

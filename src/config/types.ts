@@ -238,7 +238,7 @@ export interface TemplateSnippet {
  */
 export interface IncrementalSnippet {
   /**
-   * Name of the watchedResources entry whose objects the snippet renders. Exactly one of source and bindingsTemplate is required.
+   * Name of the watchedResources entry whose objects the snippet renders. Exactly one of source and bindingsTemplate is required, except in a function.
    */
   readonly source?: string;
   /**
@@ -246,9 +246,9 @@ export interface IncrementalSnippet {
    */
   readonly bindingsTemplate?: string;
   /**
-   * resourceProjection publishes one exactly indexed object without running the snippet's template; absent or empty, the template runs.
+   * resourceProjection publishes one exactly indexed object without running the snippet's template. function runs the template once for each distinct shared.Call. Absent or empty, it runs for each object.
    */
-  readonly mode?: "" | "resourceProjection";
+  readonly mode?: "" | "resourceProjection" | "function";
   /**
    * Whether the snippet also runs for a quarantined object that has no accepted revision, with renderSubject.rejected set. It should then publish only what the object claims, such as its paths.
    */

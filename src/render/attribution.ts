@@ -18,12 +18,23 @@ export function uniqueKeys(keys: readonly ObjectKey[]): ObjectKey[] {
   return [...new Map(keys.map(({ alias, id }) => [`${alias}\0${id}`, { alias, id }])).values()];
 }
 
+/** The dependency keys of a node and of the functions that it called. */
+function readsOf(graph: Graph, id: NodeId): Set<string> {
+  const keys = new Set(graph.node(id)?.reads);
+  for (const key of keys)
+    if (key.startsWith(Dependency.returned))
+      for (const next of graph.node({ order: key.slice(1) })?.reads ?? NONE) keys.add(next);
+  return keys;
+}
+
 export function attribute(graph: Graph, id: NodeId): Attribution {
   const reads: ObjectKey[] = [];
   const lists: string[] = [];
-  for (const key of graph.node(id)?.reads ?? NONE) {
+  for (const key of readsOf(graph, id)) {
     const [kind, alias = "", ...keys] = key.split("\0");
-    if ((kind !== Dependency.objects && kind !== Dependency.rawObjects) || alias === PODS) continue;
+    if (alias === PODS) continue;
+    if (kind === Dependency.object || kind === Dependency.rawObject) reads.push({ alias, id: keys[0]! });
+    if (kind !== Dependency.objects && kind !== Dependency.rawObjects) continue;
     const view = (kind === Dependency.objects ? graph.views : graph.rawViews).get(alias);
     if (keys.length === 0) lists.push(alias);
     else for (const object of view?.fetch(keys) ?? NONE) reads.push({ alias, id: objectId(object) });
@@ -45,14 +56,14 @@ export function attribute(graph: Graph, id: NodeId): Attribution {
  */
 function findPublishers(graph: Graph, id: NodeId): ObjectKey[] {
   const found: ObjectKey[] = [];
-  const keys = new Set(graph.node(id)?.reads);
+  const keys = readsOf(graph, id);
   for (const key of keys) {
     const winner = key.startsWith(Dependency.winner) ? graph.publications.winner(key.slice(1)) : undefined;
     const cell = key.startsWith(Dependency.cell) ? graph.publications.byOwner(key.slice(1)) : NONE;
     for (const { owner } of winner === undefined ? cell : [winner]) {
-      // A `resourceProjection` snippet has no source object; it publishes the object that it read.
+      // A function or a `resourceProjection` snippet has no source object; it publishes what it read.
       found.push(...(owner.source === undefined ? attribute(graph, owner).reads : [owner.source]));
-      for (const next of graph.node(owner)?.reads ?? NONE) keys.add(next);
+      for (const next of readsOf(graph, owner)) keys.add(next);
     }
   }
   return uniqueKeys(found);

@@ -20,6 +20,7 @@ export { runSync } from "./driver.ts";
 export { callFunction, hostObject, HostObject, type HostMethod } from "./runtime/host.ts";
 export { Provenance, type ExplainedLine, type LineOrigin, type ObjectName } from "./provenance.ts";
 export { Profile, type ProfileRow } from "./profile.ts";
+export { Interruption } from "./runtime/runtime.ts";
 export { LimitFault, TemplateFault } from "./runtime/faults.ts";
 export { DEFAULT_DEPTH, DEFAULT_FUEL, DEFAULT_OUTPUT } from "./runtime/limits.ts";
 export { plainJson } from "./functions/values.ts";

@@ -1,6 +1,6 @@
 /**
  * Writes what follows from the catalog of route features: the fields of the HAProxyRoutePolicy CRD, the names of
- * the native annotations and the list of bundled features. With --check, fails if a file is outdated.
+ * the native annotations and the lists of bundled features and guards. With --check, fails if a file is outdated.
  */
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -86,7 +86,11 @@ ${names.join("")}`;
 }
 
 function formatFeatures(): string {
-  return `${HEADER}    bundledRouteFeatures:\n${features.map(({ name }) => `      - ${name}\n`).join("")}`;
+  const list = (key: string, names: readonly string[]): string =>
+    `    ${key}:\n${names.map((name) => `      - ${name}\n`).join("")}`;
+  const guards = [...collect("templateSnippets").keys()].filter((name) => name.startsWith("route-guard-"));
+  const names = features.map(({ name }) => name);
+  return HEADER + list("bundledRouteFeatures", names) + list("bundledGuards", guards.toSorted());
 }
 
 for (const [file, text] of [

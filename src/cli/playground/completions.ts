@@ -62,7 +62,7 @@ function shapeOfResource({ spec, schemas, resources }: Loaded, alias: string): S
 }
 
 function shapeOfStores(loaded: Loaded): Shape {
-  const methods = ["List", "Fetch", "GetSingle", "APIVersion", "Ignores"];
+  const methods = ["List", "Fetch", "GetSingle", "GetByName", "APIVersion", "Ignores"];
   return {
     options: () => Object.keys(loaded.spec.watchedResources ?? {}).map(property),
     field: (alias) => ({

@@ -18,6 +18,8 @@ export interface Component {
   /** Identifies the snippet's `bindingsTemplate`, if it has one. */
   readonly bindings: NodeId | undefined;
   readonly projection: boolean;
+  /** It runs for the arguments of `shared.Call` instead of for objects. */
+  readonly isFunction: boolean;
   readonly effects: ReadonlySet<string>;
   /** The groups whose published values the snippet may read: `consumes` plus `optionalConsumes`. */
   readonly consumes: ReadonlySet<string>;
@@ -54,12 +56,17 @@ export function declareGroups(snippets: Snippets, stripped: Snippets, reject: Re
   const remains = ({ name }: Component): boolean => Object.hasOwn(snippets ?? {}, name);
   const declared = Map.groupBy(all, ({ group }) => group);
   for (const component of all) {
+    const [first] = declared.get(component.group)!;
+    if (first!.isFunction !== component.isFunction)
+      reject(component.name, "group", `only one of it and ${first!.name} is a function`, "give them separate groups");
     for (const group of component.consumes) {
       const required = specs.get(component.name)!.consumes?.includes(group) === true;
       const fail = (message: string, hint: string): void =>
         reject(component.name, required ? "consumes" : "optionalConsumes", `group "${group}" ${message}`, hint);
       const members = declared.get(group);
       if (members === undefined) fail("does not exist", `declared groups: ${[...declared.keys()].join(", ")}`);
+      else if (members[0]!.isFunction)
+        fail("consists of functions", "only root templates can read it; use shared.Call");
       else if (!publishes(members)) fail("publishes no values", "add publishValue to the effects of a member");
       else if (required && remains(component) && !publishes(members.filter(remains)))
         fail("was removed with an unavailable optional resource", "list it in optionalConsumes");
@@ -116,6 +123,12 @@ function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Co
     if (effects.size !== 1 || !effects.has("publishValue"))
       reject(name, "effects", "a resource projection has exactly one effect", "set effects: [publishValue]");
   }
+  const isFunction = spec.mode === "function";
+  if (isFunction) {
+    forbid(["source", "bindingsTemplate", "whenAnyPathExists"], "mode: function");
+    if ([...effects].some((effect) => effect !== "publishValue"))
+      reject(name, "effects", "a function can only publish values", "return a value, and let the caller act on it");
+  }
   // `deriveResource` modifies objects before `whenAnyPathExists` is tested and before values are published, so a
   // snippet that uses it cannot depend on either.
   if (effects.has("deriveResource"))
@@ -140,8 +153,9 @@ function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Co
     name,
     group: spec.group === undefined || spec.group === "" ? name : spec.group,
     source: spec.source,
-    bindings: spec.source === undefined ? { kind: "bindings", order: name, template: name } : undefined,
+    bindings: spec.source === undefined && !isFunction ? { kind: "bindings", order: name, template: name } : undefined,
     projection,
+    isFunction,
     effects,
     consumes: new Set([...(spec.consumes ?? []), ...(spec.optionalConsumes ?? [])]),
     triggers,

@@ -11,7 +11,8 @@ export function previewTemplate(spec: RenderSpec, snippet: string): string {
   const groups = [...declareGroups(spec.templateSnippets, undefined, () => undefined).values()];
   const needed = groups.filter(
     (members) =>
-      publishes(members) || members.some(({ name, effects }) => name === snippet || effects.has("deriveResource")),
+      !members[0]!.isFunction &&
+      (publishes(members) || members.some(({ name, effects }) => name === snippet || effects.has("deriveResource"))),
   );
   const calls = [...new Set([...needed.flat().map(({ name }) => name), snippet])].map((name) =>
     name === snippet ? `{{ render ${JSON.stringify(name)} }}` : `{% _ = render ${JSON.stringify(name)} %}`,

@@ -6,6 +6,7 @@
  * that publish values together, for other templates to read.
  */
 import { findRenamedResources } from "../../config/index.ts";
+import { compareKeys } from "../../plan/index.ts";
 import type { CompiledSet, EngineOptions, TemplateProblem, TemplateSource } from "../../templating/index.ts";
 import { BINDING_GLOBALS, GLOBALS, hostTypes } from "../globals/declarations.ts";
 import { PathResolver } from "../globals/path-resolver.ts";
@@ -32,6 +33,8 @@ export interface Program {
   /** The groups that a root can render, and their members by name. */
   readonly groups: Groups;
   readonly components: ReadonlyMap<string, Component>;
+  /** The snippets that `shared.Call` can run, in name order. */
+  readonly functions: ReadonlyMap<string, Component>;
   /** All snippet groups, including those that no root template renders. */
   readonly declaredGroups: Groups;
   readonly types: ReturnType<typeof resourceTypes>;
@@ -60,6 +63,9 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
   const types = resourceTypes(spec, options.schemas);
   const declaredGroups = declareGroups(spec.templateSnippets, options.strippedSnippets, reject);
   const declared = membersByName(declaredGroups);
+  const functions = new Map(
+    [...declared].filter(([, { isFunction }]) => isFunction).sort(([a], [b]) => compareKeys(a, b)),
+  );
   const renamed = [...findRenamedResources(spec)].map(([name, { to }]) => [name, types.get(to)] as const);
   const visibleTypes = new Map([...types, ...renamed]);
   const common = { incremental: (name: string) => declared.has(name), hostTypes: hostTypes(visibleTypes) };
@@ -79,10 +85,12 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
   let templates = yield engineOptions(declared);
   const reached = roots.map(({ id }) => new Set(templates.mounts(id.template)));
   const renderingProblems: Parameters<Reject>[] = [];
-  const groups = selectRenderedGroups(declaredGroups, reached, (...problem) => renderingProblems.push(problem));
+  const renderable = new Map([...declaredGroups].filter(([, [first]]) => !first!.isFunction));
+  const groups = selectRenderedGroups(renderable, reached, (...problem) => renderingProblems.push(problem));
   const components = membersByName(groups);
   // As with ordinary snippets, an error in a component that nothing renders does not count.
-  if (components.size < declared.size && templates.problems.length > 0) templates = yield engineOptions(components);
+  if (components.size + functions.size < declared.size && templates.problems.length > 0)
+    templates = yield engineOptions(new Map([...components, ...functions]));
   // Report snippets that are not rendered only if everything compiled, because the list of snippets that an invalid
   // template renders is incomplete.
   if (templates.problems.length === 0) for (const problem of renderingProblems) reject(...problem);
@@ -130,6 +138,7 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
     roots,
     groups,
     components,
+    functions,
     declaredGroups,
     types,
     configuration,

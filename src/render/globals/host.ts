@@ -7,6 +7,7 @@ import { deepFreeze, isClosedForm, originalOf } from "../../stores/index.ts";
 import { type HostMethod, hostObject } from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";
 import { parseEvent, parseStatusPatch } from "../effects/validate.ts";
+import { callMethods } from "../graph/calls.ts";
 import { timeHasPassed } from "../graph/clock.ts";
 import type { Run } from "../graph/run.ts";
 import { lazyRecord } from "./deployed-state.ts";
@@ -18,6 +19,14 @@ import { resourceGlobals } from "./resources.ts";
 import { sharedMethods } from "./shared.ts";
 
 type Globals = Readonly<Record<string, unknown>>;
+
+/** A function serves many objects, so it has none of its own. */
+const NO_SUBJECT = deepFreeze({
+  source: "",
+  item: null,
+  renderMode: "reconcile",
+  renderSubject: { mode: "reconcile" },
+});
 
 export class Host {
   /** Set by the executor whenever it starts or resumes a run. */
@@ -59,7 +68,7 @@ export class Host {
     };
     this.#forComponents = {
       ...common,
-      shared: hostObject("ComponentShared", { ...shared, ...publicationMethods(current) }),
+      shared: hostObject("ComponentShared", { ...shared, ...publicationMethods(current), ...callMethods(current) }),
       planRegistry: plans.component,
     };
   }
@@ -77,6 +86,7 @@ export class Host {
       const subject = { source, item: originalOf(item!), props, renderSubject, renderMode: mode };
       return { ...this.#forComponents, capabilities, extraContext, ...subject };
     }
+    if (id.kind === "function") return { ...this.#forComponents, capabilities, extraContext, props, ...NO_SUBJECT };
     let ownExtraContext: unknown;
     // The getters record each read, so that a root template reruns only when a global that it uses changes.
     return {

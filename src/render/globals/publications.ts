@@ -27,12 +27,13 @@ export function ownCell(run: Run, cell: string, unique = false): string {
 /** Checks that the run may read the group, and returns the key of the cell. */
 function readableCell({ job: { component }, scope, sequence }: Run, group: string, cell: string): string {
   if (component === undefined) {
-    if (!publishes(scope.program.declaredGroups.get(group)))
+    const members = scope.program.declaredGroups.get(group);
+    if (!publishes(members))
       throw new TemplateFault(
         `no incremental snippet publishes values in a group ${JSON.stringify(group)}`,
         "give a snippet incremental.group and the effect publishValue",
       );
-    sequence?.read(group);
+    if (!members![0]!.isFunction) sequence?.read(group);
   } else if (!component.consumes.has(group))
     throw new TemplateFault(
       `snippet ${component.name} reads group ${JSON.stringify(group)} without declaring it`,

@@ -50,6 +50,12 @@ const OBJECTS: readonly Provided[] = [
     examples: [[`${ROUTE}{{ route.spec.host }}`, "web.example\n"]],
   },
   {
+    name: "resources.ALIAS.GetByName",
+    where: "both",
+    doc: "Returns the object with this namespace and name, or nil, whatever the index is. The namespace of a cluster-scoped object is the empty string.",
+    examples: [['{{ resources.routes.GetByName("default", "web").spec.host }}', "web.example\n"]],
+  },
+  {
     name: "resources.ALIAS.APIVersion",
     where: "both",
     doc: "Returns the watched group/version.",
@@ -420,6 +426,16 @@ const SHARING: readonly Provided[] = [
     where: "component",
     doc: "The number of keys in a cell, in constant time. The caller reruns only when the number changes.",
     examples: [['{{ shared.Count("names", "hosts") }}\n', "2\n2\n"]],
+  },
+  {
+    name: "shared.Call",
+    where: "component",
+    doc: "The value that a snippet with the mode function returns for these props. It runs once for all callers, which rerun only when the value changes.",
+  },
+  {
+    name: "shared.Return",
+    where: "component",
+    doc: "Sets the value of the running function. It does not end the function. The default is nil.",
   },
   {
     name: "incremental_values",

@@ -5,7 +5,8 @@
  *
  * There are three stages: the snippets that modify objects with `deriveResource`, the other snippet groups in
  * dependency order, and the root templates, which produce whole files. A stage invalidates only later stages, so an
- * instance completes at most once.
+ * instance completes at most once. A function that was called before is updated as soon as the groups that it consumes
+ * are, and so before its callers.
  */
 import { objectName } from "../../plan/index.ts";
 import {
@@ -79,11 +80,19 @@ export class Evaluator {
     const stage = await this.#invalidateStores(graph.views, views, false);
     graph.rawViews = rawViews;
     graph.views = views;
-    for (const members of program.groups.values())
+    const remaining = new Set(program.groups.keys());
+    const functions = new Set(program.functions.values());
+    for (const [group, members] of program.groups) {
+      for (const each of functions)
+        if (each.consumes.isDisjointFrom(remaining) && functions.delete(each)) await this.#updateFunction(each, views);
       await this.#runComponents(
         members.filter((member) => !derives(member)),
         stage,
       );
+      remaining.delete(group);
+    }
+    for (const _ of this.work.removeUncalled()) if (this.#slices.due()) await this.#slices.turn();
+    await this.#settleWinners();
     for (let round = 0; this.work.templates.size > 0; round++) {
       const pending = this.work.templates.size;
       await runRoots(this.#scope, this.work, this.#executor);
@@ -159,6 +168,16 @@ export class Evaluator {
       views.set(alias, entries.length === 0 ? base : base.overlay(entries));
     }
     return views;
+  }
+
+  async #updateFunction(component: Component, views: Views): Promise<void> {
+    const jobs = Array.from(this.work.takeInstances(component.name), (id) => ({
+      id,
+      component,
+      views,
+      props: id.props!,
+    }));
+    if (jobs.length > 0) await this.#runJobs(jobs);
   }
 
   async #runComponents(components: readonly Component[], stage: StageInputs): Promise<void> {

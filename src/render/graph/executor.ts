@@ -4,13 +4,19 @@
  * per watched object; each such run is cached as an instance.
  */
 import { messageOf, TemplateError } from "../../common/errors.ts";
-import { isWatchdogTimeout, type Profile, type Provenance, TemplateFault } from "../../templating/index.ts";
-import type { RunEnvironment, TemplateProblem } from "../../templating/types.ts";
+import {
+  Interruption,
+  isWatchdogTimeout,
+  type Profile,
+  type Provenance,
+  TemplateFault,
+} from "../../templating/index.ts";
+import type { RunEnvironment, Suspension, TemplateProblem } from "../../templating/types.ts";
 import { OutputSink, resolveText } from "../assembly/segments.ts";
 import { bindingTemplateName } from "../compile/program.ts";
 import type { Host } from "../globals/host.ts";
 import { templateProblem } from "../problems.ts";
-import type { RunResult } from "../state/nodes.ts";
+import type { Returned, RunResult } from "../state/nodes.ts";
 import { bindingsResult } from "./bindings.ts";
 import { type Job, Run, type RunScope } from "./run.ts";
 import type { Slices } from "./time-slicer.ts";
@@ -46,14 +52,19 @@ export class Executor {
   executed = 0;
   readonly #scope: RunScope;
   readonly #options: ExecutorOptions;
-  #running: Run | undefined;
+  /** The functions that were called for the first time and are not in the graph yet, by `NodeId.order`. */
+  readonly #called = new Map<string, Completion>();
+  /** The run of the current job, followed by those of the functions that it is calling. */
+  #stack: Run[] = [];
+  /** The current job cannot yield. */
+  #isDirect = false;
 
   constructor(scope: RunScope, options: ExecutorOptions) {
     this.#scope = scope;
     this.#options = options;
   }
 
-  /** Runs each job once and passes its completion to `finish`. */
+  /** Runs each job once and passes its completion to `finish`, then those of the functions that they called first. */
   async execute(jobs: readonly Job[], finish: (completion: Completion) => void): Promise<void> {
     const { host, slices, warm } = this.#options;
     const done: Completion[] = [];
@@ -63,15 +74,16 @@ export class Executor {
     for (let finished = 0; finished < jobs.length; watched = true) {
       if (slices.due()) await slices.turn();
       // Concurrent renders share the template globals, and may have pointed them to another run since the last slice.
-      host.current = this.#running;
+      host.current = this.#stack.at(-1);
       try {
         if (watched) slices.watch(() => steps.next());
         else steps.next();
       } catch (error) {
-        const run = this.#running;
+        const [run, ...functions] = this.#stack;
         if (!isWatchdogTimeout(error)) throw error;
+        for (const key of functions.flatMap(({ reads }) => [...reads])) run!.reads.add(key);
         if (run !== undefined) done.push({ run, problem: timeoutProblem(run.job.id.template, slices.watchdogMs) });
-        this.#running = undefined;
+        this.#stack = [];
         steps = this.#steps(jobs.slice(finished + done.length), done);
       } finally {
         host.current = undefined;
@@ -83,44 +95,71 @@ export class Executor {
         if (slices.due()) await slices.turn();
       }
     }
+    for (const completion of this.#called.values()) {
+      this.executed++;
+      finish(completion);
+      if (slices.due()) await slices.turn();
+    }
+    this.#called.clear();
   }
 
-  *#steps(jobs: readonly Job[], done: Completion[]): Generator<void> {
+  *#steps(jobs: readonly Job[], done: Completion[]): Generator<unknown> {
     const { slices } = this.#options;
     for (const job of jobs) {
-      let completion: Completion;
-      try {
-        const result = this.#runDirectly(job) ?? (yield* this.#runInSlices(job));
-        completion = { run: this.#running!, result };
-      } catch (error) {
-        completion = { run: this.#running!, problem: blameObject(toProblem(error, job.id.template), job) };
-      }
-      this.#running = undefined;
-      done.push(completion);
+      done.push(yield* this.#run(job));
       if (slices.due()) yield;
     }
+  }
+
+  *#run(job: Job): Generator<Suspension, Completion> {
+    const depth = this.#stack.length;
+    const wasDirect = this.#isDirect && depth > 0;
+    try {
+      this.#isDirect = true;
+      let result = this.#runDirectly(job, depth);
+      // A function that needs time slices gets them only if its caller has them too.
+      if (result === undefined && wasDirect) throw new Interruption();
+      this.#isDirect = false;
+      result ??= yield* this.#runInSlices(job, depth);
+      return { run: this.#stack[depth]!, result };
+    } catch (error) {
+      if (error instanceof Interruption) throw error;
+      return { run: this.#stack[depth]!, problem: blameObject(toProblem(error, job.id.template), job) };
+    } finally {
+      this.#isDirect = wasDirect;
+      this.#stack.length = depth;
+      this.#options.host.current = this.#stack.at(-1);
+    }
+  }
+
+  readonly #runFunction = this.#call.bind(this);
+
+  *#call(job: Job, caller: Run): Generator<Suspension, Returned> {
+    const completion = this.#called.get(job.id.order) ?? (yield* this.#run(job));
+    if (completion.run.suspended) caller.suspended = true;
+    else this.#called.set(job.id.order, completion);
+    return completion.result?.returned ?? { value: null, problem: completion.problem! };
   }
 
   /**
    * Runs a job without yielding. Returns undefined if it needs time slices instead; an abandoned attempt leaves no
    * effects behind.
    */
-  #runDirectly(job: Job): RunResult | undefined {
+  #runDirectly(job: Job, depth: number): RunResult | undefined {
     const { profile, provenance } = this.#options;
-    if (job.id.kind !== "instance" || profile !== undefined || provenance !== undefined) return undefined;
-    const { run, sink, environment } = this.#begin(job);
+    const isSnippet = job.id.kind === "instance" || job.id.kind === "function";
+    if (!isSnippet || profile !== undefined || provenance !== undefined) return undefined;
+    const { run, sink, environment } = this.#begin(job, depth);
     return this.#scope.program.templates.tryRun(job.id.template, environment) ? run.finish(sink.segments()) : undefined;
   }
 
-  *#runInSlices(job: Job): Generator<void, RunResult> {
+  *#runInSlices(job: Job, depth: number): Generator<Suspension, RunResult> {
     const { program } = this.#scope;
     const { id } = job;
-    const { run, sink, environment } = this.#begin(job);
-    const steps =
-      id.kind === "bindings"
-        ? program.bindingTemplates!.start(bindingTemplateName(id.template), environment)
-        : program.templates.start(id.template, environment);
-    while (steps.next().done !== true) yield;
+    const { run, sink, environment } = this.#begin(job, depth);
+    yield* id.kind === "bindings"
+      ? program.bindingTemplates!.start(bindingTemplateName(id.template), environment)
+      : program.templates.start(id.template, environment);
     if (id.kind === "bindings")
       return bindingsResult(
         run,
@@ -129,15 +168,16 @@ export class Executor {
     return run.finish(sink.segments());
   }
 
-  #begin(job: Job): { run: Run; sink: OutputSink; environment: RunEnvironment } {
+  #begin(job: Job, depth: number): { run: Run; sink: OutputSink; environment: RunEnvironment } {
     const { host, slices, profile, provenance } = this.#options;
     const { inputs } = this.#scope;
     const { id, item } = job;
-    const run = new Run(this.#scope, job);
-    host.current = this.#running = run;
-    provenance?.begin(
-      item && { alias: id.source!.alias, namespace: item.metadata.namespace ?? "", name: item.metadata.name },
-    );
+    const run = new Run(this.#scope, job, this.#runFunction);
+    host.current = this.#stack[depth] = run;
+    if (depth === 0)
+      provenance?.begin(
+        item && { alias: id.source!.alias, namespace: item.metadata.namespace ?? "", name: item.metadata.name },
+      );
     const sink = new OutputSink(run.recorder.tokens, (snippet) => run.sequence?.mount(snippet));
     const environment = {
       globals: host.globals(run),

@@ -11,9 +11,10 @@ import type { Program } from "../compile/program.ts";
 import { Recorder } from "../effects/recorder.ts";
 import { SharedValues } from "../globals/shared.ts";
 import type { PlanContext } from "../registry/plan-registry.ts";
-import { Dependency, externalKey, storeDependency } from "../state/dependency-index.ts";
+import { Dependency, externalKey, objectDependency, storeDependency } from "../state/dependency-index.ts";
 import type { Graph, Views } from "../state/graph.ts";
 import { type NodeId, NONE, type ObservedRead, outputOf, type RunResult } from "../state/nodes.ts";
+import type { RunFunction } from "./calls.ts";
 import { CONTEXT, type ContextField, type Inputs } from "./inputs.ts";
 import { GroupSequence } from "./sequence.ts";
 
@@ -52,11 +53,15 @@ export class Run {
   externalReads: Map<string, ObservedRead> | undefined;
   /** An input is not loaded yet. The run's result or error is discarded. */
   suspended = false;
+  /** The value that a function has passed to `shared.Return`. */
+  returned: unknown = null;
+  readonly runFunction: RunFunction;
   #views: Views;
   #shared: SharedValues | undefined;
 
-  constructor(scope: RunScope, job: Job) {
+  constructor(scope: RunScope, job: Job, runFunction: RunFunction) {
     const { program, graph } = scope;
+    this.runFunction = runFunction;
     this.scope = scope;
     this.job = job;
     this.#views = job.views;
@@ -105,8 +110,20 @@ export class Run {
     this.reads.add(storeDependency(this.job.component?.effects.has("deriveResource") === true, alias, keys));
     const view = this.view(alias);
     if (view === undefined) return [];
+    return this.#visible(view, keys.length === 0 ? view.list() : view.fetch(keys));
+  }
+
+  /** The object with this `namespace/name`, or null. */
+  object(alias: string, id: string): KubeObject | null {
+    this.reads.add(objectDependency(this.job.component?.effects.has("deriveResource") === true, alias, id));
+    const view = this.view(alias);
+    const stored = view?.get(id);
+    return stored === undefined ? null : (this.#visible(view!, [stored])[0] ?? null);
+  }
+
+  #visible(view: AliasView, stored: readonly KubeObject[]): readonly KubeObject[] {
     // `filter` also copies the view's cached list, which a template could otherwise sort in place.
-    const found = (keys.length === 0 ? view.list() : view.fetch(keys)).filter((object) => !isClosedForm(object));
+    const found = stored.filter((object) => !isClosedForm(object));
     if (view.loader === undefined) return found;
     return found.flatMap((stub) => {
       const object = this.scope.inputs.object(view, stub);
@@ -123,6 +140,7 @@ export class Run {
    * the snippets with the same `incremental.group`.
    */
   finish(segments: readonly Segment[]): RunResult {
+    if (this.job.id.kind === "function") return { ...this.recorder.result(NONE), returned: { value: this.returned } };
     const result = this.recorder.result(segments, this.sequence?.finish());
     for (const { path } of result.files) {
       const root = this.scope.program.roots.find((each) => each.path === path);
@@ -147,6 +165,12 @@ export class Run {
    * equal.
    */
   external(source: string, key: string, request?: unknown): unknown {
+    // Content is accepted or rejected by trying it on the objects that read it.
+    if (source !== CONTEXT && this.job.id.kind === "function")
+      throw new TemplateFault(
+        `a function cannot read ${source} content`,
+        "read it in the caller, and pass it in props",
+      );
     const read = { source, key, request, template: this.job.id.template };
     const answer = this.scope.inputs.peek(read);
     if (answer === undefined) {

@@ -22,7 +22,12 @@ export class GroupSequence {
   }
 
   mount(snippet: string): void {
-    const { components, groups } = this.#program;
+    const { components, functions, groups } = this.#program;
+    if (functions.has(snippet))
+      throw new TemplateFault(
+        `the function ${snippet} cannot be rendered`,
+        "use shared.Call in an incremental snippet",
+      );
     const { group, consumes } = components.get(snippet)!;
     const members = groups.get(group)!;
     const position = this.#open.get(group) ?? 0;

@@ -3,6 +3,7 @@
  * template: a root template, which produces a whole file, or an instance, which is an incremental snippet rendered for
  * one watched object.
  */
+import { sameJson } from "../../stores/index.ts";
 import { Dependency, sameList } from "../state/dependency-index.ts";
 import type { Graph } from "../state/graph.ts";
 import {
@@ -26,13 +27,15 @@ export class Worklist {
   readonly causes = new Causes();
   /** The root templates and `bindingsTemplate`s that still have to run. */
   readonly templates = new Set<NodeId>();
-  /** Pending instances by snippet, then by node order. */
+  /** Pending instances and functions by snippet, then by node order. */
   readonly #instances = new Map<string, Map<string, NodeId>>();
   /**
    * Dependency keys (each names one input) whose many readers are already queued. Queuing them once is enough, because
    * all writers of an input run before its readers.
    */
   readonly #invalidated = new Set<string>();
+  /** The functions that may have no caller, by `NodeId.order`. */
+  readonly #released = new Set<string>();
   readonly #graph: Graph;
 
   constructor(graph: Graph) {
@@ -40,7 +43,7 @@ export class Worklist {
   }
 
   add(id: NodeId, cause = ""): void {
-    if (id.kind === "instance") {
+    if (id.kind === "instance" || id.kind === "function") {
       const pending = this.#instances.get(id.template) ?? new Map<string, NodeId>();
       this.#instances.set(id.template, pending.set(id.order, id));
     } else {
@@ -63,9 +66,11 @@ export class Worklist {
     return pending?.values() ?? NONE;
   }
 
-  /** Stores the outcome of a run. A node that failed keeps its last result. */
+  /** Stores the outcome of a run. A node that failed keeps its last result. A function fails only in its callers. */
   complete({ run, result, problem }: Completion): GraphNode {
     const { id, views } = run.job;
+    if (id.kind === "function" && problem !== undefined)
+      return this.complete({ run, result: { ...EMPTY_RESULT, returned: { value: null, problem } } });
     const before = this.#graph.node(id);
     const after: GraphNode = {
       id: before?.id ?? id,
@@ -93,5 +98,20 @@ export class Worklist {
     this.changes.set(id.order, earlier === undefined ? change : { ...earlier, after });
     if (id.kind === "instance" && !sameList(outputOf(before).segments, outputOf(after).segments))
       this.invalidate(Dependency.snippetText + id.template, sourceName(id));
+    for (const key of before?.reads ?? NONE) if (key.startsWith(Dependency.returned)) this.#released.add(key.slice(1));
+    if (id.kind !== "function" || after === undefined) return;
+    // The run that called it first may have been discarded.
+    if (before === undefined) this.#released.add(id.order);
+    else if (!sameJson(before.result.returned, after.result.returned)) this.invalidate(Dependency.returned + id.order);
+  }
+
+  /** Removes the functions that nothing calls any more, yielding after each. */
+  *removeUncalled(): Generator<void> {
+    for (const order of this.#released) {
+      this.#released.delete(order);
+      if (!this.#graph.dependencies.hasReaders(Dependency.returned + order))
+        this.replace(this.#graph.node({ order }), undefined);
+      yield;
+    }
   }
 }

@@ -57,7 +57,7 @@ export function backendRecord(value: unknown): BackendRecord {
   const shape = text(record, "shape", where) ?? "structural";
   if (shape !== "dynamic" && shape !== "structural")
     throw new TemplateFault(`${where}: shape is ${JSON.stringify(shape)}`, "use dynamic or structural");
-  const servers = list(record["servers"], `${where}: servers`).flatMap((server) => serverRecord(server, where));
+  const servers = list(record["servers"], `${where}: servers`).flatMap((server) => knownServerRecord(server, where));
   const names = new Set<string>();
   for (const server of servers) {
     if (names.has(server.name)) throw new TemplateFault(`${where} has two servers named ${server.name}`);
@@ -73,6 +73,16 @@ export function backendRecord(value: unknown): BackendRecord {
     servers,
     shape,
   };
+}
+
+/** The servers that functions returned are frozen, and most of a large backend's are the same as in its last run. */
+const serverRecords = new WeakMap<object, ServerRecord | []>();
+
+function knownServerRecord(value: unknown, backend: string): ServerRecord | [] {
+  if (!isRecord(value) || !Object.isFrozen(value)) return serverRecord(value, backend);
+  const record = serverRecords.get(value) ?? serverRecord(value, backend);
+  serverRecords.set(value, record);
+  return record;
 }
 
 /** A `server-template` yields no record: HAProxy manages its servers, and its line is compared as section text. */

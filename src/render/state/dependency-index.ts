@@ -14,6 +14,9 @@ export const Dependency = {
   objects: "o",
   /** Like `objects`, but before `deriveResource` has modified them. */
   rawObjects: "r",
+  /** One object, by its namespace and name. */
+  object: "i",
+  rawObject: "j",
   /** The winner of one published key. */
   winner: "w",
   /** The winners of a cell and their order. */
@@ -27,6 +30,8 @@ export const Dependency = {
   mainGroups: "g",
   /** Whether a timestamp has passed. */
   time: "h",
+  /** The value that a function returned, by `NodeId.order`. */
+  returned: "f",
 } as const;
 
 /**
@@ -37,9 +42,13 @@ export function storeDependency(raw: boolean, alias: string, keys: readonly stri
   return [raw ? Dependency.rawObjects : Dependency.objects, alias, ...keys].join("\0");
 }
 
-/** The keys that a changed object invalidates: every prefix of its index key, before and after. */
-export function changedDependencies(raw: boolean, { alias, before, after }: StoreChange): Set<string> {
-  const keys = new Set<string>();
+export function objectDependency(raw: boolean, alias: string, id: string): string {
+  return [raw ? Dependency.rawObject : Dependency.object, alias, id].join("\0");
+}
+
+/** The keys that a changed object invalidates: its own, and every prefix of its index key, before and after. */
+export function changedDependencies(raw: boolean, { alias, id, before, after }: StoreChange): Set<string> {
+  const keys = new Set([objectDependency(raw, alias, id)]);
   for (const parts of [before ?? NONE, after ?? NONE])
     for (let length = 0; length <= parts.length; length++)
       keys.add(storeDependency(raw, alias, parts.slice(0, length)));
@@ -83,6 +92,10 @@ export class DependencyIndex {
   /** The smallest key with readers that is not below `key`. */
   firstKeyFrom(key: string): string | undefined {
     return this.#readers.firstKeyFrom(key);
+  }
+
+  hasReaders(key: string): boolean {
+    return this.#readers.first(key) !== undefined;
   }
 
   /** The nodes that read an external value from this source that has since changed. */

@@ -43,7 +43,7 @@ export class Graph {
     this.#texts = new OrderedTree(from && from.#texts);
   }
 
-  node(id: NodeId): GraphNode | undefined {
+  node(id: Pick<NodeId, "order">): GraphNode | undefined {
     return this.#nodes.get(id.order);
   }
 

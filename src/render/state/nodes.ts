@@ -1,11 +1,11 @@
 /**
  * The immutable nodes of the render graph. Each is the cached result of one of these: a root template, which produces a
- * whole file; a `bindingsTemplate`, which selects the resources that a snippet runs for; or an instance, which is one
- * incremental snippet rendered for one watched object.
+ * whole file; a `bindingsTemplate`, which selects the resources that a snippet runs for; an instance, which is one
+ * incremental snippet rendered for one watched object; or a function, which is a snippet that instances call.
  *
  * Snippets publish values in named key-value tables, called cells. If several publish the same key, one of them wins.
  */
-import { objectName } from "../../plan/index.ts";
+import { canonicalJson, objectName } from "../../plan/index.ts";
 import type { Block } from "../../plan/types.ts";
 import type { KubeObject, ObjectKey, OverlayEntry } from "../../stores/types.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
@@ -16,7 +16,7 @@ import { type Declared, NOTHING_DECLARED } from "../registry/plan-registry.ts";
 import type { ExternalRead, StatusPatch, TemplateEvent } from "../types.ts";
 
 export interface NodeId {
-  readonly kind: "root" | "bindings" | "instance";
+  readonly kind: "root" | "bindings" | "instance" | "function";
   /**
    * A unique sort key: root templates first, then by snippet, watched resource, namespace and name. In a conflict, the
    * node that sorts first wins.
@@ -26,6 +26,12 @@ export interface NodeId {
   readonly template: string;
   /** The source object of an instance. */
   readonly source?: ObjectKey & { readonly kind: string };
+  /** The arguments of a function. */
+  readonly props?: Readonly<Record<string, unknown>>;
+}
+
+export function functionId(template: string, props: NonNullable<NodeId["props"]>): NodeId {
+  return { kind: "function", order: [template, canonicalJson(props)].join("\0"), template, props };
 }
 
 export function instanceId(template: string, source: NonNullable<NodeId["source"]>): NodeId {
@@ -79,6 +85,12 @@ export interface SnippetUsage {
   readonly readGroups: ReadonlySet<string>;
 }
 
+/** What the callers of a function get. If the function failed, they fail with its problem. */
+export interface Returned {
+  readonly value: unknown;
+  readonly problem?: TemplateProblem;
+}
+
 /** The result of a successful run. */
 export interface RunResult {
   readonly segments: readonly Segment[];
@@ -96,6 +108,7 @@ export interface RunResult {
   readonly conditions?: ReadonlyMap<BackendDeclaration, readonly string[]> | undefined;
   readonly usage?: SnippetUsage | undefined;
   readonly bindings?: Bindings;
+  readonly returned?: Returned;
 }
 
 export const NONE: readonly never[] = [];

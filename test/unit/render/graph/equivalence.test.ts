@@ -30,6 +30,19 @@ frontend unique
       bindingsTemplate: '{"routes": {"cell": "c", "key": "k", "keys": ["n1", "r0"]}}',
     },
   ],
+  "read-1-exists": [
+    `{% var exists = resources.services.GetSingle(props.namespace, props.name) != nil %}{{ shared.Publish("c", props.namespace + props.name, tostring(exists)) }}{{ shared.Return(exists) }}`,
+    { mode: "function", source: undefined, group: "read", effects: ["publishValue"] },
+  ],
+  "read-2-owner": [
+    `{% var owner, _ = shared.Select("routes", "owners", props.host) %}{% if owner == "n1_r0" || shared.Call("read-1-exists", map[string]any{"namespace": "n2", "name": props.name}) == true %}{{ shared.Return(owner) }}{% end %}`,
+    { mode: "function", source: undefined, consumes: ["routes"] },
+  ],
+  "stage-5-call": [
+    `# {{ shared.Call("read-1-exists", map[string]any{"namespace": item.metadata.namespace, "name": item.spec.service}) }} {{ toJSON(shared.Call("read-2-owner", map[string]any{"host": item.spec.host, "name": item.spec.service})) }}\n`,
+    { consumes: ["routes"], whenAnyPathExists: ["spec.balance"] },
+  ],
+  "file:read": '{{ incremental_ranked_text_fragment("read", "c") }}',
   pool: [
     `${ID}{% shared.PublishRanked("hosts", tostring(item.spec.host), tostring(item.spec.rank | fallback(5)), 1) -%}
 {{ planRegistry.BackendWhenAny(map[string]any{"name": item.spec.service}, "backend " + tostring(item.spec.service) + "\\n    description " + id + "\\n", "hosts", []any{item.spec.host}) }}`,

@@ -17,7 +17,7 @@ templateSnippets:
           return DeclareProfile(backend, options)
         }
 
-        var serverLine = func(server any) string {
+        var ServerLine = func(server any) string {
           address := tostring(server.address)
           if not isNil(server.port) and address contains ":" {
             address = "[" + address + "]"
@@ -41,13 +41,17 @@ templateSnippets:
           return line
         }
 
-        // Like Backend, with a profile that the caller has declared.
+        // Like Backend, with a profile that the caller has declared. options.serverLines can supply the servers' text.
         var DeclareBackend = func(name string, profile string, servers []any, options map[string]any) string {
           guid := options | dig_string(make_guid("be", name), "guid")
           body := toStringSlice(options.body)
           lines := append([]string{"backend " + name + " from " + profile, "guid " + guid}, body...)
-          for _, server := range servers {
-            lines = append(lines, serverLine(server))
+          if options.serverLines {
+            lines = append(lines, toStringSlice(options.serverLines)...)
+          } else {
+            for _, server := range servers {
+              lines = append(lines, ServerLine(server))
+            }
           }
           section := planRegistry.Backend(map[string]any{
             "name": name,

@@ -45,6 +45,11 @@ templateSnippets:
     incremental: {bindingsTemplate: "{}", group: routes, effects: [publishValue]}
     template: '{{- "" -}}'
 
+  # Functions publish the data that many routes share in this group.
+  route-data-000-group:
+    incremental: {mode: function, group: route-data, effects: [publishValue]}
+    template: '{{- "" -}}'
+
   global-settings-100-process:
     template: |
       {# Paths are relative to haproxy.cfg, so the text is the same on every pod. #}

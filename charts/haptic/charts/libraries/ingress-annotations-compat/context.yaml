@@ -85,27 +85,45 @@ templateSnippets:
         }
       %%}
 
-  util-annotation-references:
+  util-read-secret:
     template: |
-      {%- import "util-annotations" for Unresolved -%}
-      {%- import "util-ca-bundle" for CABundle -%}
-      {%- import "util-pem" for PemBlocks -%}
-      {%- import "util-route-credentials" for CredentialList -%}
-      {%- import "util-route-owner" for OwnerID -%}
-      {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
       {%%
-        // The decoded data of the Secret that a setting names. It is empty if there is no such Secret.
-        var SecretData = func(a map[string]any, setting string) map[string]string {
-          id := split(a.settings[setting], "/")
+        // The decoded data of the Secret NAMESPACE/NAME. It is empty if there is no such Secret. Whatever calls this
+        // reruns after each edit, so a function should read a Secret that many routes may share.
+        var ReadSecret = func(reference string) map[string]string {
+          id := split(reference, "/")
           data := map[string]string{}
           for key, value := range to_str_map(dig(resources.secrets.GetSingle(id[0], id[1]), "data")) {
             data[key] = value | b64decode()
           }
           return data
         }
+      %%}
 
-        var CredentialsOf = func(a map[string]any, setting string, rank string) CredentialList {
-          return CredentialList{Source: "Secret " + a.settings[setting], Owner: OwnerID(a.kind, a.object), Rank: rank}
+  # Returns the `bundle` of the Secret `secret`, its `members` and the text of its `revoked` lists, or nil.
+  route-data-400-ca:
+    incremental: {mode: function}
+    template: |
+      {%- import "util-ca-bundle" for CABundle, CAMembers -%}
+      {%- import "util-pem" for PemBlocks -%}
+      {%- import "util-read-secret" for ReadSecret -%}
+      {%%-
+        data := ReadSecret(props.secret)
+        bundle := CABundle(data["ca.crt"] + data[props.otherKey])
+        revoked := join(PemBlocks(data["ca.crl"], "X509 CRL"), "")
+        if bundle != "" and (data["ca.crl"] == "" or revoked != "") {
+          shared.Return(map[string]any{"bundle": bundle, "members": CAMembers(bundle), "revoked": revoked})
+        }
+      -%%}
+
+  util-annotation-references:
+    template: |
+      {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-read-secret" for ReadSecret -%}
+      {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
+      {%%
+        var SecretData = func(a map[string]any, setting string) map[string]string {
+          return ReadSecret(a.settings[setting])
         }
 
         var UnusableSecret = func(a map[string]any, setting string, content string) {
@@ -117,16 +135,18 @@ templateSnippets:
           Unresolved(a, setting, "Secret " + a.settings[setting] + problem)
         }
 
+        var ReadCA = func(a map[string]any, setting string, otherKey string) any {
+          return shared.Call("route-data-400-ca", map[string]any{"secret": a.settings[setting], "otherKey": otherKey})
+        }
+
         // The keywords that verify a peer against the Secret's CA, or "".
         var CAOptions = func(a map[string]any, setting string, otherKey string, register func(string) string) string {
-          data := SecretData(a, setting)
-          bundle := CABundle(data["ca.crt"] + data[otherKey])
-          revoked := join(PemBlocks(data["ca.crl"], "X509 CRL"), "")
-          if bundle == "" or data["ca.crl"] != "" and revoked == "" {
+          ca := ReadCA(a, setting, otherKey)
+          if not ca {
             UnusableSecret(a, setting, "ca.crt or ca.crl")
             return ""
           }
-          words := "ca-file " + register(bundle)
+          words, revoked := "ca-file " + register(ca.bundle), tostring(ca.revoked)
           if revoked != "" {
             name := "crl-" + sha256(revoked)[:32] + ".pem"
             words += " crl-file " + fileRegistry.Register("sensitive-file", name, revoked)

@@ -61,27 +61,8 @@ templateSnippets:
           return added
         }
 
-        // Server records for Backend. A disabled server finishes its requests and gets no new ones.
-        // Terminating endpoints that still serve are used only while no other is ready. With keepTerminating, they
-        // otherwise get weight 0, which only existing sessions override.
-        var BackendServers = func(first any, rest ...any) []any {
-          port, options := ReadServerArguments(first, rest)
-          if port.Reason != "" {
-            return []any{}
-          }
-          var endpoints map[string]Endpoint
-          if address := port.Service | dig_string("", "spec", "clusterIP"); options.clusterIP and IsIP(address) {
-            endpoints = map[string]Endpoint{"cluster-ip": Endpoint{address, port.Number, Ready, nil}}
-          } else {
-            endpoints = Endpoints(port)
-          }
-          wanted := Draining
-          for _, endpoint := range endpoints {
-            if endpoint.State == Ready {
-              wanted = Ready
-            }
-          }
-          flags := ServerFlags(port, options)
+        // The records of these endpoints. Only those in the `wanted` state are enabled.
+        var ServerRecords = func(endpoints map[string]Endpoint, wanted int, flags string, options any) []any {
           commonFlags := flags + checkFlags(flags, options)
           servers := []any{}
           for name, endpoint := range endpoints {
@@ -111,6 +92,29 @@ templateSnippets:
             servers = append(servers, server)
           }
           return servers
+        }
+
+        // Server records for Backend. A disabled server finishes its requests and gets no new ones.
+        // Terminating endpoints that still serve are used only while no other is ready. With keepTerminating, they
+        // otherwise get weight 0, which only existing sessions override.
+        var BackendServers = func(first any, rest ...any) []any {
+          port, options := ReadServerArguments(first, rest)
+          if port.Reason != "" {
+            return []any{}
+          }
+          var endpoints map[string]Endpoint
+          if address := port.Service | dig_string("", "spec", "clusterIP"); options.clusterIP and IsIP(address) {
+            endpoints = map[string]Endpoint{"cluster-ip": Endpoint{address, port.Number, Ready, nil}}
+          } else {
+            endpoints = Endpoints(port)
+          }
+          wanted := Draining
+          for _, endpoint := range endpoints {
+            if endpoint.State == Ready {
+              wanted = Ready
+            }
+          }
+          return ServerRecords(endpoints, wanted, ServerFlags(port, options), options)
         }
       %%}
 
@@ -150,7 +154,12 @@ templateSnippets:
             if options.body or options.profile {
               _ = render "enforce-backend-guards" inherit_context
             }
-            servers = BackendServers(port, options)
+            if len(resources.endpointSlices.Fetch(namespace, name)) > 1 {
+              _ = render "backend-servers-by-slice" inherit_context
+            }
+            if not servers {
+              servers = BackendServers(port, options)
+            }
             options["upstream"] = sprintf("%s/%s:%d", namespace, name, port.Number)
             if flags := ServerFlags(port, options); options.mode != "tcp" and IsHTTP2(flags) {
               options["profile"] = append(toStringSlice(options.profile), HTTP2Rules(HasKeyword(flags, "ssl"))...)

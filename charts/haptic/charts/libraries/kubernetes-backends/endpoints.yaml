@@ -29,7 +29,7 @@ templateSnippets:
         }
 
         // The slice's port for a Service port, or 0. An entry without a number stands for all ports.
-        var portOf = func(slice resources.endpointSlices.T, port ServicePort) int {
+        var PortOf = func(slice resources.endpointSlices.T, port ServicePort) int {
           for _, each := range slice.ports {
             if tostring(each.name) == port.Name and dig_string(each, "TCP", "protocol") == "TCP" {
               return each | dig("port") | fallback(port.Target) | toint()
@@ -46,7 +46,7 @@ templateSnippets:
           return a.State > b.State or a.State == b.State and a.Address + ":" + a.Port < b.Address + ":" + b.Port
         }
 
-        var addEndpoints = func(endpoints map[string]Endpoint, slice resources.endpointSlices.T, port int) {
+        var AddEndpoints = func(endpoints map[string]Endpoint, slice resources.endpointSlices.T, port int) {
           for _, each := range slice.endpoints {
             if not each.addresses {
               continue
@@ -83,9 +83,9 @@ templateSnippets:
           slices := resources.endpointSlices.Fetch(service.metadata.namespace, service.metadata.name)
           for _, family := range append(toStringSlice(service.spec.ipFamilies), "IPv4", "IPv6", "FQDN") {
             for _, slice := range slices {
-              number := portOf(slice, port)
+              number := PortOf(slice, port)
               if dig_string(slice, "IPv4", "addressType") == family and number > 0 and number < 65536 {
-                addEndpoints(endpoints, slice, number)
+                AddEndpoints(endpoints, slice, number)
               }
             }
             if endpoints {

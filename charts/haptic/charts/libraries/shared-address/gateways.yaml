@@ -17,30 +17,36 @@ templateSnippets:
   routes-511-shared-listeners:
     requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [publishValue, recordEvent]}
-    template: |
+    template: &listeners |
       {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
       {%- import "util-gateway-hostnames" for HostEntry -%}
       {%- import "util-gateway-shared-address" for HasSharedClass -%}
       {%%-
-        parents, ours := shared.Select("gateway-parents", "gateways", ObjectKey(item))
-        if not ours or not HasSharedClass(item) {
-          return
-        }
-        if not parents[0].gateway.isShared {
-          const problem = "The Gateway has a Service, so it keeps its own address. "
-          recordEvent(item, "AddressNotShared", problem + "Create a Gateway with another name for the shared address.")
-          return
-        }
-        for _, parent := range parents {
-          for _, listener := range toSlice(parent.listeners) | filter(each => IsValid(each) or each.keepsClaim) {
-            socket := tostring(extraContext.ports[toLower(listener.mode)]) + "-" + ObjectKey(item)
-            HostEntry(listener.hostname, socket, listener.id + ":" + listener.port + ":", "0")
-            key := join_key(" ", ObjectKey(item), listener.mode, listener.hostname)
-            shared.Publish("shared-listeners", key, listener)
+        parent, ours := shared.Select("gateway-parents", "parents", ObjectKey(item))
+        if not parent.gateway.isShared {
+          if ours and parent.key == parent.gateway.key and HasSharedClass(item) {
+            const advice = "Create a Gateway with another name for the shared address."
+            recordEvent(item, "AddressNotShared", "The Gateway has a Service, so it keeps its own address. " + advice)
           }
+          return
+        }
+        for _, listener := range toSlice(parent.listeners) | filter(each => IsValid(each) or each.keepsClaim) {
+          socket := tostring(extraContext.ports[toLower(listener.mode)]) + "-" + parent.gateway.key
+          HostEntry(listener.hostname, socket, listener.id + ":" + listener.port + ":", "0")
+          key := join_key(" ", parent.gateway.key, listener.mode, listener.hostname)
+          shared.Publish("shared-listeners", key, listener)
         }
       -%%}
+
+  routes-512-shared-listener-sets:
+    requires: [gatewayClasses, gateways, referenceGrants, listenerSets]
+    incremental:
+      source: listenerSets
+      group: routes
+      consumes: [gateway-parents]
+      effects: [publishValue, recordEvent]
+    template: *listeners
 
   # Sets `found.addresses` for the status of a Gateway.
   gateway-shared-addresses-500-ingress:

@@ -17,8 +17,8 @@ templateSnippets:
           Owner, Rank string
         }
 
-        var publishList = func(id string, list CredentialList, lines []string) {
-          shared.PublishRanked("annotation-credentials.map", id, id + list.Rank, join(sort_strings(lines), ""))
+        var publishList = func(id string, rank string, lines []string) {
+          shared.PublishRanked("annotation-credentials.map", id, id + rank, join(sort_strings(lines), ""))
         }
 
         // The cost of one verification, or -1 for an unsupported hash, and whether it needs crypt(3).
@@ -41,9 +41,10 @@ templateSnippets:
           return -1, false
         }
 
-        // Publishes password hashes by user. Returns the list's id and the number of usable ones.
-        var PasswordList = func(list CredentialList, users map[string]string) (string, int) {
-          id, lines, crypted := "users-" + sha256(list.Source)[:24], []string{}, []any{}
+        // A function of the group route-data can publish a list for all its routes, with the rank "". The result has
+        // the list's `id`, the number of `usable` hashes, and the `hashes` that need crypt(3).
+        var PublishPasswords = func(source string, rank string, users map[string]string) map[string]any {
+          id, lines, crypted := "users-" + sha256(source)[:24], []string{}, []any{}
           for user, hash := range users {
             cost, needsCrypt := hashCost(hash)
             if cost < 0 or len(user) > 256 {
@@ -54,28 +55,43 @@ templateSnippets:
               crypted = append(crypted, map[string]any{"hash": hash, "cost": cost})
             }
           }
-          publishList(id, list, lines)
-          if crypted {
-            record := map[string]any{"id": id, "rank": list.Rank + id, "source": list.Source, "hashes": crypted}
-            shared.PublishRanked("password-lists/" + split(list.Owner, "/")[1], id, list.Rank, record)
-            shared.Publish("password-lists-of/" + list.Owner, id, id)
-            RequestLists(list.Owner)
+          publishList(id, rank, lines)
+          return map[string]any{"id": id, "usable": len(lines), "hashes": crypted}
+        }
+
+        // Asks for a list's place in the userlist. `origin` has its `hashes`, or a `function` and `props` for them.
+        var RequestUserlist = func(id string, list CredentialList, origin map[string]any) {
+          record := map[string]any{"id": id, "rank": list.Rank + id, "source": list.Source, "owner": list.Owner}
+          shared.PublishRanked("password-lists/" + split(list.Owner, "/")[1], id, list.Rank, merge(record, origin))
+          shared.Publish("password-lists-of/" + list.Owner, id, id)
+          RequestLists(list.Owner)
+        }
+
+        // Publishes password hashes by user. Returns the list's id and the number of usable ones.
+        var PasswordList = func(list CredentialList, users map[string]string) (string, int) {
+          published := PublishPasswords("routes " + list.Source, list.Rank, users)
+          if published.hashes {
+            RequestUserlist(published.id, list, map[string]any{"hashes": published.hashes})
           }
-          return id, len(lines)
+          return published.id, toint(published.usable)
         }
 
         var BasicAuthStep = func(list string, realm string) string {
           return Filter("basic_auth", list, realm)
         }
 
-        // Publishes consumer names by key, and returns the list's id.
-        var APIKeyList = func(list CredentialList, consumers map[string]string) string {
-          id, lines := "keys-" + sha256(list.Source)[:24], []string{}
+        // Like PublishPasswords, for consumer names by key. Returns the list's id.
+        var PublishAPIKeys = func(source string, rank string, consumers map[string]string) string {
+          id, lines := "keys-" + sha256(source)[:24], []string{}
           for key, consumer := range consumers {
             lines = append(lines, id + "/" + sha256(key) + " =" + queryEscape(consumer) + "\n")
           }
-          publishList(id, list, lines)
+          publishList(id, rank, lines)
           return id
+        }
+
+        var APIKeyList = func(list CredentialList, consumers map[string]string) string {
+          return PublishAPIKeys("routes " + list.Source, list.Rank, consumers)
         }
 
         type APIKey struct { List, Header, QueryParameter, ConsumerHeader string }
@@ -85,36 +101,66 @@ templateSnippets:
         }
       %%}
 
-  util-route-userlist:
+  util-password-budget:
     template: |
-      {%- import "util-publish" for MapEntry -%}
       {%%
-        // For the route-lists stage. Adds the owner's hashes to the userlist, as far as the budget of its namespace
-        // reaches after the lists of older objects.
-        var ListPasswords = func(owner string, object any) {
-          own := shared.SelectValues("routes", "password-lists-of/" + owner)
-          if not own {
-            return
-          }
+        // Spends a namespace's budget on the lists of its oldest objects first. By list id, it returns the hashes that
+        // fit and the number of the others.
+        var SpendPasswordBudget = func(namespace string) (map[string][]string, map[string]int) {
+          accepted, rejected := map[string][]string{}, map[string]int{}
           remaining := toint(extraContext.budgets.passwordCost)
-          lists := shared.SelectValues("routes", "password-lists/" + object.metadata.namespace)
+          lists := shared.SelectValues("routes", "password-lists/" + namespace)
           for _, list := range lists | sort_by([]string{"rank"}) {
-            isOwn, rejected := own contains list.id, 0
-            for _, user := range toSlice(list.hashes) {
+            hashes := list.hashes
+            if list.function {
+              hashes = shared.Call(list.function, list.props).hashes
+            }
+            for _, user := range toSlice(hashes) {
               if toint(user.cost) > remaining {
-                rejected++
-                continue
-              }
-              remaining -= toint(user.cost)
-              if name := sha256(user.hash)[:32]; isOwn {
-                // The second user tells route-passwords.lua that the worker has loaded the first.
-                const users = "    user %s password '%s'\n    user %s-loaded insecure-password yes\n"
-                shared.PublishRanked("userlist", name, name, sprintf(users, name, user.hash, name))
+                rejected[list.id] += 1
+              } else {
+                remaining -= toint(user.cost)
+                accepted[list.id] = append(accepted[list.id], user.hash)
               }
             }
-            if isOwn and rejected > 0 {
-              MapEntry("annotation-data.map", "over-budget/" + list.id, "1", list.id)
-              problem := sprintf("%d of the users in %s cannot sign in", rejected, list.source)
+          }
+          return accepted, rejected
+        }
+      %%}
+
+  route-data-900-rejected-passwords:
+    incremental: {mode: function, consumes: [routes]}
+    template: |
+      {%- import "util-password-budget" for SpendPasswordBudget -%}
+      {%%-
+        _, rejected := SpendPasswordBudget(props.namespace)
+        shared.Return(rejected)
+      -%%}
+
+  util-route-userlist:
+    template: |
+      {%- import "util-password-budget" for SpendPasswordBudget -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%%
+        // For the route-lists stage. The oldest owner of a list adds its hashes to the userlist, and all report those
+        // that exceed the budget.
+        var ListPasswords = func(owner string, object any) {
+          namespace := tostring(object.metadata.namespace)
+          for _, id := range shared.SelectValues("routes", "password-lists-of/" + owner) {
+            list, _ := shared.Select("routes", "password-lists/" + namespace, id)
+            if list.owner == owner {
+              accepted, _ := SpendPasswordBudget(namespace)
+              for _, hash := range accepted[id] {
+                // The second user tells route-passwords.lua that the worker has loaded the first.
+                const users = "    user %s password '%s'\n    user %s-loaded insecure-password yes\n"
+                name := sha256(hash)[:32]
+                shared.PublishRanked("userlist", name, name, sprintf(users, name, hash, name))
+              }
+            }
+            rejected := shared.Call("route-data-900-rejected-passwords", map[string]any{"namespace": namespace})
+            if rejected[id] {
+              MapEntry("annotation-data.map", "over-budget/" + id, "1", id)
+              problem := sprintf("%d of the users in %s cannot sign in", toint(rejected[id]), list.source)
               cause := "the password hashes of this namespace exceed extraContext.budgets.passwordCost"
               recordEvent(object, "PasswordBudgetExceeded", problem + ": " + cause + ". Use a lower bcrypt cost.")
             }

@@ -29,7 +29,11 @@ templateSnippets:
         register := func(group string, name string) string {
           return RegisterMap(name, incremental_ranked_text_fragment(group, name), false)
         }
-        credentials := register("routes", "annotation-credentials.map")
+        registerLists := func(name string) string {
+          text := incremental_ranked_text_fragment("routes", name)
+          return RegisterMap(name, text + incremental_ranked_text_fragment("route-data", name), false)
+        }
+        credentials := registerLists("annotation-credentials.map")
         planRegistry.SensitiveMap(credentials)
         data := incremental_ranked_text_fragment("routes", "annotation-data.map")
         data += incremental_ranked_text_fragment("route-lists", "annotation-data.map")
@@ -40,7 +44,7 @@ templateSnippets:
       Routes = {
         sockets = { subrequest = subrequest, check = check, mirror = mirror },
         maps = {
-          addresses = "{{ register("routes", "address-lists.map") }}",
+          addresses = "{{ registerLists("address-lists.map") }}",
           credentials = "{{ credentials }}",
           data = "{{ RegisterMap("annotation-data.map", data, false) }}",
           candidate_entries = "{{ register("routes", "candidate-entries.map") }}",

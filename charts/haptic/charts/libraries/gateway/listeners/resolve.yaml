@@ -1,84 +1,10 @@
-# Stage 2: each Gateway merges its listeners with those of its ListenerSets. Routes read the cell "parents".
+# Stage 2: each Gateway and ListenerSet resolves its own listeners, and publishes these cells:
+#   parents              itself, by its key. Routes read this
+#   served               the listeners in use, by "GATEWAY SLOT"
+#   covering             the same keys for the wildcards of the TLS listeners in use
+#   sockets/GATEWAY      what the Gateway's listeners need of each port
+#   sets/GATEWAY         the ListenerSets with a valid listener
 templateSnippets:
-  util-gateway-conflicts:
-    requires: [gatewayClasses, gateways, referenceGrants]
-    template: |
-      {%- import "util-gateway" for Problem -%}
-      {%- import "util-gateway-hostnames" for CoveringHostnames -%}
-      {%%
-        // Listeners of one transport can share a port.
-        var transports = map[string]string{
-          "HTTP": "HTTP", "TCP": "TCP", "HTTPS": "TLS", "Terminate": "TLS", "Passthrough": "TLS",
-        }
-
-        var IsValid = func(listener any) bool {
-          return not listener.rejected and not listener.unusable
-        }
-
-        var Slot = func(port any, hostname any) string {
-          return tostring(port) + " " + tostring(hostname)
-        }
-
-        var markConflict = func(listener map[string]any, other any) {
-          if not other or other.id == listener.id or other.port != listener.port {
-            return
-          }
-          if transports[other.mode] != transports[listener.mode] {
-            message := "Another listener uses this port with an incompatible protocol"
-            listener["conflict"] = Problem("ProtocolConflict", message)
-          } else if other.hostname == listener.hostname {
-            listener["conflict"] = Problem("HostnameConflict", "Another listener uses this port and hostname")
-          }
-        }
-
-        // A listener that only lacks a certificate keeps its hostname, so that a later owner cannot take it over.
-        var keepClaim = func(listener map[string]any, taken map[string]any) {
-          slot, onPort := Slot(listener.port, listener.hostname), taken[tostring(listener.port)]
-          lacksCertificate := not listener.rejected or listener.rejected.reason == "NoValidCACertificate"
-          fitsPort := not onPort or transports[onPort.mode] == transports[listener.mode]
-          if lacksCertificate and fitsPort and not taken[slot] {
-            listener["keepsClaim"] = true
-            taken[slot] = listener
-          }
-        }
-
-        // Rejects the listeners of one owner that conflict with an earlier owner's or with each other, and adds the
-        // others to `taken` by port and by slot. An invalid listener yields to its own owner's.
-        var ResolveConflicts = func(listeners []any, taken map[string]any) {
-          valid := listeners | filter(listener => IsValid(listener))
-          for _, listener := range valid {
-            markConflict(listener, taken[Slot(listener.port, listener.hostname)])
-            markConflict(listener, taken[tostring(listener.port)])
-          }
-          peers := valid | reject(listener => not isNil(listener.conflict))
-          for _, listener := range valid {
-            for _, peer := range peers {
-              markConflict(listener, peer)
-            }
-            listener["rejected"] = listener.conflict
-            if not listener.conflict {
-              taken[tostring(listener.port)] = listener
-              taken[Slot(listener.port, listener.hostname)] = listener
-            }
-          }
-          for _, listener := range listeners | reject(each => IsValid(each)) {
-            keepClaim(listener, taken)
-          }
-        }
-
-        var MarkOverlaps = func(taken map[string]any) {
-          for _, listener := range taken {
-            for _, hostname := range CoveringHostnames(listener.hostname)[1:] {
-              other := taken[Slot(listener.port, hostname)]
-              if other and IsValid(other) and IsValid(listener) and transports[listener.mode] == "TLS" {
-                listener["overlaps"] = true
-                other["overlaps"] = true
-              }
-            }
-          }
-        }
-      %%}
-
   util-gateway-acceptance:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
@@ -95,6 +21,41 @@ templateSnippets:
         }
       %%}
 
+  util-gateway-served:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway-conflicts" for IsValid, Slot, UsesTLS -%}
+      {%- import "util-gateway-hostnames" for CoveringHostnames -%}
+      {%%
+        // The `id`, `mode` and `parent` of the valid listener that gets a hostname's requests, or nil.
+        var ListenerFor = func(gatewayKey string, port any, name string) any {
+          for _, hostname := range CoveringHostnames(name) {
+            key := gatewayKey + " " + Slot(port, hostname)
+            if listener, found := shared.Select("gateway-parents", "served", key); found {
+              return listener
+            }
+          }
+          return nil
+        }
+
+        // Whether the hostname of a TLS listener covers that of another, or is covered by it.
+        var Overlaps = func(gatewayKey string, listener any) bool {
+          if not IsValid(listener) or not UsesTLS(listener) {
+            return false
+          }
+          has := func(cell string, hostname string) bool {
+            _, found := shared.Select("gateway-parents", cell, gatewayKey + " " + Slot(listener.port, hostname))
+            return found
+          }
+          wider := CoveringHostnames(listener.hostname)[1:] | filter(each => has("served", each))
+          return len(wider) > 0 or has("covering", listener.hostname)
+        }
+
+        var Sockets = func(gatewayKey string) []any {
+          return shared.SelectValues("gateway-parents", "sockets/" + gatewayKey)
+        }
+      %%}
+
   route-inputs-520-gateway-parents:
     requires: [gatewayClasses, gateways, referenceGrants]
     incremental:
@@ -102,72 +63,116 @@ templateSnippets:
       group: gateway-parents
       consumes: [gateway-listeners]
       effects: [publishValue, registerFile]
+    template: &resolve |
+      {%- import "util-gateway-parents" for PublishParent -%}
+      {%- PublishParent(item) -%}
+
+  route-inputs-521-gateway-listener-set-parents:
+    requires: [gatewayClasses, gateways, referenceGrants, listenerSets]
+    incremental:
+      source: listenerSets
+      group: gateway-parents
+      consumes: [gateway-listeners]
+      effects: [publishValue, registerFile]
+    template: *resolve
+
+  util-gateway-parents:
+    requires: [gatewayClasses, gateways, referenceGrants]
     template: |
-      {%- import "util-gateway" -%}
+      {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-acceptance" for GatewayProblem -%}
+      {%- import "util-gateway-allocation" for Allocate, GatewayOf -%}
       {%- import "util-gateway-certificates" for ResolveCertificate -%}
-      {%- import "util-gateway-conflicts" -%}
-      {%- import "util-gateway-ports" for PodPort -%}
-      {%- import "util-gateway-shared-address" for SharedGatewayProblem, SharedListenerProblem, SharesAddress -%}
+      {%- import "util-gateway-conflicts" for IsValid, ResolveConflicts, Slot, UsesTLS -%}
+      {%- import "util-gateway-hostnames" for CoveringHostnames -%}
+      {%- import "util-gateway-shared-address" for SharedGatewayProblem, SharesAddress -%}
       {%- import "util-serve-certificate" for RegisterCertificate -%}
-      {%%-
-        var object any = item
-        if not IsOurs(object) {
-          return
+      {%%
+        var describeGateway = func(object any) map[string]any {
+          gateway := map[string]any{"key": ObjectKey(object), "rejected": GatewayProblem(object)}
+          if SharesAddress(object) {
+            gateway["isShared"], gateway["rejected"] = true, SharedGatewayProblem(object)
+            gateway["created"] = object | dig_string("9999", "metadata", "creationTimestamp")
+          }
+          if ref := object.spec.tls.backend.clientCertificateRef; ref {
+            if certificate, problem := ResolveCertificate(object, ref, "InvalidClientCertificateRef"); problem {
+              gateway["unresolved"] = problem
+            } else {
+              gateway["clientCertificate"] = RegisterCertificate(certificate, "client")
+            }
+          }
+          return gateway
         }
-        gateway := map[string]any{"key": ObjectKey(object), "rejected": GatewayProblem(object)}
-        if SharesAddress(object) {
-          gateway["isShared"], gateway["rejected"] = true, SharedGatewayProblem(object)
-          gateway["created"] = object | dig_string("9999", "metadata", "creationTimestamp")
+
+        // The ports and slots of these listeners that owners with a smaller rank have.
+        var takenBefore = func(gateway any, rank string, listeners []any) map[string]any {
+          taken := map[string]any{}
+          outline := map[string]any{"key": gateway.key, "isShared": gateway.isShared, "rejected": gateway.rejected}
+          for listener in listeners | filter(each => not isNil(each.mode)) {
+            place, port := map[string]any{"gateway": outline, "port": listener.port}, tostring(listener.port)
+            if holder := shared.Call("gateway-holder-100-port", place); holder and holder.rank < rank {
+              taken[port] = holder.taken[port]
+            }
+            place["hostname"] = listener.hostname
+            if holder := shared.Call("gateway-holder-200-slot", place); holder and holder.rank < rank {
+              taken[Slot(listener.port, listener.hostname)] = holder.listener
+            }
+          }
+          return taken
         }
-        if ref := object.spec.tls.backend.clientCertificateRef; ref {
-          if certificate, problem := ResolveCertificate(object, ref, "InvalidClientCertificateRef"); problem {
-            gateway["unresolved"] = problem
-          } else {
-            gateway["clientCertificate"] = RegisterCertificate(certificate, "client")
+
+        // All listeners with one key agree on these fields. The rank keeps a new one from replacing the value.
+        var publishSocket = func(gatewayKey string, rank string, listener any) {
+          socket := map[string]any{"port": listener.port, "podPort": listener.podPort, "mode": listener.mode}
+          if IsValid(listener) {
+            socket["isServed"] = true
+            socket["clientCA"], socket["requiredCAs"] = listener.clientCA, listener.requiredCAs
+            socket["insecureFallback"] = listener.insecureFallback
+          }
+          key := join_key(" ", listener.port, listener.mode, IsValid(listener))
+          shared.PublishRanked("sockets/" + gatewayKey, key, rank, socket)
+        }
+
+        var publishServed = func(gatewayKey string, listener any) {
+          served := map[string]any{"id": listener.id, "mode": listener.mode, "parent": listener.parent}
+          shared.Publish("served", gatewayKey + " " + Slot(listener.port, listener.hostname), served)
+          for hostname in CoveringHostnames(listener.hostname)[1:] | filter(each => UsesTLS(listener)) {
+            shared.Publish("covering", gatewayKey + " " + Slot(listener.port, hostname), true)
           }
         }
 
-        allocate := func(listener map[string]any) {
-          if gateway.isShared {
-            listener["rejected"] = fallback(SharedListenerProblem(listener), listener.rejected)
-          } else {
-            listener["podPort"] = PodPort(object, listener.port)
+        var PublishParent = func(object any) {
+          owner, ours := shared.Select("gateway-listeners", "owners", ObjectKey(object))
+          if not ours {
+            return
           }
-          if not gateway.isShared and listener.podPort == 0 {
-            message := "The HAProxy pods have no free port for this listener within extraContext.gateway.podPorts"
-            listener["rejected"] = Problem("PortUnavailable", message)
-          } else if gateway.rejected {
-            listener["unusable"] = Problem("Invalid", "The Gateway is not accepted")
-          }
-        }
-
-        taken := map[string]any{}
-        parents := []any{}
-        owners := shared.SelectValues("gateway-listeners", "owners/" + ObjectKey(object))
-        for _, owner := range owners | sort_by([]string{"rank"}) {
+          gatewayObject := GatewayOf(owner.gatewayKey)
+          gateway, taken := describeGateway(gatewayObject), map[string]any{}
           listeners := []any{}
           for _, published := range owner.listeners {
-            listener := merge(published, map[string]any{})
-            if listener.mode {
-              allocate(listener)
-            }
-            listeners = append(listeners, listener)
+            listeners = append(listeners, Allocate(gateway, published))
+          }
+          isSet := owner.key != gateway.key
+          if isSet {
+            taken = takenBefore(gateway, owner.rank, listeners)
           }
           ResolveConflicts(listeners, taken)
-          parents = append(parents, merge(owner, map[string]any{"gateway": gateway, "listeners": listeners}))
-        }
-        MarkOverlaps(taken)
-        if object.metadata.annotations["gateway.haproxy-haptic.org/listener-set-challenges"] == "true" {
-          // Only one listener can have a hostname on port 443, so that port decides whose host it is.
-          for _, listener := range taken {
-            if listener.mode == "HTTPS" and listener.port == 443 {
-              shared.Publish("https-namespaces", gateway.key + " " + listener.hostname, split(listener.parent, "/")[1])
+          shared.Publish("parents", owner.key, merge(owner, map[string]any{"gateway": gateway, "listeners": listeners}))
+
+          reserves := gatewayObject.metadata.annotations["gateway.haproxy-haptic.org/listener-set-challenges"] == "true"
+          for listener in listeners | filter(each => not isNil(each.mode)) {
+            publishSocket(gateway.key, owner.rank, listener)
+            if IsValid(listener) {
+              publishServed(gateway.key, listener)
+            }
+            if IsValid(listener) and isSet {
+              shared.Publish("sets/" + gateway.key, owner.key, true)
+            }
+            // Only one listener can have a hostname on port 443, so that port decides whose host it is.
+            hasSlot := IsValid(listener) or listener.keepsClaim
+            if reserves and hasSlot and listener.mode == "HTTPS" and listener.port == 443 {
+              shared.Publish("https-namespaces", gateway.key + " " + listener.hostname, object.metadata.namespace)
             }
           }
         }
-        for _, parent := range parents {
-          shared.Publish("parents", parent.key, parent)
-        }
-        shared.Publish("gateways", ObjectKey(object), parents)
-      -%%}
+      %%}

@@ -242,30 +242,29 @@ templateSnippets:
     incremental: {source: gateways, consumes: [gateway-parents]}
     template: |
       {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-served" for Sockets -%}
       {%- import "util-gateway-service-addresses" for RequestedAddress -%}
       {%- import "util-gateway-service-names" for GatewayService, GatewayServices -%}
       {%- import "util-gateway-services" -%}
       {%%-
-        parents, ours := shared.Select("gateway-parents", "gateways", ObjectKey(item))
+        parent, ours := shared.Select("gateway-parents", "parents", ObjectKey(item))
         hasClass := not isNil(resources.gatewayClasses.GetSingle(tostring(item.spec.gatewayClassName)))
         if hasClass and not ours or not extraContext.gateway.service.enabled {
           return
         }
         // Invalid listeners keep their port.
         podPorts, udp := map[int]int{}, map[int]bool{}
-        for _, parent := range parents {
-          for _, listener := range parent.listeners {
-            if listener.podPort {
-              podPorts[toint(listener.port)] = toint(listener.podPort)
-            }
-            if listener.mode == "HTTPS" and extraContext.http3.enabled {
-              udp[toint(listener.port)] = true
-            }
+        for _, socket := range Sockets(ObjectKey(item)) {
+          if socket.podPort {
+            podPorts[toint(socket.port)] = toint(socket.podPort)
+          }
+          if socket.mode == "HTTPS" and extraContext.http3.enabled {
+            udp[toint(socket.port)] = true
           }
         }
         for _, service := range GatewayServices(item) {
           // An invalid Gateway gets no new Service and no new address.
-          if not podPorts or parents[0].gateway.rejected {
+          if not podPorts or parent.gateway.rejected {
             if not service.Existing {
               continue
             }

@@ -7,6 +7,7 @@ templateSnippets:
       {%- import "util-ca-bundle" for CAMembers -%}
       {%- import "util-gateway" -%}
       {%- import "util-gateway-certificates" for RegisterCAs, ResolveCertificate -%}
+      {%- import "util-gateway-conflicts" for IsValid, Slot -%}
       {%- import "util-gateway-ports" for ClaimPodPort -%}
       {%- import "util-gateway-shared-address" for SharesAddress -%}
       {%- import "util-names" for AgeRank, IsHostname -%}
@@ -140,10 +141,17 @@ templateSnippets:
             }
           }
           // By kind first: the Gateway's own listeners precede those of its ListenerSets.
-          shared.Publish("owners/" + ObjectKey(gateway), ObjectKey(owner), map[string]any{
-            "key": ObjectKey(owner), "rank": owner.kind + " " + AgeRank(owner),
-            "rejected": rejected, "listeners": listeners,
-          })
+          contender := map[string]any{"key": ObjectKey(owner), "rank": owner.kind + " " + AgeRank(owner)}
+          details := map[string]any{"gatewayKey": ObjectKey(gateway), "rejected": rejected, "listeners": listeners}
+          shared.Publish("owners", contender.key, merge(contender, details))
+          for listener in listeners | filter(each => not isNil(each.mode)) {
+            slot := Slot(listener.port, listener.hostname)
+            shared.Publish("on-slot/" + ObjectKey(gateway) + " " + slot, contender.key, contender)
+            if cell := "on-port/" + ObjectKey(gateway) + " " + listener.port; IsValid(listener) {
+              shared.Publish(cell, contender.key, contender)
+              shared.PublishRanked("first-contenders", cell, contender.rank, contender)
+            }
+          }
         }
       %%}
 

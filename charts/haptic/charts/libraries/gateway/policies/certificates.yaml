@@ -1,11 +1,32 @@
 templateSnippets:
+  # Returns the certificates in ca.crt of a Secret or ConfigMap as `bundle`, or "" if any of them is unreadable.
+  route-data-420-gateway-ca:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    incremental: {mode: function}
+    template: |
+      {%- import "util-ca-bundle" for CABundle -%}
+      {%- import "util-pem" for PemBlocks -%}
+      {%%-
+        text := ""
+        if props.kind == "Secret" {
+          secret := resources.secrets.GetSingle(props.namespace, props.name)
+          text, _ = b64decode(secret | dig_string("", "data", "ca.crt"))
+        } else {
+          text = resources.configMaps.GetSingle(props.namespace, props.name) | dig_string("", "data", "ca.crt")
+        }
+        bundle, hasRoot := CABundle(text), false
+        for block in PemBlocks(bundle, "CERTIFICATE") {
+          hasRoot = hasRoot or certificate_info(block, "").selfSigned == true
+        }
+        shared.Return(map[string]any{"bundle": bundle, "hasRoot": hasRoot})
+      -%%}
+
   util-gateway-certificates:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-certificates" for Certificate, LoadCertificate -%}
       {%- import "util-gateway" -%}
-      {%- import "util-ca-bundle" for CABundle, RegisterCABundle -%}
-      {%- import "util-pem" for PemBlocks -%}
+      {%- import "util-ca-bundle" for RegisterCABundle -%}
       {%%
         // Returns the certificate that a reference names, or a problem.
         var ResolveCertificate = func(from any, ref any, reason string) (Certificate, any) {
@@ -24,31 +45,15 @@ templateSnippets:
           return certificate, nil
         }
 
-        // The certificates in ca.crt, or "" if any of them is unreadable.
-        var readBundle = func(target Reference) string {
-          text := ""
-          if target.Kind == "Secret" {
-            secret := resources.secrets.GetSingle(target.Namespace, target.Name)
-            text, _ = b64decode(secret | dig_string("", "data", "ca.crt"))
-          } else {
-            text = resources.configMaps.GetSingle(target.Namespace, target.Name) | dig_string("", "data", "ca.crt")
-          }
-          return CABundle(text)
-        }
-
-        var hasRoot = func(bundle string) bool {
-          for block in PemBlocks(bundle, "CERTIFICATE") {
-            if certificate_info(block, "").selfSigned {
-              return true
-            }
-          }
-          return false
+        var readCA = func(target Reference) any {
+          reference := map[string]any{"kind": target.Kind, "namespace": target.Namespace, "name": target.Name}
+          return shared.Call("route-data-420-gateway-ca", reference)
         }
 
         // Registers the valid CA certificates as one file. Returns its path ("" for none), its content and the first
         // problem.
         var RegisterCAs = func(from any, refs any, kindReason string) (string, string, any) {
-          bundle := ""
+          bundle, hasRoot := "", false
           var problem any
           for _, ref := range refs {
             target := ReadReference(from, ref, "", "ConfigMap")
@@ -57,8 +62,8 @@ templateSnippets:
               problem = fallback(problem, Problem(kindReason, message))
             } else if denied := GrantProblem(from, target); denied {
               problem = fallback(problem, denied)
-            } else if text := readBundle(target); text != "" {
-              bundle += text
+            } else if ca := readCA(target); ca.bundle {
+              bundle, hasRoot = bundle + ca.bundle, hasRoot or ca.hasRoot
             } else {
               message := target.Kind + " " + target.Name + " does not exist or has no valid ca.crt"
               problem = fallback(problem, Problem("InvalidCACertificateRef", message))
@@ -67,7 +72,7 @@ templateSnippets:
           if bundle == "" {
             return "", "", problem
           }
-          if not problem and not hasRoot(bundle) {
+          if not problem and not hasRoot {
             const message = "caCertificateRefs has no root CA, so HAProxy can verify no certificate. Add it to ca.crt."
             problem = Problem("InvalidCACertificateRef", message)
           }

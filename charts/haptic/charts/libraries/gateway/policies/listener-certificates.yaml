@@ -3,19 +3,10 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-certificates" -%}
-      {%- import "util-gateway-hostnames" for CoveringHostnames -%}
+      {%- import "util-gateway-served" for ListenerFor -%}
       {%- import "util-names" for IsHostname -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
       {%%
-        var listenerFor = func(byHostname map[string]any, name string) any {
-          for _, hostname := range CoveringHostnames(name) {
-            if byHostname contains hostname {
-              return byHostname[hostname]
-            }
-          }
-          return nil
-        }
-
         // The certificates for the listener's own hostname. If none covers it, they are the first one and those with
         // the same names.
         var defaultCertificates = func(certificates []Certificate, hostname string) []Certificate {
@@ -41,9 +32,9 @@ templateSnippets:
           return filters
         }
 
-        // Publishes the crt-list lines of a listener. byHostname has all valid listeners of its port.
+        // Publishes the crt-list lines of a listener.
         // A certificate is offered for those of its own names that select this listener.
-        var PublishListenerCertificates = func(list string, listener any, byHostname map[string]any) {
+        var PublishListenerCertificates = func(list string, gatewayKey string, listener any) {
           certificates := []Certificate{}
           for _, ref := range listener.certificates {
             certificates = append(certificates, LoadCertificate(ref.namespace, ref.name))
@@ -57,7 +48,8 @@ templateSnippets:
           byName := map[string][]Certificate{}
           for _, certificate := range certificates {
             for _, name := range unique(CertificateNames(certificate)) {
-              if name != hostname and IsHostname(name) and listenerFor(byHostname, name).id == listener.id {
+              isOther := name != hostname and IsHostname(name)
+              if isOther and ListenerFor(gatewayKey, listener.port, name).id == listener.id {
                 byName[name] = append(byName[name], certificate)
               }
             }

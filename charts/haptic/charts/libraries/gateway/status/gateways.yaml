@@ -4,6 +4,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
+      {%- import "util-gateway-served" for Overlaps -%}
       {%- import "util-gateway-status-entries" for LaggingConditions -%}
       {%%
         var InvalidListeners = func(parent any) []any {
@@ -24,7 +25,7 @@ templateSnippets:
           return Condition(object, "Accepted", rejected)
         }
 
-        var listenerStatus = func(object any, listener any) any {
+        var listenerStatus = func(object any, gatewayKey string, listener any) any {
           unusable := listener.unusable
           if listener.rejected {
             unusable = fallback(listener.conflict, Problem("Invalid", listener.rejected.message))
@@ -37,7 +38,7 @@ templateSnippets:
           if conflict := listener.conflict; conflict {
             conditions = append(conditions, TrueCondition(object, "Conflicted", conflict.reason, conflict.message))
           }
-          if listener.overlaps {
+          if Overlaps(gatewayKey, listener) {
             message := "The hostname overlaps with that of another listener on this port"
             overlap := TrueCondition(object, "OverlappingTLSConfig", "OverlappingHostnames", message)
             conditions = append(conditions, overlap)
@@ -54,7 +55,7 @@ templateSnippets:
         var PatchParentStatus = func(object any, parent any, status map[string]any) {
           listeners := []any{}
           for _, listener := range parent.listeners {
-            listeners = append(listeners, listenerStatus(object, listener))
+            listeners = append(listeners, listenerStatus(object, parent.gateway.key, listener))
           }
           status["listeners"] = listeners
           failed := Problem("Pending", "The HAProxy pods did not accept the latest configuration")
@@ -185,17 +186,16 @@ templateSnippets:
       {%- import "util-gateway-service-names" for GatewayServices -%}
       {%- import "util-gateway-status" -%}
       {%%-
-        parents, ours := shared.Select("gateway-parents", "gateways", ObjectKey(item))
+        own, ours := shared.Select("gateway-parents", "parents", ObjectKey(item))
         if not ours {
           PatchStatusWithoutClass(item)
           return
         }
-        WarnOfGatewayFields(item, parents)
-        own := parents[0]
+        WarnOfGatewayFields(item, own)
         if problem := own.gateway.rejected; problem.reason == "InvalidParameters" {
           recordEvent(item, problem.reason, problem.message)
         }
-        attachedSets := len(toSlice(parents)[1:] | filter(set => not ListenersProblem(set)))
+        attachedSets := shared.Count("gateway-parents", "sets/" + own.key)
         rejected := own.gateway.rejected
         if attachedSets == 0 {
           rejected = fallback(rejected, ListenersProblem(own))

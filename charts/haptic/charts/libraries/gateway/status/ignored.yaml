@@ -4,6 +4,7 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-parameters" for IsReservedKey -%}
+      {%- import "util-gateway-served" for Sockets -%}
       {%- import "util-gateway-service-settings" for SettingsOfService -%}
       {%%
         const balancerKeys = `(?i)load-?balancer|^service\.[\w.]*kubernetes\.io/|metallb|lb-?ipam|kube-vip|purelb`
@@ -53,17 +54,15 @@ templateSnippets:
           }
         }
 
-        var WarnOfGatewayFields = func(gateway any, parents any) {
-          WarnOfListenerFields(gateway, parents[0])
+        var WarnOfGatewayFields = func(gateway any, parent any) {
+          WarnOfListenerFields(gateway, parent)
           warnOfInfrastructure(gateway)
           if fallback(gateway.spec.defaultScope, "None") != "None" {
             warn(gateway, "spec.defaultScope", "Name the Gateway in the parentRefs of each route.")
           }
           isHTTPS := map[int]bool{}
-          for _, parent := range parents {
-            for listener in toSlice(parent.listeners) | filter(each => each.mode == "HTTPS") {
-              isHTTPS[toint(listener.port)] = true
-            }
+          for socket in Sockets(parent.key) | filter(each => each.mode == "HTTPS") {
+            isHTTPS[toint(socket.port)] = true
           }
           for _, override := range gateway.spec.tls.frontend.perPort {
             if override.tls.validation and not isHTTPS[toint(override.port)] {

@@ -33,3 +33,11 @@ templatingSettings:
       - passthrough
       - client-tls
       - waf
+    bundledGuards:
+      - route-guard-auth-100-basic
+      - route-guard-auth-200-api-key
+      - route-guard-auth-300-jwt
+      - route-guard-auth-900-sign-in
+      - route-guard-limit-500-rates
+      - route-guard-request-100-deny-list
+      - route-guard-request-500-checks

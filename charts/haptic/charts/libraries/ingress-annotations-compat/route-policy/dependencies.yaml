@@ -89,8 +89,6 @@ templateSnippets:
   route-policy-read-300-credentials:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
-      {%- import "util-annotation-references" for SecretData -%}
-      {%- import "util-api-keys" for ParseAPIKeys -%}
       {%- import "util-gateway" for Problem -%}
       {%- import "util-jwt-keys" for SecretKeys -%}
       {%- import "util-route-policy-guards" for BuildPolicyGuards -%}
@@ -108,7 +106,8 @@ templateSnippets:
           }
           a := map[string]any{"settings": policy.guards}
           if method == "apiKey" {
-            if lines := ParseAPIKeys(SecretData(a, "api-key-secret")["keys"]).Ambiguous; lines {
+            reference := map[string]any{"secret": policy.guards["api-key-secret"]}
+            if lines := shared.Call("route-data-200-api-keys", reference).ambiguous; lines {
               return "has a key with two consumers in line " + lines[0] + ". Give each consumer its own"
             }
           } else if method == "jwt" and (SecretKeys(a) | filter(each => isWeak(each["pem"]))) {

@@ -1,4 +1,15 @@
 templateSnippets:
+  # Publishes the networks of `setting` in the policy `id`, and returns the list's id.
+  route-data-500-policy-networks:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    incremental: {mode: function, group: route-data, consumes: [route-inputs], effects: [publishValue]}
+    template: |
+      {%- import "util-address-lists" for AddressList -%}
+      {%%-
+        networks, _ := shared.Select("route-inputs", "route-policy-networks", props.id + " " + props.setting)
+        shared.Return(AddressList(props.setting + " HAProxyRoutePolicy " + props.id, toStringSlice(networks)))
+      -%%}
+
   util-route-policy-guards:
     template: |
       {%- import "util-address-lists" for AddressList -%}
@@ -17,18 +28,30 @@ templateSnippets:
           Closed bool
         }
 
+        var hasOtherGuards = func() bool {
+          bundled := toStringSlice(extraContext.bundledGuards)
+          return len(glob_match(templateSnippets, "route-guard-*") | reject(each => bundled contains each)) > 0
+        }
+
+        // In a published policy, a list of networks is just true. This restores those of `s` if a guard may read them.
         var contextOf = func(policy map[string]any, object any, s map[string]any) map[string]any {
           source, sources, cache := "HAProxyRoutePolicy " + policy.id, map[string]any{}, map[string]any{}
           for setting in keys(s) {
             entry := extraContext.annotationSettings[setting]
             sources[setting] = map[string]any{"key": "spec." + entry.field, "layer": source, "security": true}
-            // All routes share the policy's address lists.
-            if entry["type"] == "networks" {
+            if entry["type"] == "networks" and toJSON(s[setting]) == "true" {
+              reference := map[string]any{"id": policy.id, "setting": setting}
+              cache[setting] = shared.Call("route-data-500-policy-networks", reference)
+              // The bundled guards need only the id.
+              if hasOtherGuards() {
+                s[setting], _ = shared.Select("route-inputs", "route-policy-networks", policy.id + " " + setting)
+              }
+            } else if entry["type"] == "networks" {
               cache[setting] = AddressList(setting + " " + source, toStringSlice(s[setting]))
             }
           }
           a := map[string]any{"object": object, "kind": object.kind}
-          return merge(a, map[string]any{"settings": s, "sources": sources, "cache": cache})
+          return merge(a, map[string]any{"settings": merge(s, nil), "sources": sources, "cache": cache})
         }
 
         // `object` gets the Events, and owns the credentials that the guards publish.
@@ -39,7 +62,7 @@ templateSnippets:
             s["rate-limit-algorithm"] = fallback(s["rate-limit-algorithm"], "token-bucket")
           }
           guard := Guard{
-            Context: contextOf(policy, object, merge(s, nil)),
+            Context: contextOf(policy, object, s),
             Namespace: split(policy.id, "/")[0],
             Rank: AgeRank(object),
             Scope: policy.id,

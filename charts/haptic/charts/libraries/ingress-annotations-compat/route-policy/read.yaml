@@ -68,6 +68,13 @@ templateSnippets:
           recordEvent(object, "InvalidRoutePolicy", policy.problem.message + ". Its routes return 503.", "error")
         }
 
+        // Routes get only the id of an address list, so that they do not rerun when its networks change.
+        for setting in keys(policy.guards) {
+          if extraContext.annotationSettings[setting]["type"] == "networks" and policy.guards[setting] {
+            shared.Publish("route-policy-networks", policy.id + " " + setting, policy.guards[setting])
+            policy.guards[setting] = true
+          }
+        }
         shared.Publish("route-policies", policy.id, policy)
         for _, ref := range object.spec.targetRefs {
           target := map[string]any{"id": policy.id, "age": policy.age, "section": tostring(ref.sectionName)}

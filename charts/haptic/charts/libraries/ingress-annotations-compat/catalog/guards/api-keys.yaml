@@ -47,67 +47,64 @@ _policySchema:
     description: Sends the consumer's name to pods in place of the client's header.
 
 templateSnippets:
-  util-api-keys:
+  # Publishes the keys of the Secret `secret`. A key's first consumer counts. The result does not change with the keys:
+  #   id         of the list
+  #   isEmpty    there is no key
+  #   ambiguous  the numbers of the lines that give a key another consumer
+  #   skipped    the numbers of the lines that are neither a key, a comment nor empty
+  route-data-200-api-keys:
+    incremental: {mode: function, group: route-data, effects: [publishValue]}
     template: |
-      {%%
-        type APIKeys struct {
-          // By key. A key's first consumer counts.
-          Consumers map[string]string
-          // The numbers of the lines that give a key another consumer.
-          Ambiguous []int
-          // The numbers of the lines that are neither a key, a comment nor empty.
-          Skipped []int
-        }
-
-        var ParseAPIKeys = func(text string) APIKeys {
-          parsed := APIKeys{Consumers: map[string]string{}}
-          format := regexp(`^[ \t]*([^#:\s][^:\s]*)(?::([ -~]{0,256}))?\s*$`)
-          for position, line := range split(text, "\n") {
-            parts := format.FindSubmatch(line)
-            if not parts {
-              if strip(line) != "" and not hasPrefix(strip(line), "#") {
-                parsed.Skipped = append(parsed.Skipped, position + 1)
-              }
-              continue
+      {%- import "util-read-secret" for ReadSecret -%}
+      {%- import "util-route-credentials" for PublishAPIKeys -%}
+      {%%-
+        consumers, ambiguous, skipped := map[string]string{}, []int{}, []int{}
+        format := regexp(`^[ \t]*([^#:\s][^:\s]*)(?::([ -~]{0,256}))?\s*$`)
+        for position, line := range split(ReadSecret(props.secret)["keys"], "\n") {
+          parts := format.FindSubmatch(line)
+          if not parts {
+            if strip(line) != "" and not hasPrefix(strip(line), "#") {
+              skipped = append(skipped, position + 1)
             }
-            key, consumer := parts[1], strip(parts[2])
-            if parsed.Consumers not contains key {
-              parsed.Consumers[key] = consumer
-            } else if parsed.Consumers[key] != consumer {
-              parsed.Ambiguous = append(parsed.Ambiguous, position + 1)
-            }
+            continue
           }
-          return parsed
+          key, consumer := parts[1], strip(parts[2])
+          if consumers not contains key {
+            consumers[key] = consumer
+          } else if consumers[key] != consumer {
+            ambiguous = append(ambiguous, position + 1)
+          }
         }
-      %%}
+        id := PublishAPIKeys("Secret " + props.secret, "", consumers)
+        shared.Return(map[string]any{"id": id, "isEmpty": not consumers, "ambiguous": ambiguous, "skipped": skipped})
+      -%%}
 
   route-guard-auth-200-api-key:
     template: |
-      {%- import "util-annotation-references" for CredentialsOf, SecretData, UnusableSecret -%}
+      {%- import "util-annotation-references" for UnusableSecret -%}
       {%- import "util-annotations" for Once -%}
-      {%- import "util-api-keys" for ParseAPIKeys -%}
-      {%- import "util-route-credentials" for APIKey, APIKeyList, APIKeyStep -%}
+      {%- import "util-route-credentials" for APIKey, APIKeyStep -%}
       {%%-
         if not s["api-key-secret"] {
           return
         }
         a := guard.Context
         list := Once(a, "api-key-secret", func() string {
-          parsed := ParseAPIKeys(SecretData(a, "api-key-secret")["keys"])
-          if not parsed.Consumers {
+          parsed := shared.Call("route-data-200-api-keys", map[string]any{"secret": s["api-key-secret"]})
+          if parsed.isEmpty {
             UnusableSecret(a, "api-key-secret", `API key under the key "keys"`)
-          } else if parsed.Skipped {
-            lines := abbreviate(join(parsed.Skipped, ", "), 100)
+          } else if parsed.skipped {
+            lines := abbreviate(join(toStringSlice(parsed.skipped), ", "), 100)
             problem := "Secret " + s["api-key-secret"] + " has unusable API keys in these lines: " + lines + ". "
             format := "Use KEY or KEY:CONSUMER, with no space in the key and up to 256 ASCII characters as consumer."
             recordEvent(a.object, "UnsupportedAPIKey", problem + format)
           }
-          if parsed.Ambiguous {
-            lines := abbreviate(join(parsed.Ambiguous, ", "), 100)
+          if parsed.ambiguous {
+            lines := abbreviate(join(toStringSlice(parsed.ambiguous), ", "), 100)
             problem := "Secret " + s["api-key-secret"] + " repeats a key with another consumer in these lines: " + lines
             recordEvent(a.object, "UnsupportedAPIKey", problem + ". The first counts. Give each consumer its own key.")
           }
-          return APIKeyList(CredentialsOf(a, "api-key-secret", guard.Rank), parsed.Consumers)
+          return parsed.id
         })
         show APIKeyStep(APIKey{
           List: list,

@@ -38,49 +38,70 @@ _policySchema:
   authentication.basic.format: {description: auth-map reads one entry for each user instead of an htpasswd file.}
 
 templateSnippets:
-  route-guard-auth-100-basic:
+  # Publishes the users of the Secret `secret`. With `isMap`, each of its keys is a user.
+  route-data-100-passwords:
+    incremental: {mode: function, group: route-data, effects: [publishValue]}
     template: |
-      {%- import "util-annotation-references" for CredentialsOf, SecretData, UnusableSecret -%}
-      {%- import "util-annotations" for Once -%}
-      {%- import "util-route-credentials" for BasicAuthStep, PasswordList -%}
+      {%- import "util-read-secret" for ReadSecret -%}
+      {%- import "util-route-credentials" for PublishPasswords -%}
       {%%-
-        if not s["auth-secret"] {
-          return
-        }
-        a := guard.Context
-        readUsers := func() map[string]string {
-          data, users := SecretData(a, "auth-secret"), map[string]string{}
-          if s["auth-secret-type"] == "auth-map" {
-            for user, hash := range data {
-              users[user] = strip(hash)
-            }
-            return users
+        data, users, origin := ReadSecret(props.secret), map[string]string{}, "Secret " + props.secret
+        if props.isMap {
+          origin += " (one key per user)"
+          for user, hash := range data {
+            users[user] = strip(hash)
           }
+        } else {
           for _, line := range regexp(`(?m)^([^#:\n][^:\n]*):(?::(.+)|([^:\n]*))`).FindAllSubmatch(data["auth"], -1) {
             users[line[1]] = strip(line[3])
             if line[2] != "" {
               users[line[1]] = strip("{PLAIN}" + line[2])
             }
           }
-          return users
         }
+        shared.Return(merge(PublishPasswords(origin, "", users), map[string]any{"source": origin, "users": len(users)}))
+      -%%}
 
+  # The part that routes need. It does not change with the users.
+  route-data-110-password-summary:
+    incremental: {mode: function}
+    template: |
+      {%%-
+        list := shared.Call("route-data-100-passwords", props)
+        shared.Return(map[string]any{
+          "id": list.id, "source": list.source, "isEmpty": not list.usable,
+          "unsupported": toint(list.users) - toint(list.usable), "needsCrypt": len(list.hashes) > 0,
+        })
+      -%%}
+
+  route-guard-auth-100-basic:
+    template: |
+      {%- import "util-annotation-references" for UnusableSecret -%}
+      {%- import "util-annotations" for Once -%}
+      {%- import "util-route-credentials" for BasicAuthStep, CredentialList, RequestUserlist -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%%-
+        if not s["auth-secret"] {
+          return
+        }
+        a := guard.Context
         list := Once(a, "auth-secret", func() string {
-          users, credentials := readUsers(), CredentialsOf(a, "auth-secret", guard.Rank)
-          where := ` under the key "auth"`
-          if s["auth-secret-type"] == "auth-map" {
-            credentials.Source += " (one key per user)"
-            where = ""
+          reference := map[string]any{"secret": s["auth-secret"], "isMap": s["auth-secret-type"] == "auth-map"}
+          users := shared.Call("route-data-110-password-summary", reference)
+          if users.needsCrypt {
+            origin := map[string]any{"function": "route-data-100-passwords", "props": reference}
+            RequestUserlist(users.id, CredentialList{users.source, OwnerID(a.kind, a.object), guard.Rank}, origin)
           }
-          id, usable := PasswordList(credentials, users)
           formats := "password hash (MD5, SHA-1, SHA-crypt, or bcrypt up to cost 12)"
-          if usable == 0 {
-            UnusableSecret(a, "auth-secret", formats + where)
-          } else if usable < len(users) {
-            problem := sprintf("%d of the users in Secret %s cannot sign in.", len(users) - usable, s["auth-secret"])
+          if users.isEmpty and reference.isMap {
+            UnusableSecret(a, "auth-secret", formats)
+          } else if users.isEmpty {
+            UnusableSecret(a, "auth-secret", formats + ` under the key "auth"`)
+          } else if count := toint(users.unsupported); count > 0 {
+            problem := sprintf("%d of the users in Secret %s cannot sign in.", count, s["auth-secret"])
             recordEvent(a.object, "UnsupportedPasswordHash", problem + " Use a supported " + formats + ".")
           }
-          return id
+          return users.id
         })
         show BasicAuthStep(list, s["auth-realm"] | fallback("Authentication Required"))
       -%%}

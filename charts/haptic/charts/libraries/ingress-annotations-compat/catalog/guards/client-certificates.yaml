@@ -101,24 +101,25 @@ templateSnippets:
         }
       %%}
 
+  route-data-410-revocations:
+    incremental: {mode: function}
+    template: |
+      {%- import "util-client-revocations" for Revocations -%}
+      {%- import "util-read-secret" for ReadSecret -%}
+      {%- shared.Return(Revocations(props.secret, ReadSecret(props.secret)["ca.crl"])) -%}
+
   annotation-input-200-client-ca:
     template: |
-      {%- import "util-annotation-references" for CAOptions, SecretData -%}
-      {%- import "util-ca-bundle" for CAMembers -%}
+      {%- import "util-annotation-references" for CAOptions, ReadCA -%}
       {%- import "util-client-cas" for RegisterClientCA -%}
-      {%- import "util-client-revocations" for Revocations -%}
       {%%-
         if s["auth-tls-secret"] and fallback(s["auth-tls-verify-client"], true) and not s.canary {
-          members := ""
-          ca := CAOptions(a, "auth-tls-secret", "", func(bundle string) string {
-            members = CAMembers(bundle)
-            return RegisterClientCA(bundle)
-          })
+          ca := CAOptions(a, "auth-tls-secret", "", RegisterClientCA)
           if ca != "" {
-            shared.PublishRanked("client-ca-members", ca, ca, members)
+            shared.PublishRanked("client-ca-members", ca, ca, ReadCA(a, "auth-tls-secret", "").members)
           }
           if ca contains " crl-file " {
-            revocations := Revocations(tostring(s["auth-tls-secret"]), SecretData(a, "auth-tls-secret")["ca.crl"])
+            revocations := shared.Call("route-data-410-revocations", map[string]any{"secret": s["auth-tls-secret"]})
             shared.PublishRanked("client-revocations", item.metadata.namespace + " " + ca, rank, revocations)
           }
           tlsHosts := toSlice(item.spec.tls) | flat_map(entry => toSlice(entry.hosts))

@@ -1,5 +1,14 @@
 # Finds the keys of a route's JWT check: in a Secret, at a URL, or at named providers.
 templateSnippets:
+  route-data-300-jwt-keys:
+    incremental: {mode: function}
+    template: |
+      {%- import "util-read-secret" for ReadSecret -%}
+      {%%-
+        data, algorithm := ReadSecret(props.secret), tostring(props.algorithm)
+        shared.Return(append(jwt_keys(data["pubkey.pem"], algorithm), jwt_keys(data["jwks.json"], algorithm)...))
+      -%%}
+
   util-jwt-keys:
     template: |
       {%- import "util-annotation-references" for SecretData -%}
@@ -11,8 +20,8 @@ templateSnippets:
         }
 
         var SecretKeys = func(a map[string]any) []map[string]string {
-          data, algorithm := SecretData(a, "jwt-secret"), tostring(a.settings["jwt-algorithm"])
-          return append(jwt_keys(data["pubkey.pem"], algorithm), jwt_keys(data["jwks.json"], algorithm)...)
+          reference := map[string]any{"secret": a.settings["jwt-secret"], "algorithm": a.settings["jwt-algorithm"]}
+          return toSlice(shared.Call("route-data-300-jwt-keys", reference)) | map(key => to_str_map(key))
         }
 
         // A route's step has room for 32 keys, and route-tokens.lua tries at most 8 for one token.
