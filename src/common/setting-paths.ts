@@ -21,13 +21,13 @@ export function withSettingPaths<T>(value: T, location: SettingsLocation): T {
     return items.some((item, index) => item !== value[index]) ? (items as T) : value;
   }
   if (!isRecord(value)) return value;
-  let result = value;
+  const changed: [string, unknown][] = [];
   for (const [key, field] of Object.entries(value)) {
     const isMessage = typeof field === "string" && MESSAGE_KEYS.has(key);
     const expanded = isMessage ? expandSettingPaths(field, location) : withSettingPaths(field, location);
-    if (expanded !== field) result = { ...result, [key]: expanded };
+    if (expanded !== field) changed.push([key, expanded]);
   }
-  return result;
+  return changed.length === 0 ? value : { ...value, ...Object.fromEntries(changed) };
 }
 
 /** Names both paths, for advice that is written without a configuration at hand. */

@@ -12,12 +12,7 @@ import { withEdge } from "../routes/site.ts";
 const test = needing(base, missingPrograms("helm"));
 const settingsOf = async (values) =>
   (await renderChart(values)).get("HAProxyTemplateConfig").spec.templatingSettings.extraContext;
-const withSnippet = ingress(
-  "shop",
-  { "shop.test/": "web" },
-  {},
-  { "haproxy-haptic.org/config-backend": "retries 1" },
-);
+const withSnippet = ingress("shop", { "shop.test/": "web" }, {}, { "haproxy-haptic.org/config-backend": "retries 1" });
 const eventsWith = async (extraContext) =>
   (await new Libraries({ extraContext }).put(service("web"), withSnippet).render()).events.join("\n");
 
