@@ -69,6 +69,24 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
     assert.equal([served, seen.includes("127.0.2.1 403")], [["127.0.1.1 web"], true]);
   });
 
+  test("expression paths come and go without a reload, and an open one never serves the paths of a guarded one", async (pod) => {
+    const expression = (name, path, more = {}) =>
+      ingress(name, { [`~nested.test${path}(/|$)(.*)`]: "web" }, {}, native({ "path-type": "regex", ...more }));
+    const open = expression("open", "/a", { "prefix-rewrite": "/", "cors-enable": true });
+    const guarded = expression("closed", "/a/admin", { "allowlist-source-range": "10.0.0.0/8" });
+    const send = () => pod.outcome("nested.test", { path: "/a/admin" });
+    await pod.deploy(open);
+    assert.is(await send(), "web");
+    assert.equal([await pod.deploy(guarded), await send()], ["runtime", 403]);
+    const seen = await outcomesDuring(send, async () => {
+      for (const _ of range(0, 3)) {
+        pod.libraries.remove(open, guarded);
+        assert.equal([await pod.deploy(), await pod.deploy(open, guarded)], ["runtime", "runtime"]);
+      }
+    });
+    assert.not.ok(seen.includes("web"));
+  });
+
   test("a client that has exceeded a rate limit keeps getting 429 after HAProxy reloads", async (pod) => {
     const limited = annotated(
       route("limited", [rule("/", "web")], { hostnames: ["limited.gateway.test"] }),
@@ -120,6 +138,7 @@ plain(
         "map_add maps/address-lists.map",
         "map_add maps/candidate-entries.map",
         "map_add maps/candidate-lists.map",
+        "map_add maps/expression-starts.map",
         "map_del maps/path-prefix.map",
         "map_del maps/address-lists.map",
       ],

@@ -55,8 +55,8 @@ const objects = [
   opaque("keys", { keys: "key" }),
   opaque("jwt", { "pubkey.pem": pem(current) + pem(next) }),
   site("native", { ...simple, "request-set-header": `X-In: ${"i".repeat(2400)}` }),
-  // The body limit needs Lua, so all of this route's checks run in Lua.
-  site("lua", { ...simple, "request-set-header": `X-In: ${"i".repeat(2400)}`, "max-request-body-size": "1m" }),
+  // The method check needs Lua, so all of this route's checks run in Lua.
+  site("lua", { ...simple, "request-set-header": `X-In: ${"i".repeat(2400)}`, "allowed-methods": "GET" }),
   site("moved", { ...OFFICE, "permanent-redirect": "https://$host:8/new$request_uri" }),
   site("basic", { "auth-secret": "users" }),
   site("key", { "api-key-secret": "keys" }),

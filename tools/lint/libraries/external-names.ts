@@ -26,6 +26,9 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   // Settings without a default, and options that only users' snippets pass.
   ...words("allowed anyOf enforcement offload onViolation required satisfiedBy trace_id"),
   ...words("defaultProtocol defaultServer ordered"),
+  // Fields of a route's native form, which rules read through NativeField and NativeACLs.
+  ...words("access_edits after_host before_host filter_edits keeps_host keeps_uri offset origin_edits padding"),
+  ...words("request_edits set_uri users"),
   // A key of a Secret, and NGINX's units of time.
   ...words("auth M y"),
 ];

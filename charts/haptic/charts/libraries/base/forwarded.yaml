@@ -1,16 +1,8 @@
 templateSnippets:
-  # Only the proxy may describe the client or its certificate. Some application servers read "_" as "-".
   frontend-reserved-headers:
     template: |
-      {%%
-        prefixes := []string{
-          "ssl-client", "ssl_client", "x-ssl-client", "x-ssl_client", "x_ssl-client", "x_ssl_client",
-          "x_forwarded", "x-forwarded_", "x_real_ip", "x_real-ip", "x-real_ip",
-        }
-      %%}
-      {% for prefix in prefixes %}
-          http-request del-header {{ prefix }} -m beg
-      {% end %}
+      {# Only the proxy may describe the client or its certificate. Some application servers read "_" as "-". #}
+          http-request del-header '^((x[-_])?ssl[-_]client|x_forwarded|x-forwarded_|x_real[-_]ip|x-real_ip)' -m reg
 
   util-forwarded-address:
     template: |

@@ -110,6 +110,8 @@ templateSnippets:
       {{ MatchPath("var(txn.host_match)") }}
       {{ MatchPath(wildcard) }}
       {{ MatchPath("str()") }}
-          http-request lua.route_match if finds_route { var(txn.path_match) -m str {{ needsLua }} }
+          acl needs_matcher var(txn.path_match) -m str {{ needsLua }}
+      {{ render "route-native-match" -}}
+          http-request lua.route_match if needs_matcher
       {{- on_own_lines(render_glob "frontend-matchers-advanced-*") }}
       {{ render "frontend-weighted-backends" }}

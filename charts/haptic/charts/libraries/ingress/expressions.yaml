@@ -5,6 +5,7 @@ templateSnippets:
   ingress-publish-expression:
     template: |
       {%- import "util-expressions" for LiteralStart -%}
+      {%- import "util-native-match" for DescribeStart -%}
       {%- import "util-route-candidates" for Candidate, PathCondition, PublishCandidate, UnclaimedHostCondition -%}
       {%- import "util-route-owner" for OwnerID -%}
       {%%-
@@ -34,6 +35,10 @@ templateSnippets:
           "path": route.Path,
         }
         shared.Publish("ingress-expressions/" + owner, hostKey + pattern, details)
+        literal := DescribeStart(hostKey, pattern, length)
+        if route.HostPattern {
+          literal["keys"] = []string{}
+        }
         PublishCandidate(Candidate{
           Key: hostKey + "~",
           Conditions: PathCondition(pattern, length) + onHost,
@@ -41,7 +46,7 @@ templateSnippets:
           Owner: owner,
           Age: rank,
           Precedence: precedence,
-          Details: details,
+          Details: merge(details, map[string]any{"literal": literal}),
         })
       -%%}
 
@@ -64,6 +69,7 @@ templateSnippets:
   ingress-lists:
     template: |
       {%- import "util-names" for AgeRank -%}
+      {%- import "util-native-match" for ListStarts -%}
       {%- import "util-route" for ReadRoute -%}
       {%- import "util-route-candidates" for ListCandidates -%}
       {%- import "util-route-userlist" for ListPasswords -%}
@@ -81,6 +87,7 @@ templateSnippets:
 
         // One group for each namespace, oldest first. "+" marks an expression that wins a tie with a prefix.
         encode := func(members []any) string {
+          ListStarts(members)
           namespaces, ids := []string{}, map[string][]string{}
           for member in members {
             id := tostring(member.id)

@@ -4,7 +4,7 @@ templateSnippets:
       {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-names" for IsPath, NormalizePath -%}
       {%- import "util-publish" for MapEntry -%}
-      {%- import "util-route" for EncodeRoute, GuardedSpelling, Route -%}
+      {%- import "util-route" for EncodeSharedRoute, GuardedSpelling, Route -%}
       {%- import "util-route-draft" for ReadView -%}
       {%%
         var checkPath = func(ingress resources.ingresses.T, path string) bool {
@@ -39,7 +39,7 @@ templateSnippets:
           if route.Match != "regex" and not checkPath(ingress, path) or IsReserved(ingress, route.Host) {
             return []any{}
           }
-          value := EncodeRoute(Route{route.ID, route.Backend, route.Flags, route.Steps})
+          value := EncodeSharedRoute(Route{route.ID, route.Backend, route.Flags, route.Steps})
           if hostKey != "" {
             MapEntry("host.map", hostKey, hostKey, rank)
           }

@@ -20,6 +20,22 @@ templateSnippets:
   internal-hops-400-nginx-body-limit:
     template: "1"
 
+  # Does what body-limit.lua does for a request with a Content-Length or without a body. HTTP/2 and HTTP/3 can send a
+  # body without announcing it.
+  route-native-access-500-nginx-body-limit:
+    template: |
+      {% import "util-native-form" for NativeField %}
+      {% import "util-native-rules" for AnyCase %}
+          acl native_is_http1 fc_http_major 1
+          acl native_has_length req.fhdr_cnt(content-length) gt 0
+          acl native_is_chunked req.fhdr_cnt(transfer-encoding) gt 0
+          acl native_is_exceptional method POST PUT PATCH
+          acl native_is_exceptional req.fhdr_cnt(upgrade) gt 0
+          acl native_limits_body {{ NativeField("count_body") }},add(0),set-var(txn.body_limit) -m found
+          {% needsLua := AnyCase("!count_body", "is_chunked", "!is_http1 !has_length is_exceptional") %}
+          {% setsLimit := AnyCase("!is_http1 !has_length !limits_body") %}
+          http-request set-var(txn.native_counts_body) int(1) unless {{ needsLua }} || {{ setsLimit }}
+
   frontend-filters-900-nginx-body-limit:
     template: |
       {# A body that nothing announces shows with its first byte. #}

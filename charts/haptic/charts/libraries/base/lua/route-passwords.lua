@@ -13,7 +13,11 @@ local MD5_BYTE_ORDER = { { 1, 7, 13 }, { 2, 8, 14 }, { 3, 9, 15 }, { 4, 10, 16 }
 local own_budget = R.budget(R.budgets.hashing, R.budgets.hashing)
 local shared_budget = R.budget(3 * R.budgets.hashing, 3 * R.budgets.hashing)
 
-local function look_up(txn, list, name) return name and credentials:lookup(list .. "/" .. R.sha256(txn, name)) end
+-- Returns the entry and its key.
+local function look_up(txn, list, name)
+  local key = name and list .. "/" .. R.sha256(txn, name)
+  return key and credentials:lookup(key), key
+end
 
 function R.challenge(value) return { status = 401, headers = { { "www-authenticate", value } } } end
 
@@ -112,10 +116,14 @@ end
 function R.check.basic_auth(context, step)
   local txn = context.txn
   local user, password = txn.sc:b64dec(R.authorization(txn, "basic") or ""):match("^([^:%c]+):([^\0]*)$")
-  local cost, hash = (look_up(txn, step.list, user) or ""):match("^(%d+),(.+)")
+  local entry, key = look_up(txn, step.list, user)
+  local cost, hash = (entry or ""):match("^(%d+),(.+)")
   if hash and #password <= MAX_PASSWORD_BYTES then
     local valid = is_valid(txn, step.list, R.decode(hash), tonumber(cost), password)
-    if valid then return R.identify(txn, "user " .. user) end
+    if valid then
+      R.identify(txn, "user " .. user)
+      return R.store_verdict(txn, step, entry .. "/" .. key, math.huge)
+    end
     if valid == nil then return { status = 429, reason = "hashing_budget", headers = { { "retry-after", "5" } } } end
   end
   return R.challenge('Basic realm="' .. step.realm:gsub('["\\]', "\\%0") .. '"')

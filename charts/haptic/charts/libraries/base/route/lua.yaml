@@ -113,6 +113,7 @@ templateSnippets:
         show LoadLua("route-client-cas.lua", render "route-client-cas.lua")
         show LoadLua("route-access.lua", render "route-access.lua")
         show LoadLua("route-limits.lua", render "route-limits.lua")
+        show LoadLua("route-verdicts.lua", render "route-verdicts.lua")
         show LoadLua("route-passwords.lua", render "route-passwords.lua")
         show LoadLua("route-json.lua", render "route-json.lua")
         show LoadLua("route-claims.lua", render "route-claims.lua")

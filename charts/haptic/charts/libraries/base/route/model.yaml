@@ -1,6 +1,7 @@
 # Routing libraries translate their objects to a Route. Its encoded form is one map value, so a route and its guards
 # change in one operation:
-#   BACKEND:<backend>:<id>[:<flags>[:<steps>:<phases>[:<native form>]]]
+#   BACKEND:<backend>:<id>[:<flags>[:<steps>:<phases>[::<native form>]]]
+# Older workers would skip Lua for any text in the empty field.
 templateSnippets:
   util-route:
     template: |
@@ -15,7 +16,7 @@ templateSnippets:
           Steps string
         }
 
-        var EncodeRoute = func(route Route) string {
+        var encode = func(route Route, sharesWork bool) string {
           value := "BACKEND:" + route.Backend + ":" + route.ID
           if route.Flags or route.Steps {
             value += ":," + join(route.Flags, ",") + ","
@@ -24,6 +25,16 @@ templateSnippets:
             value += ":" + (render "route-encode-steps" inherit_context)
           }
           return value
+        }
+
+        var EncodeRoute = func(route Route) string {
+          return encode(route, false)
+        }
+
+        // The same, for incremental snippets. Routes with equal steps share their translation to the native form, which
+        // does not count for the object's work budget.
+        var EncodeSharedRoute = func(route Route) string {
+          return encode(route, true)
         }
 
         // The parts of an encoded route. All are empty if the text has none.
@@ -70,7 +81,6 @@ templateSnippets:
   route-encode-steps:
     template: |
       {%- import "util-route-filters" for NamesIdentity, ReadSteps, StepDefinition -%}
-      {%- import "util-route-native" for NativeForm -%}
       {%- import "util-stored-text" for StoreText -%}
       {%%-
         if not regex_search(steps, `^[-\w.,%!]+!$`) {
@@ -88,11 +98,33 @@ templateSnippets:
             access, filters = "a", ""
           }
         }
-        show StoreText(steps, 5000), ":", prepare, access, filters
-        if native := NativeForm(steps); native != "" {
-          show ":", native
+        phases := prepare + access + filters
+        show StoreText(steps, 5000), ":", phases
+        if len(steps) > 3000 or not extraContext.nativeSteps {
+          return
+        }
+        native := ""
+        if sharesWork {
+          native = tostring(shared.Call("route-shared-native-form", map[string]any{"steps": steps, "phases": phases}))
+        } else {
+          native = render "route-native-form" inherit_context
+        }
+        // With its steps, the route must fit into a map entry.
+        if native != "" and len(native) <= 4200 {
+          show "::", native
         }
       -%%}
+
+  route-native-form:
+    template: |
+      {%- import "util-route-native" for NativeForm -%}
+      {{- NativeForm(steps, phases) -}}
+
+  route-shared-native-form:
+    incremental: {mode: function}
+    template: |
+      {%- import "util-route-native" for NativeForm -%}
+      {%- shared.Return(NativeForm(props.steps, props.phases)) -%}
 
   util-stored-text:
     template: |

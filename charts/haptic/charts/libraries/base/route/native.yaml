@@ -1,102 +1,226 @@
-# A chain that has only address lists, literal headers and a simple redirect runs without Lua. Its native form is
-#   DENY LIST|ALLOW LIST|REDIRECT STATUS|REDIRECT PARTS|BEFORE HOST|AFTER HOST|REQUEST HEADERS|RESPONSE HEADERS
-# The parts are h if the request's host is inserted, and u if its path and query are appended. Headers are in the format
-# of set-headers-bin, which needs HAProxy 3.4. Older versions run such a chain in Lua.
+# Translates a chain to its native form (native-form.yaml). A phase runs natively if all its steps are `native` in the
+# catalog and have a translation here. Rules only ever pass a request: whatever they cannot pass goes to Lua.
 templateSnippets:
   util-route-native:
     template: |
-      {%- import "util-route-filters" for ReadSteps, Step -%}
+      {%- import "util-native-form" for EncodeNativeForm -%}
+      {%- import "util-native-headers" for AddHeaderEdit, HeaderEdits, WriteHeaderEdits -%}
+      {%- import "util-native-paths" for AddRedirect, AddRewrite -%}
+      {%- import "util-route-filters" for DecodeField, NamesIdentity, ReadSteps, Step, StepDefinition -%}
       {%%
-        type nativeForm struct {
-          Deny, Allow, Status, Parts, BeforeHost, AfterHost string
-          RequestHeaders, ResponseHeaders []byte
+        var setOnce = func(fields map[string]string, name string, value string) bool {
+          _, isTaken := fields[name]
+          fields[name] = value
+          return not isTaken
         }
 
-        // Appends a step's field as HAProxy's variable-length integer and the bytes.
-        var appendField = func(target []byte, field string) []byte {
-          bytes := []byte{}
-          for i := 0; i < len(field); i++ {
-            if field[i] != '%' {
-              bytes = append(bytes, field[i])
-              continue
-            }
-            code, _ := parseInt(field[i + 1:i + 3], 16)
-            bytes = append(bytes, byte(code))
-            i += 2
+        var addLimit = func(fields map[string]string, name string, limit string) bool {
+          if not isdigit(limit) or len(limit) > 15 {
+            return false
           }
-          size := len(bytes)
-          if size >= 240 {
-            target, size = append(target, byte(size & 15 | 240)), (size - 240) >> 4
-            for ; size >= 128; size = (size - 128) >> 7 {
-              target = append(target, byte(size & 127 | 128))
-            }
+          if fields[name] == "" or toint(limit) < toint(fields[name]) {
+            fields[name] = limit
           }
-          return append(append(target, byte(size)), bytes...)
+          return true
         }
 
-        var encodeHeaders = func(headers []byte) string {
-          if not headers {
+        // A cached verdict covers one check, which reads nothing but the Authorization header.
+        var addCheck = func(fields map[string]string, step Step) bool {
+          if step.Name == "basic_auth" {
+            fields["users"] = step.Values[0]
+          }
+          readsMore := step.Name == "extended_jwt" and not hasPrefix(step.Text, "extended_jwt,authorization,,")
+          return not readsMore and setOnce(fields, "check", sha256(trimSuffix(step.Text, "!"))[:32])
+        }
+
+        var addGuard = func(fields map[string]string, step Step) bool {
+          switch step.Name {
+          case "deny", "allow":
+            return step.Values[0] != "" and setOnce(fields, step.Name, step.Values[0])
+          case "body_size", "count_body":
+            return addLimit(fields, step.Name, step.Values[0])
+          case "basic_auth", "jwt", "extended_jwt":
+            return addCheck(fields, step)
+          }
+          return false
+        }
+
+        // Returns the fields of a phase, or nil if it needs Lua.
+        var translate = func(phase string, steps []Step) map[string]string {
+          fields, edits, checks := map[string]string{phase: ""}, &HeaderEdits{}, 0
+          for written in steps {
+            definition := StepDefinition(written.Name)
+            step := Step{written.Name, written.Text, append(written.Values, "", "", "", "", "", "")}
+            isAdded := false
+            switch {
+            case not definition.native or fields["status"] != "":
+            case definition.dataOnly or definition.prepares:
+              isAdded = true
+            case step.Name == "authorize":
+              // With alternatives, the first check that passes decides who the consumer is.
+              isAdded, checks = step.Values[0] != "any" or checks < 2, 0
+            case definition.guard:
+              isAdded = addGuard(fields, step)
+              if definition.check {
+                checks++
+              }
+            case definition.label == "headers" or definition.label == "CORS":
+              isAdded = AddHeaderEdit(edits, step.Name, step.Values | map(value => DecodeField(value)))
+            case phase == "access":
+            case definition.redirects:
+              isAdded = fields["target"] == "" and AddRedirect(fields, step.Name, step.Values)
+            default:
+              values := step.Values | map(value => DecodeField(value))
+              isAdded = fields["target"] == "" and AddRewrite(fields, step.Name, values)
+            }
+            if not isAdded {
+              return nil
+            }
+          }
+          // Guards and CORS must see the request's headers as the steps before them have left them.
+          if edits.Request and phase == "access" or edits.HasCORS and edits.ChangesOrigin {
+            return nil
+          }
+          WriteHeaderEdits(fields, edits)
+          return fields
+        }
+
+        // Lua's checks also manage the identity headers, which the steps of a choice can name too.
+        var mayNameIdentity = func(step Step) bool {
+          return NamesIdentity(step) or StepDefinition(step.Name).choice and step.Text contains "%21"
+        }
+
+        // Returns "" if all phases need Lua.
+        var NativeForm = func(chain string, phases string) string {
+          steps, guarded := ReadSteps(chain), 0
+          for i, step := range steps {
+            if StepDefinition(step.Name).guard {
+              guarded = i + 1
+            }
+          }
+          var access, filters map[string]string
+          if guarded > 0 and not (steps | filter(step => mayNameIdentity(step))) {
+            access = translate("access", steps[:guarded])
+          }
+          if guarded < len(steps) {
+            filters = translate("filters", steps[guarded:])
+          }
+          // The form has room for the response edits of one phase.
+          if access["response_edits"] != "" {
+            access["access_edits"] = ""
+            if filters["response_edits"] != "" {
+              filters = nil
+            }
+          } else if filters["response_edits"] != "" {
+            filters["filter_edits"] = ""
+          }
+          // Lua adds a redirect's Location after all edits.
+          if filters["status"] != "" and regex_search(chain, `(?i)_response_header,location[,!]`) {
+            filters = nil
+          }
+          if not access and not filters {
             return ""
           }
-          return base64(string(append(headers, 0, 0)))
+          fields := map[string]string{}
+          for part in []map[string]string{access, filters} {
+            for name, value := range part {
+              fields[name] = value
+            }
+          }
+          return EncodeNativeForm(phases, fields)
         }
+      %%}
 
-        // Takes an absolute URL whose only variables are $host and a final $request_uri.
-        var setRedirect = func(form *nativeForm, status string, location string) bool {
+  util-native-paths:
+    template: |
+      {%%
+        // Takes an absolute URL whose only variables are $host and a final $request_uri. The values are encoded.
+        var AddRedirect = func(fields map[string]string, name string, values []string) bool {
+          location := values[1]
+          if name == "redirect" and values[2] + values[3] == "" {
+            location += "%3a%2f%2f%24host%24request_uri"
+          } else if name != "redirect_url" {
+            return false
+          }
           const start, host, uri = `^(https?%3a%2f%2f.*?)`, `(?:(%24host)(%(?:2f|3a).*?)??)?`, `(%24request_uri)?$`
           parts := regexp(start + host + uri).FindSubmatch(location)
-          if not parts or parts[1] + parts[3] contains "%24" or not regex_search(status, `^30[12378]$`) {
+          if not parts or parts[1] + parts[3] contains "%24" or not regex_search(values[0], `^30[12378]$`) {
             return false
           }
-          form.Status, form.BeforeHost, form.AfterHost = status, parts[1], parts[3]
+          fields["status"], fields["reason"] = values[0], name
+          fields["before_host"], fields["after_host"] = parts[1], parts[3]
           if parts[2] != "" {
-            form.Parts += "h"
+            fields["keeps_host"] = ""
           }
           if parts[4] != "" {
-            form.Parts += "u"
+            fields["keeps_uri"] = ""
           }
           return true
         }
 
-        // Host also changes the URI's authority, and set-headers-bin does not set Connection.
-        const needsLua = `^(?i)(host|connection)$`
+        // Segments that need no escaping and cannot become dot segments.
+        const segments = `(?:/[-\w~][-.\w~]*)*`
+        // More than any path has.
+        const wholePath = 1 << 21
 
-        var addStep = func(form *nativeForm, step Step) bool {
-          name, fields := step.Name, append(step.Values, "", "", "", "")
-          switch {
-          case form.Status != "":
+        // The prefix has no trailing slash. With padding, a path that ends there matches too.
+        var setPrefix = func(fields map[string]string, prefix string, padding string, offset int, target string) bool {
+          fields["prefix"], fields["padding"] = prefix + "/", padding
+          fields["offset"], fields["target"] = tostring(offset), target
+          isPlain := regex_search(prefix, "^" + segments + "$") and regex_search(target, "^" + segments + "/?$")
+          return isPlain and target != "" and len(target) <= 256
+        }
+
+        // Takes a literal text, which one of the usual groups for the rest of the path may follow.
+        var addExpression = func(fields map[string]string, pattern string, target string, keepsRest bool) bool {
+          if not keepsRest and not hasPrefix(pattern, "^") {
             return false
-          case name == "deny" and form.Deny == "":
-            form.Deny = fields[0]
-          case name == "allow" and form.Allow == "":
-            form.Allow = fields[0]
-          case name == "set_request_header" and fields[1] != "" and not regex_search(fields[0], needsLua):
-            form.RequestHeaders = appendField(appendField(form.RequestHeaders, toLower(fields[0])), fields[1])
-          case name == "set_response_header" and fields[1] != "":
-            form.ResponseHeaders = appendField(appendField(form.ResponseHeaders, toLower(fields[0])), fields[1])
-          case name == "redirect_url":
-            return setRedirect(form, fields[0], fields[1])
-          case name == "redirect" and fields[1] != "" and fields[2] + fields[3] == "":
-            return setRedirect(form, fields[0], fields[1] + "%3a%2f%2f%24host%24request_uri")
-          default:
-            return name == "authorize"
           }
-          return true
-        }
-
-        // Returns "" if the chain needs Lua.
-        var NativeForm = func(steps string) string {
-          if len(steps) > 3000 or not extraContext.nativeSteps {
-            return ""
+          if not keepsRest and hasPrefix(pattern, "^(?:") and hasSuffix(pattern, ")") {
+            pattern = pattern[4:len(pattern) - 1]
           }
-          form := &nativeForm{}
-          for step in ReadSteps(steps) {
-            if not addStep(form, step) {
-              return ""
+          parts := regexp(`^(?:\(\?i\))?\^?((?:/(?:[-\w~]|\\[-.])+)*)(.*)$`).FindSubmatch(pattern)
+          prefix, tail := replace(parts[1], `\`, ""), replace(parts[2], "(.*)$", "(.*)")
+          group, offset, padding := "", len(prefix) + 1, "/"
+          switch {
+          case keepsRest and tail == "":
+            return setPrefix(fields, prefix, padding, len(prefix), target)
+          case keepsRest:
+            return tail == "/?" and setPrefix(fields, prefix, padding, offset, target)
+          case tail == "(/|$)(.*)":
+            group = "2"
+          case tail == "(?:/|$)(.*)" or tail == "/?(.*)":
+            group = "1"
+          case tail == "/(.*)":
+            group, padding = "1", ""
+          case tail == "(.*)":
+            group, offset = "1", len(prefix)
+          case tail != "":
+            return false
+          }
+          for variable in []string{"$" + group, "${" + group + "}"} {
+            if group != "" and hasSuffix(target, variable) {
+              return setPrefix(fields, prefix, padding, offset, trimSuffix(target, variable))
             }
           }
-          redirect := join([]string{form.Status, form.Parts, form.BeforeHost, form.AfterHost}, "|")
-          headers := encodeHeaders(form.RequestHeaders) + "|" + encodeHeaders(form.ResponseHeaders)
-          return form.Deny + "|" + form.Allow + "|" + redirect + "|" + headers
+          return setPrefix(fields, prefix, padding, wholePath, target)
+        }
+
+        // The values are decoded.
+        var AddRewrite = func(fields map[string]string, name string, values []string) bool {
+          if name == "rewrite" {
+            fields["set_uri"] = ""
+            return addExpression(fields, values[0], values[1], values[2] == "true")
+          }
+          fields["set_path"] = ""
+          switch {
+          case name == "set_path":
+            return setPrefix(fields, "", "/", wholePath, values[0])
+          case name != "replace_prefix":
+            return false
+          case values[1] == "":
+            return setPrefix(fields, values[0], "/", len(values[0]) + 1, "/")
+          }
+          return setPrefix(fields, values[0], "/", len(values[0]), values[1])
         }
       %%}

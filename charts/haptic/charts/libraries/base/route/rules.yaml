@@ -1,5 +1,5 @@
-# Runs the steps of the route in txn.path_match. route-policy.lua describes txn.route_state, and native.yaml the fields
-# of txn.native.
+# Runs the steps of the route in txn.path_match. route-policy.lua describes txn.route_state, and native-rules.yaml
+# the rules that run a phase without Lua.
 templateSnippets:
   util-route-phases:
     template: |
@@ -24,14 +24,12 @@ templateSnippets:
     template: |
       {# A value from a user's map may lack the phases, and then runs all of them. #}
           acl has_steps var(txn.policy) -m found
-          acl native var(txn.native) -m found
+          acl has_native_form var(txn.path_match) -m end |~
           http-request set-var(txn.policy,ifnotempty) var(txn.path_match),field(5,:)
-          .if version_atleast(3.4)
-          http-request set-var(txn.native,ifnotempty) var(txn.path_match),field(7,:) if has_steps
-          .else
-          http-request set-var(txn.native) var(txn.path_match),field(7,:) if has_steps { var(txn.path_match) -m end || }
-          .endif
-          http-request set-var(txn.route_state) var(txn.path_match),concat(:paf),field(6,:) if has_steps !native
+          {% phases := "field(-1,:),set-var(txn.native),field(1,|),set-var(txn.native_head),field(1,.)" %}
+          http-request set-var(txn.route_state) var(txn.path_match),{{ phases }} if has_steps has_native_form
+          acl native_form var(txn.native_head) -m found
+          http-request set-var(txn.route_state) var(txn.path_match),concat(:paf),field(6,:) if has_steps !native_form
           http-request lua.route_prepare if { var(txn.route_state) -m beg p }
           http-request set-src var(txn.policy_client) if { var(txn.policy_client) -m found }
       {{ render "route-track-connections" -}}
@@ -40,14 +38,9 @@ templateSnippets:
   frontend-filters-200-routes:
     template: |
       {% import "util-route-phases" for ClientKey %}
-      {% lookUp := "concat(,txn.client_key),map_beg(" + pathResolver.GetPath("address-lists.map", "map") + ")" %}
-      {% deny, allow := "var(txn.native),field(1,|)", "var(txn.native),field(2,|)" %}
       {{ incremental_ranked_fragments("routes", "route-rules/frontend") }}
           http-request set-var(txn.client_key) {{ ClientKey }} if has_steps
-      {% for list, passes := range map[string]int{deny: 0, allow: 1} %}
-          {% rejects := sprintf("{ %s -m len gt 0 } !{ %s,%s -m str %d }", list, list, lookUp, passes) %}
-          http-request set-var(txn.route_state) str(403) if native {{ rejects }}
-      {% end %}
+      {{ render "route-native-access" -}}
           {% wait := "wait-for-body time " + extraContext.timeouts.client + " at-least 1" %}
           http-request {{ wait }} if { var(txn.sends_continue) -m found }
           http-request lua.route_access if { var(txn.route_state) -m beg a }
@@ -57,12 +50,7 @@ templateSnippets:
       {% hasBody := "{ req.hdr_val(content-length) gt 0 }" %}
           acl pending var(txn.route_state) -m found
           acl mirrored var(txn.filters_mirrors) -m found
-          http-request set-var(txn.route_state,ifnotempty) var(txn.native),field(3,|) if native !pending
-          .if version_atleast(3.4)
-          acl has_request_headers var(txn.native),field(7,|) -m len gt 0
-          http-request set-headers-bin var(txn.native),field(7,|),b64dec if has_request_headers
-          http-after-response set-headers-bin var(txn.native),field(8,|),b64dec if native !{ var(txn.native) -m end | }
-          .endif
+      {{ render "route-native-filters" -}}
           http-request set-var(txn.route_state) str(),concat(,txn.route_state,u) if { var(txn.filters) -m found }
           http-request lua.route_filters if { var(txn.route_state) -m beg f u }
           http-request set-header Host %[var(txn.filters_host)] if { var(txn.filters_host) -m found }
@@ -97,25 +85,14 @@ templateSnippets:
   backends-200-routes:
     template: |
       {% import "util-error-pages" for ErrorStatuses %}
-      {% field := func(number int) string { return "var(txn.native),field(" + number + ",|)" } %}
 
       backend annotation_response from haptic-base
-          acl native var(txn.native) -m found
           acl has_status var(txn.route_state) -m beg 2 3 4 5
-          http-request set-var(txn.reason) str(address_denied) if native { var(txn.route_state) -m beg 403 }
-          http-request set-var(txn.reason,ifnotset) str(redirect) if native { var(txn.route_state) -m beg 3 }
           http-request use-service lua.route_reply if { var(txn.reply_body) -m found } has_status
       {% for status in ErrorStatuses %}
           http-request return status {{ status }} default-errorfiles if { var(txn.route_state) -m beg {{ status }} }
       {% end %}
-          http-request set-var(txn.redirect_host) var(txn.host) if { {{ field(4) }} -m sub h }
-          http-request set-var(txn.redirect_uri) pathq if { {{ field(4) }} -m sub u }
-      {% location := "%[" + field(5) + ",url_dec]%[var(txn.redirect_host)]" %}
-      {% location += "%[" + field(6) + ",url_dec]%[var(txn.redirect_uri)]" %}
-      {% for status in []int{301, 302, 303, 307, 308} %}
-          {% condition := "native { var(txn.route_state) -m beg " + status + " }" %}
-          http-request return status {{ status }} hdr location {{ location }} if {{ condition }}
-      {% end %}
+      {{ render "route-native-redirects" -}}
       {% for status in []int{204, 301, 302, 303, 307, 308} %}
           http-request return status {{ status }} if { var(txn.route_state) -m beg {{ status }} }
       {% end %}

@@ -9,7 +9,8 @@ templatingSettings:
           {doc: "", label: "", fields: "", choice: "", public: "", backendPattern: "", feature: "", credential: "",
            guard: false, check: false, limit: false, callsService: false, affectsGuards: false, skipsStreams: false,
            prepares: false, editsResponse: false, condition: false, dataOnly: false, enforcedByRules: false,
-           redirects: false, alwaysAnswers: false, splitsTraffic: false, forPods: false, comparedByResult: false}
+           redirects: false, alwaysAnswers: false, splitsTraffic: false, forPods: false, comparedByResult: false,
+           native: false}
     routeSteps:
       backend: {doc: Chooses the backend, label: "", fields: "name:backend", public: name}
       grpc_backend: {doc: Sends gRPC calls to an HTTP/2 backend, label: "", fields: "name:backend", public: name}
@@ -72,26 +73,44 @@ templatingSettings:
         fields: "name:token value"
         public: name
         forPods: true
+        native: true
       add_request_header:
         doc: Adds a request header
         label: headers
         fields: "name:token value"
         public: name
         forPods: true
+        native: true
       remove_request_header:
         doc: Removes a request header
         label: headers
         fields: "name:token"
         public: name
         forPods: true
-      set_response_header: {doc: Sets a response header, label: headers, fields: "name:token value:line", public: name}
-      add_response_header: {doc: Adds a response header, label: headers, fields: "name:token value:line", public: name}
+        native: true
+      set_response_header:
+        doc: Sets a response header
+        label: headers
+        fields: "name:token value:line"
+        public: name
+        native: true
+      add_response_header:
+        doc: Adds a response header
+        label: headers
+        fields: "name:token value:line"
+        public: name
+        native: true
       add_success_header:
         doc: Adds a header to a successful response or a redirect
         label: headers
         fields: "name:token value:line"
         public: name
-      remove_response_header: {doc: Removes a response header, label: headers, fields: "name:token", public: name}
+      remove_response_header:
+        doc: Removes a response header
+        label: headers
+        fields: "name:token"
+        public: name
+        native: true
       header:
         doc: "Changes a header, with variables"
         label: headers
@@ -99,8 +118,18 @@ templatingSettings:
         public: operation name
         forPods: true
       request_id: {doc: Sends a request id to the pod, fields: "name keep_inbound:bool", public: name, forPods: true}
-      forwarded_for: {doc: Sets how X-Forwarded-For is sent, fields: mode, public: mode, prepares: true, forPods: true}
-      capture: {doc: Records parts of the request for the access log, fields: "length:int samples", prepares: true}
+      forwarded_for:
+        doc: Sets how X-Forwarded-For is sent
+        fields: mode
+        public: mode
+        prepares: true
+        forPods: true
+        native: true
+      capture:
+        doc: Records parts of the request for the access log
+        fields: "length:int samples"
+        prepares: true
+        native: true
       cookie_domain:
         doc: Rewrites the domain of the pod's cookies
         fields: from to
@@ -124,29 +153,34 @@ templatingSettings:
         label: CORS
         fields: origins methods headers exposed credentials:bool max_age pattern
         public: origins methods max_age pattern
+        native: true
       static_cors:
         doc: Adds fixed CORS headers
         label: CORS
         fields: origins methods headers exposed credentials:bool max_age
         public: origins methods max_age
-      set_path: {doc: Replaces the path, label: rewrite, fields: path, public: path}
+        native: true
+      set_path: {doc: Replaces the path, label: rewrite, fields: path, public: path, native: true}
       replace_prefix:
         doc: Replaces the matched prefix of the path
         label: rewrite
         fields: matched replacement
         public: matched replacement
         forPods: true
+        native: true
       rewrite:
         doc: Rewrites the path with a regular expression
         fields: pattern target keep_rest:bool
         public: pattern target
         forPods: true
+        native: true
       redirect:
         doc: Redirects to a changed URL
         fields: "status:int scheme host port"
         public: scheme host port
         redirects: true
         alwaysAnswers: true
+        native: true
       redirect_url:
         doc: Redirects to a fixed URL
         label: redirect
@@ -154,6 +188,7 @@ templatingSettings:
         public: location
         redirects: true
         alwaysAnswers: true
+        native: true
       redirect_parts:
         doc: "Redirects to a changed URL, unless the request has that URL"
         label: redirect
@@ -180,6 +215,7 @@ templatingSettings:
         public: name port
         dataOnly: true
         forPods: true
+        native: true
       groups:
         doc: Provides the groups of the path's regular expression as variables
         label: ""
@@ -187,18 +223,21 @@ templatingSettings:
         public: pattern
         dataOnly: true
         forPods: true
+        native: true
       client_header:
         doc: Takes the client's address from a header
         fields: name
         public: name
         prepares: true
         affectsGuards: true
+        native: true
       deny:
         doc: Rejects clients on an address list
         label: deny list
         fields: "list:addresses"
         guard: true
         comparedByResult: true
+        native: true
       body_size:
         doc: Rejects a Content-Length above the limit
         label: body size limit
@@ -206,6 +245,7 @@ templatingSettings:
         guard: true
         skipsStreams: true
         forPods: true
+        native: true
       count_body:
         doc: Ends a request whose body grows beyond the limit
         label: ""
@@ -214,6 +254,7 @@ templatingSettings:
         skipsStreams: true
         feature: nginx
         forPods: true
+        native: true
       allowed_methods: {doc: Rejects other methods, fields: methods, public: methods, guard: true}
       require_headers: {doc: Rejects requests without these headers, fields: names, public: names, guard: true}
       require_content_type: {doc: Rejects bodies of other types, fields: types, public: types, guard: true}
@@ -260,6 +301,7 @@ templatingSettings:
         guard: true
         check: true
         comparedByResult: true
+        native: true
       basic_auth:
         doc: Checks a user name and password
         fields: "list:credentials realm"
@@ -267,6 +309,7 @@ templatingSettings:
         guard: true
         check: true
         credential: authorization
+        native: true
       api_key:
         doc: Checks an API key
         label: API key
@@ -284,6 +327,7 @@ templatingSettings:
         guard: true
         check: true
         credential: authorization
+        native: true
       extended_jwt:
         doc: Checks a token
         label: JWT
@@ -293,6 +337,7 @@ templatingSettings:
         guard: true
         check: true
         credential: $header
+        native: true
       sign_in:
         doc: "Checks an OpenID Connect session, and sends browsers without one to the provider"
         label: sign-in
@@ -345,6 +390,7 @@ templatingSettings:
         guard: true
         skipsStreams: true
         comparedByResult: true
+        native: true
       nginx_server:
         doc: Runs the host's NGINX server snippet
         label: nginx rules

@@ -34,6 +34,16 @@ templateSnippets:
           return steps
         }
 
+        var DecodeField = func(value string) string {
+          pieces := split(value, "%")
+          bytes := []byte(pieces[0])
+          for piece in pieces[1:] {
+            code, _ := parseInt(piece[:2], 16)
+            bytes = append(append(bytes, byte(code)), []byte(piece[2:])...)
+          }
+          return string(bytes)
+        }
+
         // A lone "*" removes no header.
         var NamesIdentity = func(step Step) bool {
           for i, field := range split(tostring(StepDefinition(step.Name).fields), " ") {

@@ -15,7 +15,7 @@ templateSnippets:
       {%- import "util-gateway-unserved" for WarnOfListener, WarnOfMissingParents -%}
       {%- import "util-gateway-validate" -%}
       {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
-      {%- import "util-route" for EncodeRoute, Route -%}
+      {%- import "util-route" for EncodeSharedRoute, Route -%}
       {%- import "util-route-draft" for ReadView, RouteDraft, WriteRuleView -%}
       {%%
         const maxParents = 32
@@ -104,15 +104,15 @@ templateSnippets:
                 }
               }
               if not IsStreamRoute(route) {
-                PublishMatch(attachment, position, match, EncodeRoute(translated))
+                PublishMatch(attachment, position, match, EncodeSharedRoute(translated))
                 for path in draft.Documents {
                   translated.Backend = "service_unavailable"
-                  PublishMatch(attachment, position, &Match{Marker: "=", Path: path}, EncodeRoute(translated))
+                  PublishMatch(attachment, position, &Match{Marker: "=", Path: path}, EncodeSharedRoute(translated))
                 }
                 continue
               }
               for _, hostname := range attachment.Hostnames {
-                HostEntry(hostname, attachment.Listener.id, EncodeRoute(translated), RouteRank(route))
+                HostEntry(hostname, attachment.Listener.id, EncodeSharedRoute(translated), RouteRank(route))
               }
             }
           }

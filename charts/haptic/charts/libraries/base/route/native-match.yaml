@@ -1,0 +1,116 @@
+# Finds the route of an expression path such as /api(/|$)(.*) without Lua. expression-starts.map has
+#   HOST KEY + LITERAL TEXT   LENGTH/CANDIDATE ID
+# An entry says that this candidate matches every path that starts with the text, and that no other expression of the
+# host could win. A "?" stands for the end of the path. Each entry is true by itself, so the order of updates does not
+# matter. The candidate also wins over a prefix whose key has at most LENGTH bytes. All else goes to route-match.lua.
+templateSnippets:
+  util-native-match:
+    template: |
+      {%- import "util-expressions" for LiteralStart -%}
+      {%%
+        // Describes an expression for ListStarts. `length` is that of PathCondition. Only a path that starts with
+        // "start" can match, once it is in lower case and has a final slash. Every path with one of the "keys" does.
+        var DescribeStart = func(hostKey string, pattern string, length int) map[string]any {
+          literal := LiteralStart(pattern)
+          start, keys := toLower(literal), []string{}
+          const text = `^(?:\(\?i\))?\^?(/(?:[-~\w/]|\\[-./~])*?)`
+          parts := regexp(text + `(\((?:\?:)?/\|\$\)|/\?)?(?:\(\.\*\)\$?|\.\*)?$`)
+          if found := parts.FindSubmatch(pattern); found and hasPrefix(found[2], "(") {
+            start, keys = start + "/", []string{hostKey + literal + "/", hostKey + literal + "?"}
+          } else if found {
+            keys = []string{hostKey + literal}
+          }
+          length = len(hostKey) + min(length, len(trimSuffix(literal, "/")))
+          return map[string]any{"host": hostKey, "start": start, "keys": keys, "length": length}
+        }
+
+        // The expressions that have one start.
+        type rivals struct {
+          // Of the first.
+          Position int
+          Namespace string
+          // They belong to several namespaces.
+          IsMixed bool
+          // Another expression may win over the first.
+          IsBeaten bool
+        }
+
+        var mayLose = func(own *rivals, other *rivals) bool {
+          return other.IsMixed or other.Namespace != own.Namespace or other.Position < own.Position
+        }
+
+        // Two expressions can match one path only if the start of one begins with that of the other.
+        var compareStarts = func(byStart map[string]*rivals) {
+          outer := []string{}
+          for start in sort_strings(keys(byStart)) {
+            for len(outer) > 0 and not hasPrefix(start, outer[len(outer) - 1]) {
+              outer = outer[:len(outer) - 1]
+            }
+            own := byStart[start]
+            for shorter in outer {
+              other := byStart[shorter]
+              own.IsBeaten, other.IsBeaten = own.IsBeaten or mayLose(own, other), other.IsBeaten or mayLose(other, own)
+            }
+            outer = append(outer, start)
+          }
+        }
+
+        // For the route-lists stage. Takes the candidates of a host in order of precedence, whose details have
+        // "namespace" and the result of DescribeStart as "literal".
+        var ListStarts = func(members []any) {
+          byStart, values := map[string]*rivals{}, map[string]string{}
+          for position, member := range members {
+            start, namespace := tostring(member.details.literal.start), tostring(member.details.namespace)
+            if own, exists := byStart[start]; not exists {
+              byStart[start] = &rivals{Position: position, Namespace: namespace}
+            } else if own.Namespace != namespace {
+              own.IsMixed = true
+            }
+          }
+          compareStarts(byStart)
+          lines := []string{}
+          for position, member := range members {
+            literal := member.details.literal
+            // An entry that stops being true is changed, because deletions come last in an update.
+            own, value := byStart[tostring(literal.start)], "-"
+            if own.Position == position and not own.IsMixed and not own.IsBeaten {
+              value = tostring(literal.length) + "/" + tostring(member.id)
+            }
+            for key in toStringSlice(literal.keys) {
+              if values[key] == "" {
+                values[key], lines = value, append(lines, key + " " + value + "\n")
+              }
+            }
+          }
+          if lines and extraContext.nativeSteps {
+            host := tostring(members[0].details.literal.host) + "/"
+            shared.PublishRanked("expression-starts.map", host, host, join(lines, ""))
+          }
+        }
+      %%}
+
+  features-990-expression-starts:
+    template: |
+      {%- import "util-register-map" for RegisterMap -%}
+      {%%
+        const name = "expression-starts.map"
+        RegisterMap(name, incremental_ranked_text_fragment("route-lists", name), false)
+        planRegistry.MapFields(name, map[string]any{"plain": true})
+      %%}
+
+  # Ends the lookups of frontend-routing, whose ACLs it uses.
+  route-native-match:
+    template: |
+      {% import "util-optional-maps" for MapPath %}
+      {%%
+        key, prefixes := "var(txn.host_match),concat(,txn.path", MapPath("path-prefix")
+        entry := key + ",?),map_beg(" + MapPath("expression-starts") + "),set-var(txn.native_start)"
+        route := "field(2,/),map_str(" + MapPath("candidate-entries") + "),field(2,:,0),set-var(txn.native_route)"
+        const wins = "needs_matcher native_finds_candidate native_beats_prefix"
+      %%}
+          acl native_finds_candidate {{ entry }},{{ route }} -m found
+          # A number is read up to the first other character.
+          acl native_beats_prefix {{ key }},/),map_beg_key({{ prefixes }}),length,sub(txn.native_start) -m int le 0
+          acl native_beats_prefix {{ key }},/),map_beg({{ prefixes }},none) -m str none
+          acl native_beats_prefix {{ key }},/),map_beg({{ prefixes }}),strcmp(txn.native_route) -m int eq 0
+          http-request set-var(txn.path_match) var(txn.native_route) if finds_route {{ wins }}
