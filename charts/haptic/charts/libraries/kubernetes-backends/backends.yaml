@@ -154,10 +154,13 @@ templateSnippets:
             if options.body or options.profile {
               _ = render "enforce-backend-guards" inherit_context
             }
+            sliced := map[string]any{}
             if len(resources.endpointSlices.Fetch(namespace, name)) > 1 {
               _ = render "backend-servers-by-slice" inherit_context
             }
-            if not servers {
+            if sliced {
+              servers, options["serverLines"] = toSlice(sliced.servers), sliced.lines
+            } else {
               servers = BackendServers(port, options)
             }
             options["upstream"] = sprintf("%s/%s:%d", namespace, name, port.Number)

@@ -19,7 +19,7 @@ templateSnippets:
         shared.Return(map[string]any{"servers": servers, "names": keys(endpoints), "text": text, "hasReady": hasReady})
       -%%}
 
-  # Sets `servers` and options.serverLines for `port`. It leaves to BackendServers what takes a view of all slices: a
+  # Sets `sliced.servers` and `sliced.lines` for `port`. It leaves to BackendServers what takes a view of all slices: a
   # pod that is in two of them, and a Service without a ready endpoint in its first address family.
   backend-servers-by-slice:
     requires: [services, endpointSlices]
@@ -53,6 +53,6 @@ templateSnippets:
           }
         }
         if hasReady and len(unique(names)) == len(names) {
-          servers, options["serverLines"] = all, lines
+          sliced["servers"], sliced["lines"] = all, lines
         }
       -%%}
