@@ -81,7 +81,7 @@ templateSnippets:
       %%}
       {% if HasSnippets("map-body-size-*") %}
           http-request set-var(txn.body_size) {{ lookup("body-size") }}
-          {% exceeded := "{ var(txn.body_size) -m int gt 0 } { req.hdr_val(content-length),sub(txn.body_size) gt 0 }" %}
+          {% exceeded := "{ var(txn.body_size) -m int gt 0 } { req.fhdr(content-length),sub(txn.body_size) gt 0 }" %}
       {{ Refuse(413, exceeded + " " + Reason("body_size")) }}
       {% end %}
       {% if HasSnippets("map-request-buffering-*") %}

@@ -87,7 +87,7 @@ templateSnippets:
       frontend body-limit from haptic-base
           bind {{ InternalSocket("body") }} accept-proxy
           filter lua.body_limit
-          http-request set-var(txn.body_limit) req.hdr_val(x-haptic-limit)
+          http-request set-var(txn.body_limit) req.fhdr(x-haptic-limit),add(0)
           http-request del-header x-haptic-limit
           {{ HopFrontendLines() }}
           use_backend %[var(txn.backend_name)]

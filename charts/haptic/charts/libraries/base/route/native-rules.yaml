@@ -61,7 +61,8 @@ templateSnippets:
           acl native_is_allowed {{ NativeField("allow") }}{{ isListed }} -m str 1
           acl native_body_size {{ NativeField("body_size") }},set-var(txn.native_limit) -m len gt 0
           acl native_body_fits req.fhdr_cnt(content-length) eq 0
-          acl native_body_fits req.hdr_val(content-length),sub(txn.native_limit) -m int le 0
+          # req.hdr_val would wrap at 32 bits.
+          acl native_body_fits req.fhdr(content-length),sub(txn.native_limit) -m int le 0
           acl native_counts_body var(txn.native_counts_body) -m found
           http-request set-var(txn.route_state,ifnotempty) {{ withoutAccess }} unless {{ needsLua }}
 
