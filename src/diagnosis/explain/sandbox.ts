@@ -42,8 +42,9 @@ export interface Observation {
   readonly headers?: IncomingMessage["headersDistinct"];
   /** The start of the response's body. */
   readonly body?: string;
-  /** What else happened in Lua, such as `isolated` for a refused connection, or `lua-error`. */
+  /** What else happened in Lua, such as `isolated` for a refused connection. */
   readonly notes?: ReadonlySet<string>;
+  readonly luaErrors?: readonly string[];
   /** The request that reached the stub backend. */
   readonly forwarded: { readonly host: string; readonly target: string } | undefined;
   readonly certificate: Certificate | undefined;
@@ -161,8 +162,8 @@ function readLog(lines: readonly string[], clientPort: number): Observation["log
   return Object.fromEntries(fields.flatMap(([name, value]) => (value ? [[name, String(value)]] : [])));
 }
 
-function readProbe(lines: readonly string[]): Pick<Observation, "steps" | "candidates" | "notes"> {
-  const notes = new Set(lines.some((line) => LUA_ERROR.test(line)) ? ["lua-error"] : []);
+function readProbe(lines: readonly string[]): Pick<Observation, "steps" | "candidates" | "notes" | "luaErrors"> {
+  const notes = new Set<string>();
   const steps = new Map<string, number>();
   const candidates = new Map<string, string | undefined>();
   for (const [kind, text = "", value = "", holds] of lines.map((line) => line.split(" "))) {
@@ -170,7 +171,7 @@ function readProbe(lines: readonly string[]): Pick<Observation, "steps" | "candi
     if (kind === "step") steps.set(text, Number(value));
     if (kind === "condition") candidates.set(value, holds === "true" ? candidates.get(value) : text);
   }
-  return { steps, candidates, notes };
+  return { steps, candidates, notes, luaErrors: lines.filter((line) => LUA_ERROR.test(line)) };
 }
 
 /**

@@ -40,6 +40,7 @@ export interface Exchange {
   /** The stated verdicts that the request needed. */
   readonly verdicts: readonly TestVerdict[];
   readonly hasAskedAuth: boolean;
+  readonly luaErrors: readonly string[];
   /** Why a real HAProxy might answer differently. */
   readonly doubt: string | undefined;
   /** Finds the source of each step, which takes a render for each annotation. */
@@ -74,9 +75,9 @@ function findMissingVerdict(calls: readonly AuthCall[], agents: readonly AuthCal
   return vague && `the verdict of ${vague.service} needs the variables that this agent sets`;
 }
 
-function findDoubt({ log, notes, status }: Observation, { outcome }: Explanation): string | undefined {
+function findDoubt({ log, notes, luaErrors = [], status }: Observation, { outcome }: Explanation): string | undefined {
   if (notes?.has("isolated")) return "Lua tried to connect to an address, which a test does not allow";
-  if (notes?.has("lua-error")) return "a Lua function failed; in a test, Lua cannot use files, programs or modules";
+  if (luaErrors.length > 0) return "a Lua function failed; in a test, Lua cannot use files, programs or modules";
   if (outcome === "passthrough") return "the connection is passed through, so only the pod could answer";
   if (log.reason === "sign_in_unavailable") return "only the sign-in sidecar could answer";
   return log.frontend === undefined && status === undefined ? "HAProxy did not finish the request" : undefined;
@@ -140,6 +141,7 @@ export class RequestSession {
       forwarded: this.#pods.findRequest(observed),
       isSplit: observed.notes?.has("random") === true && steps.some(({ name }) => hasStepTrait(name, "splitsTraffic")),
       verdicts: verdicts.filter((each) => [...agents, ...calls].some(({ verdict }) => verdict === each)),
+      luaErrors: observed.luaErrors ?? [],
       hasAskedAuth: calls.length > 0,
       doubt:
         findMissingVerdict(calls, agents) ??

@@ -39,6 +39,7 @@ export async function formatTrace(exchange: Exchange, now: number): Promise<stri
   });
   const rows = formatRows({
     Clock: new Date(now).toISOString().replace(".000", ""),
+    "Lua errors": exchange.luaErrors,
     Verdicts: verdicts.map(({ service, verdict }) => `${service}: ${verdict}`),
     "Pod headers": listHeaders(forwarded?.headers),
     Response:

@@ -50,6 +50,7 @@ const fixtures = {
         ],
       }),
       rule("/auth", "web", { filters: [filter("ExternalAuth", { protocol: "HTTP", backendRef: backendRef("auth") })] }),
+      rule({ path: { value: "/old" }, headers: [{ name: "x-next", value: "1" }] }, "next"),
       rule("/split", "web", { backendRefs: [backendRef("web"), backendRef("next")] }),
     ]),
   ],
@@ -84,6 +85,7 @@ const passing = [
   get("waf.test", { status: 503, reason: "waf_unavailable" }, [says("waf", "unavailable")]),
   get("waf.test", { backend: "web" }, [says("waf", "allow"), says("auth", "allow")]),
   get("api.test:8000/old/a", { backend: "web", path: "/new/a" }, [], { gateway: "edge" }),
+  get("api.test:8000/old", { backend: "next" }, [], { headers: { "x-next": "1" } }),
   get("api.test:8000/auth", { status: 403 }, [says("auth", "deny")]),
   get("api.test:8000/split", { status: 200 }),
 ];
