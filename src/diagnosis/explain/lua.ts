@@ -77,6 +77,12 @@ core.register_init(function()
     local _, response = call_grpc(...)
     return response and response.status == 200 and "" or nil, response
   end
+  -- An index without conditions skips no candidate, so that each one reports why it does not match.
+  local build_index = Routes.build_index
+  function Routes.build_index(members)
+    for _, member in ipairs(members) do member.conditions = {} end
+    return build_index(members)
+  end
   for name, holds in pairs(Routes.condition) do
     Routes.condition[name] = function(query, candidate, step, ...)
       local outcome = holds(query, candidate, step, ...)

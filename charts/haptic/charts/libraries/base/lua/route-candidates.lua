@@ -68,7 +68,7 @@ end
 local function decode_candidate(id)
   local text, route = (entries:lookup(id) or ""):match("^([^:]+):(.*)")
   if not route then return nil end
-  local candidate = { conditions = {}, named = {}, namespace = R.namespace_of(R.decode_route(route).id) }
+  local candidate = { id = id, conditions = {}, named = {}, namespace = R.namespace_of(R.decode_route(route).id) }
   for entry in R.stored_text(text):gmatch("[^!]+") do
     local step = R.decode_step(entry)
     candidate.conditions[#candidate.conditions + 1], candidate.named[step.step] = step, step
