@@ -4,6 +4,7 @@ const path = require("node:path");
 /** From the top; a layer may import itself and what stands below it. Layers on one line do not see each other. */
 const layers = [
   ["cli"],
+  ["authoring"],
   ["migration"],
   ["diagnosis"],
   ["input"],
@@ -18,6 +19,7 @@ const layers = [
   ["manifest"],
   ["common"],
 ];
+const editorSupport = "^(src/(authoring/|cli/(lsp|playground)[./])|node_modules/vscode-)";
 const pure = "^src/(templating|stores|plan|config|schema|manifest)/";
 
 const upward = layers.slice(1).map((row, index) => ({
@@ -105,6 +107,20 @@ module.exports = {
       severity: "error",
       from: { path: "^src/(controller|publish|render|plan|kube|admission)/" },
       to: { path: "^src/agent/", pathNot: "^src/agent/(api|client|index)\\.ts$" },
+    },
+    {
+      name: "no-editor-support-in-a-pod",
+      comment: "The controller, the agent and the sidecars load neither the language server nor the playground.",
+      severity: "error",
+      from: { path: "^src/cli/(run|agent|telemetry|rate-limiter|sign-in)\\.ts$" },
+      to: { path: editorSupport, reachable: true },
+    },
+    {
+      name: "editor-support-loads-on-demand",
+      comment: "Every command loads src/main.ts and its static imports.",
+      severity: "error",
+      from: { path: "^src/", pathNot: editorSupport },
+      to: { path: editorSupport, dynamic: false },
     },
     {
       name: "product-does-not-import-tests",

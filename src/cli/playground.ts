@@ -7,7 +7,7 @@ import { say } from "./output/print.ts";
 import { readPage } from "./playground/assets.ts";
 import { Evaluator } from "./playground/evaluator.ts";
 import { startServer } from "./playground/server.ts";
-import { readExamples, readWorkspace } from "./playground/workspaces.ts";
+import { OwnFiles, readExamples } from "./playground/workspaces.ts";
 import { defineCommand } from "./program/command.ts";
 import { haproxyFlag, ipv4Address, libraryFlag, port, schemaDirFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
@@ -27,7 +27,7 @@ async function findOptionalHaproxy(wanted: string | undefined): Promise<LocatedH
 
 export const command = defineCommand({
   description:
-    "Serve a local page that shows the output, test results and reloads of a configuration while you edit it. It changes no files and contacts no cluster.",
+    "Serve a local page that shows the output, test results and reloads of a configuration while you edit it. It writes only the files in path, when you save them, and contacts no cluster.",
   args: [{ name: "[path]", help: "File or directory with a configuration and resources (default: the examples)" }],
   flags: {
     port: { value: "port", default: "0", parse: port, help: "Port on 127.0.0.1; 0 picks a free one" },
@@ -40,13 +40,14 @@ export const command = defineCommand({
     "schema-dir": schemaDirFlag,
     haproxy: haproxyFlag,
   },
-  epilog: "A configuration without haproxyConfig or libraryRefs gets the default bundled libraries.",
+  epilog: "A configuration gets the default bundled libraries unless it or one of its own has haproxyConfig.",
   async run(flags, [path]) {
-    const workspaces = [...(path === undefined ? [] : [readWorkspace(path, path)]), ...readExamples()];
+    const ownFiles = path === undefined ? undefined : new OwnFiles(path);
+    const workspaces = [...(ownFiles === undefined ? [] : [ownFiles.workspace]), ...readExamples()];
     const haproxy = await findOptionalHaproxy(flags.haproxy);
     const evaluator = new Evaluator({ bundled: flags.library, schemaDirs: flags["schema-dir"], haproxy });
     try {
-      const server = await startServer({ port: flags.port, page: await readPage(), workspaces, evaluator });
+      const server = await startServer({ port: flags.port, page: await readPage(), workspaces, ownFiles, evaluator });
       try {
         const target = { host: "127.0.0.1", port: Number(new URL(server.url).port || 80) };
         const stopForwarding = flags.listen === undefined ? undefined : await forwardPorts(flags.listen, [target]);

@@ -44,7 +44,16 @@ export interface BundledConfig {
   readonly libraries: readonly LoadedObject[];
 }
 
+/** Libraries that are being edited. They are read again for each use. */
+export interface LibraryFiles {
+  /** The folder with libraries.yaml. */
+  readonly folder: string;
+  readonly read: (file: string) => string;
+}
+
 const loaded = new Map<string, Library>();
+/** Saves parsing the files of `LibraryFiles` that have not changed. */
+const editedFragments = new Map<string, { readonly source: string; readonly documents: Document[] }>();
 
 /**
  * Puts the default libraries, the named ones and their requirements underneath a configuration, as the Helm chart does.
@@ -53,9 +62,13 @@ const loaded = new Map<string, Library>();
 export function withBundledLibraries(
   names: readonly string[],
   config: HAProxyTemplateConfig = EMPTY_CONFIG,
+  files?: LibraryFiles,
 ): BundledConfig {
   const { namespace } = config.metadata;
-  const selected = selectLibraries(names).map((name) => ({ name: `haptic-${name}`, ...loadLibrary(name) }));
+  const selected = selectLibraries(names, readCatalog(files?.folder)).map((name) => ({
+    name: `haptic-${name}`,
+    ...(files === undefined ? loadLibrary(name) : loadEditedLibrary(name, files)),
+  }));
   const home = namespace ?? "default";
   const layers = [
     ...selected.map(({ watchedResources }) => ({ watchedResources })),
@@ -103,14 +116,13 @@ export function mergeAll(layers: readonly object[]): JsonMap {
 }
 
 /** All bundled libraries, in merge order. */
-export function readCatalog(): readonly ManifestEntry[] {
-  const manifest = readFileSync(packagePath(`${FOLDER}/libraries.yaml`), "utf8");
+export function readCatalog(folder = packagePath(FOLDER)): readonly ManifestEntry[] {
+  const manifest = readFileSync(join(folder, "libraries.yaml"), "utf8");
   return (parseYaml(manifest)[0] as { libraries: readonly ManifestEntry[] }).libraries;
 }
 
 /** The libraries to load, in merge order. */
-function selectLibraries(names: readonly string[]): string[] {
-  const libraries = readCatalog();
+function selectLibraries(names: readonly string[], libraries: readonly ManifestEntry[]): string[] {
   const known = libraries.map(({ name }) => name);
   const unknown = names.find((name) => name !== DEFAULT_SET && !known.includes(name));
   if (unknown !== undefined)
@@ -143,26 +155,40 @@ function loadLibrary(name: string): Library {
   const cached = loaded.get(name);
   if (cached !== undefined) return cached;
   const folder = packagePath(`${FOLDER}/${name}`);
-  const fragments = listFiles(folder).flatMap(readFragment);
+  const fragments = listFiles(folder).flatMap((file) => parseFragment(file, readFileSync(file, "utf8")));
+  const library = mergeFragments(folder, fragments);
+  loaded.set(name, library);
+  return library;
+}
+
+function loadEditedLibrary(name: string, files: LibraryFiles): Library {
+  const folder = join(files.folder, name);
+  const fragments = listFiles(folder).flatMap((file) => {
+    const source = files.read(file);
+    if (editedFragments.get(file)?.source !== source)
+      editedFragments.set(file, { source, documents: parseFragment(file, source) });
+    return editedFragments.get(file)!.documents;
+  });
+  return mergeFragments(folder, fragments);
+}
+
+function mergeFragments(folder: string, fragments: readonly Document[]): Library {
   const {
     watchedResources = {},
     watchedResourcesIgnoreFields = [],
     ...content
   } = mergeAll(fragments.map(({ value }) => value as JsonMap));
-  const library = {
+  return {
     folder,
     spec: { ...content, revision: hash("sha256", JSON.stringify(content)).slice(0, 16) },
     watchedResources: watchedResources as JsonMap,
     ignoreFields: watchedResourcesIgnoreFields as readonly string[],
     fragments,
   };
-  loaded.set(name, library);
-  return library;
 }
 
 /** The spec fields of one file. */
-function readFragment(file: string): Document[] {
-  const source = readFileSync(file, "utf8");
+function parseFragment(file: string, source: string): Document[] {
   if (file.endsWith(".lua")) {
     const value = { templateSnippets: { [basename(file)]: { template: source } } };
     return [{ value, file, line: 1, locate: () => ({ line: 1, valueLine: 1 }) }];

@@ -9,7 +9,14 @@ export {
   type Override,
   type TemplateField,
 } from "./assemble.ts";
-export { EMPTY_CONFIG, findBundledSpec, mergeAll, readCatalog, withBundledLibraries } from "./bundled.ts";
+export {
+  EMPTY_CONFIG,
+  findBundledSpec,
+  type LibraryFiles,
+  mergeAll,
+  readCatalog,
+  withBundledLibraries,
+} from "./bundled.ts";
 export {
   compressionThresholdOf,
   type Dataplane,
@@ -28,6 +35,7 @@ export {
   loadRepository,
   parseObjects,
   toConfigProblem,
+  toObjects,
 } from "./files.ts";
 export { ANY_URL, API_VERSION, CONFIG_KIND, GLOBAL_TEST, LIBRARY_KIND, PODS_ALIAS } from "./names.ts";
 export { loadSchemaFiles, type SchemaFiles } from "./schemas.ts";

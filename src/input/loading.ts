@@ -10,6 +10,7 @@ import {
   type HAProxyTemplateLibrary,
   assembleAndCheck,
   LIBRARY_KIND,
+  type LibraryFiles,
   type LoadedFiles,
   type LoadedObject,
   loadFiles,
@@ -32,6 +33,8 @@ import { locateSetting } from "./settings.ts";
 export interface LoadOptions extends SchemaSources {
   /** Values of `--library`. */
   readonly bundled?: readonly string[];
+  /** Replaces the installed files of the bundled libraries. */
+  readonly libraryFiles?: LibraryFiles;
   /** For objects without a namespace. Default: the configuration's, else `default`. */
   readonly namespace?: string | undefined;
   /** The cluster's libraries. They are used for the `libraryRefs` that no input file defines. */
@@ -118,7 +121,7 @@ function findConfig(objects: readonly LoadedObject[]): LoadedObject | undefined 
  */
 function addBundled(
   members: readonly LoadedObject[],
-  names: readonly string[],
+  { bundled: names = [], libraryFiles }: LoadOptions,
   namespace: string,
 ): readonly LoadedObject[] {
   if (names.length === 0) return members;
@@ -128,6 +131,7 @@ function addBundled(
   const { config, libraries } = withBundledLibraries(
     names,
     inNamespace(own?.object ?? EMPTY_CONFIG, namespace) as HAProxyTemplateConfig,
+    libraryFiles,
   );
   return [...libraries, ...members.filter((member) => member !== own), withObject(own ?? libraries[0]!, config)];
 }
@@ -137,7 +141,7 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
   assertValid(files.problems);
   const configNamespace = findConfig(files.objects)?.object.metadata.namespace ?? options.namespace ?? "default";
   const { members, problems } = decodeMembers(
-    addBundled(files.objects.filter(isMember), options.bundled ?? [], configNamespace),
+    addBundled(files.objects.filter(isMember), options, configNamespace),
     configNamespace,
   );
   const source = findConfig(members);

@@ -4,3 +4,4 @@ export { splitField } from "./fields.ts";
 export { readDocuments, readText } from "./files.ts";
 export { formatYaml } from "./format.ts";
 export { readRepository } from "./repository.ts";
+export { type LocatedString, locateStrings, type Span } from "./strings.ts";

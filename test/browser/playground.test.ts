@@ -2,6 +2,8 @@
 // runner: beside
 // runner: open realm
 // The playground in Chromium. HAPTIC_PICTURES=DIR saves screenshots.
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
@@ -13,8 +15,13 @@ const chromium = findChromium();
 const test = needing(base, chromium === undefined ? "Chromium is not installed" : undefined);
 let playground, browser, page, complaints;
 
+const cwd = mkdtempSync(join(tmpdir(), "haptic-playground-test-"));
+const folder = join(cwd, "my-templates");
+
 test.before(async () => {
-  [playground, browser] = await Promise.all([startPlayground(), launch(chromium)]);
+  for (const example of ["snippet", "demo"])
+    cpSync(join(import.meta.dirname, "../../examples", example), folder, { recursive: true });
+  [playground, browser] = await Promise.all([startPlayground(["my-templates"], undefined, { cwd }), launch(chromium)]);
   page = await browser.newPage({ viewport: { width: 1400, height: 800 } });
   page.setDefaultTimeout(30_000);
   complaints = watchPage(page, new URL(playground.url).origin);
@@ -23,17 +30,18 @@ test.before(async () => {
 test.after(async () => {
   await browser?.close();
   await playground?.stop();
+  rmSync(cwd, { recursive: true });
 });
 
 const shows = (selector, text) => page.locator(selector, { hasText: text }).first().waitFor();
 const badge = (name, text) => shows(`#${name}-badge:not(.stale)`, text);
 
 async function picture(name) {
-  const folder = process.env["HAPTIC_PICTURES"];
-  if (folder === undefined) return;
+  const pictures = process.env["HAPTIC_PICTURES"];
+  if (pictures === undefined) return;
   // Playwright scrolls sideways to the line that it clicks.
   await page.locator("#viewer .cm-scroller").evaluate((scroller) => (scroller.scrollLeft = 0));
-  await page.screenshot({ path: join(folder, `${name}.png`) });
+  await page.screenshot({ path: join(pictures, `${name}.png`) });
 }
 
 /** Replaces the line that contains `old`, keeping its indentation. */
@@ -108,6 +116,19 @@ test("clicking a line of rendered output in the playground opens the template li
   await shows("#files [aria-selected=true]", /^base\/.*\(read-only\)$/);
   await shows("#editor .cm-activeLine", "default_backend default_backend");
   await page.getByRole("tab", { name: "config.yaml" }).click();
+});
+
+test("the playground colors template code, describes a name on hover, and saves the file", async () => {
+  const name = page.locator("#editor .token.function", { hasText: "toUpper" });
+  const colorOf = (locator) => locator.first().evaluate((node) => getComputedStyle(node).color);
+  const others = ["macro", "variable"].map((type) => page.locator(`#editor .token.${type}`));
+  assert.is(new Set(await Promise.all([name, ...others].map(colorOf))).size, 3);
+  await name.hover();
+  await shows(".hover .signature", /^toUpper\(/);
+
+  await page.keyboard.press("Control+s");
+  await shows("#save:disabled", "Saved");
+  assert.match(readFileSync(join(folder, "config.yaml"), "utf8"), "toUpper(extraContext.region)");
 });
 
 test("the playground marks the template line whose output HAProxy rejects", async () => {

@@ -25,6 +25,7 @@ const CONDA_PACKAGES: Readonly<Record<string, string>> = {
   helm: "kubernetes-helm=4",
   // The oldest version that the chart supports.
   helm3: "kubernetes-helm=3.14",
+  nvim: "nvim=0.12",
   "oauth2-proxy": "oauth2-proxy=7",
   traefik: "traefik=3.7",
   kubectl: `kubernetes-client=${PREBUILT_KUBERNETES}`,

@@ -2,39 +2,20 @@
 import { hash } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { agentOpsForVersion } from "../../agent/index.ts";
+import { listProblems, loadWithDefaults, problemsOf, type Rendering, renderLoaded } from "../../authoring/index.ts";
 import { UsageError } from "../../common/errors.ts";
-import { CONFIG_KIND, fieldPath, type HAProxyTemplateConfig, parseObjects, PODS_ALIAS } from "../../config/index.ts";
+import { fieldPath, parseObjects } from "../../config/index.ts";
 import { MAX_OPS } from "../../controller/index.ts";
 import { evaluateRequests } from "../../diagnosis/requests/index.ts";
-import {
-  capabilitiesOf,
-  type Checker,
-  createChecker,
-  createSpawner,
-  type LocatedHaproxy,
-} from "../../haproxy/index.ts";
+import { type Checker, createChecker, createSpawner, type LocatedHaproxy } from "../../haproxy/index.ts";
 import { diffPlans, joinBlocks, type RenderPlan } from "../../plan/index.ts";
-import {
-  describeErrorOrigin,
-  type ExplainedFile,
-  findErrorOrigins,
-  type RenderContext,
-  type RenderOutcome,
-  type RenderProgram,
-  type RenderService,
-  traceOrigins,
-} from "../../render/index.ts";
+import { describeErrorOrigin, type ExplainedFile, findErrorOrigins, traceOrigins } from "../../render/index.ts";
 import { type LineOrigin, openCompileCache } from "../../templating/index.ts";
 import { listTests, type RequestSubject, runSuite, type TestResult } from "../../validation/index.ts";
 import { diffText } from "../diff/report.ts";
-import { compile } from "../../input/compile.ts";
-import { httpSources } from "../input/http.ts";
-import { type Loaded, loadObjects, locateField } from "../../input/loading.ts";
-import { loadStores } from "../../input/resources.ts";
-import { ofTemplate, type ReportedProblem } from "../../input/problems.ts";
+import { type Loaded, locateField } from "../../input/loading.ts";
 import { listObjects, type Output, selectOutputs } from "../render/outputs.ts";
 import { formatAssertion } from "../validate/summary.ts";
-import { problemsOf, toProblem } from "./problems.ts";
 import type { EvaluateRequest, LineSource, Problem, SourceFile, TestReport, Update } from "./protocol.ts";
 import { withStandInEndpoints } from "./stand-in-endpoints.ts";
 
@@ -45,16 +26,6 @@ interface EvaluatorOptions {
   readonly bundled: readonly string[];
   readonly schemaDirs: readonly string[];
   readonly haproxy: LocatedHaproxy | undefined;
-}
-
-interface Rendering {
-  readonly loaded: Loaded;
-  readonly program: RenderProgram;
-  readonly service: RenderService;
-  readonly context: RenderContext;
-  readonly outcome: RenderOutcome;
-  readonly warnings: readonly ReportedProblem[];
-  readonly notes: readonly string[];
 }
 
 const keyOf = (value: unknown): string => hash("sha256", JSON.stringify(value));
@@ -72,15 +43,8 @@ function toLineSource(origin: LineOrigin | undefined): LineSource | null {
   return { file, line: fileLine, label: template + (subject ?? "") };
 }
 
-function describeRendering({ outcome, warnings, notes }: Rendering, files: readonly SourceFile[]): Update {
-  const { result, problems, isolated } = outcome;
-  const errors = [
-    ...problems.map(ofTemplate),
-    ...isolated.map(({ source, id, problem }) => ({
-      ...ofTemplate(problem),
-      text: `not rendered: ${source} ${id}\n${problem.text}`,
-    })),
-  ];
+function describeRendering(rendering: Rendering, files: readonly SourceFile[]): Update {
+  const { result } = rendering.outcome;
   const selected = result && selectOutputs([...result.plan.files.values()], listObjects(result));
   return {
     type: "rendered",
@@ -88,11 +52,8 @@ function describeRendering({ outcome, warnings, notes }: Rendering, files: reado
     events: (result?.events ?? []).map(
       ({ object, reason, message }) => `${reason} ${object.kind} ${object.namespace}/${object.name}: ${message}`,
     ),
-    notes,
-    problems: [
-      ...errors.map((each) => toProblem(each, "error", files)),
-      ...warnings.map((each) => toProblem(each, "warning", files)),
-    ],
+    notes: rendering.notes,
+    problems: listProblems(rendering, files),
   };
 }
 
@@ -175,42 +136,16 @@ export class Evaluator {
   #load(files: readonly SourceFile[]): Loaded {
     const parsed = files.map(({ name, text }) => parseObjects(text, name));
     const objects = parsed.flatMap((each) => each.objects);
-    const { spec } = (objects.find(({ object }) => object.kind === CONFIG_KIND)?.object ??
-      {}) as Partial<HAProxyTemplateConfig>;
     const { bundled, schemaDirs } = this.#options;
-    const isComplete = spec?.haproxyConfig !== undefined || spec?.libraryRefs !== undefined;
-    return loadObjects(
+    return loadWithDefaults(
       { objects, problems: parsed.flatMap((each) => each.problems), notes: parsed.flatMap((each) => each.notes) },
       files[0]?.name ?? "the playground",
-      { schemaDirs, bundled: isComplete ? bundled : ["default", ...bundled] },
+      { schemaDirs, bundled },
     );
   }
 
   async #render(files: readonly SourceFile[], signal: AbortSignal, now?: number): Promise<Rendering> {
-    const loaded = this.#load(files);
-    const { stores, notes, warnings } = loadStores(loaded);
-    const program = await compile(loaded, { cache: this.#cache });
-    const snapshot = stores.snapshot();
-    const allNotes = [...notes];
-    const context: RenderContext = {
-      snapshot,
-      haproxyPods: snapshot.alias(PODS_ALIAS),
-      capabilities: capabilitiesOf(this.#version),
-      renderMode: "reconcile",
-      now,
-      external: httpSources(false, (note) => allNotes.push(note)),
-    };
-    const service = program.createService();
-    const outcome = await service.render(context, signal);
-    return {
-      service,
-      loaded,
-      program,
-      context,
-      outcome,
-      notes: allNotes,
-      warnings: [...warnings, ...program.warnings.map(ofTemplate)],
-    };
+    return renderLoaded(this.#load(files), { cache: this.#cache, haproxyVersion: this.#version, now }, signal);
   }
 
   async #compare(plan: RenderPlan, baseline: readonly SourceFile[], signal: AbortSignal): Promise<Update> {

@@ -1,29 +1,14 @@
-/** The messages between the playground's page and its server. The page imports this file, so it has no imports. */
+/** The messages between the playground's page and its server. The page imports this file, so it has only types. */
+import type { Position, Problem, SourceFile } from "../../authoring/types.ts";
 
-export interface SourceFile {
-  readonly name: string;
-  readonly text: string;
-}
+export type { Completions, Highlight, Hover, Position, Problem, SourceFile } from "../../authoring/types.ts";
 
 export interface Workspace {
   readonly title: string;
-  readonly files: readonly SourceFile[];
-}
-
-/** `file` is the name of a workspace file, or the path of a bundled library's file. Lines are 1-based. */
-export interface Position {
-  readonly file: string;
-  readonly line: number;
-}
-
-export interface Problem {
-  readonly severity: "error" | "warning";
-  readonly message: string;
-  /** The message with its context, as the command line prints it. */
-  readonly text: string;
-  readonly position?: Position | undefined;
-  /** The template's text from the error to the end of its line. */
-  readonly excerpt?: string | undefined;
+  /** As last read or saved. */
+  files: readonly SourceFile[];
+  /** The names of the files that can be saved. */
+  readonly writable: readonly string[];
 }
 
 export interface LineSource extends Position {
@@ -68,19 +53,14 @@ export type Update =
     }
   | { readonly type: "tested"; readonly tests: readonly TestReport[]; readonly problems: readonly Problem[] };
 
-export interface CompleteRequest {
+export interface CursorRequest {
   readonly files: readonly SourceFile[];
-  /** The text of the edited file up to the cursor. */
+  /** The text of the edited file before and after the cursor. */
   readonly before: string;
+  readonly after: string;
 }
 
-export interface Completions {
-  /** The number of characters before the cursor that a completion replaces. */
-  readonly length: number;
-  readonly options: readonly {
-    readonly label: string;
-    readonly type: "function" | "variable" | "property" | "text";
-    readonly detail?: string;
-    readonly info?: string;
-  }[];
+export interface SaveRequest extends SourceFile {
+  /** The text that the page expects the file to have. */
+  readonly previous: string;
 }

@@ -1,7 +1,7 @@
 /**
- * The playground's HTTP server. A configuration can make `haproxy -c` run Lua as the user, so only the user's own page
- * may submit one: the server listens on loopback, checks Host and Origin, and serves everything below an unguessable
- * path.
+ * The playground's HTTP server. A configuration can make `haproxy -c` run Lua as the user, and saving writes files, so
+ * only the user's own page may submit one: the server listens on loopback, checks Host and Origin, and serves everything
+ * below an unguessable path.
  */
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
@@ -9,12 +9,13 @@ import { existsSync, readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { extname, resolve } from "node:path";
+import { complete, createCursor, type Cursor, highlight, hover } from "../../authoring/index.ts";
 import { isRecord } from "../../common/json.ts";
 import { packagePath } from "../../common/package-path.ts";
-import { complete } from "./completions.ts";
 import type { Evaluator } from "./evaluator.ts";
 import type { SourceFile, Workspace } from "./protocol.ts";
 import { readForm, sendForm } from "./requests.ts";
+import type { OwnFiles } from "./workspaces.ts";
 
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 
@@ -34,6 +35,7 @@ interface ServerOptions {
   readonly port: number;
   readonly page: ReadonlyMap<string, Buffer>;
   readonly workspaces: readonly Workspace[];
+  readonly ownFiles: OwnFiles | undefined;
   readonly evaluator: Evaluator;
 }
 
@@ -81,6 +83,25 @@ function toFiles(value: unknown): readonly SourceFile[] {
   return value as SourceFile[];
 }
 
+function toText(value: unknown): string {
+  if (typeof value !== "string") throw new HttpError(400, "Expected a string.");
+  return value;
+}
+
+async function readCursor(evaluator: Evaluator, request: IncomingMessage): Promise<Cursor> {
+  const { files, before, after = "" } = await readJson(request);
+  const file = { name: "", text: toText(before) + toText(after) };
+  return createCursor(file, toText(before).length, evaluator.loadLeniently(toFiles(files)));
+}
+
+async function saveFile(ownFiles: OwnFiles | undefined, request: IncomingMessage): Promise<void> {
+  const { name, text, previous } = await readJson(request);
+  const result = ownFiles?.save({ name: toText(name), text: toText(text), previous: toText(previous) });
+  if (result === "changed")
+    throw new HttpError(409, "The file has changed on disk. Download your version, or restart the playground.");
+  if (result !== "saved") throw new HttpError(403, "The playground saves only the files that it was started with.");
+}
+
 function readLibraryFile(path: string): string {
   const file = resolve(path);
   if (
@@ -111,7 +132,7 @@ async function streamEvaluation(
 }
 
 async function route(
-  { page, workspaces, evaluator }: ServerOptions,
+  { page, workspaces, ownFiles, evaluator }: ServerOptions,
   token: string,
   request: IncomingMessage,
   response: ServerResponse,
@@ -135,15 +156,15 @@ async function route(
       const result = await sendForm(readForm(form), (now) => evaluator.renderAt(toFiles(files), now, closed.signal));
       return send(response, "application/json", JSON.stringify(result));
     }
-    case "POST complete": {
-      const { files, before } = await readJson(request);
-      const loaded = evaluator.loadLeniently(toFiles(files));
-      return send(
-        response,
-        "application/json",
-        JSON.stringify(complete(typeof before === "string" ? before : "", loaded)),
-      );
-    }
+    case "POST complete":
+      return send(response, "application/json", JSON.stringify(complete(await readCursor(evaluator, request))));
+    case "POST hover":
+      return send(response, "application/json", JSON.stringify(hover(await readCursor(evaluator, request)) ?? null));
+    case "POST highlight":
+      return send(response, "application/json", JSON.stringify(highlight(toText((await readJson(request))["text"]))));
+    case "POST save":
+      await saveFile(ownFiles, request);
+      return send(response, "text/plain", "Saved.\n");
     default: {
       const file = name || "index.html";
       if (request.method !== "GET" || !page.has(file)) throw new HttpError(404, "Not found.");

@@ -10,6 +10,7 @@ export const commands: CommandTable = {
   dev: { summary: "Run HAPTIC locally, without a cluster", load: () => import("../dev.ts") },
   container: { summary: "Run a command in a Linux container", load: () => import("../container.ts") },
   playground: { summary: "Edit and render a configuration in the browser", load: () => import("../playground.ts") },
+  lsp: { summary: "Run the language server for editors", load: () => import("../lsp.ts") },
   validate: { summary: "Run the validation tests of a configuration", load: () => import("../validate.ts") },
   render: { summary: "Render a configuration from files", load: () => import("../render.ts") },
   diff: { summary: "Show whether a change needs a reload, and why", load: () => import("../diff.ts") },

@@ -1,6 +1,7 @@
 // runner: needs haproxy
 // The playground's server, without a browser.
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { request } from "node:http";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -9,7 +10,7 @@ import { config, toYaml } from "../../unit/validation/suite.ts";
 import { Folder, root } from "./harness.ts";
 
 const folder = new Folder().write({
-  "own/service.yaml": "apiVersion: v1\nkind: Service\nmetadata: {name: web}\n",
+  "own/service.yaml": "apiVersion: v1\r\nkind: Service\r\nmetadata: {name: web}\r\n",
   "private.yaml": "a: b",
 });
 let playground, workspaces;
@@ -127,6 +128,38 @@ test("the playground offers completions for functions, snippets, settings and re
       before,
     );
   }
+});
+
+test("the playground saves only the files that it was started with, for its own page, and over no other edit", async () => {
+  const read = (name) => readFileSync(`${folder.path}/${name}`, "utf8");
+  const previous = workspaces[0].files[1].text;
+  const text = `${previous}# é\n`;
+  const save = (body, headers, path = "save") =>
+    statusOf(path, {
+      method: "POST",
+      body: JSON.stringify({ name: "service.yaml", text, previous, ...body }),
+      headers: { "content-type": "application/json", ...headers },
+    });
+  const original = read("own/service.yaml");
+  for (const [status, ...request] of [
+    [403, {}, { origin: "http://other.test" }],
+    [403, {}, { host: "rebound.test" }],
+    [415, {}, { "content-type": "text/plain" }],
+    [404, {}, {}, `/${"0".repeat(32)}/save`],
+    [403, { name: "../private.yaml", previous: "a: b" }],
+    [403, { name: `${folder.path}/private.yaml`, previous: "a: b" }],
+    [403, { name: "config.yaml" }],
+    [400, { text: null }],
+    [409, { previous: "older" }],
+  ])
+    assert.is(await save(...request), status, JSON.stringify(request));
+  assert.equal([read("own/service.yaml"), read("private.yaml")], [original, "a: b"]);
+
+  assert.equal([await save(), read("own/service.yaml")], [200, `${original}# é\r\n`]);
+  const [reloaded, example] = await (await fetch(`${playground.url}workspaces`)).json();
+  assert.equal([reloaded.files[1].text, reloaded.writable, example.writable], [text, ["service.yaml"], []]);
+  folder.write({ "own/service.yaml": "# edited elsewhere" });
+  assert.equal([await save({ previous: text }), read("own/service.yaml")], [409, "# edited elsewhere"]);
 });
 
 test.run();

@@ -12,6 +12,7 @@ import { evaluateFiles, startPlayground } from "../../browser/playground.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { isFullTier } from "../../support/tier.ts";
+import { startLanguageServer } from "../cli/lsp-client.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const root = resolve(import.meta.dirname, "../../..");
@@ -89,6 +90,20 @@ async function checkPlayground(project: string) {
   }
 }
 
+async function checkLanguageServer(project: string) {
+  const server = await startLanguageServer([binary(project)], { cwd: project, env });
+  try {
+    const file = join(project, "values.yaml");
+    const values = `controller:\n  config:\n    templateSnippets:\n      global-top-900-a:
+        template: '{% import "util-escape" for Quo‸te %}{{ nmae }}'\n`;
+    const [{ uri }] = await server.request("definition", file, values);
+    assert.match(uri, "/node_modules/haptic/charts/");
+    assert.match((await server.diagnose(file, values.replace("‸", "")))[0].message, "undefined: nmae");
+  } finally {
+    await server.stop();
+  }
+}
+
 async function installAndServe(source: string) {
   const project = mkdtempSync(join(scratch, "project-"));
   writeFileSync(join(project, "package.json"), "{}");
@@ -119,6 +134,7 @@ if (isFullTier) test("the npm package installed from git serves traffic", () => 
 test("the npm tarball packed in a fresh clone serves traffic and runs `haptic explain`", async () => {
   const project = await installAndServe(join(clone, run(clone, "npm", "pack", "--silent")));
   checkExplain(project);
+  await checkLanguageServer(project);
   await checkRoutesView(project);
 });
 

@@ -23,6 +23,7 @@ export const PARTS = [
   "varnish",
   "keycloak",
   "nginx",
+  "nvim",
   "oauth2-proxy",
   "actionlint",
   "registry",

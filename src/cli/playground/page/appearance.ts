@@ -1,19 +1,8 @@
 /** The CodeMirror extensions that the editor and the output viewer share. */
-import { yaml } from "@codemirror/lang-yaml";
 import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
 import { searchKeymap } from "@codemirror/search";
 import type { Extension } from "@codemirror/state";
-import {
-  Decoration,
-  EditorView,
-  highlightActiveLine,
-  highlightActiveLineGutter,
-  keymap,
-  lineNumbers,
-  MatchDecorator,
-  ViewPlugin,
-  type ViewUpdate,
-} from "@codemirror/view";
+import { EditorView, highlightActiveLine, highlightActiveLineGutter, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 
 const theme = EditorView.theme({
@@ -44,22 +33,4 @@ export const common: Extension = [
   highlightActiveLine(),
   highlightActiveLineGutter(),
   keymap.of(searchKeymap),
-];
-
-const templateTags = new MatchDecorator({
-  regexp: /\{\{.*?\}\}|\{%.*?(?:%\}|$)|-?%?%\}|\{#.*?#\}/g,
-  decoration: Decoration.mark({ class: "template-tag" }),
-});
-
-export const yamlWithTemplates: Extension = [
-  yaml(),
-  ViewPlugin.define(
-    (view) => ({
-      decorations: templateTags.createDeco(view),
-      update(update: ViewUpdate) {
-        this.decorations = templateTags.updateDeco(update, this.decorations);
-      },
-    }),
-    { decorations: (plugin) => plugin.decorations },
-  ),
 ];

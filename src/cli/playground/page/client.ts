@@ -1,5 +1,15 @@
 /** Requests to the playground's server. */
-import type { CompleteRequest, Completions, EvaluateRequest, SourceFile, Update, Workspace } from "../protocol.ts";
+import type {
+  Completions,
+  CursorRequest,
+  EvaluateRequest,
+  Highlight,
+  Hover,
+  SaveRequest,
+  SourceFile,
+  Update,
+  Workspace,
+} from "../protocol.ts";
 import type { RequestForm, RequestResult } from "../request-protocol.ts";
 
 async function request(path: string, body?: object, signal: AbortSignal | null = null): Promise<Response> {
@@ -15,7 +25,15 @@ export const fetchWorkspaces = async (): Promise<Workspace[]> =>
 export const fetchLibraryFile = async (file: string): Promise<string> =>
   (await request(`library?file=${encodeURIComponent(file)}`)).text();
 
-export const fetchCompletions = async (body: CompleteRequest): Promise<Completions> =>
+export const saveFile = (body: SaveRequest): Promise<unknown> => request("save", body);
+
+export const fetchHighlights = async (text: string): Promise<Highlight[]> =>
+  (await request("highlight", { text })).json() as Promise<Highlight[]>;
+
+export const fetchHover = async (body: CursorRequest): Promise<Hover | null> =>
+  (await request("hover", body)).json() as Promise<Hover | null>;
+
+export const fetchCompletions = async (body: CursorRequest): Promise<Completions> =>
   (await request("complete", body)).json() as Promise<Completions>;
 
 export const sendRequest = async (

@@ -2,29 +2,38 @@
 import {
   acceptCompletion,
   autocompletion,
+  type Completion,
   type CompletionContext,
   type CompletionResult,
 } from "@codemirror/autocomplete";
 import { defaultKeymap, history, historyKeymap, indentWithTab } from "@codemirror/commands";
+import { yaml } from "@codemirror/lang-yaml";
 import { indentService } from "@codemirror/language";
 import { type Diagnostic, lintGutter, setDiagnostics } from "@codemirror/lint";
 import { EditorState, type Text } from "@codemirror/state";
 import { EditorView, keymap } from "@codemirror/view";
-import type { Position, Problem, SourceFile } from "../protocol.ts";
-import { common, yamlWithTemplates } from "./appearance.ts";
+import type { Completions, CursorRequest, Position, Problem, SourceFile } from "../protocol.ts";
+import { common } from "./appearance.ts";
 import { fetchCompletions, fetchLibraryFile } from "./client.ts";
 import { createRow, element, shortName } from "./dom.ts";
+import { templateSupport } from "./template-support.ts";
 
 const lineOf = (doc: Text, number: number): ReturnType<Text["line"]> =>
   doc.line(Math.min(Math.max(number, 1), doc.lines));
 
-/** Underlines the word at the error if it can be found, and otherwise the whole line. */
-function toDiagnostic({ severity, message, position, excerpt = "" }: Problem, doc: Text): Diagnostic {
+function toDiagnostic({ severity, message, position, columns }: Problem, doc: Text): Diagnostic {
   const { from, to, text } = lineOf(doc, position!.line);
-  if (excerpt === "" || !text.endsWith(excerpt)) return { from: from + text.search(/\S|$/), to, severity, message };
-  const start = to - excerpt.length;
-  return { from: start, to: start + (/^\w+/.exec(excerpt)?.[0].length ?? 1), severity, message };
+  const [start, end] = columns ?? [text.search(/\S|$/), text.length];
+  return { from: Math.min(from + start, to), to: Math.min(from + end, to), severity, message };
 }
+
+/** CodeMirror shows the detail directly after the label. */
+const toOption = ({ label, type, detail = "", info }: Completions["options"][number]): Completion => ({
+  label,
+  type,
+  detail: detail.startsWith(label) ? detail.slice(label.length) : "",
+  ...(info && { info }),
+});
 
 /** A new line keeps the indentation, which is what a template in a block scalar needs. */
 const keepIndentation = indentService.of((context, position) => {
@@ -35,12 +44,14 @@ const keepIndentation = indentService.of((context, position) => {
 export class Editor {
   readonly #view = new EditorView({ parent: element("editor") });
   readonly #onChange: () => void;
+  readonly #onSelect: () => void;
   /** Editor states by file name. For the current file, the view has the latest state. */
   #states = new Map<string, EditorState>();
   #current = "";
   #problems: readonly Problem[] = [];
 
-  constructor(onChange: () => void) {
+  constructor(onChange: () => void, onSelect: () => void) {
+    this.#onSelect = onSelect;
     this.#onChange = onChange;
   }
 
@@ -95,6 +106,7 @@ export class Editor {
     this.#current = name;
     this.#view.setState(this.#states.get(name)!);
     this.markProblems(this.#problems);
+    this.#onSelect();
   }
 
   #showTabs(): void {
@@ -107,18 +119,24 @@ export class Editor {
     element("files").replaceChildren(...tabs);
   }
 
+  #describeCursor(offset: number): CursorRequest {
+    const { state } = this.#view;
+    return { files: this.files, before: state.sliceDoc(0, offset), after: state.sliceDoc(offset) };
+  }
+
   async #complete(context: CompletionContext): Promise<CompletionResult | null> {
     if (!context.explicit && context.matchBefore(/[\w."-]/) === null) return null;
-    const before = context.state.sliceDoc(0, context.pos);
-    const { length, options } = await fetchCompletions({ files: this.files, before });
-    return options.length === 0 ? null : { from: context.pos - length, options, validFor: /^[\w-]*$/ };
+    const { length, options } = await fetchCompletions(this.#describeCursor(context.pos));
+    if (options.length === 0) return null;
+    return { from: context.pos - length, options: options.map(toOption), validFor: /^[\w-]*$/ };
   }
 
   #createState(doc: string, readOnly: boolean): EditorState {
     const extensions = [
       common,
       keepIndentation,
-      yamlWithTemplates,
+      yaml(),
+      templateSupport((offset) => this.#describeCursor(offset)),
       history(),
       lintGutter(),
       autocompletion({ override: [(context) => this.#complete(context)] }),

@@ -6,6 +6,7 @@ import { element } from "./dom.ts";
 import { Editor } from "./editor.ts";
 import { RequestPanel } from "./request-panel.ts";
 import { Results } from "./results.ts";
+import { SaveButton } from "./save-button.ts";
 import { Viewer } from "./viewer.ts";
 
 const DEBOUNCE_MS = 40;
@@ -18,7 +19,7 @@ interface Draft {
 const workspaces = await fetchWorkspaces();
 const picker = element("workspace") as HTMLSelectElement;
 const bundledTests = element("bundled-tests") as HTMLInputElement;
-const editor = new Editor(scheduleEvaluation);
+const editor = new Editor(scheduleEvaluation, () => saveButton.update());
 const reveal = (position: Position): void => void editor.reveal(position).catch(showFailure);
 const viewer = new Viewer(reveal);
 const results = new Results(reveal);
@@ -29,6 +30,7 @@ let running = new AbortController();
 let timer: number | undefined;
 
 const currentWorkspace = (): Workspace => workspaces[picker.selectedIndex]!;
+const saveButton: SaveButton = new SaveButton(editor, currentWorkspace);
 /**
  * The sessionStorage key of the unsaved edits. It includes the URL path, which differs for each start of the server,
  * because a restarted server may have read other files.
@@ -75,6 +77,7 @@ function scheduleEvaluation(): void {
   results.markPending();
   requestPanel.markStale();
   saveDraft();
+  saveButton.update();
   clearTimeout(timer);
   timer = setTimeout(() => void runEvaluation(running), DEBOUNCE_MS);
 }

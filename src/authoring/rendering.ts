@@ -1,0 +1,89 @@
+/** Loads and renders edited files, with the same code and limits as the commands. It runs and fetches nothing. */
+import {
+  CONFIG_KIND,
+  type HAProxyTemplateConfig,
+  LIBRARY_KIND,
+  type LoadedFiles,
+  type LoadedObject,
+  PODS_ALIAS,
+} from "../config/index.ts";
+import { capabilitiesOf } from "../haproxy/index.ts";
+import { directSources } from "../httpcontent/index.ts";
+import { compile } from "../input/compile.ts";
+import { type Loaded, loadObjects, type LoadOptions } from "../input/loading.ts";
+import { ofTemplate, type ReportedProblem } from "../input/problems.ts";
+import { loadStores } from "../input/resources.ts";
+import type { RenderContext, RenderOutcome, RenderProgram, RenderService } from "../render/index.ts";
+import type { CompileCache } from "../templating/index.ts";
+import { toProblem } from "./problems.ts";
+import type { Problem, SourceFile } from "./types.ts";
+
+export interface Rendering {
+  readonly loaded: Loaded;
+  readonly program: RenderProgram;
+  readonly service: RenderService;
+  readonly context: RenderContext;
+  readonly outcome: RenderOutcome;
+  readonly warnings: readonly ReportedProblem[];
+  readonly notes: readonly string[];
+}
+
+interface RenderOptions {
+  readonly cache: CompileCache;
+  /** Default: 3.4. */
+  readonly haproxyVersion?: string;
+  /** The time that templates see. Default: the current time. */
+  readonly now?: number | undefined;
+}
+
+/** The object has not been validated yet, so its fields may hold anything. */
+export const specOf = (loaded: LoadedObject | undefined): Partial<HAProxyTemplateConfig["spec"]> =>
+  (loaded?.object["spec"] as object | undefined) ?? {};
+
+export const refersTo = (config: LoadedObject | undefined, { object }: LoadedObject): boolean =>
+  object.kind === LIBRARY_KIND &&
+  [specOf(config).libraryRefs].flat().some((reference) => reference?.name === object.metadata.name);
+
+/** A configuration gets the default libraries unless it or one of its own libraries has `haproxyConfig`. */
+export function loadWithDefaults(files: LoadedFiles, name: string, options: LoadOptions): Loaded {
+  const config = files.objects.find(({ object }) => object.kind === CONFIG_KIND);
+  const members = [config, ...files.objects.filter((each) => refersTo(config, each))];
+  const isComplete = members.some((member) => specOf(member).haproxyConfig !== undefined);
+  const { bundled = [] } = options;
+  return loadObjects(files, name, { ...options, bundled: isComplete ? bundled : ["default", ...bundled] });
+}
+
+/** Throws InputError if the templates do not compile, or if a resource is invalid. */
+export async function renderLoaded(loaded: Loaded, options: RenderOptions, signal: AbortSignal): Promise<Rendering> {
+  const { cache, haproxyVersion = "3.4", now } = options;
+  const program = await compile(loaded, { cache });
+  const { stores, notes, warnings } = loadStores(loaded);
+  const snapshot = stores.snapshot();
+  const allNotes = [...notes];
+  const context: RenderContext = {
+    snapshot,
+    haproxyPods: snapshot.alias(PODS_ALIAS),
+    capabilities: capabilitiesOf(haproxyVersion),
+    renderMode: "reconcile",
+    now,
+    external: directSources(undefined, (note) => allNotes.push(note)),
+  };
+  const service = program.createService();
+  const outcome = await service.render(context, signal);
+  const allWarnings = [...warnings, ...program.warnings.map(ofTemplate)];
+  return { loaded, program, service, context, outcome, notes: allNotes, warnings: allWarnings };
+}
+
+export function listProblems({ outcome, warnings }: Rendering, files: readonly SourceFile[]): Problem[] {
+  const errors = [
+    ...outcome.problems.map(ofTemplate),
+    ...outcome.isolated.map(({ source, id, problem }) => ({
+      ...ofTemplate(problem),
+      text: `not rendered: ${source} ${id}\n${problem.text}`,
+    })),
+  ];
+  return [
+    ...errors.map((each) => toProblem(each, "error", files)),
+    ...warnings.map((each) => toProblem(each, "warning", files)),
+  ];
+}

@@ -1,0 +1,133 @@
+// `haptic lsp` over its protocol. test/unit/authoring has the cases of each feature.
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { Folder, root } from "./harness.ts";
+import { positionOf, startLanguageServer, textAt } from "./lsp-client.ts";
+
+const header = (kind, name) =>
+  `apiVersion: haproxy-haptic.org/v1alpha1\nkind: ${kind}\nmetadata: {name: ${name}}\nspec:\n`;
+const CONFIG = header("HAProxyTemplateConfig", "haptic");
+const snippet = (name, ...lines) =>
+  `  templateSnippets:\n    ${name}:\n      template: |\n${lines.map((line) => `        ${line}\n`).join("")}`;
+const library = (...lines) => `${header("HAProxyTemplateLibrary", "own")}  revision: "1"\n${snippet(...lines)}`;
+
+const folder = new Folder().write({
+  "ünï code/service.yaml": "apiVersion: v1\nkind: Service\nmetadata: {name: web}\n",
+  "ünï code/other-config.yaml": `${CONFIG}  unknown: field\n`,
+  "ünï code/broken.yaml": "a: b: c",
+  "split/library.yaml": library("util-own", "{% macro Own() %}a{% end %}"),
+});
+const file = `${folder.path}/ünï code/config.yaml`;
+let server;
+
+test.before(async () => void (server = await startLanguageServer()));
+test.after(async () => {
+  folder.remove();
+  assert.equal([await server.stop(), server.logs], [0, []]);
+});
+
+/** The severity, the underlined text and the start of each diagnostic. */
+const marks = async (path, text) =>
+  (await server.diagnose(path, text)).map(({ severity, range }) => [severity, textAt(text, range), range.start]);
+const errorAt = (text, word) => [1, word, positionOf(text, word)];
+
+test("errors have their line and column in every scalar style, with CRLF and after non-ASCII text", async () => {
+  const text = `${CONFIG}  templateSnippets:
+    global-top-901-literal:
+      template: |
+        # é 😀
+
+          # 😀 {{ literalName }}
+    global-top-902-folded:
+      template: >-
+        # é
+        😀 {{
+        foldedName }}
+    global-top-903-double:
+      template: "# \\u00e9 \\"😀\\"\\n# \\U0001F600 \\
+        {{ doubleName }}"
+    global-top-904-single: {template: '# it''s 😀 {{ singleName }}'}
+`.replaceAll("\n", "\r\n");
+  const names = ["literalName", "foldedName", "doubleName", "singleName"];
+  assert.equal(
+    await marks(file, text),
+    names.map((name) => errorAt(text, name)),
+  );
+});
+
+test("an error inside a bundled macro is marked at the call, and a corrected file has no diagnostics", async () => {
+  const call = ['{% import "util-backend" for Backend %}', '{{ Backend(map[string]any{"nmae": "a"}) }}'];
+  const [{ range, message }] = await server.diagnose(file, CONFIG + snippet("backends-900-a", ...call));
+  assert.equal([range.start.line, message.includes("nmae")], [8, true]);
+  const valid = '# {{ resources.services.GetSingle("default", "web").metadata.name or fail("no neighbor") }}';
+  assert.equal(await server.diagnose(file, CONFIG + snippet("global-top-900-a", valid)), []);
+});
+
+test("a critical download that the server does not make is no error", async () => {
+  const fetch = '# {{ http.Fetch("https://lists.invalid/a", map[string]any{"critical": true}) }}';
+  assert.equal(await server.diagnose(file, CONFIG + snippet("global-top-900-a", fetch)), []);
+});
+
+test("an endless loop is an error, and the server answers meanwhile and afterwards", async () => {
+  const loop = CONFIG + snippet("global-top-900-a", "# a", "{% for true %}{% end %}", "# {{ toU‸pper(`a`) }}");
+  assert.match((await server.request("hover", file, loop)).contents.value, "toUpper(");
+  const [{ range, severity }] = await server.diagnose(file, loop.replace("‸", ""));
+  assert.equal([severity, range.start.line], [1, 8]);
+  assert.match((await server.request("hover", file, loop)).contents.value, "toUpper(");
+});
+
+test("half-typed YAML is an error, and completion and colors still work", async () => {
+  const text = `${CONFIG + snippet("annotation-backend-700-a", "😀 {{ ingress.meta‸")}  maps: {"a\n`;
+  assert.match((await server.diagnose(file, text.replace("‸", "")))[0].message, "YAML");
+  const item = (await server.request("completion", file, text)).find(({ label }) => label === "metadata");
+  assert.is(textAt(text, item.textEdit.range), "meta");
+  const { data } = await server.request("semanticTokens/full", file, text);
+  const type = (name) => server.capabilities.semanticTokensProvider.legend.tokenTypes.indexOf(name);
+  assert.equal(data.slice(0, 10), [7, 11, 2, type("macro"), 0, 0, 3, 7, type("variable"), 0]);
+});
+
+test("go to definition leads into the bundled libraries", async () => {
+  const text = CONFIG + snippet("global-top-900-a", '{% import "util-escape" for Quote %}', '# {{ Quo‸te("a") }}');
+  const [{ uri, range }] = await server.request("definition", file, text);
+  assert.match(uri, "/charts/libraries/base/");
+  assert.is(textAt(readFileSync(fileURLToPath(uri), "utf8"), range), "Quote");
+  await server.close(file);
+});
+
+test("Helm values are checked with the libraries that they enable, and other YAML is left alone", async () => {
+  const path = `${folder.path}/values.yaml`;
+  const spec = snippet("global-top-900-a", '{{ render "util-nginx-missing" }}', "{{ extraContext.nginxIngres }}");
+  const values = `controller:
+  templateLibraries: {nginxIngress: {enabled: true}}
+  config:
+${spec.replaceAll(/^(?=.)/gm, "  ")}`;
+  assert.equal(await marks(path, values), [errorAt(values, '"util-nginx-missing"')]);
+  const [warning] = await server.diagnose(path, values.replace(/ *\{\{ render.*\n/, ""));
+  assert.equal([warning.severity, warning.range.start.line], [2, 6]);
+  assert.match(warning.message, 'did you mean "nginxIngress"');
+  const foreign = "controller:\n  config:\n    log-format: '{{ toU‸ }}'\n  a: b: c\n";
+  assert.equal([await server.diagnose(path, foreign), await server.request("completion", path, foreign)], [[], null]);
+  await server.close(path);
+});
+
+test("a library is checked alone, and a configuration sees the unsaved text of its library", async () => {
+  const [configPath, libraryPath] = ["config", "library"].map((name) => `${folder.path}/split/${name}.yaml`);
+  const alone = library("global-top-900-own", "# {{ nmae }}");
+  assert.equal(await marks(libraryPath, alone), [errorAt(alone, "nmae")]);
+  await server.edit(libraryPath, library("util-own", "{% macro Renamed() %}a{% end %}"));
+  const user = `${CONFIG}  libraryRefs: [{name: own, revision: "1"}]\n${snippet("global-top-900-a", '{% import "util-own" for Own %}')}`;
+  assert.equal(await marks(configPath, user), [errorAt(user, "Own")]);
+  await server.close(libraryPath);
+  assert.equal(await marks(configPath, user), []);
+  await server.close(configPath);
+});
+
+test("a file of the bundled libraries is checked with its unsaved text", async () => {
+  const path = `${root}/charts/haptic/charts/libraries/nginx-ingress/annotation-scope.yaml`;
+  const text = readFileSync(path, "utf8").replace("extraContext.annotationDialects", "extraContxt.annotationDialects");
+  assert.equal(await marks(path, text), [errorAt(text, "extraContxt")]);
+});
+
+test.run();
