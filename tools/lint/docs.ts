@@ -1,6 +1,7 @@
 /** Checks that the documentation matches the code: error codes, links and commands. `npm run check docs`. */
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
+import { anchorOf, findUnlistedPages } from "../../site/.vitepress/pages.ts";
 import { commands } from "../../src/cli/program/commands.ts";
 import { buildProgram } from "../../src/cli/program/program.ts";
 
@@ -28,15 +29,6 @@ function checkErrors(): void {
       problems.push(`docs/reference/errors.md: the row of ${code} needs a meaning and what to do`);
     }
   }
-}
-
-/** The anchor that a Markdown heading gets on the usual viewers. */
-function anchorOf(heading: string): string {
-  return heading
-    .trim()
-    .toLowerCase()
-    .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
-    .replaceAll(" ", "-");
 }
 
 /** Checks that relative links lead to files and headings that exist. */
@@ -100,7 +92,7 @@ function checkWords(): void {
   ];
   const files = globSync("**/*", {
     cwd: root,
-    exclude: (name) => ["node_modules", ".git", "dist", "coverage", "LICENSE", ".haptic"].includes(name),
+    exclude: (path) => ["node_modules", ".git", "dist", "coverage", "LICENSE", ".haptic"].includes(basename(path)),
   });
   for (const file of files.concat(globSync([".ci/*", "tools/**"], { cwd: root }), [".npmrc"])) {
     if (file === "tools/lint/docs.ts" || !existsSync(join(root, file)) || !statSync(join(root, file)).isFile())
@@ -124,6 +116,8 @@ const pages = [
 const scripts = new Set(Object.keys((JSON.parse(read("package.json")) as { scripts: Record<string, string> }).scripts));
 checkErrors();
 checkWords();
+for (const page of findUnlistedPages())
+  problems.push(`${page}: no index lists it. Add it to docs/README.md, or to the README of its folder`);
 for (const page of pages) {
   checkLinks(page);
   checkCommands(page, scripts);

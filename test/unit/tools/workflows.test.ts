@@ -36,7 +36,7 @@ test("the release workflow builds only after the checks and the full test suite,
   assert.deepEqual(required.difference(new Set(commands)), new Set());
 });
 
-test("only the job that publishes a built release has a token that can write", () => {
+test("only the jobs that publish a built release or site have a token that can write", () => {
   const writers = workflows
     .map(read)
     .flatMap(({ permissions, jobs }) =>
@@ -44,7 +44,10 @@ test("only the job that publishes a built release has a token that can write", (
     );
   assert.deepEqual(
     writers.map(([name, { needs }]) => [name, needs]),
-    [["publish", "build"]],
+    [
+      ["publish", "build"],
+      ["publish", "build"],
+    ],
   );
 });
 

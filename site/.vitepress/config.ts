@@ -1,0 +1,62 @@
+import { globSync } from "node:fs";
+import { resolve } from "node:path";
+import { defineConfig } from "vitepress";
+import { readAsGitHub } from "./github-markdown.ts";
+import { anchorOf, buildSidebar, linkTo, pages, root } from "./pages.ts";
+
+const site = resolve(root, "site");
+const otherPages = globSync("{charts,examples,src,test,tools}/**/*.md", { cwd: root });
+
+export default defineConfig({
+  title: "HAPTIC",
+  description: "Template-driven HAProxy ingress and gateway controller for Kubernetes",
+  base: process.env["SITE_BASE"] || "/",
+  srcDir: root,
+  srcExclude: [...otherPages, "site", "release", "coverage"],
+  outDir: resolve(site, "dist"),
+  cacheDir: resolve(site, "node_modules/.cache"),
+  rewrites: Object.fromEntries(pages),
+  ignoreDeadLinks: "localhostLinks",
+  metaChunk: true,
+  head: [["link", { rel: "icon", href: "data:," }]],
+  markdown: {
+    anchor: { slugify: anchorOf },
+    attrs: { disable: true },
+    languageAlias: { template: "jinja", output: "log", failure: "log", problem: "log", promql: "log" },
+    languages: ["jinja", "log"],
+    config: readAsGitHub,
+  },
+  themeConfig: {
+    nav: [
+      { text: "Get started", link: linkTo("docs/getting-started.md") },
+      { text: "Recipes", link: linkTo("docs/recipes/README.md") },
+      { text: "Troubleshooting", link: linkTo("docs/guides/troubleshooting.md") },
+      { text: "Release notes", link: linkTo("CHANGELOG.md") },
+    ],
+    sidebar: buildSidebar(),
+    search: {
+      provider: "local",
+      options: {
+        detailedView: true,
+        miniSearch: {
+          searchOptions: {
+            combineWith: "AND",
+            // History comes after the manual. VitePress copies this function's text into the page.
+            boostDocument: (id) => (/\/(adr|releases|statecharts)\//.test(id) ? 0.3 : 1),
+          },
+        },
+      },
+    },
+  },
+  vite: {
+    plugins: [
+      {
+        // The pages are outside this folder, so they cannot find Vue. The code that prerenders them runs inside it.
+        name: "external-vue",
+        enforce: "pre",
+        resolveId: (id, _importer, { ssr }) => (ssr && /^vue(\/|$)/.test(id) ? { id, external: true } : undefined),
+      },
+    ],
+    build: { assetsInlineLimit: 0, chunkSizeWarningLimit: 3000 },
+  },
+});
