@@ -31,6 +31,14 @@ function checkErrors(): void {
   }
 }
 
+function checkTarget(source: string, file: string, anchor: string | undefined): void {
+  if (!existsSync(join(root, file))) problems.push(`${source}: the link to ${file} is broken`);
+  else if (anchor !== undefined && statSync(join(root, file)).isFile()) {
+    const headings = [...read(file).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => anchorOf(heading!));
+    if (!headings.includes(anchor)) problems.push(`${source}: ${file} has no heading #${anchor}`);
+  }
+}
+
 /** Checks that relative links lead to files and headings that exist. */
 function checkLinks(page: string): void {
   const text = read(page)
@@ -39,13 +47,18 @@ function checkLinks(page: string): void {
   for (const [, target] of text.matchAll(/\]\(([^)\s]+)\)/g)) {
     if (/^[a-z]+:/.test(target!)) continue;
     const [path, anchor] = target!.split("#") as [string, string | undefined];
-    const file = path === "" ? page : join(dirname(page), path);
-    if (!existsSync(join(root, file))) problems.push(`${page}: the link ${target} is broken`);
-    else if (anchor !== undefined && statSync(join(root, file)).isFile()) {
-      const headings = [...read(file).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => anchorOf(heading!));
-      if (!headings.includes(anchor)) problems.push(`${page}: ${target} has no such heading`);
-    }
+    checkTarget(page, path === "" ? page : join(dirname(page), path), anchor);
   }
+}
+
+/** Checks the pages that messages, chart notes and comments name, as `PAGE#ANCHOR` or `"Heading" in PAGE`. */
+function checkProductLinks(): void {
+  const files = globSync("{src,machines,charts,crds,examples,bin}/**/*.{ts,js,mjs,yaml,tpl,txt,lua}", { cwd: root });
+  for (const file of files)
+    for (const [, heading, page, anchor] of read(file).matchAll(
+      /(?:"([^"]+)" in )?(?<![\w/])(docs\/[\w./-]+\.md)(?:#([\w-]+))?/g,
+    ))
+      checkTarget(file, page!, heading === undefined ? anchor : anchorOf(heading));
 }
 
 /** Checks that each `npm run X` and `haptic X` in a page is a command that exists, and uses only flags in its help. */
@@ -116,6 +129,7 @@ const pages = [
 const scripts = new Set(Object.keys((JSON.parse(read("package.json")) as { scripts: Record<string, string> }).scripts));
 checkErrors();
 checkWords();
+checkProductLinks();
 for (const page of findUnlistedPages())
   problems.push(`${page}: no index lists it. Add it to docs/README.md, or to the README of its folder`);
 for (const page of pages) {
