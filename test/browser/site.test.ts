@@ -1,3 +1,4 @@
+// runner: open realm
 // runner: area docs
 // runner: limit 900 s
 /** Builds the documentation site as its workflow does, below a path, and reads it in Chromium. */

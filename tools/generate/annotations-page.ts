@@ -9,6 +9,8 @@ import type { Annotation, Dialect } from "../../src/config/index.ts";
 import { loadCatalog, loadCoverage } from "./annotation-coverage.ts";
 
 const NATIVE = "haptic-annotations";
+/** The most frequent types appear by name, and the introduction explains them. */
+const NAMED_TYPES = ["bool", "number", "duration", "size", "token", "reference"];
 
 const { features } = loadCatalog();
 const dialects = loadCoverage();
@@ -37,10 +39,11 @@ function formatDefault({ setting, type, defaultDoc }: Annotation, { annotations 
 }
 
 function formatAnnotation(annotation: Annotation, dialect: Dialect): string {
-  const { status, values, expected = "", doc = "", note = "" } = annotation;
+  const { status, type = "", values, expected = "", doc = "", note = "" } = annotation;
   const choices = values && code(Array.isArray(values) ? values : Object.keys(values));
   const meaning = status === "different" ? `**Differs:** ${note}` : note || doc;
-  return row(formatName(annotation), choices ?? expected, formatDefault(annotation, dialect), meaning);
+  const value = choices ?? (NAMED_TYPES.includes(type) ? type : expected.replace(/^an? /, ""));
+  return row(formatName(annotation), value, formatDefault(annotation, dialect), meaning);
 }
 
 function formatExample(feature: string, { library, detect }: Dialect): string {
@@ -89,7 +92,8 @@ function formatSummary({ library, source, annotations }: Dialect): string {
   return row(name, code([library]), count("supported"), count("different"), count("unsupported"));
 }
 
-function formatNativeIntroduction({ detect }: Dialect): string {
+function formatNativeIntroduction({ detect, annotations }: Dialect): string {
+  const types = NAMED_TYPES.map((name) => `*${name}* is ${annotations.find(({ type }) => type === name)!.expected}`);
   return `# HAPTIC annotations
 
 Put these under \`metadata\`, with the prefix ${code(detect.annotationPrefixes)}. [Rules for annotations](annotation-rules.md) has those
@@ -97,6 +101,7 @@ that apply to all of them, and the [recipes](../recipes/README.md) have complete
 
 - *security*: if the annotation is invalid or unsupported, its routes return 503.
 - *Service*: it is also read from Services.
+- Values: ${types.join("; ")}.
 - A default such as \`timeouts.server\` is a [setting of the libraries](libraries.md). \`routeDefaults\` sets your own.
 
 The annotations of other controllers have their own pages:
@@ -113,7 +118,7 @@ function formatIntroduction({ library, source, detect, controllerDefaults }: Dia
   return `# Annotations of ${source}
 
 The optional library \`${library}\` reads the prefix ${code(detect.annotationPrefixes)}. The [annotation guide](../guides/annotations.md)
-turns it on, and [HAPTIC annotations](annotations.md) explains the labels and defaults.
+turns it on, and [HAPTIC annotations](annotations.md) explains the labels, values and defaults.
 ${controllerDefaults ? defaults : ""}`;
 }
 
