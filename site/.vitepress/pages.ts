@@ -45,7 +45,8 @@ function readIndex(index: string, groupStart: RegExp): SidebarItem[] {
       items.push({ text: title, collapsed: items.length > 0 || index !== INDEX, items: group });
     }
   }
-  return items;
+  // An index may have other tables and headings.
+  return items.filter((item) => item.link !== undefined || item.items?.length);
 }
 
 function toItem(text: string, file: string): SidebarItem {

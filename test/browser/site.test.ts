@@ -98,6 +98,10 @@ for (const width of [1440, 390])
 test("the sidebar leads to a statechart, which is shown", () =>
   visit("docs/getting-started.md", async (page) => {
     const sidebar = page.locator(".VPSidebar");
+    assert.ok(
+      await sidebar.evaluate((element) => element.scrollWidth <= element.clientWidth),
+      "the sidebar is cut off",
+    );
     await sidebar.getByText("Statecharts", { exact: true }).click();
     await sidebar.getByRole("link", { name: "renderGate" }).click();
     const picture = page.getByRole("img", { name: /renderGate/ }).first();

@@ -11,10 +11,13 @@ import {
 /** In the order of the reference page. */
 const DIALECTS = ["haptic-annotations", "nginx-ingress", "haproxytech", "haproxy-ingress"];
 
-export function loadCatalog(): RouteCatalog {
+/** The `extraContext` of the bundled libraries. */
+export function loadContext(): ReturnType<typeof mergeAll> {
   const specs = withBundledLibraries(DIALECTS).libraries.map(({ object }) => (object as HAProxyTemplateLibrary).spec);
-  return readRouteCatalog(mergeAll(specs.map((spec) => spec.templatingSettings?.extraContext ?? {})));
+  return mergeAll(specs.map((spec) => spec.templatingSettings?.extraContext ?? {}));
 }
+
+export const loadCatalog = (): RouteCatalog => readRouteCatalog(loadContext());
 
 /** The annotations of each bundled annotation library, and how HAPTIC supports them. */
 export function loadCoverage(): Dialect[] {

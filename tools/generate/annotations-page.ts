@@ -6,13 +6,14 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { parse, stringify } from "yaml";
 import type { Annotation, Dialect } from "../../src/config/index.ts";
-import { loadCatalog, loadCoverage } from "./annotation-coverage.ts";
+import { loadCatalog, loadContext, loadCoverage } from "./annotation-coverage.ts";
 
 const NATIVE = "haptic-annotations";
 /** The most frequent types appear by name, and the introduction explains them. */
 const NAMED_TYPES = ["bool", "number", "duration", "size", "token", "reference"];
 
 const { features } = loadCatalog();
+const context = loadContext() as Record<string, Record<string, string> | undefined>;
 const dialects = loadCoverage();
 const settings = new Map(features.flatMap((feature) => feature.settings).map((each) => [each.name, each]));
 const examples = parse(readFileSync(resolve(import.meta.dirname, "annotation-examples.yaml"), "utf8")) as Record<
@@ -28,11 +29,16 @@ function formatName({ name, security, service }: Annotation): string {
   return `${code([name])}${security ? " *security*" : ""}${service ? " *Service*" : ""}`;
 }
 
+/** Puts the bundled value before the name of a setting, as in "`60s` (`timeouts.server`)". */
+function withSettingValue(text: string): string {
+  return text.replace(/^`(\w+)\.(\w+)`/, (name, group: string, key: string) => `\`${context[group]![key]}\` (${name})`);
+}
+
 /** A value that the dialect implies wins over the catalog's, as it does in a render. */
 function formatDefault({ setting, type, defaultDoc }: Annotation, { annotations }: Dialect): string {
   const implying = annotations.filter(({ defaults }) => defaults?.[setting] !== undefined);
   const overriding = implying.find((each) => settings.get(each.setting)?.defaults?.[setting] === undefined);
-  if (overriding === undefined && defaultDoc !== undefined) return defaultDoc;
+  if (overriding === undefined && defaultDoc !== undefined) return withSettingValue(defaultDoc);
   const value = (overriding ?? implying[0])?.defaults?.[setting] ?? (type === "bool" ? false : undefined);
   if (value === undefined) return "";
   return code([value].flat().map((each) => (typeof each === "string" ? each : JSON.stringify(each))));
@@ -102,7 +108,7 @@ that apply to all of them, and the [recipes](../recipes/README.md) have complete
 - *security*: if the annotation is invalid or unsupported, its routes return 503.
 - *Service*: it is also read from Services.
 - Values: ${types.join("; ")}.
-- A default such as \`timeouts.server\` is a [setting of the libraries](libraries.md). \`routeDefaults\` sets your own.
+- A name in parentheses after a default is the [setting of the libraries](libraries.md) that changes it. \`routeDefaults\` sets your own.
 
 The annotations of other controllers have their own pages:
 
