@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { KubeConfigError, KubeError } from "../../../src/common/errors.ts";
+import { systemClock } from "../../../src/kube/clock.ts";
 import {
   createKubeClient,
   directConnection,
@@ -197,7 +198,9 @@ test("a rotated token file is read again at once after a 401, and otherwise peri
     if (exchange.headers.authorization === `Bearer ${valid}`) exchange.json(200, thing);
     else exchange.json(401, { kind: "Status", reason: "Unauthorized", message: "Unauthorized" });
   });
-  const client = createKubeClient(directConnection({ server: server.url, tokenFile }), { recheckMs: 100 });
+  let now = 0;
+  const clock = { ...systemClock, now: () => now };
+  const client = createKubeClient(directConnection({ server: server.url, tokenFile }), { clock });
   await client.get(TARGET, "a");
   writeFileSync(tokenFile, "two\n");
   await client.get(TARGET, "a");
@@ -207,7 +210,7 @@ test("a rotated token file is read again at once after a 401, and otherwise peri
   assert.is(server.seen.length, 4, "a 401 and a second try");
   writeFileSync(tokenFile, "three\n");
   valid = "three";
-  await delay(120);
+  now += 10_000;
   await client.get(TARGET, "a");
   assert.is(server.seen.length, 5, "no 401 was needed");
   valid = "four";
