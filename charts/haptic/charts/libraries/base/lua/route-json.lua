@@ -5,7 +5,14 @@ local MAX_DEPTH = 32
 local ESCAPES = { ['"'] = '"', ["\\"] = "\\", ["/"] = "/", b = "\b", f = "\f", n = "\n", r = "\r", t = "\t" }
 local LITERALS = { ["true"] = "boolean", ["false"] = "boolean", null = "null" }
 
-local function skip_space(text, at) return text:find("[^ \t\r\n]", at) or #text + 1 end
+local SPACE = "[ \t\r\n]*"
+-- Most strings have no escapes, and one match reads them.
+local SIMPLE_STRING = '"([^"\\\0-\31]*)"'
+local SIMPLE_VALUE = "^" .. SIMPLE_STRING .. "()"
+local SIMPLE_KEY = "^" .. SIMPLE_STRING .. SPACE .. ":" .. SPACE .. "()"
+local COLON, NEXT = "^" .. SPACE .. ":" .. SPACE .. "()", "^" .. SPACE .. "()"
+local SEPARATOR = "^" .. SPACE .. "()(.?)" .. SPACE .. "()"
+local CLOSERS = { ["{"] = "}", ["["] = "]" }
 
 local function read_escape(text, at)
   local simple = ESCAPES[text:sub(at + 1, at + 1)]
@@ -19,7 +26,6 @@ local function read_escape(text, at)
 end
 
 local function read_string(text, at)
-  if text:sub(at, at) ~= '"' then return nil end
   local parts = {}
   at = at + 1
   while true do
@@ -33,42 +39,50 @@ local function read_string(text, at)
 end
 
 local function is_number(word)
+  if word:find("^[1-9]%d*$") then return true end
   local rest = word:match("^%-?0(.*)") or word:match("^%-?[1-9]%d*(.*)")
   return rest ~= nil and rest:gsub("^%.%d+", ""):gsub("^[eE][-+]?%d+", "") == ""
 end
 
+local function read_key(text, at)
+  local key, stop = text:match(SIMPLE_KEY, at)
+  if key or text:sub(at, at) ~= '"' then return key, stop end
+  key, stop = read_string(text, at)
+  return key, key and text:match(COLON, stop)
+end
+
 local read_value
 
-local function read_container(text, at, depth)
-  local is_object = text:sub(at, at) == "{"
-  local close, members = is_object and "}" or "]", {}
-  local position = skip_space(text, at + 1)
-  local has_more = text:sub(position, position) ~= close
-  while has_more do
-    local key = #members + 1
-    if is_object then
-      key, position = read_string(text, skip_space(text, position))
-      position = key and text:match("^[ \t\r\n]*:()", position)
+local function read_container(text, at, close, depth)
+  local is_object, members = close == "}", {}
+  local stop, separator = text:match(SEPARATOR, at + 1)
+  if separator ~= close then
+    local position = stop
+    repeat
+      local key = #members + 1
+      if is_object then key, position = read_key(text, position) end
       if not position then return nil end
-    end
-    members[key], position = read_value(text, position, depth + 1)
-    if not position then return nil end
-    position = skip_space(text, position)
-    has_more = text:sub(position, position) == ","
-    if has_more then position = position + 1 end
+      members[key], position = read_value(text, position, depth + 1)
+      if not position then return nil end
+      stop, separator, position = text:match(SEPARATOR, position)
+    until separator ~= ","
+    if separator ~= close then return nil end
   end
-  if text:sub(position, position) ~= close then return nil end
-  return { type = is_object and "object" or "array", members = members, text = text:sub(at, position) }, position + 1
+  return { type = is_object and "object" or "array", members = members, text = text:sub(at, stop) }, stop + 1
 end
 
 function read_value(text, at, depth)
-  at = skip_space(text, at)
-  if text:find("^[{[]", at) then
-    if depth > MAX_DEPTH then return nil end
-    return read_container(text, at, depth)
-  end
-  local content, stop = read_string(text, at)
+  local content, stop = text:match(SIMPLE_VALUE, at)
   if content then return { type = "string", text = content }, stop end
+  local first = text:sub(at, at)
+  if CLOSERS[first] then
+    if depth > MAX_DEPTH then return nil end
+    return read_container(text, at, CLOSERS[first], depth)
+  end
+  if first == '"' then
+    content, stop = read_string(text, at)
+    return content and { type = "string", text = content }, stop
+  end
   local word = text:match("^[-+.%w]+", at) or ""
   local type = LITERALS[word] or is_number(word) and "number"
   if not type then return nil end
@@ -79,7 +93,7 @@ end
 -- have `members`.
 function R.parse_json(text)
   -- Lua 5.3 would accept surrogates.
-  if not utf8.len(text) or text:find("\237[\160-\191]") then return nil end
-  local node, stop = read_value(text, 1, 1)
-  return node and skip_space(text, stop) > #text and node or nil
+  if not utf8.len(text) or text:find("\237", 1, true) and text:find("\237[\160-\191]") then return nil end
+  local node, stop = read_value(text, text:match(NEXT), 1)
+  return node and text:match(NEXT, stop) > #text and node or nil
 end

@@ -18,7 +18,8 @@ end
 local function measure(value, seen)
   local kind = type(value)
   if kind == "string" then return STRING_BYTES + #value end
-  if kind ~= "table" or seen[value] then return 0 end
+  if kind ~= "table" or seen and seen[value] then return 0 end
+  seen = seen or {}
   seen[value] = true
   local bytes = TABLE_BYTES
   for key, member in next, value do
@@ -28,7 +29,7 @@ local function measure(value, seen)
 end
 
 -- Estimates the bytes of a value and of all strings and tables that it refers to.
-function R.size_of(value) return measure(value, {}) end
+function R.size_of(value) return measure(value) end
 
 -- HAProxy can suspend a script at any instruction and run another request's, except inside a call from C.
 local function run_atomically(action) string.gsub("x", "x", action) end

@@ -7,6 +7,8 @@ local credentials = Map.new(R.maps.credentials, Map._str)
 local MAX_PASSWORD_BYTES = 256
 local WAIT_MS, POLL_MS = 5000, 25
 local CRYPT_ALPHABET = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+-- For a long token, this is much faster than a Lua pattern.
+local _, TWO_WORDS = Regex.new([[^\S++ ++\S++\z]], true)
 local MD5_BYTE_ORDER = { { 1, 7, 13 }, { 2, 8, 14 }, { 3, 9, 15 }, { 4, 10, 16 }, { 5, 11, 6 }, { 12 } }
 
 -- A unit of cost takes about a millisecond. All namespaces together get three times the share of one.
@@ -23,8 +25,10 @@ function R.challenge(value) return { status = 401, headers = { { "www-authentica
 
 -- With two Authorization headers, the application might read the one that was not checked.
 function R.authorization(txn, scheme)
-  local name, value = txn.sf:req_fhdr("authorization"):match("^(%a+) +(%S+)$")
-  if name and name:lower() == scheme and txn.f:req_fhdr_cnt("authorization") == 1 then return value end
+  local header = txn.sf:req_fhdr("authorization")
+  local name, start = header:match("^(%a+) +()")
+  local is_usable = name and name:lower() == scheme and TWO_WORDS:exec(header)
+  if is_usable and txn.f:req_fhdr_cnt("authorization") == 1 then return header:sub(start) end
 end
 
 -- htpasswd writes $apr1$ hashes by default, and crypt(3) cannot verify them.

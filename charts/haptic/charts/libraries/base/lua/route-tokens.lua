@@ -14,6 +14,15 @@ local MAX_TRIED_KEYS = 8
 local REFRESH_MAP = "virt@haptic-refresh"
 local refresh_requests = Map.new(REFRESH_MAP, Map._str)
 
+-- Much faster than a Lua pattern.
+local _, COMPACT_FORM = Regex.new([[^[\w-]++\.[\w-]++\.[\w-]++\z]], true)
+
+local function split_token(token)
+  if not COMPACT_FORM:exec(token) then return nil end
+  local dot = token:find(".", 1, true)
+  return token:sub(1, dot - 1), token:sub(dot + 1, token:find(".", dot + 1, true) - 1)
+end
+
 local function decode_object(txn, part)
   local node = R.parse_json(txn.sc:ub64dec(part))
   return node and node.type == "object" and node or nil
@@ -55,13 +64,23 @@ local function candidates(keys, wanted)
   return table.move(found, 1, math.min(#found, MAX_TRIED_KEYS), 1, {})
 end
 
+-- Before 3.4, the converter needs a rule for each key, and would block the Lua of all threads.
+local function verify_with_key(txn, key, token)
+  if not R.key_file then
+    local lines = "x-key: " .. key .. "\r\nauthorization: Bearer " .. token .. "\r\n"
+    return R.internal_check("/token", lines).fields["x-verified"] or ""
+  end
+  R.set_var(txn, "txn.token_algorithm", key:match("^[^-]*"))
+  R.set_var(txn, "txn.token_key", R.key_file:format(key))
+  return txn.sc:jwt_verify_cert(token, "txn.token_algorithm", "txn.token_key")
+end
+
 -- Returns VALID if one of the keys signed the token. Otherwise returns the result of a key that could not be used,
 -- which is "" if no rule names it, and that key, or else WRONG_SIGNATURE.
-local function verify(keys, token)
+local function verify(txn, keys, token)
   local failure, unusable = WRONG_SIGNATURE, nil
   for _, key in ipairs(keys) do
-    local lines = "x-key: " .. key .. "\r\nauthorization: Bearer " .. token .. "\r\n"
-    local result = R.internal_check("/token", lines).fields["x-verified"] or ""
+    local result = verify_with_key(txn, key, token)
     local was_used = result == VALID or result == WRONG_SIGNATURE
     if was_used and missing_keys:get(key) then missing_keys:put(key, false) end
     if result == VALID then return VALID end
@@ -70,10 +89,10 @@ local function verify(keys, token)
   return failure, unusable
 end
 
-local function is_signed(keys, token)
+local function is_signed(txn, keys, token)
   local delay, waited = 1, 0
   while true do
-    local result, key = verify(keys, token)
+    local result, key = verify(txn, keys, token)
     if result == VALID or result == WRONG_SIGNATURE then return result == VALID end
     if result == "" or waited >= (missing_keys:get(key) and MISSING_KEY_WAIT_MS or WAIT_MS) then
       missing_keys:put(key, true)
@@ -95,7 +114,7 @@ local function find_signature_problem(txn, provider, header, token)
   if string_member(header, "alg") ~= provider.algorithm then return "algorithm is not " .. provider.algorithm end
   local kid = string_member(header, "kid")
   local digest = kid ~= "" and R.sha256(txn, kid):sub(1, 8)
-  if is_signed(candidates(provider.keys, digest), token) then return nil end
+  if is_signed(txn, candidates(provider.keys, digest), token) then return nil end
   if not digest or provider.keys:find(":" .. digest, 1, true) then return "wrong signature" end
   request_refresh(txn, provider)
   return "unknown key id"
@@ -108,7 +127,7 @@ end
 
 -- Returns the result of R.evaluate_claims, or else fills in `failure`. So only signed tokens enter the cache.
 local evaluate_token = R.memoize(function(_, txn, step, token, failure)
-  local header, payload = token:match("^([%w_-]+)%.([%w_-]+)%.[%w_-]+$")
+  local header, payload = split_token(token)
   header = header and decode_object(txn, header)
   -- No extension is understood, so a critical one makes the token invalid (RFC 7515, section 4.1.11).
   local claims = header and not header.members.crit and decode_object(txn, payload)

@@ -65,6 +65,9 @@ templateSnippets:
           hashing = {{ toint(extraContext.budgets.hashing) }},
         },
         acme_path = "{{ AcmeChallengePath }}",
+        {% if capabilities.supports_runtime_jwt_keys %}
+        key_file = "{{ replace(pathResolver.GetPath("KEY_ID", "jwt-key"), "KEY_ID", "%s") }}",
+        {% end %}
         pod_cookie = "{{ PodCookie }}",
         step_table = [[{{ render "route-step-table" }}]],
       }

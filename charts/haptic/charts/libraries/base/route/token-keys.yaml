@@ -1,5 +1,5 @@
-# The step that verifies JSON Web Tokens, and its keys. route-tokens.lua sends a token and a key's id to the frontend
-# route-checks, which answers with the result of HAProxy's converter, or without one if the key is not loaded.
+# The step that verifies JSON Web Tokens, and its keys. Before 3.4, route-tokens.lua sends a token and a key's id to the
+# frontend route-checks, which answers with the result of HAProxy's converter, or without one if the key is not loaded.
 templateSnippets:
   util-route-token-keys:
     template: |
@@ -134,11 +134,4 @@ templateSnippets:
   route-checks-tokens:
     template: |
       {{ incremental_ranked_fragments("routes", "route-rules/checks") }}
-      {% if capabilities.supports_runtime_jwt_keys %}
-          {% file := replace(pathResolver.GetPath("KEY_ID", "jwt-key"), "KEY_ID", "%[req.fhdr(x-key)]") %}
-          acl token path /token
-          http-request set-var(txn.algorithm) req.fhdr(x-key),field(1,-) if token
-          http-request set-var-fmt(txn.key) {{ file }} if token
-          http-request set-var(txn.verified) http_auth_bearer,jwt_verify_cert(txn.algorithm,txn.key) if token
-      {% end %}
           http-request return status 204 hdr x-verified %[var(txn.verified)] if { path /token }
