@@ -29,6 +29,7 @@ export const AGENT_OPS_30: readonly OpKind[] = [
   "crtlist_add",
   "crtlist_set",
   "crtlist_del_names",
+  "crtlist_del_former",
   "crtlist_del",
 ];
 

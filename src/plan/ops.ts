@@ -32,6 +32,7 @@ export type OpKind =
   | "crtlist_add"
   | "crtlist_set"
   | "crtlist_del_names"
+  | "crtlist_del_former"
   | "crtlist_del";
 
 export interface Op {
@@ -63,6 +64,8 @@ export interface Op {
   cert?: string;
   options?: { name: string; args: string[] }[];
   sni_filters?: string[];
+  /** crtlist_del_former: the SNI filters of the entries that were just added, each list joined by spaces. */
+  successors?: string[];
 }
 
 /** Whether the operation can send requests to an address that got none before. */

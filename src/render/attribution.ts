@@ -4,7 +4,7 @@
  * A node is the cached result of one template: a root template, which produces a whole file, or an instance, which is
  * an incremental snippet rendered for one watched object.
  */
-import { joinBlocks, sectionKeyword } from "../plan/index.ts";
+import { type CrtListLine, joinBlocks, sectionKeyword, splitCrtList } from "../plan/index.ts";
 import { objectId, type ObjectKey } from "../stores/index.ts";
 import type { Assembly } from "./assembly/assembler.ts";
 import { type Line, readLines } from "./assembly/line-owners.ts";
@@ -75,6 +75,17 @@ export function findWriters(graph: Graph, assembly: Assembly, path: string, line
   if (document === undefined) return assembly.files.registered.all(path).map(({ owner }) => owner);
   if (line === undefined) return [document.owner];
   const file = assembly.files.trees().files.get(path);
+  if (file?.kind === "crtlist") {
+    const text = joinBlocks(file.blocks).toString().split("\n")[line - 1] ?? "";
+    const [entry] = splitCrtList(text);
+    const sources = readLines(graph, assembly, document, undefined).lines.filter((source) => {
+      if (entry === undefined) return source.text === text;
+      return source.text.includes(entry.cert) && isPartOf(source.text, entry);
+    });
+    const owners = new Set(sources.flatMap((source) => source.owners));
+    owners.delete(document.owner);
+    return owners.size > 0 ? [...owners] : [document.owner];
+  }
   const processed = file !== undefined && "processing" in document.target && document.target.processing !== undefined;
   const { lines, skipped } = readLines(graph, assembly, document, processed ? undefined : line);
   const index = processed
@@ -92,6 +103,13 @@ export function findWriters(graph: Graph, assembly: Assembly, path: string, line
   const declarers =
     keyword === "defaults" ? graph.nodes().filter(({ output }) => output.declared.profiles.has(name)) : [];
   return declarers.length > 0 ? declarers.map(({ id }) => id) : [document.owner];
+}
+
+/** Whether a template's line became this entry of a crt-list, alone or joined with others. */
+function isPartOf(text: string, entry: CrtListLine): boolean {
+  const [part] = splitCrtList(text);
+  if (part?.cert !== entry.cert || part.options !== entry.options) return false;
+  return part.line === entry.line || (part.filters.length === 1 && entry.filters.includes(part.filters[0]!));
 }
 
 /**

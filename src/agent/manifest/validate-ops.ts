@@ -40,6 +40,7 @@ const NEEDED: Readonly<Partial<Record<OpKind, readonly Field[]>>> = {
   crtlist_add: ["path", "cert"],
   crtlist_set: ["path", "cert"],
   crtlist_del_names: ["path", "cert"],
+  crtlist_del_former: ["path", "cert", "successors"],
   crtlist_del: ["path", "cert"],
 };
 
@@ -95,11 +96,10 @@ export function checkOp(op: Op, reserved: ReadonlySet<string>): void {
   need(op.health === undefined || typeof op.health === "boolean", "health", "is not a boolean");
   need(op.keywords === undefined || isWords(op.keywords), "keywords", "is not a list of name and args");
   need(op.options === undefined || isWords(op.options), "options", "is not a list of name and args");
-  need(
-    op.sni_filters === undefined || (Array.isArray(op.sni_filters) && op.sni_filters.every(isText)),
-    "sni_filters",
-    "is not a list of texts",
-  );
+  for (const field of ["sni_filters", "successors"] as const) {
+    const list = op[field];
+    need(list === undefined || (Array.isArray(list) && list.every(isText)), field, "is not a list of texts");
+  }
   need(
     op.timeout_ms === undefined || isWhole(op.timeout_ms, LIMITS.waitBudgetMs),
     "timeout_ms",

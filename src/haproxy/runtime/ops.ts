@@ -222,18 +222,24 @@ async function deleteEntries(
   return replies.map((reply) => outcome(/deleted in crtlist/.test(reply.text), reply)).find(({ ok }) => !ok) ?? done;
 }
 
-/** Removes those entries of a certificate whose SNI filters are all among the operation's. */
+/**
+ * Removes those entries of a certificate whose SNI filters are all among the operation's. For each of its `successors`,
+ * the newest entry with these filters stays.
+ */
 function deleteNamesFromCrtList(op: Op, context: OpsContext): Step {
   const list = safeWord("crt-list", context.nameOf(op.path ?? ""));
   const cert = safeWord("certificate", context.nameOf(op.cert ?? ""));
   const names = new Set(op.sni_filters);
   return {
     execute: async (session) => {
-      const entries = (await listedEntries(session, list, cert)).filter(({ line }) => {
+      const successors = new Set(op.successors);
+      const newestFirst = (await listedEntries(session, list, cert)).sort((a, b) => b.number - a.number);
+      const entries = newestFirst.filter(({ line }) => {
         const filters = line
           .replace(/ ?\[.*\]/, "")
           .split(" ")
           .slice(1);
+        if (successors.delete(filters.join(" "))) return false;
         return filters.length > 0 && filters.every((filter) => names.has(filter));
       });
       if (entries.length === 0 && !context.redo) return { ok: false, output: `${list} has no such entry of ${cert}` };
@@ -371,6 +377,7 @@ function compile(op: Op, context: OpsContext): Step {
     case "crtlist_add":
       return addToCrtList(op, context);
     case "crtlist_del_names":
+    case "crtlist_del_former":
       return deleteNamesFromCrtList(op, context);
     case "crtlist_set":
       return replaceInCrtList(op, context);

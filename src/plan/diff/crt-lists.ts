@@ -65,13 +65,14 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
   for (const [cert, entries] of Map.groupBy(gone, (entry) => entry.cert)) {
     const rest = remaining.get(cert) ?? [];
     const filters = new Set(entries.flatMap((entry) => entry.filters));
+    const overlapping = rest.filter((entry) => entry.filters.some((name) => filters.has(name)));
+    const areNamed = entries.every((entry) => entry.filters.length > 0);
+    const removal = { path: after.path, cert, sni_filters: [...filters] };
     if (rest.length === 0) removals.push({ kind: "crtlist_del", path: after.path, cert });
     else if (rest.length === 1 && !kept.has(cert)) replaced.add(cert);
-    else if (
-      entries.every((entry) => entry.filters.length > 0) &&
-      !rest.some((entry) => entry.filters.some((name) => filters.has(name)))
-    )
-      removals.push({ kind: "crtlist_del_names", path: after.path, cert, sni_filters: [...filters] });
+    else if (areNamed && overlapping.length === 0) removals.push({ kind: "crtlist_del_names", ...removal });
+    else if (areNamed && areSuccessors(overlapping, oldLines))
+      removals.push({ kind: "crtlist_del_former", ...removal, successors: overlapping.map(namesOf) });
     else
       return requireReload(
         "crt-list-lines",
@@ -101,6 +102,13 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
   const gains = [...grown].map(([entry, was]) => add(entry, gainedNames(entry, was)));
   builder.add("crtAdd", [...gains, ...added.map((entry) => add(entry, entry.filters))]);
   builder.add("crtDel", removals);
+}
+
+const namesOf = ({ filters }: CrtListEntry): string => filters.join(" ");
+
+/** Whether all entries are new, and the agent can tell them apart by their names. */
+function areSuccessors(entries: readonly CrtListEntry[], oldLines: ReadonlySet<string>): boolean {
+  return entries.every(({ line }) => !oldLines.has(line)) && new Set(entries.map(namesOf)).size === entries.length;
 }
 
 /** HAProxy looks certificates up by server name, so the order matters only among the entries of one name. */

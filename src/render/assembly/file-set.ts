@@ -3,7 +3,15 @@
  * that a template added with `fileRegistry.Register`.
  */
 import { TemplateError } from "../../common/errors.ts";
-import { emptyTrees, isSettingsMap, planFile, type PlanMap, type PlanTrees, rootDigest } from "../../plan/index.ts";
+import {
+  emptyTrees,
+  groupCrtList,
+  isSettingsMap,
+  planFile,
+  type PlanMap,
+  type PlanTrees,
+  rootDigest,
+} from "../../plan/index.ts";
 import type { Block, PlanFile } from "../../plan/types.ts";
 import type { Root } from "../compile/entry-points.ts";
 import { sameFile } from "../globals/file-registry.ts";
@@ -161,7 +169,8 @@ export class FileSet {
 
   #toFile(target: Root | OutputFile, blocks: readonly Block[]): PlanFile {
     const before = this.#trees.files.get(target.path);
-    return planFile(target.path, target.kind as PlanFile["kind"], blocks, {
+    const content = target.kind === "crtlist" ? groupCrtList(blocks) : blocks;
+    return planFile(target.path, target.kind as PlanFile["kind"], content, {
       ...("entry" in target
         ? { reloadOnChange: target.entry.reloadOnPush ?? true }
         : { reloadOnChange: target.reloadOnPush, secret: target.secret }),

@@ -55,6 +55,39 @@ end
 
 function readers.password(_, txn) return R.check.basic_auth({ txn = txn }, { list = "users", realm = "test" }) == nil end
 
+local function count_entries(cache, first, last)
+  local count = 0
+  for key = first, last do count = count + (cache:get(key) and 1 or 0) end
+  return count
+end
+
+local function heap_kib()
+  collectgarbage()
+  return collectgarbage("count")
+end
+
+function readers.expire_entries(input)
+  local count, is_over = tonumber(input), false
+  local cache = R.new_cache({ expires = function(is_old) return is_old == "old" and is_over and 0 or math.huge end })
+  for key = 1, count do cache:put(key, "old") end
+  is_over = true
+  for key = count + 1, 2 * count do cache:put(key, "new") end
+  return { expired = count_entries(cache, 1, count), valid = count_entries(cache, count + 1, 2 * count) }
+end
+
+function readers.flood_cache(input)
+  local routes, other, flooded = R.new_cache(), R.new_cache({ per_client = true }), R.new_cache({ per_client = true })
+  routes:put(1, ("r"):rep(500000))
+  other:put(1, true)
+  local before = heap_kib()
+  for key = 1, tonumber(input) do flooded:put(key, { user = "user " .. key, groups = { ("g"):rep(300) .. key } }) end
+  flooded:put(0, ("x"):rep(300000))
+  return {
+    heapKiB = heap_kib() - before, kept = count_entries(flooded, 1, tonumber(input)),
+    hasRoute = routes:get(1) ~= nil, hasOther = other:get(1) ~= nil, hasOversized = flooded:get(0) ~= nil,
+  }
+end
+
 core.register_action("read", { "http-req" }, function(txn)
   local succeeded, result = pcall(readers[txn.sf:path():sub(2)], txn.f:req_body() or "", txn)
   -- R.fail raises a table. Any other error is a defect.

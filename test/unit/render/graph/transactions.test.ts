@@ -161,6 +161,19 @@ test("every line of a large rendered file is traced to its source object", async
   }
 });
 
+test("a crt-list line that joins several routes' names is traced to all of them", async () => {
+  const [template, incremental] = LIBRARY["stage-1-routes"];
+  const sharing = template.replace('rank, path + " "', 'rank, "ssl/shared.pem" + " "');
+  const { propose } = await warm(100, { ...LIBRARY, "stage-1-routes": [sharing, incremental] });
+  const trial = await propose(route("ns", "r7", "h7", "s7"));
+  const lines = text(trial.outcome.result.plan, "general/https.list").trimEnd().split("\n");
+  assert.ok(lines.length < 30);
+  assert.equal(
+    lines.map((_, index) => trial.locate("general/https.list", index + 1).flatMap(({ source }) => source?.id ?? [])),
+    lines.map((line) => Array.from(line.matchAll(/ h(\d+)/g), ([, n]) => `ns/r${n}`)),
+  );
+});
+
 test("an error in a per-route snippet names the route, while an error in a template that loops over routes names the resource type", async () => {
   const { propose } = await warm(2, {
     ...LIBRARY,

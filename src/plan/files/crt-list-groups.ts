@@ -1,0 +1,67 @@
+/**
+ * Joins the lines of a crt-list that differ only in their server name. HAProxy builds a TLS context for each line, and
+ * builds all of a certificate's again when it is renewed. Lines are joined within a block, so a change stays local.
+ */
+import { blockOf } from "../tree/chunks.ts";
+import { type CrtListLine, splitCrtList } from "./crt-list.ts";
+import { textOf } from "./maps.ts";
+import type { Block } from "../types.ts";
+
+/** Fewer lines are not worth rewriting. */
+const MIN_LINES = 8;
+/** A joined line must fit into one runtime command. */
+const MAX_NAMES_LENGTH = 4096;
+/** While a reload is pending, the lines that verify clients are replaced name by name. */
+const VERIFIES_CLIENTS = /(?:^| )(?:verify|ca-file|crl-file) /;
+
+/** Whether the order of this line and others matters even if they have different filters. */
+const matchesAnyName = ({ filters }: CrtListLine): boolean =>
+  filters.length === 0 || filters.some((filter) => filter === "*" || filter.startsWith("!"));
+
+/** Undefined if the order of lines must stay. The first line of a list is the default certificate, and stays as it is. */
+function groupBlock(block: Block, isFirst: boolean): Block | undefined {
+  const lines = textOf(block).split("\n");
+  const entries = new Map<number, CrtListLine>();
+  const counts = new Map<string, number>();
+  let isDefault = isFirst;
+  for (const [at, text] of lines.entries())
+    for (const entry of splitCrtList(text)) {
+      if (entry === undefined || (!isDefault && matchesAnyName(entry))) return undefined;
+      if (!isDefault) entries.set(at, entry);
+      isDefault = false;
+      for (const name of entry.filters) counts.set(name.toLowerCase(), (counts.get(name.toLowerCase()) ?? 0) + 1);
+    }
+  const joinable = [...entries].filter(
+    ([, { filters, options }]) =>
+      filters.length === 1 && counts.get(filters[0]!.toLowerCase()) === 1 && !VERIFIES_CLIENTS.test(options),
+  );
+  const groups = Map.groupBy(joinable, ([, { cert, options }]) => `${cert} ${options}`);
+  const joined = new Set<number>();
+  for (const members of groups.values().filter(({ length }) => length >= MIN_LINES)) {
+    let [head, length] = [0, Infinity];
+    for (const [at, { filters, line }] of members) {
+      length += filters[0]!.length + 1;
+      if (length > MAX_NAMES_LENGTH) {
+        [head, length] = [at, filters[0]!.length];
+        lines[at] = line;
+      } else {
+        lines[head] += ` ${filters[0]}`;
+        joined.add(at);
+      }
+    }
+  }
+  return joined.size === 0 ? block : blockOf(Buffer.from(lines.filter((_, at) => !joined.has(at)).join("\n")));
+}
+
+const grouped = new WeakMap<Block, Block | undefined>();
+
+/** Returns a list that offers the same certificates and options for each name. Blocks must end at line ends. */
+export function groupCrtList(blocks: readonly Block[]): readonly Block[] {
+  const first = blocks.findIndex((block) => splitCrtList(textOf(block)).next().done !== true);
+  const result = blocks.map((block, at) => {
+    if (at === first) return groupBlock(block, true);
+    if (!grouped.has(block)) grouped.set(block, groupBlock(block, false));
+    return grouped.get(block);
+  });
+  return result.every((block) => block !== undefined) ? result : blocks;
+}
