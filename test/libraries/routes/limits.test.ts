@@ -196,7 +196,7 @@ const OWN_FRONTEND = `
 frontend own from haptic-frontend
     bind "\${HAPTIC_BIND_ADDRESS-*}:${OWN_PORT}"
 {{ render "frontend-connection" }}
-    http-request return status 204
+    http-request return status 200 content-type text/plain string own
 `;
 
 trafficSuite(
