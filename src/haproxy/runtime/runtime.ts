@@ -2,7 +2,6 @@
  * A persistent connection to one worker's runtime API, on its stats socket (`level admin`) or relayed by the master.
  */
 import { connect, type Socket } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { RuntimeError } from "../../common/errors.ts";
 import { isFailure, joinCommands, ReplyFramer, tooLong, type RuntimeReply } from "./protocol.ts";
 
@@ -159,7 +158,7 @@ export class RuntimeSession {
 
   async #repeat(text: string, locked: RuntimeReply, timeoutMs: number): Promise<RuntimeReply> {
     for (const delayMs of LOCK_RETRY_DELAYS_MS) {
-      if (delayMs > 0) await sleep(delayMs);
+      if (delayMs > 0) await this.#send(`wait ${delayMs}`, 1, timeoutMs + delayMs);
       const [reply = locked] = await this.#send(text, 1, timeoutMs);
       if (!isLocked(reply)) return reply;
     }

@@ -1,7 +1,7 @@
 // runner: tier full
 /** Values that were written for the last release render the same objects today, apart from released-differences.ts. */
 import assert from "node:assert/strict";
-import { globSync, globSync, readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import { parse } from "yaml";

@@ -4,8 +4,8 @@ local R = Routes
 -- Results of HAProxy's converters. Any other means that the key could not be used.
 local VALID, WRONG_SIGNATURE, MALFORMED = "1", "0", "-3"
 -- jwt_verify_cert does not wait for the lock of the certificate store. While another thread's lookup or the runtime
--- API holds it, the result is that of an unknown key (-5), so a failure is retried. A renewal holds it while it rebuilds
--- the TLS context of each host. A key is loaded before a route names it, so the wait is long, unless one has run out.
+-- API holds it, the result is that of an unknown key (-5), so a failure is retried. A renewal holds it while it
+-- rebuilds TLS contexts. A key is loaded before a route names it, so the wait is long, unless one has run out.
 local WAIT_MS, MISSING_KEY_WAIT_MS, MAX_RETRY_DELAY_MS = 8000, 300, 128
 local missing_keys = R.new_cache()
 -- Bounds the work for a forged token.
