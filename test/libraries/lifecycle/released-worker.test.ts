@@ -7,7 +7,7 @@ import * as assert from "uvu/assert";
 import { removeScratch, scratch } from "../../e2e/agent/harness.ts";
 import { ROOT } from "../../e2e/harness/configuration.ts";
 import { client, native, opaque, site } from "../annotations/fixtures.ts";
-import { Libraries, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { issue, Libraries, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { basic } from "../routes/site.ts";
 
@@ -20,6 +20,7 @@ const released = await import(`${folder}/test/libraries/harness/render.ts`);
 
 const objects = [
   workload(await startBackend("web")),
+  secret("default-certificate", await issue(["default"])),
   opaque("users", { auth: "ann:{PLAIN}one" }),
   site("office", native({ "allowlist-source-range": "127.0.1.1" })),
   site("basic", native({ "auth-secret": "users", "cors-enable": true, "prefix-rewrite": "/v1/" })),

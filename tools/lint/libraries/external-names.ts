@@ -28,7 +28,7 @@ export const EXTERNAL_FIELDS: readonly string[] = [
   ...words("defaultProtocol defaultServer ordered"),
   // Fields of a route's native form, which rules read through NativeField and NativeACLs.
   ...words("access_edits after_host before_host filter_edits keeps_host keeps_uri offset origin_edits padding"),
-  ...words("request_edits set_uri users"),
+  ...words("clears_cors ignores_client request_edits set_uri users"),
   // A key of a Secret, and NGINX's units of time.
   ...words("auth M y"),
 ];

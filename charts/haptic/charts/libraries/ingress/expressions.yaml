@@ -35,13 +35,14 @@ templateSnippets:
           "path": route.Path,
         }
         shared.Publish("ingress-expressions/" + owner, hostKey + pattern, details)
-        literal := DescribeStart(hostKey, pattern, length)
+        conditions := PathCondition(pattern, length) + onHost
+        literal := DescribeStart(hostKey, pattern, length, conditions)
         if route.HostPattern {
           literal["keys"] = []string{}
         }
         PublishCandidate(Candidate{
           Key: hostKey + "~",
-          Conditions: PathCondition(pattern, length) + onHost,
+          Conditions: conditions,
           Route: value,
           Owner: owner,
           Age: rank,

@@ -6,23 +6,27 @@ templateSnippets:
   util-native-form:
     template: |
       {%%
+        // Reading a field costs the length of those before it, so the short ones come first.
         var fieldNames = []string{
-          // These have only a letter: the phase can run natively, and it edits the response.
-          "access", "filters", "access_edits", "filter_edits",
-          // Address lists, and the limits of body_size and count_body.
-          "deny", "allow", "body_size", "count_body",
-          // The digest of a check's step, and its password list. verdicts.yaml describes the cache.
-          "check", "users",
+          // The limits of these steps.
+          "body_size", "count_body",
           // A path that starts with `prefix`, once `padding` is appended, gets `target` for its first `offset` bytes.
-          // set_uri and set_path have only a letter.
-          "prefix", "padding", "offset", "target", "set_uri", "set_path",
+          "padding", "offset", "prefix", "target",
+          // Address lists; the password list and the digest of a check's step, which verdicts.yaml uses.
+          "deny", "allow", "users", "check",
           // A redirect. Its location is before_host, the host, after_host and the path with the query.
-          "status", "reason", "before_host", "keeps_host", "after_host", "keeps_uri",
-          // Header edits are REMOVED,ADDED in the formats of del-headers-bin and add-headers-bin.
-          "request_edits",
-          // With cors, Lua answers OPTIONS. A request from one of the origins gets origin_edits, and any other origin
-          // goes to Lua.
-          "cors", "origins", "response_edits", "origin_edits",
+          "status", "reason", "before_host", "after_host",
+          // Header edits are REMOVED,ADDED in the formats of del-headers-bin and add-headers-bin. A request from one of
+          // the origins gets origin_edits instead of response_edits, and any other origin goes to Lua.
+          "request_edits", "origins", "response_edits", "origin_edits",
+          // The rest have only a letter. A phase can run natively, and it edits the response.
+          "access", "filters", "access_edits", "filter_edits",
+          // The action that rewrites, and the parts of the request that a redirect keeps.
+          "set_uri", "set_path", "keeps_host", "keeps_uri",
+          // Lua answers OPTIONS; origin_edits follow the removal of the pod's CORS headers.
+          "cors", "clears_cors",
+          // No step reads an address list.
+          "ignores_client",
         }
         const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 

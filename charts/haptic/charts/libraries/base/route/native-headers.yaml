@@ -5,13 +5,14 @@ templateSnippets:
     template: |
       {%- import "util-route-filters" for IsHeaderValue -%}
       {%%
+        // The operation is add, set, remove, or clear for a header that the rule for clears_cors removes.
         type edit struct { Operation, Name, Value string }
 
         type HeaderEdits struct {
           // Origin applies instead of Response to a request from one of the Origins, each of which ends with a comma.
           Request, Response, Origin []edit
           Origins string
-          HasCORS, ChangesOrigin bool
+          HasCORS, ClearsCORS, ChangesOrigin bool
         }
 
         // Appends HAProxy's variable-length integer and the bytes.
@@ -30,11 +31,14 @@ templateSnippets:
           removed, added, lastRemoval := []byte{}, []byte{}, map[string]int{}
           for i, each := range edits {
             if each.Operation != "add" {
-              removed, lastRemoval[each.Name] = appendText(removed, each.Name), i
+              lastRemoval[each.Name] = i
+            }
+            if each.Operation == "set" or each.Operation == "remove" {
+              removed = appendText(removed, each.Name)
             }
           }
           for i, each := range edits {
-            if each.Operation != "remove" and i >= lastRemoval[each.Name] {
+            if each.Value != "" and i >= lastRemoval[each.Name] {
               added = appendText(appendText(added, each.Name), each.Value)
             }
           }
@@ -54,12 +58,20 @@ templateSnippets:
             "expose-headers": values[3], "max-age": values[5],
           }
           allowed := []edit{{"remove", allowOrigin, ""}}
-          for name, value := range headers {
-            isExposed := name == "expose-headers" and (value != "*" or credentials == "")
-            if value != "" and (isStatic or isExposed or name == "allow-credentials") {
-              allowed = append(allowed, edit{"set", "access-control-" + name, value})
-            } else if not isStatic {
-              allowed = append(allowed, edit{"remove", "access-control-" + name, ""})
+          if not isStatic {
+            allowed[0], edits.ClearsCORS = edit{"clear", allowOrigin, ""}, true
+          }
+          for suffix, value := range headers {
+            name := "access-control-" + suffix
+            isExposed := suffix == "expose-headers" and (value != "*" or credentials == "")
+            switch {
+            case isStatic and value != "":
+              allowed = append(allowed, edit{"set", name, value})
+            case isStatic:
+            case isExposed or suffix == "allow-credentials":
+              allowed = append(allowed, edit{"clear", name, ""}, edit{"add", name, value})
+            default:
+              allowed = append(allowed, edit{"clear", name, ""})
             }
           }
           if isStatic and origins contains "*" {
@@ -112,6 +124,9 @@ templateSnippets:
           }
           if edits.HasCORS {
             fields["cors"] = ""
+          }
+          if edits.ClearsCORS {
+            fields["clears_cors"] = ""
           }
           if edits.Origins != "" {
             fields["origins"], fields["origin_edits"] = base64(edits.Origins), encode(edits.Origin)

@@ -1,5 +1,5 @@
 # Finds the route of an expression path such as /api(/|$)(.*) without Lua. expression-starts.map has
-#   HOST KEY + LITERAL TEXT   LENGTH/CANDIDATE ID
+#   HOST KEY + LITERAL TEXT   LENGTH/OFFSET OF THE ROUTE IN THE CANDIDATE'S ENTRY/CANDIDATE ID
 # An entry says that this candidate matches every path that starts with the text, and that no other expression of the
 # host could win. A "?" stands for the end of the path. Each entry is true by itself, so the order of updates does not
 # matter. The candidate also wins over a prefix whose key has at most LENGTH bytes. All else goes to route-match.lua.
@@ -10,7 +10,7 @@ templateSnippets:
       {%%
         // Describes an expression for ListStarts. `length` is that of PathCondition. Only a path that starts with
         // "start" can match, once it is in lower case and has a final slash. Every path with one of the "keys" does.
-        var DescribeStart = func(hostKey string, pattern string, length int) map[string]any {
+        var DescribeStart = func(hostKey string, pattern string, length int, conditions string) map[string]any {
           literal := LiteralStart(pattern)
           start, keys := toLower(literal), []string{}
           const text = `^(?:\(\?i\))?\^?(/(?:[-~\w/]|\\[-./~])*?)`
@@ -21,7 +21,12 @@ templateSnippets:
             keys = []string{hostKey + literal}
           }
           length = len(hostKey) + min(length, len(trimSuffix(literal, "/")))
-          return map[string]any{"host": hostKey, "start": start, "keys": keys, "length": length}
+          // Longer conditions are stored outside the entry.
+          offset := len(conditions)
+          if offset > 3000 {
+            keys = []string{}
+          }
+          return map[string]any{"host": hostKey, "start": start, "keys": keys, "length": length, "offset": offset}
         }
 
         // The expressions that have one start.
@@ -74,7 +79,7 @@ templateSnippets:
             // An entry that stops being true is changed, because deletions come last in an update.
             own, value := byStart[tostring(literal.start)], "-"
             if own.Position == position and not own.IsMixed and not own.IsBeaten {
-              value = tostring(literal.length) + "/" + tostring(member.id)
+              value = join_key("/", tostring(literal.length), tostring(literal.offset), member.id)
             }
             for key in toStringSlice(literal.keys) {
               if values[key] == "" {
@@ -105,11 +110,12 @@ templateSnippets:
       {%%
         key, prefixes := "var(txn.host_match),concat(,txn.path", MapPath("path-prefix")
         entry := key + ",?),map_beg(" + MapPath("expression-starts") + "),set-var(txn.native_start)"
-        route := "field(2,/),map_str(" + MapPath("candidate-entries") + "),field(2,:,0),set-var(txn.native_route)"
+        route := "field(2,/,2),set-var(txn.native_skipped),field(2,/),map_str(" + MapPath("candidate-entries") + ")"
+        route += ",bytes(txn.native_skipped),ltrim(:),set-var(txn.native_route)"
         const wins = "needs_matcher native_finds_candidate native_beats_prefix"
       %%}
-          acl native_finds_candidate {{ entry }},{{ route }} -m found
           # A number is read up to the first other character.
+          acl native_finds_candidate {{ entry }},{{ route }} -m beg BACKEND:
           acl native_beats_prefix {{ key }},/),map_beg_key({{ prefixes }}),length,sub(txn.native_start) -m int le 0
           acl native_beats_prefix {{ key }},/),map_beg({{ prefixes }},none) -m str none
           acl native_beats_prefix {{ key }},/),map_beg({{ prefixes }}),strcmp(txn.native_route) -m int eq 0

@@ -110,8 +110,11 @@ templateSnippets:
           http-request del-headers-bin {{ requestEdits }},field(1,\',\'),b64dec if native_request_edits native_filtered
           http-request add-headers-bin {{ requestEdits }},field(2,\',\'),b64dec if native_request_edits native_filtered
           acl native_edits {{ edits }} -m found
+          {{ NativeACLs("clears_cors") }}
+          {% const cors = "^access-control-(allow-(origin|credentials|methods|headers)|expose-headers|max-age)$" %}
+          http-after-response del-header '{{ cors }}' -m reg if native_echoes_origin native_clears_cors native_edits
           http-after-response del-headers-bin {{ edits }},field(1,\',\'),b64dec if native_edits
-          http-after-response add-headers-bin {{ edits }},field(2,\',\'),b64dec if native_edits
+          http-after-response add-headers-bin {{ edits }},field(-1,\',\'),b64dec if native_edits
           {% const origin = "access-control-allow-origin %[var(txn.native_origin)]" %}
           http-after-response add-header {{ origin }} if native_echoes_origin native_edits
           .endif

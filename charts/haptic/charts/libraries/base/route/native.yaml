@@ -127,6 +127,10 @@ templateSnippets:
               fields[name] = value
             }
           }
+          isComplete := (access or guarded == 0) and (filters or guarded == len(steps))
+          if isComplete and fields["deny"] + fields["allow"] == "" {
+            fields["ignores_client"] = ""
+          }
           return EncodeNativeForm(phases, fields)
         }
       %%}

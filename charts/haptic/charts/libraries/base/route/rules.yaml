@@ -37,9 +37,11 @@ templateSnippets:
 
   frontend-filters-200-routes:
     template: |
+      {% import "util-native-form" for NativeACLs %}
       {% import "util-route-phases" for ClientKey %}
       {{ incremental_ranked_fragments("routes", "route-rules/frontend") }}
-          http-request set-var(txn.client_key) {{ ClientKey }} if has_steps
+          {{ NativeACLs("ignores_client") }}
+          http-request set-var(txn.client_key) {{ ClientKey }} if has_steps !native_ignores_client
       {{ render "route-native-access" -}}
           {% wait := "wait-for-body time " + extraContext.timeouts.client + " at-least 1" %}
           http-request {{ wait }} if { var(txn.sends_continue) -m found }
@@ -47,11 +49,14 @@ templateSnippets:
 
   frontend-filters-400-route-filters:
     template: |
+      {% import "util-route-phases" for ClientKey %}
       {% hasBody := "{ req.hdr_val(content-length) gt 0 }" %}
           acl pending var(txn.route_state) -m found
           acl mirrored var(txn.filters_mirrors) -m found
       {{ render "route-native-filters" -}}
-          http-request set-var(txn.route_state) str(),concat(,txn.route_state,u) if { var(txn.filters) -m found }
+          acl has_snippet_steps var(txn.filters) -m found
+          http-request set-var(txn.client_key) {{ ClientKey }} if has_snippet_steps native_ignores_client
+          http-request set-var(txn.route_state) str(),concat(,txn.route_state,u) if has_snippet_steps
           http-request lua.route_filters if { var(txn.route_state) -m beg f u }
           http-request set-header Host %[var(txn.filters_host)] if { var(txn.filters_host) -m found }
           http-request wait-for-body time {{ extraContext.timeouts.client }} if mirrored !pending {{ hasBody }}
