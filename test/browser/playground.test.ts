@@ -112,9 +112,10 @@ test("clicking a line of rendered output in the playground opens the template li
   await shows("#editor .cm-activeLine", "toUpper(extraContext.region)");
   await shows("#origin", "frontend-filters-300-region (config.yaml:13)");
   await picture("playground");
-  await page.locator("#viewer .cm-line", { hasText: "default_backend default_backend" }).first().click();
+  // The viewer draws only the lines near the visible ones, so take a library's line next to the user's.
+  await page.locator("#viewer .cm-line", { hasText: "lua.route_access" }).first().click();
   await shows("#files [aria-selected=true]", /^base\/.*\(read-only\)$/);
-  await shows("#editor .cm-activeLine", "default_backend default_backend");
+  await shows("#editor .cm-activeLine", "lua.route_access");
   await page.getByRole("tab", { name: "config.yaml" }).click();
 });
 
