@@ -103,7 +103,7 @@ export class Executor {
     this.#called.clear();
   }
 
-  *#steps(jobs: readonly Job[], done: Completion[]): Generator<unknown> {
+  *#steps(jobs: readonly Job[], done: Completion[]): Generator {
     const { slices } = this.#options;
     for (const job of jobs) {
       done.push(yield* this.#run(job));
