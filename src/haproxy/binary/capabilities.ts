@@ -13,6 +13,7 @@ const SINCE: Readonly<Record<string, string>> = {
   supports_dynamic_backends: "3.4",
   supports_runtime_jwt_keys: "3.4",
   supports_table_increment: "3.2",
+  supports_line_feeds_in_formats: "3.2",
   supports_automatic_sni: "3.3",
 };
 

@@ -242,7 +242,7 @@ explainedSuite(
     test("an unmatched request gets the no-route error page, and the status port serves /ready and /metrics", async ({
       proxy,
     }) => {
-      assert.match((await proxy.request({})).body, "No route matches");
+      assert.match((await proxy.request({})).body, /No route matches[^<]*<\/p>\s*$/);
       assert.is((await proxy.request({ port: 8404, path: "/ready" })).status, 200);
       assert.match(
         (await proxy.request({ port: 8404, path: "/metrics" })).body,

@@ -86,7 +86,18 @@ templateSnippets:
         bodies, lookUp := "", "concat(,txn.grpc),map_str(" + pathResolver.GetPath("error-pages.map", "map") + "),b64dec"
         for status, page := range pages {
           parts := regexp(`(?s)^\s*HTTP/1\.[01] (\d+)[^\n]*\n(.*?)\r?\n\r?\n(.+)$`).FindSubmatch(page)
-          if not parts or toint(parts[1]) != status or len(page) > toint(extraContext.buffers.size) * 2 / 3 {
+          text := ""
+          if parts and toint(parts[1]) == status and len(page) <= toint(extraContext.buffers.size) * 2 / 3 {
+            text = parts[3]
+          }
+          // HAProxy 3.0 percent-encodes the control characters of a format's values.
+          if not capabilities.supports_line_feeds_in_formats {
+            text = strip(text)
+            if regexp(`[\x00-\x1f\x7f]`).MatchString(text) {
+              text = ""
+            }
+          }
+          if text == "" {
             show sprintf("    errorfile %d %s\n", status, pathResolver.GetPath(status + ".http", "file"))
             continue
           }
@@ -98,7 +109,7 @@ templateSnippets:
               headers += " hdr " + header[1] + " " + QuoteFormat(header[2])
             }
           }
-          bodies += status + " " + base64(parts[3]) + "\n"
+          bodies += status + " " + base64(text) + "\n"
           body := sprintf("%%[str(%d),%s]", status, lookUp)
           show "    http-error status ", status, " content-type ", Quote(contentType), " lf-string ", body, headers
           show "\n"

@@ -4,7 +4,7 @@ local R = Routes
 
 local PAGE_HEADERS = "host: $http_host\r\nx-format: $http_accept\r\nx-original-uri: $request_uri\r\n"
   .. "x-namespace: $namespace\r\nx-ingress-name: $ingress_name\r\n"
-local PLAIN_PAGE = "<!doctype html><title>Error %d</title><h1>Error %d</h1>\n"
+local PLAIN_PAGE = "<!doctype html><title>Error %d</title><h1>Error %d</h1>"
 -- A page up to this size is read first, so that a plain one can stand in if it is broken. The rest is streamed.
 local READ_AHEAD_BYTES = 64 * 1024
 local GRPC_UNKNOWN = 2
