@@ -93,7 +93,7 @@ templateSnippets:
           // HAProxy 3.0 percent-encodes the control characters of a format's values.
           if not capabilities.supports_line_feeds_in_formats {
             text = strip(text)
-            if regexp(`[\x00-\x1f\x7f]`).MatchString(text) {
+            if regexp(`[\x00-\x1f\x7f]`).Match(text) {
               text = ""
             }
           }
