@@ -4,7 +4,7 @@
  * run is cached as an instance.
  */
 import { type AliasView, isClosedForm, type KubeObject, objectId } from "../../stores/index.ts";
-import { TemplateFault } from "../../templating/index.ts";
+import { type Suspension, TemplateFault } from "../../templating/index.ts";
 import { type Segment, Tokens } from "../assembly/segments.ts";
 import type { Component } from "../compile/components.ts";
 import type { Program } from "../compile/program.ts";
@@ -13,8 +13,7 @@ import { SharedValues } from "../globals/shared.ts";
 import type { PlanContext } from "../registry/plan-registry.ts";
 import { Dependency, externalKey, objectDependency, storeDependency } from "../state/dependency-index.ts";
 import type { Graph, Views } from "../state/graph.ts";
-import { type NodeId, NONE, type ObservedRead, outputOf, type RunResult } from "../state/nodes.ts";
-import type { RunFunction } from "./calls.ts";
+import { type NodeId, NONE, type ObservedRead, outputOf, type Returned, type RunResult } from "../state/nodes.ts";
 import { CONTEXT, type ContextField, type Inputs } from "./inputs.ts";
 import { GroupSequence } from "./sequence.ts";
 
@@ -42,6 +41,9 @@ export interface Job {
   /** The values of `shared.Get` and `shared.ComputeIfAbsent`. Set only for root templates. */
   readonly shared?: SharedValues;
 }
+
+/** Runs a function within its caller's time slices. */
+type RunFunction = (job: Job, caller: Run) => Generator<Suspension, Returned, unknown>;
 
 export class Run {
   readonly scope: RunScope;
