@@ -107,6 +107,7 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
   capabilities: { type: "map[string]bool" },
   dataplane: { type: "map[string]any" },
   templateSnippets: { type: "[]string" },
+  replacedSnippets: { type: "[]string" },
   extraContext: { type: "map[string]any" },
   runtimeEnvironment: { type: "map[string]any" },
   http: { type: "Http" },

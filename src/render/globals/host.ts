@@ -45,6 +45,9 @@ export class Host {
       ...deepFreeze({
         dataplane: options.dataplane,
         templateSnippets: Object.keys(options.spec.templateSnippets ?? {}).sort(),
+        replacedSnippets: options.sources
+          .filter(({ name, origin }) => origin?.overrode !== undefined && options.spec.templateSnippets?.[name])
+          .map(({ name }) => name),
         extraContext,
         runtimeEnvironment: { GOMAXPROCS: 1 },
       }),

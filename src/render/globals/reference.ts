@@ -150,6 +150,12 @@ const SETTINGS: readonly Provided[] = [
     examples: [['{{ templateSnippets contains "nope" }}', "false\n"]],
   },
   {
+    name: "replacedSnippets",
+    where: "both",
+    doc: "Names of the snippets that replace one of an earlier library, sorted.",
+    examples: [["{{ len(replacedSnippets) }}", "0\n"]],
+  },
+  {
     name: "runtimeEnvironment",
     where: "both",
     doc: "Contains GOMAXPROCS, which is always 1.",

@@ -300,3 +300,20 @@ plain(
 );
 
 plain.run();
+
+const RENAMED = `
+frontend renamed from haptic-base
+    bind "\${HAPTIC_BIND_ADDRESS}:8080"
+{{ render "frontend-connection" }}
+    http-request return status 204
+`;
+
+trafficSuite(
+  "a replaced frontend",
+  (version) => new Libraries({ version, snippets: { "frontends-200-http": RENAMED } }),
+  (test) => {
+    test("a bundled frontend can be replaced by one with another name", async ({ proxy }) => {
+      assert.is((await proxy.request({})).status, 204);
+    });
+  },
+);

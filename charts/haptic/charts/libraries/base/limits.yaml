@@ -82,7 +82,13 @@ templateSnippets:
   frontend-client-limit:
     template: |
       {%%
-        namesIn := func(text string) []string { return regexp(`\S+`).FindAll(text, -1) }
+        namesIn := func(text string) []string {
+          // A replaced snippet may have renamed its frontend, so all count in the table.
+          if glob_match(replacedSnippets, "frontends-*") {
+            return nil
+          }
+          return regexp(`\S+`).FindAll(text, -1)
+        }
         frontends := namesIn(on_own_lines(render_glob "client-frontends-*"))
         counts := frontends | map(name => "fe_conn(" + name + ")")
         for name in namesIn(on_own_lines(render_glob "client-relays-*")) {
