@@ -41,7 +41,8 @@ templateSnippets:
           http-request set-header X-Scheme %[var(txn.scheme)] if nginx_route
           http-request set-header X-Forwarded-Scheme %[var(txn.scheme)] if nginx_route
           acl has_request_id req.fhdr(x-request-id) -m len gt 0
-          http-request set-var(txn.request_id,ifnotset) uuid,regsub(-,,g) if nginx_route !has_request_id
+          acl made_request_id var(txn.request_id) -m found
+          http-request set-var(txn.request_id) uuid,regsub(-,,g) if nginx_route !made_request_id !has_request_id
           http-request set-header X-Request-ID %[var(txn.request_id)] if nginx_route !has_request_id
           http-request del-header X-Original-Forwarded-For if nginx_route
           {% sent := "req.fhdr(x-forwarded-for)" %}

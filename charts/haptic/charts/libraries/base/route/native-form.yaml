@@ -54,7 +54,12 @@ templateSnippets:
 
         // The sample of a field.
         var NativeField = func(name string) string {
-          return sprintf("var(txn.native),field(%d,|)", positionOf(name) + 2)
+          number := positionOf(name) + 2
+          if name == "origin_edits" {
+            // It is the last field with a value, so counting from the end skips the others.
+            number -= len(fieldNames) + 3
+          }
+          return sprintf("var(txn.native),field(%d,|)", number)
         }
 
         // Declares the ACL native_NAME for each name. It matches if that field applies.
