@@ -1,7 +1,7 @@
 /** Decides whether an upgrade step applies. docs/development/releasing.md describes the conditions. */
 import { matchesGlob } from "node:path";
 import { isRecord } from "../../common/json.ts";
-import { type HAProxyTemplateConfigSpec, readRouteCatalog } from "../../config/index.ts";
+import { type HAProxyTemplateConfigSpec, type JsonMap, readRouteCatalog } from "../../config/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 
 type Spec = Pick<HAProxyTemplateConfigSpec, "templatingSettings" | "templateSnippets">;
@@ -41,7 +41,7 @@ const orUnknown = (found: readonly string[], isComplete: boolean): Evidence =>
 /** Finds a route setting as an annotation of any dialect, a policy field or a cluster default. */
 function findRouteSetting(pattern: string, { spec, objects, hasAllObjects }: Installation): Evidence {
   const context = contextOf(spec);
-  const { features, dialects } = readRouteCatalog(context);
+  const { features, dialects } = readRouteCatalog(context as JsonMap);
   const isWanted = (name: string): boolean => matchesGlob(name, pattern);
   const annotations = dialects.flatMap((each) => each.annotations).filter(({ setting }) => isWanted(setting));
   const settings = features.flatMap((each) => each.settings).filter(({ name }) => isWanted(name));
@@ -73,6 +73,8 @@ function findTerm(term: string, installation: Installation): Evidence {
       const names = ownSpecs.flatMap(({ templateSnippets }) => Object.keys(templateSnippets ?? {}));
       return names.filter((name) => matchesGlob(name, argument)).map((name) => `the snippet ${name}`);
     }
+    case "text":
+      return JSON.stringify(ownSpecs).includes(argument) ? [`"${argument}" in your configuration`] : [];
     case "manifest":
       return orUnknown(workloads.filter((each) => hasField(each, path)).map(nameOf), workloads.length > 0);
     case "object": {

@@ -73,7 +73,7 @@ test("a condition on objects that were not read is unknown, unless its other ter
   assert.is(find("manifest spec.template.spec.hostNetwork"), undefined);
   assert.equal(find("setting hsts.enabled + object Gateway"), []);
   assert.equal(find("setting http3.enabled, object Gateway"), ["the setting http3.enabled"]);
-  assert.equal(find("own http3, snippet *"), []);
+  assert.equal(find("own http3, snippet *, text http3"), []);
 });
 
 test("only versions after the installed one are printed", () => {
@@ -99,7 +99,7 @@ const config = (version) => ({
         annotationDialects: { own: { annotations: { "jwt-audience": {} } } },
       },
     },
-    templateSnippets: { "backend-directives-500-own": { template: "global" } },
+    templateSnippets: { "backend-directives-500-own": { template: "# txn.resource_name" } },
     haproxyConfig: { template: '{{ render "backend-directives-500-own" }}' },
   },
 });
@@ -136,6 +136,7 @@ test("without a cluster, --from selects the versions, and steps about routes are
   assert.is(code, 0, err);
   assert.match(out, /steps of version 0\.3\.0[^]*Argo CD/);
   assert.match(out, /steps of version 0\.4\.0[^]*Not checked[^]*A JWT audience/);
+  assert.match(out, /Check: +"txn.resource_name" in your configuration/);
   assert.is((await preflight("--offline", "--from=latest")).code, 2);
 });
 
