@@ -10,3 +10,9 @@ export function generator(seed: number): () => number {
 }
 
 export const whole = (random: () => number, below: number): number => Math.floor(random() * below);
+
+/** Up to `count` of the items, in random order. */
+export function sampleOf<T>(random: () => number, items: readonly T[], count: number): T[] {
+  const left = [...items];
+  return Array.from({ length: Math.min(count, left.length) }, () => left.splice(whole(random, left.length), 1)[0]!);
+}

@@ -4,6 +4,7 @@
  * | Field | Meaning |
  * |---|---|
  * | `annotations`, `policy`, `filter`, `rule` | The forms: annotations, a policy's spec, a filter, fields of an HTTPRoute's rule |
+ * | `otherAnnotations` | Annotations with their own prefix |
  * | `isIngressOnly` | HTTPRoutes and Gateways do not take the annotations |
  * | `request` | What every request needs to pass. `routes.ts` lists the fields |
  * | `rejects` | Requests that get `status`. `prepare` first sends others as the same client, and may return a cleanup |

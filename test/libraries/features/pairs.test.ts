@@ -2,7 +2,7 @@
 // runner: limit 900 s
 /** Two features on one route. CI takes a sample. The full tier takes every pair, in some of its forms. */
 import * as assert from "uvu/assert";
-import { generator, whole } from "../../support/random.ts";
+import { generator, sampleOf } from "../../support/random.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { features, pairsOf, placementsOf } from "./features.ts";
 import { collectFaults, faultsOf, featureSuite, sitesOf } from "./routes.ts";
@@ -10,10 +10,7 @@ import { stageFaultsOf } from "./stages.ts";
 
 const seed = testSeed(1);
 const random = generator(seed);
-function sample(items, count) {
-  const left = [...items];
-  return Array.from({ length: Math.min(count, left.length) }, () => left.splice(whole(random, left.length), 1)[0]);
-}
+const sample = (items, count) => sampleOf(random, items, count);
 
 /** `HAPTIC_PAIRS=REGEX` takes all forms of the pairs with a matching feature. */
 const wanted = process.env["HAPTIC_PAIRS"];

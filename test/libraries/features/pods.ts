@@ -5,7 +5,7 @@ import { startBackend, startGrpcAuth } from "../harness/index.ts";
 import { immutable, issuer, serviceOf } from "../policies/fixtures.ts";
 import { BCRYPT } from "../routes/site.ts";
 
-/** Emits `arrived ID` for each request and `mirrored ID` for each copy. A held request waits for `release ID`. */
+/** Emits `arrived ID` with each request, and `mirrored ID` for each copy. A held request waits for `release ID`. */
 export const traffic = new EventEmitter();
 /** How often each request, by its X-Probe header, has reached a pod or the mirror. */
 export const arrivals = new Map();
@@ -18,16 +18,20 @@ function recordForgeries(name, text) {
   for (const [, id] of text.matchAll(/forged-by-([-\w]+)\./g)) forgeries.set(id, [...(forgeries.get(id) ?? []), name]);
 }
 
-function handle({ headers }, response) {
+function handle(echo, response) {
+  const { headers } = echo;
   const [id, action] = [headers["x-probe"], headers["x-action"]];
   arrivals.set(id, (arrivals.get(id) ?? 0) + 1);
   response.setHeader("x-pod", "1");
   if (action === "cookie") response.setHeader("set-cookie", "a=1; Domain=shop.internal; Path=/app/cart");
   if (action === "location") response.setHeader("location", "http://shop.internal/next");
+  if (action === "cors")
+    for (const name of ["allow-origin", "allow-methods", "max-age", "allow-private-network"])
+      response.setHeader(`access-control-${name}`, "pod").setHeader("vary", "Accept").setHeader("x-added", "pod");
   if (action === "miss") response.statusCode = 404;
   if (action === "fail-once" && arrivals.get(id) === 1) response.statusCode = 502;
   const released = action === "hold" ? once(traffic, `release ${id}`) : undefined;
-  traffic.emit(`arrived ${id}`);
+  traffic.emit(`arrived ${id}`, echo);
   return released;
 }
 

@@ -24,7 +24,7 @@ export const featureOptions = merge(withKeySet, { extraContext: signInContext })
 export const titleOf = ({ kind, placed }) =>
   `${kind} with ${placed.map(({ name, form }) => `${name} (${form})`).join(" and ")}`;
 
-function gatewayName({ placed }) {
+export function gatewayName({ placed }) {
   const row = placed.find(isOnGateway);
   return row ? `${row.form} ${row.name}`.toLowerCase().replaceAll(/\W+/g, "-") : "edge";
 }
@@ -41,6 +41,7 @@ function routeObjects(site) {
   const inForm = (form, field) => placed.filter((row) => row.form === form).map((row) => row[field]);
   const annotations = native(merge(...inForm("annotation", "annotations")));
   for (const key of Object.keys(annotations)) annotations[key] = annotations[key].replace("{host}", host);
+  Object.assign(annotations, ...inForm("annotation", "otherAnnotations"));
   const service = placed.find((row) => row.service)?.service ?? "web";
   const objects = placed.flatMap((row) => row.objects?.(host) ?? []);
   if (kind === "Ingress") {
@@ -93,14 +94,15 @@ function newClient({ proxy, rendered }, site) {
       const cookie = sessionCookie(signInClient(site), session.host ?? hostPrefix + site.host, session);
       headers.cookie = [headers.cookie, cookie].filter(Boolean).join("; ");
     }
-    if (request.isChunked) headers["transfer-encoding"] = "chunked";
-    else if (body) headers["content-length"] = body.length;
+    if (request.isChunked && !request.http2) headers["transfer-encoding"] = "chunked";
+    if (body && !request.isChunked) headers["content-length"] = body.length;
     const response = await proxy.request({
       host: hostPrefix + site.host,
       path: request.path ?? "/page",
       method: request.method ?? (body ? "POST" : "GET"),
       headers: Object.fromEntries(Object.entries(headers).filter(([, value]) => value !== undefined)),
       body,
+      http2: request.http2,
       tls: tls && (identity ?? true),
       from: addressHeader ? undefined : address,
       port: site.kind === "Ingress" ? undefined : podPort(rendered, tls ? 443 : 80, gatewayName(site)),

@@ -72,7 +72,13 @@ function R.misses_union(counts, ...)
 end
 `,
   ),
-  "frontend-filters-900-trace-candidates": ["route_id", "conditions", "unions", "indexes"]
-    .map((name) => `http-after-response set-header x-${name.replace("_id", "")} %[var(txn.${name},0)]\n`)
+  // Numbers have four digits, so that they do not change the size of a response.
+  "frontend-filters-900-trace-candidates": [
+    "x-route %[var(txn.route_id)]",
+    ...["conditions", "unions", "indexes"].map(
+      (name) => `x-${name} %[var(txn.${name},0),add(10000),concat(),bytes(1)]`,
+    ),
+  ]
+    .map((header) => `    http-after-response set-header ${header}\n`)
     .join(""),
 };

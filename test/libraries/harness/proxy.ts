@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { type IncomingHttpHeaders, type IncomingMessage, type OutgoingHttpHeaders, request } from "node:http";
+import { connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -31,6 +32,8 @@ interface Request {
   readonly from?: string;
   /** Sent before anything else, such as a PROXY header. */
   readonly preamble?: string;
+  /** Without TLS, by prior knowledge. A body has no announced length unless the headers have one. */
+  readonly http2?: boolean;
 }
 
 interface Response {
@@ -53,6 +56,8 @@ export interface Proxy {
   runtime(command: string): Promise<string>;
   /** Waits for an access log line that contains the text. */
   logLine(part: string): Promise<string>;
+  /** The access log so far. */
+  stdout(): string;
   /** What HAProxy has written to stderr. */
   stderr(): string;
   /** Starts a soft stop. */
@@ -60,8 +65,29 @@ export interface Proxy {
   close(): Promise<void>;
 }
 
+async function exchangeHttp1(socket: Socket, { host, path, method, headers, body }: Request) {
+  const options = { path, method, headers: { host, ...headers }, maxHeaderSize: 1 << 17 };
+  const sent = request({ createConnection: () => socket, ...options });
+  const [response] = (await once(sent.end(body), "response")) as [IncomingMessage];
+  return { status: response.statusCode!, headers: response.headers, bytes: await buffer(response) };
+}
+
+async function exchangeHttp2(socket: Socket, { host, path, method = "GET", headers, body, tls }: Request) {
+  const session = connectHttp2(`${tls ? "https" : "http"}://${host}`, { createConnection: () => socket });
+  try {
+    // The stream gets the session's errors too.
+    session.on("error", () => {});
+    const sent = session.request({ ":path": path, ":method": method, ...headers }, { endStream: !body });
+    const [fields] = (await once(body ? sent.end(body) : sent, "response")) as [IncomingHttpHeaders];
+    const named = Object.fromEntries(Object.entries(fields).filter(([name]) => name !== ":status"));
+    return { status: Number(fields[":status"]), headers: named, bytes: await buffer(sent) };
+  } finally {
+    session.destroy();
+  }
+}
+
 export async function send(address: string, options: Request): Promise<Response> {
-  const { host = "unknown.test", path = "/", method, tls = false, port = tls ? 8443 : 8080 } = options;
+  const { host = "unknown.test", path = "/", http2, tls = false, port = tls ? 8443 : 8080 } = options;
   let socket: Socket = connect({ host: options.address ?? address, port, localAddress: options.from });
   try {
     await once(socket, "connect");
@@ -71,19 +97,20 @@ export async function send(address: string, options: Request): Promise<Response>
         socket,
         servername: host.split(":")[0],
         rejectUnauthorized: false,
+        ...(http2 && { ALPNProtocols: ["h2"] }),
         ...(tls !== true && tls),
       });
       await once(socket, "secureConnect");
     }
     const certificate = socket instanceof TLSSocket ? String(socket.getPeerCertificate().subject.CN) : undefined;
-    const headers = { host, ...options.headers };
-    const sent = request({ createConnection: () => socket, path, method, headers, maxHeaderSize: 1 << 17 });
-    const [response] = (await once(sent.end(options.body), "response")) as [IncomingMessage];
-    const bytes = await buffer(response);
+    const { status, headers, bytes } = await (http2 ? exchangeHttp2 : exchangeHttp1)(socket, {
+      ...options,
+      host,
+      path,
+    });
     const body = bytes.toString();
     const echo = body.startsWith('{"service"') ? (JSON.parse(body) as Echo) : undefined;
-    const status = response.statusCode!;
-    return { status, headers: response.headers, body, bytes, echo, outcome: echo?.service ?? status, certificate };
+    return { status, headers, body, bytes, echo, outcome: echo?.service ?? status, certificate };
   } finally {
     socket.destroy();
   }
@@ -135,6 +162,7 @@ export async function serve(
             .slice(0, -1)
             .find((line) => line.includes(part)),
       ),
+    stdout: () => stdout,
     stderr: () => stderr,
     stop: () => void child.kill("SIGUSR1"),
     close,
