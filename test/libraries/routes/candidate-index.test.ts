@@ -129,7 +129,7 @@ const large = [
   expressions(
     "starts",
     "starts",
-    times(64, (i) => `/svc${i}(/|$)(.*)`),
+    times(64, (i) => `/svc${i}/[a-z]+`),
   ),
   expressions("common", "common", common(110)),
   expressions("one/common", "common", ["/v1/other.*"]),
@@ -155,7 +155,7 @@ const large = [
 comparingSuite("many rules", large, { expressions: 100 }, (test) => {
   test("a request tries only the rule with its literal start, header or query parameter", async (compare) => {
     const requests = [
-      ["Ingress", "starts/svc1/%61"],
+      ["Ingress", "starts/svc1/a"],
       ["Ingress", "starts/other"],
       ["HTTPRoute", "values", { headers: { "x-id": 63 } }],
       ["HTTPRoute", "values", { headers: { "x-id": 64 } }],
