@@ -39,7 +39,9 @@ export function printRequests({ instructions, cpu }): void {
   if (instructions) {
     console.log("\nInstructions per request");
     const rowOf = ({ value, against, baseline, atMost }) => ({
-      ...{ value: round(value), against, ratio: round(value / baseline) },
+      value: round(value),
+      against,
+      ratio: round(value / baseline),
       ...(atMost && { target: `<= ${atMost}`, met: isMet({ value, baseline, atMost }) }),
     });
     console.table(Object.fromEntries(instructions.map((row) => [row.name, rowOf(row)])));

@@ -84,7 +84,7 @@ export async function measureCpu({ rounds, withTraefik }) {
     writeFileSync(join(folder, path), text);
     return join(folder, path);
   };
-  const start = (name, routes, commandFor, { env = {}, gatewayPort = undefined } = {}) => {
+  const start = (name, routes, commandFor, { env = {}, gatewayPort = 8080 } = {}) => {
     const [address, log] = [addresses.pod(subjects.length), save(`${name}/access.log`, "")];
     const [program, ...args] = commandFor(address);
     const child = spawn(program, args, {
@@ -139,7 +139,8 @@ export async function measureCpu({ rounds, withTraefik }) {
     return figures;
   } finally {
     for (const { child } of subjects) child.kill("SIGKILL");
-    await Promise.all([pod.close(), ...subjects.map(({ exited }) => exited)]);
+    for (const { exited } of subjects) await exited;
+    await pod.close();
     addresses.release();
     rmSync(folder, { recursive: true });
   }

@@ -38,8 +38,19 @@ const [ISSUER, AUDIENCE] = ["https://issuer.example.com/realms/shop", "shop"];
 function bearer(user: number) {
   const id = hash("md5", `user${user}`);
   const claims = {
-    ...{ iss: ISSUER, aud: AUDIENCE, sub: id, exp: 4e9, iat: 1.7e9, jti: id, sid: id, typ: "Bearer", azp: AUDIENCE },
-    ...{ scope: "openid email profile", name: `User ${user}`, email: `user${user}@example.com`, email_verified: true },
+    iss: ISSUER,
+    aud: AUDIENCE,
+    sub: id,
+    exp: 4e9,
+    iat: 1.7e9,
+    jti: id,
+    sid: id,
+    typ: "Bearer",
+    azp: AUDIENCE,
+    scope: "openid email profile",
+    name: `User ${user}`,
+    email: `user${user}@example.com`,
+    email_verified: true,
     groups: ["staff", "ops"],
   };
   const text = `${encode({ alg: "RS256", typ: "JWT" })}.${encode(claims)}`;
@@ -119,7 +130,14 @@ function withFeatures(name: string, ids: string[], target, more = {}): Route {
     middlewares: (pod) => features.flatMap(({ middlewares }) => middlewares(pod)),
   };
   return {
-    ...{ name, host, tls, credentials, target, headers: merged("headers"), expected: merged("expected"), ...more },
+    name,
+    host,
+    tls,
+    credentials,
+    target,
+    headers: merged("headers"),
+    expected: merged("expected"),
+    ...more,
     objects: [ingress(id, { [path ? `~${host}${path}` : `${host}/`]: "web" }, spec, merged("annotations"))],
     traefik: features.every(({ middlewares }) => middlewares) ? traefik : undefined,
   };
@@ -134,7 +152,10 @@ function regexPaths(name: string, count: number, start: string, target?): Route 
   const paths = numbers(count).map((n) => `${start}/svc${n}(/|$)(.*)`);
   const regex = native({ "path-type": "regex" });
   return {
-    ...{ name, host, target, prefix: `${start && "/v1"}/svc${numbers(count).at(-1)}/` },
+    name,
+    host,
+    target,
+    prefix: `${start && "/v1"}/svc${numbers(count).at(-1)}/`,
     objects: paths.map((path, n) => ingress(`${id}-${n}`, { [`~${host}${path}`]: "web" }, {}, regex)),
     traefik: { rules: paths.map((path) => `PathRegexp(\`^${path}\`)`) },
   };
@@ -146,7 +167,11 @@ const withHeader = (value) => ({ headers: [{ name: "x-tenant", value }] });
 function headerRules(name: string, count: number, target?): Route {
   const [host, tenants] = [`headers-${count}.test`, numbers(count)];
   return {
-    ...{ name, host, target, isHttpRoute: true, headers: { "x-tenant": tenants.at(-1) } },
+    name,
+    host,
+    target,
+    isHttpRoute: true,
+    headers: { "x-tenant": tenants.at(-1) },
     objects: tenants.map((n) => route(`headers-${count}-${n}`, [rule(withHeader(n), "web")], { hostnames: [host] })),
     traefik: { rules: tenants.map((n) => `Header(\`x-tenant\`, \`${n}\`)`) },
   };
@@ -168,7 +193,10 @@ const ALL: readonly Route[] = [
   withFeatures("Rate limit", ["limited"], ["Plain"]),
   withFeatures("External auth", ["external"], ["Plain"]),
   {
-    ...{ name: "Weights and a header match", host: "weights.test", target: ["Plain"], isHttpRoute: true },
+    name: "Weights and a header match",
+    host: "weights.test",
+    target: ["Plain"],
+    isHttpRoute: true,
     headers: { "x-tenant": "a" },
     objects: [route("weights", [rule(withHeader("a"), "web", weights)], { hostnames: ["weights.test"] })],
     traefik: { rules: ["Header(`x-tenant`, `a`)"], service: "weighted" },

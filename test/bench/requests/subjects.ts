@@ -23,8 +23,8 @@ const staticHaproxy = (sections: string, files = {}) => ({
 
 export async function startPod() {
   const frontend = `frontend pod\n bind "${OWN_ADDRESS}:8080"\n http-request return status 200 hdr x-path %[path]\n`;
-  const { address, close } = await serve(staticHaproxy(frontend));
-  return { address, port: 8080, endpoint: `${address}:8080`, close };
+  const pod = await serve(staticHaproxy(frontend));
+  return { ...pod, port: 8080, endpoint: `${pod.address}:8080` };
 }
 
 /** The default libraries with the nginx dialect, HSTS and sign-in, and all routes in one configuration. */
