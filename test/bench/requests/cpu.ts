@@ -92,7 +92,7 @@ export async function measureCpu({ rounds, withTraefik }) {
       env: { ...process.env, HAPTIC_BIND_ADDRESS: address, HAPTIC_WORKER_SOCKET: join(folder, name, "sock"), ...env },
       stdio: ["ignore", openSync(log, "a"), openSync(log, "a")],
     });
-    subjects.push({ name, routes, address, gatewayPort, child, log, exited: once(child, "exit") });
+    subjects.push({ name, routes, address, gatewayPort, child, log });
   };
   const startHaproxy = (name, routes, { files, gatewayPort }) => {
     for (const [path, text] of files) save(`${name}/${path}`, text);
@@ -138,8 +138,7 @@ export async function measureCpu({ rounds, withTraefik }) {
       (figures[route.name] ??= {})[subject.name] = samples.sort((a, b) => a - b)[samples.length >> 1];
     return figures;
   } finally {
-    for (const { child } of subjects) child.kill("SIGKILL");
-    for (const { exited } of subjects) await exited;
+    for (const { child } of subjects) if (child.kill("SIGKILL")) await once(child, "exit");
     await pod.close();
     addresses.release();
     rmSync(folder, { recursive: true });
