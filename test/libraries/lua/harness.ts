@@ -13,7 +13,7 @@ import { needing } from "../../support/skip.ts";
 import { haproxyVersions, isFullTier } from "../../support/tier.ts";
 
 const SOURCES = resolve(import.meta.dirname, "../../../charts/haptic/charts/libraries/base/lua");
-const SCRIPTS = ["core", "memo", "json", "subrequests", "grpc", "passwords"];
+const SCRIPTS = ["core", "memo", "json", "subrequests", "grpc", "verdicts", "passwords"];
 const numRuns = Number(process.env["HAPTIC_INPUTS"] ?? (isFullTier ? 2000 : 200));
 
 export const forAll = (arbitrary, check, examples = []) =>
