@@ -6,7 +6,27 @@ import { needing } from "../support/skip.ts";
 import { countInstructions, missingValgrind } from "./requests/instructions.ts";
 
 /** The ratios to each route's baseline that a change must not exceed. Lower them when they improve. */
-const BUDGETS = {};
+const BUDGETS = {
+  Plain: 1.9,
+  "Allow list and a header": 1.4,
+  "Regex rewrite with TLS": 1.8,
+  CORS: 1.5,
+  "Basic auth": 1.7,
+  "Known JWT": 1.75,
+  "CORS and JWT": 2.05,
+  "Rewrite, CORS and basic auth": 2.6,
+  "New JWT": 8.6,
+  "Sign-in session": 5.4,
+  "Rate limit": 2.1,
+  "External auth": 4.6,
+  "Weights and a header match": 2.9,
+  "10 regex paths": 1.15,
+  "300 regex paths": 1.2,
+  "10 with a common start": 2.5,
+  "300 with a common start": 2.2,
+  "10 header rules": 2.3,
+  "300 header rules": 1.2,
+};
 
 needing(test, missingValgrind())("each route stays within its instruction budget", async () => {
   const overruns = [];
@@ -22,7 +42,7 @@ needing(test, missingValgrind())("each route stays within its instruction budget
       floor,
       ratio,
     });
-    if (ratio > BUDGETS[name]) overruns.push(`${name}: ${ratio.toFixed(2)} × ${against}, budget ${BUDGETS[name]}`);
+    if (!(ratio <= BUDGETS[name])) overruns.push(`${name}: ${ratio.toFixed(2)} × ${against}, budget ${BUDGETS[name]}`);
   }
   assert.equal(overruns, []);
 });

@@ -203,7 +203,8 @@ const ALL: readonly Route[] = [
   },
   regexPaths("10 regex paths", 10, "", ["Plain"]),
   regexPaths("300 regex paths", 300, "", ["10 regex paths", 1.2]),
-  regexPaths("300 regex paths with a common start", 300, "/v[0-9]+", ["10 regex paths", 2.2]),
+  regexPaths("10 with a common start", 10, "/v[0-9]+", ["Plain"]),
+  regexPaths("300 with a common start", 300, "/v[0-9]+", ["10 with a common start", 2.2]),
   headerRules("10 header rules", 10, ["Plain"]),
   headerRules("300 header rules", 300, ["10 header rules", 1.2]),
 ];
