@@ -135,14 +135,12 @@ export function updateDocs(requests, all): void {
   const path = join(DOCS, "reference/performance.md");
   const tables = {
     routes: routeTable(requests),
-    installation: controlPlaneTable(results),
-    "data-plane": dataPlaneTable(results[0]),
+    ...(results.length > 0 && { installation: controlPlaneTable(results), "data-plane": dataPlaneTable(results[0]) }),
   };
   const marked = /(<!-- bench: ([\w-]+) -->\n).*?(<!-- \/bench -->)/gs;
-  const page = readFileSync(path, "utf8").replace(
-    marked,
-    (_, start, name, end) => `${start}\n${tables[name]}\n\n${end}`,
+  const page = readFileSync(path, "utf8").replace(marked, (old, start, name, end) =>
+    name in tables ? `${start}\n${tables[name]}\n\n${end}` : old,
   );
   writeFileSync(path, page);
-  writeFileSync(join(DOCS, "img/benchmark.svg"), chart(requests, results));
+  if (results.length > 0) writeFileSync(join(DOCS, "img/benchmark.svg"), chart(requests, results));
 }

@@ -93,8 +93,9 @@ export const comparesWithTraefik =
 for (const row of options.only) if (!ROWS.includes(row)) exitWith(`--only: "${row}" is not one of ${ROWS.join(", ")}`);
 if (!["ingress", "httproute"].includes(options.kind)) exitWith("--kind must be ingress or httproute");
 if (options.replicas < 2 && isSelected("failover", "failover-kill")) exitWith("A failover needs --replicas 2 or more");
-if (options.docs && (values.only !== undefined || !options.traefik || options.sizes.length !== 2))
-  exitWith("--docs needs all rows, Traefik and two sizes");
+const hasWholeTables = values.only === undefined ? options.sizes.length === 2 : values.only === PROXY_ROWS.join(",");
+if (options.docs && (!hasWholeTables || !options.traefik || process.env.HAPTIC_ROUTES))
+  exitWith(`--docs needs Traefik, all routes, and either all rows at two sizes or --only ${PROXY_ROWS.join(",")}`);
 if (isSelected("data-plane") && (options.gateway || !options.tls) && values.only !== undefined)
   exitWith("The data-plane row needs Ingresses with TLS");
 if (options.profile && !options.logs) exitWith("--profile needs --logs DIR");
