@@ -107,7 +107,7 @@ templateSnippets:
           {% for count in counts %}
           {{ setSum }} {{ count }},add(sess.clients) if {{ isSumming }} # haptic:no-guard
           {% end %}
-          tcp-request connection reject if { var(sess.clients) -m int gt {{ extraContext.maxconn }} } # haptic:no-guard
+          tcp-request connection reject if { var(sess.clients) -m int gt {{ extraContext.maxconn }} }
 
   backends-110-client-connections:
     template: |
