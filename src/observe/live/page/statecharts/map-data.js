@@ -88,6 +88,7 @@ export const edges = [
   { from: "discovery", to: "reconciler", types: ["PODS.CHANGED"] },
   { from: "leaderElection", to: "reconciler", types: ["TERM.BEGAN"] },
   { from: "driftMonitor", to: "reconciler", types: ["DRIFT.FIRED"] },
+  { from: "coordinator", to: "reconciler", types: ["PLAN.RENDERED", "RENDER.FAILED"] },
   { from: "controller", to: "coordinator", types: ["ITERATION.ACCEPTED"] },
   { from: "discovery", to: "coordinator", types: ["PODS.SETTLED"] },
   { from: "discovery", to: "scheduler", types: ["PODS.CHANGED"] },
