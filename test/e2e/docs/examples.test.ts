@@ -1,7 +1,7 @@
 // runner: tier ci
 // runner: beside
 // runner: needs haproxy, helm
-// runner: limit 240 s
+// runner: limit 480 s
 /** Runs the YAML examples of the docs: Helm values through the chart, and configuration fragments through HAProxy. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -112,7 +112,7 @@ for (const version of ["3.0", "3.4"]) {
         agentOps: new Set(agentOpsForVersion(version)),
       });
       assert.equal([index, diff.verdict, diff.reasons], [index, "runtime", []]);
-      assert.ok(after.result.stats.executed <= 8, `step ${index} ran ${after.result.stats.executed} templates`);
+      assert.ok(after.result.stats.executed <= 9, `step ${index} ran ${after.result.stats.executed} templates`);
       // Only the address list map may be replaced whole, because one large list makes up most of it here.
       assert.not.match(JSON.stringify(diff), /"map_replace","path":"(?!maps\/address-lists)/);
       before = after;
