@@ -35,6 +35,7 @@ export const resolveAlias = (defaults: JsonMap, key: string): string =>
 /** Lets templates read a merged setting under its alias too. */
 export function withAliases(settings: JsonMap): JsonMap {
   const aliases = readAliases(settings).filter(([, name]) => Object.hasOwn(settings, name));
+  if (aliases.length === 0) return settings;
   return { ...settings, ...Object.fromEntries(aliases.map(([alias, name]) => [alias, settings[name]!])) };
 }
 
