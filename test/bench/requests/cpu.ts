@@ -19,6 +19,11 @@ import { handWritten, identity, portOf, renderHaptic, requestFor, startPod, veri
 /** wrk sends a fixed set of requests, so it cannot give every request a new token. */
 const MEASURED = ROUTES.filter(({ hasNewUsers }) => !hasNewUsers);
 
+/** Traefik tries the routers of an entry point in turn. With a port for each route, none pays for the others' rules. */
+const traefikPort = (route: Route): number => 9000 + MEASURED.indexOf(route);
+
+const idOf = (host: string): string => host.replace(".test", "");
+
 function traefikRoutes(pod: string, certificate: string) {
   const [routers, middlewares] = [{}, {}];
   for (const { host, tls, traefik } of MEASURED.filter((route) => route.traefik)) {
@@ -30,7 +35,8 @@ function traefikRoutes(pod: string, certificate: string) {
         rule: `Host(\`${host}\`) && ${rule}`,
         // The first rule has precedence, as in HAPTIC.
         priority: rules.length - n,
-        entryPoints: [tls ? "websecure" : "web"],
+        entryPoints: [idOf(host)],
+        ...(tls && { tls: {} }),
         service: traefik.service ?? "web",
         middlewares: named.map(([name]) => name),
       };
@@ -58,8 +64,8 @@ function wrkScript(route: Route): string {
 function request() n = n + 1; local user = users[n % #users + 1]; return user[1] .. n .. user[2] end\n`;
 }
 
-async function microsecondsPerRequest({ name, address, gatewayPort, child, log }, route: Route, script: string) {
-  const url = `${route.tls ? "https" : "http"}://${address}:${portOf(route, gatewayPort)}/`;
+async function microsecondsPerRequest({ name, address, portFor, child, log }, route: Route, script: string) {
+  const url = `${route.tls ? "https" : "http"}://${address}:${portFor(route)}/`;
   truncateSync(log);
   const before = cpuMs(child);
   const { stdout } = await promisify(execFile)("wrk", ["-t1", "-c16", "-d1s", "--timeout=30s", "-s", script, url]);
@@ -84,7 +90,7 @@ export async function measureCpu({ rounds, withTraefik }) {
     writeFileSync(join(folder, path), text);
     return join(folder, path);
   };
-  const start = (name, routes, commandFor, { env = {}, gatewayPort = 8080 } = {}) => {
+  const start = (name, routes, commandFor, { env = {}, portFor = portOf } = {}) => {
     const [address, log] = [addresses.pod(subjects.length), save(`${name}/access.log`, "")];
     const [program, ...args] = commandFor(address);
     const child = spawn(program, args, {
@@ -92,12 +98,12 @@ export async function measureCpu({ rounds, withTraefik }) {
       env: { ...process.env, HAPTIC_BIND_ADDRESS: address, HAPTIC_WORKER_SOCKET: join(folder, name, "sock"), ...env },
       stdio: ["ignore", openSync(log, "a"), openSync(log, "a")],
     });
-    subjects.push({ name, routes, address, gatewayPort, child, log });
+    subjects.push({ name, routes, address, portFor, child, log });
   };
   const startHaproxy = (name, routes, { files, gatewayPort }) => {
     for (const [path, text] of files) save(`${name}/${path}`, text);
     const command = [testHaproxy("3.4"), "-db", "-f", join(folder, name, "haproxy.cfg")];
-    start(name, routes, () => command, { env: GLIBC_MALLOC, gatewayPort });
+    start(name, routes, () => command, { env: GLIBC_MALLOC, portFor: (route) => portOf(route, gatewayPort) });
   };
   try {
     const [plain] = MEASURED;
@@ -116,9 +122,17 @@ export async function measureCpu({ rounds, withTraefik }) {
     if (withTraefik) {
       const file = `--providers.file.filename=${save("traefik.yaml", JSON.stringify(traefikRoutes(pod.endpoint, certificate)))}`;
       const routes = MEASURED.filter(({ traefik }) => traefik);
-      start("traefik", routes, (address) => [programPath("traefik"), ...traefikFlags(address), file], {
-        env: { GOMAXPROCS: "1" },
-      });
+      const ports = (address) =>
+        routes.map((route) => `--entryPoints.${idOf(route.host)}.address=${address}:${traefikPort(route)}`);
+      start(
+        "traefik",
+        routes,
+        (address) => [programPath("traefik"), ...traefikFlags(address), ...ports(address), file],
+        {
+          portFor: traefikPort,
+          env: { GOMAXPROCS: "1" },
+        },
+      );
     }
     const runs = MEASURED.flatMap((route) => {
       const script = save(`${route.host}.lua`, wrkScript(route));
@@ -128,7 +142,7 @@ export async function measureCpu({ rounds, withTraefik }) {
     for (const { route, subject } of runs)
       await eventually(
         () => `${subject.name} serves ${route.host}:\n${readFileSync(subject.log, "utf8").slice(-2000)}`,
-        () => verify(subject.name, route, subject.address, portOf(route, subject.gatewayPort)).then(() => true),
+        () => verify(subject.name, route, subject.address, subject.portFor(route)).then(() => true),
       );
     for (let round = 0; round < rounds; round++)
       for (const { route, subject, script, samples } of round % 2 === 0 ? runs : runs.toReversed())
