@@ -1,5 +1,5 @@
 /** Describes the runtime operations that had no effect on a worker. */
-import type { Op } from "./ops.ts";
+import { loadsCertificate, type Op } from "./ops.ts";
 
 export interface MissedOp extends Pick<Op, "kind" | "backend" | "server" | "path" | "key"> {
   /** True if the agent did not send the operation, and false if HAProxy rejected it. */
@@ -26,4 +26,4 @@ export const isTlsOp = ({ kind }: MissedOp): boolean => /^(cert|ca|crtlist|jwt)_
 
 /** Certificates and CA files come first in an update, and the agent stops at a rejected certificate. */
 export const stopsAtCertificate = ([first]: readonly MissedOp[]): boolean =>
-  first !== undefined && /^(cert_(new|set)|crtlist_add)$/.test(first.kind);
+  first !== undefined && loadsCertificate(first);

@@ -71,3 +71,6 @@ export interface Op {
 /** Whether the operation can send requests to an address that got none before. */
 export const startsServer = ({ kind, state }: Op): boolean =>
   /^server_(add|enable|set_addr)$/.test(kind) || (kind === "server_set_state" && state === "ready");
+
+/** The agent stops an update if HAProxy rejects such an operation. */
+export const loadsCertificate = ({ kind }: Pick<Op, "kind">): boolean => /^(cert_(new|set)|crtlist_add)$/.test(kind);

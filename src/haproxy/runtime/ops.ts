@@ -4,7 +4,7 @@
  */
 import { isIP } from "node:net";
 import { RuntimeTokenError } from "../../common/errors.ts";
-import type { Op } from "../../plan/ops.ts";
+import { loadsCertificate, type Op } from "../../plan/ops.ts";
 import { setCaFile, setCertificate, unload } from "./certs.ts";
 import { addEntries, addMissingEntry, deleteEntry, replaceMap } from "./maps.ts";
 import { deletePattern, escapePattern } from "./patterns.ts";
@@ -423,7 +423,7 @@ export async function runOps(session: RuntimeSession, ops: readonly Op[], contex
     // rollback would undo endpoint changes that had just gone live.
     const hasBadCertificate = outcomes
       .slice(checked)
-      .some(({ ok }, index) => !ok && LOADS_CERTIFICATE.test(ops[checked + index]!.kind));
+      .some(({ ok }, index) => !ok && loadsCertificate(ops[checked + index]!));
     if (hasBadCertificate && !context.redo && context.isInPlace !== true)
       return ops.map((_, index) => outcomes[index] ?? SKIPPED);
     checked = at;
@@ -448,7 +448,6 @@ export async function runOps(session: RuntimeSession, ops: readonly Op[], contex
   return outcomes;
 }
 
-const LOADS_CERTIFICATE = /^(cert_(new|set)|crtlist_add)$/;
 const SKIPPED: OpOutcome = { ok: false, output: "skipped: HAProxy rejected a certificate" };
 
 async function runLines(
