@@ -27,6 +27,7 @@ FROM packages AS build
 COPY tsconfig.json ./
 COPY tools/bundle.ts tools/bundle-playground.ts tools/precompile.ts tools/
 COPY bin/haptic.mjs bin/node-flags.mjs bin/entrypoint.sh bin/
+COPY bin/launcher bin/launcher
 COPY machines machines
 COPY src src
 COPY crds crds
@@ -38,17 +39,21 @@ RUN node tools/bundle.ts \
  && rm -f /image/lib/haptic/dist/meta.json \
  && ln -s ../lib/haptic/bin/haptic.mjs /image/bin/haptic \
  && mv /image/lib/haptic/bin/entrypoint.sh /image/bin/haptic-entrypoint \
+ && install -D bin/launcher/haproxy /image/libexec/haproxy \
+ && install -D bin/launcher/haproxy /image/libexec/net-bind/haproxy \
+ && capable=/usr/local/libexec/net-bind \
+ && sed -i "1s|/usr/bin|$capable|; s|\"haproxy\"|\"$capable/sbin/haproxy\"|" /image/libexec/net-bind/haproxy \
  && chmod -R a+rX /image
 
 FROM ${HAPROXY_IMAGE:-default-haproxy}
 USER root
 # Copies that can bind ports below 1024 without root. The originals get no file capability, because a container that
-# drops it could not start them. The shell that starts HAProxy needs it too: without privilege escalation, a program
-# keeps a capability only if the one before it had it. The chart uses perl to enlarge the access log's pipe.
+# drops it could not start them. The shell and the launcher's perl need it too: without privilege escalation, a program
+# keeps a capability only if the one before it had it.
 RUN apt-get update -q && apt-get install -qy --no-install-recommends libcap2-bin perl-base \
  && rm -rf /var/lib/apt/lists/* \
- && for name in sh haproxy; do \
-      install -D "$(command -v $name)" /usr/local/libexec/net-bind/$name \
+ && for name in sh perl sbin/haproxy; do \
+      install -D "$(command -v ${name#*/})" /usr/local/libexec/net-bind/$name \
       && setcap cap_net_bind_service=ep /usr/local/libexec/net-bind/$name || exit 1; \
     done
 ARG VERSION=0.3.0
@@ -63,7 +68,7 @@ LABEL org.opencontainers.image.title="haptic" \
 COPY --from=runtime /usr/local/bin/node /usr/local/bin/
 COPY --from=build /image/ /usr/local/
 COPY LICENSE /usr/local/lib/haptic/
-RUN haproxy -v && HAPTIC_EXEC=1 haptic version
+RUN /usr/local/libexec/haproxy -v && HAPTIC_EXEC=1 haptic version
 # HAPTIC_EXEC: the launcher execs the program instead of spawning it.
 # Only /tmp, /dev/shm and /etc/haproxy are written, so the root file system may be read-only.
 ENV HAPTIC_EXEC=1 NODE_ENV=production NODE_COMPILE_CACHE=/tmp/haptic-compile-cache

@@ -24,6 +24,7 @@ export { haproxyEnvironment } from "./binary/environment.ts";
 export { maskMessage, maskWords } from "./messages/mask.ts";
 export { hideSecrets } from "./messages/secrets.ts";
 export { summarizeRejection } from "./messages/summary.ts";
+export { selectMasterProgram } from "./binary/master-program.ts";
 export { claimScratch } from "./binary/scratch.ts";
 export { type Comparison, reducePlan } from "./reduce/reduce.ts";
 export { createSpawner, type Spawner, type SpawnRequest, type SpawnResult } from "./binary/spawner.ts";

@@ -7,6 +7,7 @@ import { request } from "node:https";
 import { connect } from "node:net";
 import { join } from "node:path";
 import type { ContainerStates } from "../../../machines/dev/devPod.ts";
+import { selectMasterProgram } from "../../haproxy/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import { hapticCommand, WITHOUT_BASIC } from "../host/self-command.ts";
@@ -78,7 +79,8 @@ export class DevPod {
   /** Runs a container until it exits, and resolves with its exit status. */
   async run(container: ContainerName): Promise<string> {
     mkdirSync(this.baseDir, { recursive: true });
-    const [command, ...args] = container === "agent" ? this.#agentCommand() : this.#haproxyCommand();
+    const program = selectMasterProgram(this.spec.haproxy);
+    const [command, ...args] = container === "agent" ? this.#agentCommand() : this.#haproxyCommand(program.path);
     const running = this.#deps.supervisor.start({
       command,
       args,
@@ -87,6 +89,7 @@ export class DevPod {
         ...process.env,
         ...WITHOUT_BASIC,
         ...this.spec.environment,
+        ...program.environment,
         HAPTIC_BIND_ADDRESS: this.spec.address,
         HAPTIC_WORKER_SOCKET: join(this.baseDir, "haproxy-worker.sock"),
         POD_NAME: this.spec.name,
@@ -197,10 +200,10 @@ export class DevPod {
     ]);
   }
 
-  #haproxyCommand(): [string, ...string[]] {
+  #haproxyCommand(program: string): [string, ...string[]] {
     const prepare = hapticCommand(["agent", "prepare", `--base-dir=${this.baseDir}`, `--haproxy=${this.spec.haproxy}`]);
     const master = join(this.baseDir, "haproxy-master.sock");
-    return ["/bin/sh", "-c", START_WRAPPER, "haproxy-start", this.spec.haproxy, this.baseDir, master, ...prepare];
+    return ["/bin/sh", "-c", START_WRAPPER, "haproxy-start", program, this.baseDir, master, ...prepare];
   }
 
   #agentReady(): Promise<boolean> {

@@ -60,7 +60,7 @@ export function writeLauncher(folder: string, prefix: string): void {
   const [loader, libraries] = ["loader/haproxy", "lib"].map((path) => quoteShell(join(prefix, path)));
   const script = `#!/bin/sh
 export SSL_CERT_DIR="\${SSL_CERT_DIR:-/etc/ssl/certs}"
-exec ${loader} --inhibit-cache --library-path ${libraries} --argv0 "$0" ${libraries}/haproxy "$@"
+exec ${loader} --inhibit-cache --library-path ${libraries} --argv0 "\${HAPTIC_MASTER_LAUNCHER:-$0}" ${libraries}/haproxy "$@"
 `;
   writeFileSync(join(folder, "sbin/haproxy"), script, { mode: 0o755 });
 }

@@ -119,6 +119,7 @@ export class HaproxyPod {
     await timeUntil(this.agentName, async () => existsSync(join(this.volume, "current/haproxy.cfg")));
     const script = this.container.args[0]
       .replaceAll("/etc/haproxy", this.volume)
+      .replace("/usr/local/libexec", resolve(import.meta.dirname, "../../../bin/launcher"))
       .replace("haptic agent prepare", `"$@" agent prepare --base-dir=${this.volume}`);
     this.#startHaproxy(this.name, [...this.container.command, script, "sh", ...LAUNCHER]);
     await timeUntil(this.name, () => this.metric("haptic_agent_ready"));

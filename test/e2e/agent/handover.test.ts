@@ -1,6 +1,10 @@
 // runner: beside
-/** A reload's result when HAProxy prints an alert and starts the new worker anyway. */
+// runner: tier ci
+/** The handover of the listening sockets, and a reload's result when HAProxy starts the new worker despite an alert. */
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { connect } from "node:net";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
@@ -34,6 +38,22 @@ async function start(version: string) {
 
 for (const version of haproxyVersions) {
   const check = needing(test, missingHaproxy(version));
+
+  check(`the reload after failed ones keeps the listening sockets and their queues (${version})`, async () => {
+    const { pod, controller } = await start(version);
+    const listSockets = () => String(execFileSync("ss", ["-Hlnte", "src", `${pod.address}:8080`])).match(/ino:\d+/g);
+    const sockets = listSockets();
+    assert.is(sockets.length, 1);
+    // This connection keeps an older worker alive, which has no listeners to hand over.
+    const idle = connect(8080, pod.address).on("error", () => {});
+    await once(idle, "connect");
+    await controller.load(filesFor(9002));
+    for (const port of [70_000, 70_001]) assert.is((await controller.load(filesFor(port))).mode, "rejected");
+    assert.is((await controller.load(filesFor(9001))).mode, "reload");
+    await untilEqual(() => bodyOf(pod), "9001");
+    idle.destroy();
+    assert.equal(listSockets(), sockets);
+  });
 
   check(
     `a reload counts as done, with a warning, if the old worker does not hand over its sockets (${version})`,

@@ -9,6 +9,7 @@ import type { Manifest, ManifestFile, Token } from "../../../src/agent/api.ts";
 import { createAgentClient, type AgentClient, type BasicCredentials } from "../../../src/agent/client.ts";
 import { agentPaths, prepareStart, runAgent, type AgentOptions, type RunningAgent } from "../../../src/agent/index.ts";
 import { createAuthority, writeIdentity, type Authority } from "../../../src/devcluster/host/certificates.ts";
+import { selectMasterProgram } from "../../../src/haproxy/binary/master-program.ts";
 import { RuntimeSession } from "../../../src/haproxy/runtime/runtime.ts";
 import { blockOf, cutBytes, rootDigest, splices, totalSize } from "../../../src/plan/tree/chunks.ts";
 import type { Op } from "../../../src/plan/ops.ts";
@@ -117,12 +118,13 @@ export async function startPod(options: PodOptions): Promise<Pod> {
         haproxy: options.binary,
         now: () => performance.timeOrigin + performance.now(),
       });
+      const program = selectMasterProgram(options.binary);
       master = spawn(
-        options.binary,
+        program.path,
         ["-C", baseDir, "-W", "-db", "-S", `${paths.masterSocket},level,admin`, "-f", prepared.configPath],
         {
           stdio: ["ignore", "pipe", "pipe"],
-          env: { ...process.env, HAPTIC_BIND_ADDRESS: options.address, HAPTIC_BASE: baseDir },
+          env: { ...process.env, ...program.environment, HAPTIC_BIND_ADDRESS: options.address, HAPTIC_BASE: baseDir },
         },
       );
       master.stdout!.pipe(log, { end: false });

@@ -40,7 +40,7 @@ if ! have "$here-haproxy:$haproxy_tag"; then
   # The folder's own C library moves with it.
   mkdir -p "$work/opt" "$work/usr/local/sbin"
   cp -a "$haproxy" "$work/opt/haproxy"
-  loader=$(basename "$(find "$work/opt/haproxy/lib" -name 'ld-linux-*.so.*' | head -n 1)")
+  loader=$(basename "$(find "$work/opt/haproxy/lib" -name 'ld-linux-*.so.*' -print -quit)")
   patchelf --set-interpreter "/opt/haproxy/lib/$loader" --force-rpath --set-rpath /opt/haproxy/lib "$work/opt/haproxy/sbin/haproxy"
   ln -s /opt/haproxy/sbin/haproxy "$work/usr/local/sbin/haproxy"
   begin

@@ -109,6 +109,7 @@ spec:
           # `prepare` validates the current files or restores the last good ones. SIGUSR1, the image's stop signal,
           # is a graceful stop. IPv6 is bound only if the pod has such an address: the kernel may lack it.
           # HAProxy drops log lines while stdout is full, so perl, if present, grows that pipe to 1 MiB (F_SETPIPE_SZ).
+          # The haproxy in libexec is a launcher that keeps the listening sockets after a failed reload.
           command: [{{ $netBind | default "/bin/" }}sh, -c]
           args:
             - >-
@@ -116,7 +117,8 @@ spec:
               case "$POD_IPS" in *:*) export HAPTIC_BIND_ADDRESS="${HAPTIC_BIND_ADDRESS:-[::]}";; esac;
               perl -e 'fcntl(STDOUT, 1031, 1048576)' 2>/dev/null;
               config=$(haptic agent prepare) &&
-              exec {{ $netBind }}haproxy -C /etc/haproxy -W -db -S /etc/haproxy/haproxy-master.sock,level,admin -f "$config"
+              exec {{ $netBind | default "/usr/local/libexec/" }}haproxy
+              -C /etc/haproxy -W -db -S /etc/haproxy/haproxy-master.sock,level,admin -f "$config"
           env:
             - name: POD_IPS
               valueFrom: {fieldRef: {fieldPath: status.podIPs}}
