@@ -48,6 +48,7 @@ export const RELEASES: readonly Release[] = [
     {"subject":"Values from `migrate-check -o values`","change":"They may publish an internal installation, or trust `X-Forwarded-Host`","action":"Run the command again, and compare","condition":"library nginx-ingress"},
   ] },
   { version: "0.4.0", steps: [
+    {"subject":"Any release","change":"The chart's default image tag is 0.4.0","action":"Build and push that tag","condition":"always"},
     {"subject":"CRDs that you manage yourself","change":"The CRDs have new fields, and the bundled libraries use one of them","action":"Apply the CRDs first"},
     {"subject":"Selectors on the pod label `helm.sh/chart`","change":"Pods no longer have that label. Removing it restarts the cache and Valkey pods once","action":"Use `app.kubernetes.io/version`"},
     {"subject":"Argo CD with `haproxy.extraVolumes`, or references in `haproxy.extraEnv`","change":"The preflight Job runs under `helm template`","action":"Create their objects before the sync"},
