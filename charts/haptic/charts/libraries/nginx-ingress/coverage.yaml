@@ -44,7 +44,7 @@ templatingSettings:
           proxy-request-buffering:
             status: different
             setting: request-buffering
-            note: Buffers the first 15 KiB. It is off by default.
+            note: Buffers the first 24 kB. It is off by default.
           proxy-buffer-size:
             feature: bodies
             status: different
@@ -273,7 +273,7 @@ templatingSettings:
           canary-weight-total: {doc: "The weight that stands for all requests, at least 100."}
           mirror-target:
             status: different
-            note: "Copies the request after rewrites, and only if its body has up to about 15 KiB."
+            note: "Copies the request after rewrites, and only if its body has up to about 24 kB."
           mirror-host: {}
 
           stream-snippet: {feature: snippets, status: unsupported, note: Use a TCPRoute.}
