@@ -5,3 +5,10 @@ export function parseTimestamp(text: string): number | undefined {
   const time = RFC_3339.test(text) ? Date.parse(text) : Number.NaN;
   return Number.isNaN(time) ? undefined : time;
 }
+
+/** Like `parseTimestamp`, but rejects a day such as February 30 instead of carrying it into the next month. */
+export function parseStrictTimestamp(text: string): number | undefined {
+  const day = text.slice(0, "YYYY-MM-DD".length);
+  const time = parseTimestamp(text);
+  return time !== undefined && new Date(day).toISOString().startsWith(day) ? time : undefined;
+}

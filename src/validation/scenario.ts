@@ -1,5 +1,5 @@
 /** The inputs of one test, merged over the `_global` entry that all tests share, ready to render. */
-import { parseTimestamp } from "../common/timestamps.ts";
+import { parseStrictTimestamp } from "../common/timestamps.ts";
 import {
   dataplaneOf,
   GLOBAL_TEST,
@@ -33,7 +33,7 @@ export interface Environment {
 function readClock({ now, assertions }: ValidationTest, inherited: string | undefined): number | undefined {
   const text = now ?? inherited ?? (assertions.some(({ type }) => type === "request") ? DEFAULT_NOW : undefined);
   if (text === undefined) return undefined;
-  const time = parseTimestamp(text);
+  const time = parseStrictTimestamp(text);
   if (time === undefined || time < 0)
     throw new DefinitionError(`now must be a time since 1970 with its zone, such as ${DEFAULT_NOW}`, "now");
   return time;

@@ -1,7 +1,7 @@
 /** Sends the request of the playground's form, and writes the validation test that repeats it. */
 import { UsageError } from "../../common/errors.ts";
 import { isRecord } from "../../common/json.ts";
-import { parseTimestamp } from "../../common/timestamps.ts";
+import { parseStrictTimestamp } from "../../common/timestamps.ts";
 import type { TestAssertion, TestVerdict } from "../../config/index.ts";
 import { tryRequest } from "../../diagnosis/requests/index.ts";
 import { formatYaml } from "../../manifest/index.ts";
@@ -57,7 +57,7 @@ export async function sendForm(
 ): Promise<RequestResult> {
   try {
     // oxlint-disable-next-line haptic/no-ambient-time -- the default of the form's clock
-    const now = form.now === "" ? Date.now() : parseTimestamp(form.now);
+    const now = form.now === "" ? Date.now() : parseStrictTimestamp(form.now);
     if (now === undefined || now < 0) throw new UsageError("write the time with its zone, as in 2030-01-31T22:00:00Z");
     const assertion = toAssertion(form);
     const { exchange, doubt, trace } = await tryRequest(await render(now), assertion);

@@ -55,7 +55,7 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
   dot_segment: ["The route rewrites paths, and dot segments could climb out of the result.", "Remove them."],
   respond: [
     "The route has a fixed response, or is closed because one of its guards cannot be enforced.",
-    "If that is not intended, correct what the Events below report.",
+    "If that is not intended, check the route's settings and any Events below.",
   ],
   auth_service_unavailable: ["The auth service has no ready endpoint.", "Check its Service and its pods."],
   auth_body_size: [

@@ -37,7 +37,8 @@ export function parseRequest(text: string, { request, header, client }: Options)
   const url = URL.parse(absolute);
   // The URL parser would resolve dot segments, which HAProxy must see.
   const rest = /^https?:\/\/[^/?#]+([^#]*)/i.exec(absolute)?.[1];
-  if (url === null || rest === undefined)
+  const hasBrokenScheme = /^https?(:\/|\/\/)(?!\/)/i.test(text);
+  if (url === null || rest === undefined || hasBrokenScheme)
     throw new UsageError("the URL is invalid", "Use a URL such as https://shop.example.com/cart.");
   if (url.username !== "" || url.password !== "")
     throw new UsageError("the URL must not contain credentials", "Send them with -H 'Authorization: …'.");

@@ -1,9 +1,10 @@
-/** Checks the request and the verdicts that a test describes. */
+/** Checks the request, the verdicts and the expectations that a test describes. */
 import { UsageError } from "../../common/errors.ts";
-import type { TestRequest, TestVerdict } from "../../config/index.ts";
+import type { TestAssertion, TestRequest, TestVerdict } from "../../config/index.ts";
 import { parseClient, parseHeader, parseMethod, parseRequest, type Probe } from "../explain/index.ts";
 
 const STATUS_RANGES = { allow: [200, 299], deny: [300, 499], unavailable: [500, 599] } as const;
+const TEXT_ASSERTION_FIELDS = ["target", "pattern", "patterns", "expected", "jsonpath"] as const;
 /** These go into haproxy.cfg and into commands of the runtime API. */
 const VARIABLE = /^(txn|sess|req|res)\.[\w.]+$/;
 const WORD = /^[\w.:/-]+$/;
@@ -38,4 +39,19 @@ export function checkVerdicts(verdicts: readonly TestVerdict[]): void {
     if (!Object.entries(variables).every(([name, value]) => VARIABLE.test(name) && WORD.test(value)))
       throw new UsageError(`${field}.variables needs names such as txn.agent.score, and values of one word`);
   }
+}
+
+/** Rejects mistakes that would let an assertion pass without checking what it states. Throws UsageError. */
+export function checkAssertion(assertion: TestAssertion): void {
+  const { request, expect = {}, verdicts = [] } = assertion;
+  if (request === undefined) throw new UsageError("request.url is required");
+  const ignored = TEXT_ASSERTION_FIELDS.find((field) => assertion[field] !== undefined);
+  if (ignored !== undefined) throw new UsageError(`${ignored} does not apply to type: request; use expect`);
+  if (Object.values(expect).every((value) => typeof value === "object" && Object.keys(value).length === 0))
+    throw new UsageError("expect needs at least one field, such as status or backend");
+  if (expect.backend === "") throw new UsageError("expect.backend must name a Service or a backend");
+  parseHeaders("expect.requestHeaders", expect.requestHeaders);
+  parseHeaders("expect.responseHeaders", expect.responseHeaders);
+  toProbe(request);
+  checkVerdicts(verdicts);
 }

@@ -2,7 +2,7 @@
 import { ConfigError, UsageError } from "../../common/errors.ts";
 import type { TestAssertion, TestExpectation } from "../../config/index.ts";
 import type { Failure, RequestSubject } from "../../validation/index.ts";
-import { checkVerdicts, toProbe } from "./definition.ts";
+import { checkAssertion } from "./definition.ts";
 import { type Exchange, RequestSession } from "./request-session.ts";
 import { describeError, formatTrace } from "./trace.ts";
 
@@ -32,6 +32,7 @@ function listDifferences(expect: TestExpectation, exchange: Exchange, masksInput
     compare(`request header ${name}`, value, forwarded && valueOf(forwarded.headers, name));
   for (const [name, value] of Object.entries(expect.responseHeaders ?? {}))
     compare(`response header ${name}`, value, valueOf(exchange.headers, name));
+  if (expect.body === "" && exchange.body !== "") differences.push("expected an empty body");
   if (expect.body !== undefined && !exchange.body.includes(expect.body))
     differences.push(`expected a body that contains ${JSON.stringify(expect.body)}`);
   return differences;
@@ -48,13 +49,9 @@ function findError({ expect = {}, verdicts = [] }: TestAssertion, exchange: Exch
   ].join("; ");
 }
 
-function checkDefinition({ request, expect = {}, verdicts = [] }: TestAssertion): Failure | undefined {
-  if (request === undefined) return { error: "request.url is required" };
-  if (Object.values(expect).every((value) => typeof value === "object" && Object.keys(value).length === 0))
-    return { error: "expect needs at least one field, such as status or backend" };
+function checkDefinition(assertion: TestAssertion): Failure | undefined {
   try {
-    toProbe(request);
-    return void checkVerdicts(verdicts);
+    return void checkAssertion(assertion);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     return { error: describeError(error) };

@@ -134,6 +134,8 @@ test("each expectation fails with the expected and the actual value", async () =
     [
       from(put, { status: 201, body: "PUT größe 2001:db8::1", responseHeaders: { "Content-Type": "text/plain" } }),
       from({ client: "10.0.0.1" }, { status: 0 }),
+      get("/", { body: "" }),
+      from(put, { body: "" }),
       from(put, { backend: "app", requestHeaders: { a: "" }, body: "other" }),
       get("/a?b", {
         status: 404,
@@ -149,6 +151,8 @@ test("each expectation fails with the expected and the actual value", async () =
   assert.equal(errors, [
     undefined,
     undefined,
+    undefined,
+    "expected an empty body",
     'expected backend app, but no pod answered; expected no request header a, but no pod answered; expected a body that contains "other"',
     'expected status 404, got 200; expected backend shop, got app; expected path "/a", got "/a?b"; ' +
       'expected no request header host, got "shop.test"; expected response header a "1", got none',
@@ -163,6 +167,11 @@ test("a mistake in a request names its field and leaves the other requests alone
     [{ type: "request", expect: ok }, /request\.url is required/],
     [get("/", { requestHeaders: {} }), /expect needs at least one field/],
     [from({ url: "ftp://shop.test" }), /the URL is invalid/],
+    [from({ url: "http:/shop.test" }), /the URL is invalid/],
+    [from({ url: "https//shop.test" }), /the URL is invalid/],
+    [get("/", ok, { pattern: "a" }), /pattern does not apply/],
+    [get("/", { backend: "" }), /expect\.backend must name/],
+    [get("/", { responseHeaders: { "X-A:": "" } }), /expect\.responseHeaders\.X-A:/],
     [from({ url: "shop.test:81" }), /^not judged: nothing listens on port 81.*8080/],
     [from({ client: "office" }), /request\.client/],
     [from({ method: "GET /" }), /request\.method/],
@@ -175,7 +184,8 @@ test("a mistake in a request names its field and leaves the other requests alone
   ];
   const errors = await check(cases.map(([assertion]) => assertion));
   for (const [index, [, pattern]] of cases.entries()) assert.match(String(errors[index]), pattern);
-  assert.match((await check([get("/", ok)], { now: "2031-05-06" }))[0], /now must be a time/);
+  for (const now of ["2031-05-06", "2031-02-30T11:00:00Z"])
+    assert.match((await check([get("/", ok)], { now }))[0], /now must be a time/);
 });
 
 test("the controller runs request tests, and its message has neither the trace nor the values that HAProxy sent", async () => {
