@@ -94,13 +94,18 @@ Set resources.limits.memory beside that value to twice the size, or lower the si
 {{- define "haptic.threads" -}}
 {{- $limit := dig "resources" "limits" "cpu" "" .Values.haproxy | default 0 | toString -}}
 {{- $cores := divf (trimSuffix "m" $limit) (ternary 1000 1 (hasSuffix "m" $limit)) -}}
-{{- .Values.haproxy.threads | int | default (ceil $cores | int | min 64) -}}
+{{- $setting := dig "templatingSettings" "extraContext" "threads" 0 (.Values.controller.config | default dict) -}}
+{{- $setting | int | default .Values.haproxy.threads | int | default (ceil $cores | int | min 64) -}}
 {{- end -}}
 
 {{- define "haptic.maxconn" -}}
 {{- $bytes := include "haptic.bytes" (dig "resources" "limits" "memory" "" .Values.haproxy | default "1Gi") -}}
 {{- /* A thread needs 2 MiB for its Lua state and free buffers, and as much in an old worker. */ -}}
-{{- $bytes = sub $bytes (mul (include "haptic.threads" .) 4194304) -}}
+{{- $threads := include "haptic.threads" . -}}
+{{- $bytes = sub $bytes (mul $threads 4194304) -}}
+{{- if and .Values.haproxy.threads (le $bytes 0) -}}
+{{- fail (printf "haproxy.threads: %s threads of 4 MiB each leave no memory for connections. Lower it, or raise haproxy.resources.limits.memory." $threads) -}}
+{{- end -}}
 {{- /* A busy TLS connection needs two buffers and 32 KiB. The other half is for old workers and internal hops. */ -}}
 {{- $buffer := dig "templatingSettings" "extraContext" "buffers" "size" 32768 (.Values.controller.config | default dict) -}}
 {{- if .Values.config.spec }}{{ $buffer = 16384 }}{{ end -}}

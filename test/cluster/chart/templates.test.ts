@@ -27,8 +27,9 @@ test("the chart renders the same template libraries and watchedResources as the 
 });
 
 test("the threads follow haproxy.threads or else the CPU limit, and their memory lowers maxconn", async () => {
-  const derive = async (haproxy) => {
-    const { extraContext } = (await renderChart({ haproxy })).get("HAProxyTemplateConfig").spec.templatingSettings;
+  const derive = async (haproxy, controller = {}) => {
+    const { get } = await renderChart({ haproxy, controller });
+    const { extraContext } = get("HAProxyTemplateConfig").spec.templatingSettings;
     return [extraContext.threads, extraContext.maxconn];
   };
   const limited = (cpu) => ({ resources: { limits: { cpu } } });
@@ -37,6 +38,9 @@ test("the threads follow haproxy.threads or else the CPU limit, and their memory
   assert.deepEqual(await derive(limited(0.5)), [1, 5440]);
   assert.deepEqual(await derive(limited(96)), [64, 4096]);
   assert.deepEqual(await derive({ ...limited(2), threads: 16 }), [16, 5120]);
+  const config = { templatingSettings: { extraContext: { threads: 16 } } };
+  assert.deepEqual(await derive({ threads: 2 }, { config }), [16, 5120]);
+  await assert.rejects(derive({ threads: 64, resources: { limits: { memory: "256Mi" } } }), /leave no memory/);
 });
 
 test("a custom resource added to controller.config.watchedResources gets matching RBAC and admission webhook rules", async () => {
