@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { programImage, rebuildImage, SERVICES_IMAGE, servicesImage } from "../parts/images.ts";
+import { buildImage, programImage, SERVICES_IMAGE, servicesImage } from "../parts/images.ts";
 import type { Missing } from "../parts/index.ts";
 import { provideCoreDns, provideGoProgram, provideNode, type RealNode, realNode } from "../parts/real-node.ts";
 
@@ -52,7 +52,7 @@ async function suiteImages(folder: string): Promise<string[]> {
 
 export async function startNode(folder: string, withServices: boolean): Promise<RealNode> {
   required(await provideNode());
-  const { archive } = await rebuildImage(folder);
+  const { archive } = await buildImage(folder);
   const services = withServices ? [(await servicesImage()).archive] : [];
   return realNode([archive, ...services, ...(await suiteImages(folder))], { loadBalancer: true, dns: withServices });
 }

@@ -91,25 +91,6 @@ export async function buildImage(folder: string): Promise<Image> {
   return { name: TEST_IMAGE, archive };
 }
 
-/** Like `buildImage`, in seconds: bundles on the host and replaces the program in the last full build. */
-export async function rebuildImage(folder: string): Promise<Image> {
-  const container = await buildah("from", "--pull-never", TEST_IMAGE).catch(() => undefined);
-  if (container === undefined) return buildImage(folder);
-  const archive = join(folder, "haptic.tar");
-  try {
-    await run(process.execPath, [join(root, "tools/bundle.ts")]);
-    const program = join(await buildah("mount", container), "usr/local/lib/haptic");
-    const { files } = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as { files: string[] };
-    await run("find", [program, "-mindepth", "1", "-delete"]);
-    for (const name of [...files, "package.json"])
-      if (existsSync(join(root, name))) await cp(join(root, name), join(program, name), { recursive: true });
-    await buildah("commit", "--quiet", "--disable-compression", container, `oci-archive:${archive}:${TEST_IMAGE}`);
-  } finally {
-    await buildah("rm", container);
-  }
-  return { name: TEST_IMAGE, archive };
-}
-
 /** The folder with the files of an earlier commit, extracted once into the cache. */
 export async function releaseSource(commit: string): Promise<string> {
   const source = join(cacheFolder("release", commit), "source");

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import * as assert from "uvu/assert";
-import { buildImage, rebuildImage } from "../../parts/images.ts";
+import { buildImage } from "../../parts/images.ts";
 import { realNode } from "../../parts/real-node.ts";
 import { until as poll } from "../../support/poll.ts";
 import { underLoad } from "./load.ts";
@@ -26,7 +26,7 @@ export class Release {
   name = "haptic";
 
   async start(archives = [], options = {}) {
-    const image = await (process.env.HAPTIC_QUICK_IMAGE ? rebuildImage : buildImage)(this.#folder);
+    const image = await buildImage(this.#folder);
     await this.startWith([image.archive, ...archives], options);
   }
 
