@@ -1,7 +1,6 @@
 // runner: beside
 // runner: tier ci
 /** The handover of the listening sockets, and a reload's result when HAProxy starts the new worker despite an alert. */
-import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -22,6 +21,15 @@ const pods: Pod[] = [];
 const filesFor = (port: number, more = {}) => hostFiles({ backends: { one: { s1: port }, ...more }, upstream });
 const bodyOf = async (pod: Pod) => (await get(pod.address, "one.example")).body;
 
+/** The inodes of the sockets that listen (state 0A) on the pod's port 8080 (1F90). */
+function listSockets({ address }: Pod): string[] {
+  const host = Buffer.from(address.split(".").map(Number).reverse()).toString("hex").toUpperCase();
+  return readFileSync("/proc/net/tcp", "utf8")
+    .split("\n")
+    .filter((line) => line.includes(`${host}:1F90 00000000:0000 0A`))
+    .map((line) => line.trim().split(/ +/)[9]);
+}
+
 test.after(async () => {
   for (const pod of pods) await pod.close();
   await servers.close();
@@ -41,8 +49,7 @@ for (const version of haproxyVersions) {
 
   check(`the reload after failed ones keeps the listening sockets and their queues (${version})`, async () => {
     const { pod, controller } = await start(version);
-    const listSockets = () => String(execFileSync("ss", ["-Hlnte", "src", `${pod.address}:8080`])).match(/ino:\d+/g);
-    const sockets = listSockets();
+    const sockets = listSockets(pod);
     assert.is(sockets.length, 1);
     // This connection keeps an older worker alive, which has no listeners to hand over.
     const idle = connect(8080, pod.address).on("error", () => {});
@@ -52,7 +59,7 @@ for (const version of haproxyVersions) {
     assert.is((await controller.load(filesFor(9001))).mode, "reload");
     await untilEqual(() => bodyOf(pod), "9001");
     idle.destroy();
-    assert.equal(listSockets(), sockets);
+    assert.equal(listSockets(pod), sockets);
   });
 
   check(
