@@ -1,10 +1,11 @@
 // runner: tier full
 /** Values that were written for the last release render the same objects today, apart from released-differences.ts. */
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
-import { parse } from "yaml";
+import { parse, stringify } from "yaml";
 import { releaseSource } from "../../parts/images.ts";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
@@ -16,6 +17,14 @@ const root = resolve(chart, "../..");
 const source = await releaseSource(RELEASE);
 const read = (...path) => readFileSync(join(...path), "utf8");
 const usedEntries = new Set();
+
+// The released chart gets today's version, which is part of labels, the image tag and the controller's revision hash.
+const releasedChart = mkdtempSync(join(tmpdir(), "haptic-released-chart-"));
+process.once("exit", () => rmSync(releasedChart, { recursive: true }));
+cpSync(join(source, "charts/haptic"), releasedChart, { recursive: true });
+const { version, appVersion } = parse(read(chart, "Chart.yaml"));
+const metadata = { ...parse(read(releasedChart, "Chart.yaml")), version, appVersion };
+writeFileSync(join(releasedChart, "Chart.yaml"), stringify(metadata));
 
 /** The YAML blocks of the released documentation that hold Helm values. */
 function documentedValues() {
@@ -85,8 +94,7 @@ async function renderFacts(folder, { values, args = [] }) {
     const id = `${object.kind}/${object.metadata.name} `;
     return [...listLeaves(object, id), ...rules.flatMap(listPermissions).map((each) => `${id}may ${each}`)];
   });
-  const { version } = parse(read(folder, "Chart.yaml"));
-  return new Set(facts.map((fact) => fact.replace(`${version}"`, 'VERSION"')));
+  return new Set(facts);
 }
 
 function isListed(fact, patterns) {
@@ -99,9 +107,7 @@ const changed = [...EQUIVALENTS, ...CHANGES.flatMap(({ facts }) => facts)];
 
 for (const each of CASES)
   test(`the chart's manifests match its previous version's, except for listed changes: ${each.name}`, async () => {
-    const [before, after] = await Promise.all(
-      [join(source, "charts/haptic"), chart].map((at) => renderFacts(at, each)),
-    );
+    const [before, after] = await Promise.all([releasedChart, chart].map((at) => renderFacts(at, each)));
     const removed = [...before.difference(after)].filter((fact) => !isListed(fact, changed));
     const added = [...after.difference(before)].filter((fact) => !isListed(fact, [...changed, ...ADDITIONS]));
     const lines = [...removed.map((fact) => `- ${fact}`), ...added.map((fact) => `+ ${fact}`)];
