@@ -12,6 +12,7 @@ import { provideNode } from "../../parts/real-node.ts";
 import { eventually } from "../../support/poll.ts";
 import { needing } from "../../support/skip.ts";
 import { assertOutput, folder, parsePage } from "../docs/recipe-page.ts";
+import { withCertManager } from "./cert-manager.ts";
 import { chart, HOST, Release, until } from "./release.ts";
 
 const test = needing(base, (await provideNode())?.reason);
@@ -142,7 +143,9 @@ const promises = [
 const complete = examples.filter(({ values }) => !JSON.stringify(values).includes('"create":false'));
 for (const [index, { name, values }] of complete.entries()) {
   // The hook Jobs are slow, and the controller repeats preflight's checks.
-  test(`an Ingress is served with the values in ${name}`, () => serve(values, ...(index === 0 ? [] : ["--no-hooks"])));
+  const upgrade = () => serve(values, ...(index === 0 ? [] : ["--no-hooks"]));
+  test(`an Ingress is served with the values in ${name}`, () =>
+    values.tls?.source === "certManager" ? withCertManager(release, upgrade) : upgrade());
   for (const [title, , check] of promises.filter(([, applies]) => applies(values)))
     test(`with the Helm values in ${name}, ${title}`, () => settled(check));
 }

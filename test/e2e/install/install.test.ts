@@ -5,7 +5,7 @@ import * as assert from "uvu/assert";
 import { provideNode } from "../../parts/real-node.ts";
 import { needing } from "../../support/skip.ts";
 import { chart, HOST, isThorough, NAMESPACE, Release, until } from "./release.ts";
-import { foreignKinds, variants } from "./variants.ts";
+import { defineForeignKinds, variants } from "./variants.ts";
 
 const test = needing(base, (await provideNode())?.reason);
 const later = isThorough ? test : needing(base, "takes minutes: run `npm run test:install`");
@@ -109,23 +109,7 @@ test("`haptic agent state` in an HAProxy pod prints the HAProxy version and the 
 });
 
 test("the test cluster accepts stub CRDs for the cert-manager and Prometheus kinds that the chart uses", async () => {
-  const crds = foreignKinds.map(({ group, kind, version }) => {
-    const plural = `${kind.toLowerCase()}s`;
-    const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-    return {
-      apiVersion: "apiextensions.k8s.io/v1",
-      kind: "CustomResourceDefinition",
-      metadata: { name: `${plural}.${group}` },
-      spec: {
-        group,
-        scope: "Namespaced",
-        names: { plural, kind },
-        versions: [{ name: version, served: true, storage: true, schema }],
-      },
-    };
-  });
-  await node.exec(["kubectl", "create", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items: crds }));
-  await node.kubectl("wait", "--for=condition=Established", "--timeout=60s", "crd", "--all");
+  await defineForeignKinds(node);
 });
 
 for (const { name, sets } of variants) {

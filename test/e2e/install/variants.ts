@@ -5,13 +5,33 @@ export interface Variant {
 }
 
 /** Kinds that other projects define; their CRDs here take any spec. */
-export const foreignKinds: readonly { readonly group: string; readonly kind: string; readonly version: string }[] = [
+const foreignKinds: readonly { readonly group: string; readonly kind: string; readonly version: string }[] = [
   { group: "cert-manager.io", kind: "Issuer", version: "v1" },
   { group: "cert-manager.io", kind: "Certificate", version: "v1" },
   { group: "monitoring.coreos.com", kind: "PodMonitor", version: "v1" },
   { group: "monitoring.coreos.com", kind: "ServiceMonitor", version: "v1" },
   { group: "monitoring.coreos.com", kind: "PrometheusRule", version: "v1" },
 ];
+
+export async function defineForeignKinds(node) {
+  const crds = foreignKinds.map(({ group, kind, version }) => {
+    const plural = `${kind.toLowerCase()}s`;
+    const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+    return {
+      apiVersion: "apiextensions.k8s.io/v1",
+      kind: "CustomResourceDefinition",
+      metadata: { name: `${plural}.${group}` },
+      spec: {
+        group,
+        scope: "Namespaced",
+        names: { plural, kind },
+        versions: [{ name: version, served: true, storage: true, schema }],
+      },
+    };
+  });
+  await node.exec(["kubectl", "apply", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items: crds }));
+  await node.kubectl("wait", "--for=condition=Established", "--timeout=60s", "crd", "--all");
+}
 
 export const variants: readonly Variant[] = [
   { name: "default values", sets: [] },
