@@ -55,7 +55,7 @@ test("a pause of the log's reader for 400 requests loses no line", async () => {
   assert.equal(await dropWhilePaused(true), 0);
 });
 
-test("without perl, HAProxy starts and counts the lines that it loses", async () => {
+test("if the pipe cannot be grown, HAProxy starts and counts the lines that it loses", async () => {
   assert.ok((await dropWhilePaused(false)) > 0);
 });
 

@@ -108,7 +108,7 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           # `prepare` validates the current files or restores the last good ones. SIGUSR1, the image's stop signal,
           # is a graceful stop. IPv6 is bound only if the pod has such an address: the kernel may lack it.
-          # HAProxy drops log lines while stdout is full, so perl, if present, grows that pipe to 1 MiB (F_SETPIPE_SZ).
+          # HAProxy drops log lines while stdout is full, so perl grows that pipe to 1 MiB (F_SETPIPE_SZ).
           # The haproxy in libexec is a launcher that keeps the listening sockets after a failed reload.
           command: [{{ $netBind | default "/bin/" }}sh, -c]
           args:
