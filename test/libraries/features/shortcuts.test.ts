@@ -13,7 +13,7 @@ import { needing } from "../../support/skip.ts";
 import { haproxyVersions, isFullTier, testSeed } from "../../support/tier.ts";
 import { immutable } from "../policies/fixtures.ts";
 import { BCRYPT } from "../routes/site.ts";
-import { features, pairsOf, placementsOf } from "./features.ts";
+import { features, isReported, pairsOf, placementsOf } from "./features.ts";
 import { collectFaults, objectsOf, sendTo, sitesOf, titleOf, violate } from "./routes.ts";
 import {
   coveredSites,
@@ -78,7 +78,8 @@ async function sendRequests(twins, site) {
   for (const http2 of [false, true]) await sendTo(twins.contextOf(site, "ordinary"), site, { http2 });
   // A held request cannot go to one process after the other.
   for (const rejection of site.placed.flatMap((row) => row.rejects ?? []).filter(({ needsPod }) => !needsPod))
-    await violate(context, site, rejection);
+    // A route that is closed for a conflict has no rate limit to use up first.
+    await violate(context, site, isReported(site.placed) ? { request: rejection.request } : rejection);
   for (const changes of site.requests) await sendTo(context, site, ...changes);
   return [];
 }
