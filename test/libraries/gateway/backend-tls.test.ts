@@ -7,7 +7,7 @@ import { createSecureServer } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as assert from "uvu/assert";
-import { reasons, trafficSuite, workload } from "../harness/index.ts";
+import { reasons, secret, trafficSuite, workload } from "../harness/index.ts";
 import {
   backendRef,
   caBundle,
@@ -57,6 +57,7 @@ async function secured(name, { ca = intermediate.cert + root.cert, identity = le
 
 const subjectAltNames = [{ type: "Hostname", hostname: "alias.test" }];
 const objects = [
+  secret("default-certificate", { certificate: selfSigned.cert, key: selfSigned.key }),
   gateway("edge", [listener("http", "HTTP", 80)]),
   await secured("chain"),
   await secured("rootless", { ca: intermediate.cert }),

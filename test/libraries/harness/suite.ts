@@ -28,8 +28,8 @@ export function trafficSuite(
       assert.is(
         site.proxy
           .stderr()
-          // The warning about slow password hashes depends on the load of the machine.
-          .match(/^\[(ALERT|WARNING).* config : (?!.*milliseconds to verify).*/gm)
+          // The warnings about slow password hashes and about more threads than CPUs depend on the machine.
+          .match(/^\[(ALERT|WARNING).* config : (?!.*(milliseconds to verify|threads running on a total of)).*/gm)
           ?.join("\n"),
         undefined,
       );

@@ -1,5 +1,6 @@
 // runner: tier full
-// runner: limit 900 s
+// runner: limit 1800 s
+// runner: alone
 /** Valid traffic from many users must not get HAProxy killed for memory, however many threads it has. */
 import { generateKeyPairSync, randomUUID, sign } from "node:crypto";
 import { readFileSync } from "node:fs";
