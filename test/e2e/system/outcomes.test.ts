@@ -4,7 +4,6 @@
  * Causes the incidents in ./incidents/responses.ts with two controllers and two HAProxy pods. The live page of each
  * controller, `doctor` and `explain` must give the same finding, and it must end after the fix.
  */
-import { once } from "node:events";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { formatExplanation } from "../../../src/diagnosis/client/report.ts";
@@ -15,7 +14,7 @@ import { diagnose } from "../../../src/diagnosis/doctor/report.ts";
 import { parseRequest, startSandbox } from "../../../src/diagnosis/explain/index.ts";
 import { LiveRoutes } from "../../../src/diagnosis/routes/index.ts";
 import { parseViewQuery } from "../../../src/observe/live/view-query.ts";
-import { send, startBackend } from "../../libraries/harness/index.ts";
+import { refusingBackend, send } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { site } from "./incidents/incident.ts";
@@ -187,9 +186,7 @@ test("the findings end in all tools once requests succeed after the fix", async 
 });
 
 test("a standby shows a wrong targetPort as the leader does, until it is corrected", async () => {
-  const closed = await startBackend("closed");
-  await once(closed.server.close(), "close");
-  put(podsOn("empty", closed));
+  put(podsOn("empty", refusingBackend("closed")));
   await eventually("the requests fail", async () => (await request("empty")).join() === "503");
   await eventually("the standby has the finding", async () => {
     const { routes, findings } = await readView("standby", "health");

@@ -1,17 +1,12 @@
 /** spoa-hub while its SPOP agent is down. */
-import { once } from "node:events";
-import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { native, site } from "../annotations/fixtures.ts";
 import { gateway, listener, podPort, route, rule, withGatewayClass } from "../gateway/objects.ts";
-import { issue, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { issue, refusingBackend, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
 
-/** A port on which nothing listens any more. */
-const gone = createServer().listen(0, "127.0.0.1");
-await once(gone, "listening");
-const address = `127.0.0.1:${gone.address().port}`;
-await once(gone.close(), "close");
+const gone = refusingBackend("agent");
+const address = `${gone.address}:${gone.port}`;
 
 // A request that waited for this timeout would exceed the file's time limit.
 const spoaHub = { address, timeout: "1h", policies: { open: { failOpen: true } }, routes: { httproute: "open" } };

@@ -6,7 +6,16 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { native } from "../annotations/fixtures.ts";
 import { certificates, filter, gateway, listener, podPort, route, rule } from "../gateway/objects.ts";
-import { ingress, issue, secret, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import {
+  ingress,
+  issue,
+  secret,
+  service,
+  refusingBackend,
+  startBackend,
+  trafficSuite,
+  workload,
+} from "../harness/index.ts";
 import { httpRoute, onBothApis, site, withEdge } from "../routes/site.ts";
 
 const manual = ["guides", "reference"]
@@ -18,12 +27,11 @@ const PROXY_HEADER = "PROXY TCP4 192.0.2.1 192.0.2.2 1000 80\r\n";
 const pods = [
   await startBackend("web"),
   await startBackend("failing", { handle: (_, response) => (response.statusCode = 500) }),
-  await startBackend("refusing"),
+  refusingBackend("refusing"),
   await startBackend("tls", { tls: { cert: identity.certificate, key: identity.key } }),
   await startBackend("cookies", { handle: (_, response) => response.setHeader("set-cookie", "a".repeat(35_000)) }),
   await startBackend("slow", { handle: () => sleep(60_000, undefined, { ref: false }) }),
 ];
-pods[2].server.close();
 
 const https = (name) => listener(name, "HTTPS", 443, { hostname: `${name}.test`, tls: certificates("tls") });
 const objects = [
@@ -117,7 +125,8 @@ trafficSuite("access log", build({ sslRedirect: { enabled: true } }), (test) => 
   });
 
   test("the manual's sample line and table have exactly the fields of a real line", async ({ proxy }) => {
-    const fields = Object.keys(JSON.parse(await proxy.logLine("/request-0-")));
+    await proxy.request({ host: "web.test", path: "/sample" });
+    const fields = Object.keys(JSON.parse(await proxy.logLine("/sample")));
     assert.equal(Object.keys(JSON.parse(/```json\n([^`]+)/.exec(manual)[1])), fields);
     const table = manual.split("## Fields")[1].split("\n## ")[0];
     assert.equal(

@@ -48,8 +48,10 @@ export async function startBackend(
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
     const { method = "", url = "", httpVersion, headers } = request;
     const echo = { service: name, method, url, httpVersion, headers, body: "" };
-    request.on("data", (chunk) => (echo.body += chunk));
+    const chunks: Buffer[] = [];
+    request.on("data", (chunk) => chunks.push(chunk));
     request.on("end", () => {
+      echo.body = Buffer.concat(chunks).toString();
       requests.push(echo);
       response.setHeader("content-type", "application/json");
       void Promise.resolve(handle?.(echo, response)).then(
@@ -62,6 +64,9 @@ export async function startBackend(
   backendNames.set(`${address}:${port}`, name);
   return { name, address, port, server, requests };
 }
+
+/** Refuses connections. The port is unassigned and not ephemeral: that of a closed server could go to the next one. */
+export const refusingBackend = (name: string) => ({ name, address: "127.0.0.1", port: 4 });
 
 /** Responds to every query with an A record for this address. */
 export async function startDns(address = "127.0.0.1"): Promise<string> {

@@ -5,7 +5,7 @@ import { connect as connectH2 } from "node:http2";
 import { buffer } from "node:stream/consumers";
 import * as assert from "uvu/assert";
 import { allDialects, client, nginx, site } from "../annotations/fixtures.ts";
-import { service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { service, refusingBackend, startBackend, trafficSuite, workload } from "../harness/index.ts";
 
 let release;
 const web = await startBackend("web", {
@@ -39,8 +39,7 @@ const pages = await startBackend("pages", {
     ).then(() => framing.startsWith("cut") && once(response, "close"));
   },
 });
-const gone = await startBackend("gone");
-gone.server.close();
+const gone = refusingBackend("gone");
 
 const errors = { "custom-http-errors": "401,403,413,500,502,503,504", "default-backend": "pages" };
 const objects = [

@@ -8,7 +8,16 @@ import * as assert from "uvu/assert";
 import { eventually } from "../../support/poll.ts";
 import { native, opaque, repeat } from "../annotations/fixtures.ts";
 import { filter, podPort, rule } from "../gateway/objects.ts";
-import { ingress, Libraries, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import {
+  ingress,
+  Libraries,
+  reasons,
+  service,
+  refusingBackend,
+  startBackend,
+  trafficSuite,
+  workload,
+} from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { basic, BCRYPT, clientOf, httpRoute, onBothApis, outcomes, site, withEdge } from "./site.ts";
 
@@ -25,8 +34,7 @@ const [web, large, h2c] = [
 ];
 const SESSION = [0, 1, 2].map((i) => `session_${i}=${"s".repeat(3900)}`);
 const refreshing = await startBackend("refreshing", { handle: (_, reply) => reply.setHeader("set-cookie", SESSION) });
-const refusing = await startBackend("refusing");
-refusing.server.close();
+const refusing = refusingBackend("refusing");
 
 const SLOW_HASH = BCRYPT.replace("$04$", "$10$");
 const users = (count, hash) =>
@@ -310,7 +318,7 @@ frontend renamed from haptic-base
 
 trafficSuite(
   "a replaced frontend",
-  (version) => new Libraries({ version, snippets: { "frontends-200-http": RENAMED } }),
+  (version) => withEdge({ version, snippets: { "frontends-200-http": RENAMED } }),
   (test) => {
     test("a bundled frontend can be replaced by one with another name", async ({ proxy }) => {
       assert.is((await proxy.request({})).status, 204);

@@ -1,12 +1,10 @@
 /** Incidents between HAProxy and the pods. */
-import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { issue, startBackend } from "../../../libraries/harness/index.ts";
+import { issue, refusingBackend, startBackend } from "../../../libraries/harness/index.ts";
 import { backends, endpoints, service } from "../objects.ts";
 import { type Incident, site, withSpec } from "./incident.ts";
 
-const closed = await startBackend("closed");
-await once(closed.server.close(), "close");
+const closed = refusingBackend("closed");
 const { certificate: cert, key } = await issue(["pod.test"]);
 const secure = await startBackend("secure", { tls: { cert, key } });
 const slow = await startBackend("slow", { handle: () => sleep(1000) });
