@@ -8,7 +8,7 @@ import { messageOf } from "../../common/errors.ts";
 import { packagePath } from "../../common/package-path.ts";
 import { findMismatch, type HaproxyBinary, inspect, type Requirements } from "../binary/inspect.ts";
 import { parseImageReference, pullLayers } from "./registry.ts";
-import { readImageFiles, writeImageFiles, writeLauncher } from "./unpack.ts";
+import { readImageFiles, replaceFiles, writeImageFiles, writeLauncher } from "./unpack.ts";
 
 export interface Download extends Requirements {
   readonly branch: string;
@@ -78,10 +78,7 @@ async function fromImage(name: string, download: Download): Promise<HaproxyBinar
       renameSync(staging, prefix);
     } catch {
       // Keep the installation of a concurrent command, which may be running it. Replace a broken one.
-      await inspectPrefix(prefix, download).catch(() => {
-        rmSync(prefix, { recursive: true, force: true });
-        renameSync(staging, prefix);
-      });
+      await inspectPrefix(prefix, download).catch(() => replaceFiles(staging, prefix));
     }
   } finally {
     rmSync(staging, { recursive: true, force: true });

@@ -2,7 +2,7 @@
  * Takes HAProxy and the shared libraries out of a Debian-based image, and writes a launcher that runs it with the image's
  * own loader. Only base names are used, so no path or link in a layer can lead out of the target folder.
  */
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
@@ -14,6 +14,8 @@ import type { Layer } from "./registry.ts";
 const PROGRAM = /^usr\/(local\/)?sbin\/haproxy$/;
 const LIBRARY = /^(usr\/(local\/)?)?lib\/(\w+-linux-gnu\/)?\w[^/]*\.so(\.\d+)*$/;
 const LOADER = /^ld-linux-.*\.so\.\d$/;
+/** Each depends on those before it. */
+const FOLDERS = ["lib", "loader", "sbin"];
 
 /** By base name: a file's content, or the base name that a link points to. */
 export type ImageFiles = Map<string, Buffer | string>;
@@ -46,7 +48,7 @@ export function writeImageFiles(files: ImageFiles, folder: string): void {
   if (!files.has("haproxy")) throw new Error("the image has no /usr/local/sbin/haproxy");
   const loader = files.keys().find((name) => LOADER.test(name));
   if (loader === undefined) throw new Error("the image has no glibc; use the Debian variant");
-  for (const name of ["lib", "loader", "sbin"]) mkdirSync(join(folder, name));
+  for (const name of FOLDERS) mkdirSync(join(folder, name));
   for (const [name, content] of files) {
     if (typeof content === "string") symlinkSync(content, join(folder, "lib", name));
     else writeFileSync(join(folder, "lib", name), content, { mode: 0o755 });
@@ -63,4 +65,13 @@ export SSL_CERT_DIR="\${SSL_CERT_DIR:-/etc/ssl/certs}"
 exec ${loader} --inhibit-cache --library-path ${libraries} --argv0 "\${HAPTIC_MASTER_LAUNCHER:-$0}" ${libraries}/haproxy "$@"
 `;
   writeFileSync(join(folder, "sbin/haproxy"), script, { mode: 0o755 });
+}
+
+/** Moves an installation over another one. No file is ever missing, so a concurrent command can run HAProxy meanwhile. */
+export function replaceFiles(source: string, target: string): void {
+  for (const folder of FOLDERS) {
+    mkdirSync(join(target, folder), { recursive: true });
+    for (const name of readdirSync(join(source, folder)))
+      renameSync(join(source, folder, name), join(target, folder, name));
+  }
 }

@@ -99,7 +99,7 @@ test("render --check downloads HAProxy once, with progress, and rejects a misspe
   assert.not.match(await assertInstalls({ HOME, HAPTIC_NO_DOWNLOAD: "1" }), "download");
 });
 
-test("the downloaded HAProxy reloads, and keeps the process name by which the agent knows it", async () => {
+test("the downloaded HAProxy reloads through the launcher, and keeps the process name by which the agent knows it", async () => {
   const HOME = newHome();
   await assertInstalls({ HOME });
   const configure = (text: string) =>
@@ -118,7 +118,9 @@ test("the downloaded HAProxy reloads, and keeps the process name by which the ag
       30_000,
     );
   configure("first");
-  const master = execFile(join(HOME, ".cache/haptic/haproxy-3.4/sbin/haproxy"), ["-W", "-f", "cfg"], { cwd: HOME });
+  const launcher = join(root, "bin/launcher/haproxy");
+  const env = { ...process.env, HAPTIC_MASTER_BINARY: join(HOME, ".cache/haptic/haproxy-3.4/sbin/haproxy") };
+  const master = execFile(launcher, ["-W", "-f", "cfg"], { cwd: HOME, env });
   let log = "";
   master.stderr!.on("data", (chunk) => (log += chunk));
   try {
@@ -128,6 +130,7 @@ test("the downloaded HAProxy reloads, and keeps the process name by which the ag
     master.kill("SIGUSR2");
     await serves("second");
     assert.is(readFileSync(`/proc/${master.pid}/comm`, "utf8"), "haproxy\n");
+    assert.match(readFileSync(`/proc/${master.pid}/cmdline`, "utf8"), `--argv0\0${launcher}\0`);
   } finally {
     master.kill();
   }
