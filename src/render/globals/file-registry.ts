@@ -1,5 +1,6 @@
 /** Implements `fileRegistry`: collects the additional files that one template run registers. */
 import { createPublicKey } from "node:crypto";
+import { LRUCache } from "lru-cache";
 import { wrapJwtKey } from "../../plan/index.ts";
 import type { FileKind } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
@@ -84,9 +85,16 @@ export class FileRecorder {
   }
 }
 
+/** Every route that trusts a key registers it, and OpenSSL parses keys slowly. */
+const certificates = new LRUCache<string, string>({
+  maxSize: 1 << 19,
+  sizeCalculation: (certificate, pem) => certificate.length + pem.length,
+  memoMethod: (pem) => wrapJwtKey(createPublicKey(pem)),
+});
+
 function certificateFor(pem: string): string {
   try {
-    return wrapJwtKey(createPublicKey(pem));
+    return certificates.memo(pem);
   } catch {
     throw new TemplateFault("a jwt-key is not a public key", "pass the key as PEM, as public_key_info returns it");
   }
