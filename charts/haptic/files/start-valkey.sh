@@ -7,6 +7,7 @@ ask() (
   shift
   timeout 2 valkey-cli -e -h "$host" -p "$SENTINEL_PORT" sentinel "$@" haptic 2>/dev/null
 )
+field() { sed -n "/^$1\$/{n;p;}"; }
 id_of() { echo "$1" | sha1sum | cut -c 1-40; }
 
 # Nothing is stored, so take the primary from the Sentinel that knows the latest failover. If none answers, assume the
@@ -14,7 +15,7 @@ id_of() { echo "$1" | sha1sum | cut -c 1-40; }
 primary=${PEERS%% *} epoch=-1
 for peer in $self $PEERS; do
   # The epoch is read first, so that it is never newer than the address.
-  known=$(ask "$peer" master | sed -n '/^config-epoch$/{n;p;}')
+  known=$(ask "$peer" master | field config-epoch)
   [ "${known:--1}" -gt "$epoch" ] && found=$(ask "$peer" get-master-addr-by-name) || continue
   primary=$(echo "$found" | head -n 1) epoch=$known
 done
@@ -76,7 +77,20 @@ removed() {
   { down sentinels 5000; down replicas 5000; } | sort -u | grep -vxF "$peers"
 }
 
-# Sentinel restarts without them. SENTINEL RESET would also forget the replicas, for good if the primary is down.
+# A Sentinel that cannot resolve a new primary keeps the old one under the new epoch, and never tries again.
+missed_failover() {
+  own=$(ask "$self" master)
+  echo "$own" | field flags | grep -v failover | grep -q s_down || return 1
+  for peer in $PEERS; do
+    other=$(ask "$peer" master)
+    [ "$(echo "$other" | field flags)" = master ] &&
+      [ "$(echo "$other" | field config-epoch)" = "$(echo "$own" | field config-epoch)" ] &&
+      [ "$(echo "$other" | field ip)" != "$(echo "$own" | field ip)" ] && return
+  done
+  return 1
+}
+
+# Sentinel restarts to forget either. SENTINEL RESET would also forget the replicas, for good if the primary is down.
 pid=
 trap '[ -z "$pid" ] || { kill "$pid"; wait "$pid"; }; exit 0' TERM INT
 while :; do
@@ -84,16 +98,18 @@ while :; do
   sed -i '/^sentinel auth-pass /d' sentinel.conf
   printf 'sentinel auth-pass haptic %s\n' "$quoted" >>sentinel.conf
   valkey-server sentinel.conf --sentinel ${BIND:+--bind "$BIND"} &
-  pid=$! gone=
-  while [ -z "$gone" ]; do
+  pid=$! gone= stale=
+  while [ -z "$gone$stale" ]; do
     sleep 3 &
     wait $!
     kill -0 "$pid" 2>/dev/null || exit 1
     gone=$(removed) || :
+    if missed_failover; then stale="the outdated primary"; fi
   done
-  echo Forgetting $gone
+  echo Forgetting $gone $stale
   kill "$pid"
   wait "$pid" || :
   for host in $gone; do sed -i "/^sentinel known-[a-z]* haptic $host /d" sentinel.conf; done
+  [ -z "$stale" ] || sed -i '/^sentinel config-epoch /d' sentinel.conf
   advance_epoch >>sentinel.conf
 done

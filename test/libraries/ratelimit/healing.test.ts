@@ -105,7 +105,9 @@ test("a Valkey pod that became a second primary while it could not find its peer
   publishNames([0]);
   launch(0);
   await waitFor("it is a primary", () => isPrimary(0));
-  await waitFor("its Sentinel runs", () => sentinel(0, "ping"));
+  await waitFor("its Sentinel hears of a primary that it cannot resolve", async () =>
+    /^config-epoch\n[1-9]/m.test(await sentinel(0, "sentinel master haptic")),
+  );
   publishNames();
   assert.is(await untilHealed(), primary);
   assert.equal(await fleet.count("small", 2, { client: "early" }), { 429: 2 });
