@@ -117,7 +117,10 @@ trafficSuite("access log", build({ sslRedirect: { enabled: true } }), (test) => 
   });
 
   test("an unexpected PROXY header is logged as the manual says", async ({ proxy }) => {
-    await once(connect(8080, proxy.address).end(`${PROXY_HEADER}GET / HTTP/1.1\r\n\r\n`).resume(), "close");
+    // If the client closed its side first, HAProxy could log that it left.
+    const socket = connect(8080, proxy.address).resume();
+    socket.write(`${PROXY_HEADER}GET / HTTP/1.1\r\n\r\n`);
+    await once(socket, "close");
     assert.is(explain(await proxy.logLine("<BADREQ>")), "400 PR");
     await proxy.request({ tls: true, preamble: PROXY_HEADER }).catch(() => {});
     await proxy.logLine("SSL handshake failure");

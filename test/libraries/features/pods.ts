@@ -35,15 +35,18 @@ function handle(echo, response) {
   return released;
 }
 
-const pod = async (name, options = { handle }) => [
-  await startBackend(name, {
+async function pod(name, options = { handle }) {
+  const backend = await startBackend(name, {
     ...options,
     handle(echo, response) {
       recordForgeries(name, JSON.stringify(echo));
       return options.handle?.(echo, response);
     },
-  }),
-];
+  });
+  // Closing an idle connection just as HAProxy reuses it would cause a retry, which the log shows.
+  backend.server.keepAliveTimeout = 0;
+  return [backend];
+}
 
 const mirror = await pod("mirror", { handle: ({ headers }) => copies.add(headers["x-probe"]) });
 const auth = await pod("auth", {
