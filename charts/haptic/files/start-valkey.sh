@@ -7,17 +7,19 @@ ask() (
   shift
   timeout 2 valkey-cli -e -h "$host" -p "$SENTINEL_PORT" sentinel "$@" haptic 2>/dev/null
 )
-field() { sed -n "/^$1\$/{n;p;}"; }
 id_of() { echo "$1" | sha1sum | cut -c 1-40; }
+
+# Sets $known to a Sentinel's epoch and $found to its primary. The epoch is read first, so that it is never the newer one.
+read_view() {
+  known=$(ask "$1" master | sed -n '/^config-epoch$/{n;p;}')
+  [ -n "$known" ] && found=$(ask "$1" get-master-addr-by-name | head -n 1) && [ -n "$found" ]
+}
 
 # Nothing is stored, so take the primary from the Sentinel that knows the latest failover. If none answers, assume the
 # first pod: the Sentinels replace it if it is absent.
 primary=${PEERS%% *} epoch=-1
 for peer in $self $PEERS; do
-  # The epoch is read first, so that it is never newer than the address.
-  known=$(ask "$peer" master | field config-epoch)
-  [ "${known:--1}" -gt "$epoch" ] && found=$(ask "$peer" get-master-addr-by-name) || continue
-  primary=$(echo "$found" | head -n 1) epoch=$known
+  if read_view "$peer" && [ "$known" -gt "$epoch" ]; then primary=$found epoch=$known; fi
 done
 echo "Starting with $primary as the primary"
 
@@ -53,7 +55,8 @@ sentinel down-after-milliseconds haptic 3000
 sentinel failover-timeout haptic 10000
 END
 {
-  if [ "$epoch" -ge 0 ]; then echo "sentinel config-epoch haptic $epoch"; else advance_epoch; fi
+  [ "$epoch" -ge 0 ] || { epoch=0; advance_epoch; }
+  echo "sentinel config-epoch haptic $epoch"
   # Sentinel would discover the other pods only through a running primary.
   for peer in $PEERS; do
     [ "$peer" = "$primary" ] || echo "sentinel known-replica haptic $peer $PORT"
@@ -77,20 +80,22 @@ removed() {
   { down sentinels 5000; down replicas 5000; } | sort -u | grep -vxF "$peers"
 }
 
-# A Sentinel that cannot resolve a new primary keeps the old one under the new epoch, and never tries again.
-missed_failover() {
-  own=$(ask "$self" master)
-  echo "$own" | field flags | grep -v failover | grep -q s_down || return 1
+# Lists the primaries that the other Sentinels have at epoch $1.
+primaries_at() {
   for peer in $PEERS; do
-    other=$(ask "$peer" master)
-    [ "$(echo "$other" | field flags)" = master ] &&
-      [ "$(echo "$other" | field config-epoch)" = "$(echo "$own" | field config-epoch)" ] &&
-      [ "$(echo "$other" | field ip)" != "$(echo "$own" | field ip)" ] && return
-  done
-  return 1
+    if [ "$peer" != "$HOST" ] && read_view "$peer" && [ "$known" = "$1" ]; then echo "$found"; fi
+  done | sort -u
 }
 
-# Sentinel restarts to forget either. SENTINEL RESET would also forget the replicas, for good if the primary is down.
+# A Sentinel that cannot resolve a new primary keeps the old one under the new epoch, and soon demotes the real one.
+# So this fails for a new epoch with the same primary, unless the others confirm it.
+follow_epoch() {
+  read_view "$self" && [ "$known" != "$epoch" ] || return 0
+  [ "$found" != "$primary" ] || [ "$(primaries_at "$known")" = "$primary" ] || return 1
+  primary=$found epoch=$known
+}
+
+# Sentinel restarts to forget pods or an epoch. SENTINEL RESET would also forget the replicas, for good if the primary is down.
 pid=
 trap '[ -z "$pid" ] || { kill "$pid"; wait "$pid"; }; exit 0' TERM INT
 while :; do
@@ -98,18 +103,18 @@ while :; do
   sed -i '/^sentinel auth-pass /d' sentinel.conf
   printf 'sentinel auth-pass haptic %s\n' "$quoted" >>sentinel.conf
   valkey-server sentinel.conf --sentinel ${BIND:+--bind "$BIND"} &
-  pid=$! gone= stale=
-  while [ -z "$gone$stale" ]; do
+  pid=$! gone= unconfirmed=
+  while [ -z "$gone$unconfirmed" ]; do
     sleep 3 &
     wait $!
     kill -0 "$pid" 2>/dev/null || exit 1
     gone=$(removed) || :
-    if missed_failover; then stale="the outdated primary"; fi
+    follow_epoch || unconfirmed="epoch $known"
   done
-  echo Forgetting $gone $stale
+  echo Forgetting $gone $unconfirmed
   kill "$pid"
   wait "$pid" || :
   for host in $gone; do sed -i "/^sentinel known-[a-z]* haptic $host /d" sentinel.conf; done
-  [ -z "$stale" ] || sed -i '/^sentinel config-epoch /d' sentinel.conf
+  [ -z "$unconfirmed" ] || sed -i "/^sentinel config-epoch /s/[0-9]*\$/$epoch/" sentinel.conf
   advance_epoch >>sentinel.conf
 done
