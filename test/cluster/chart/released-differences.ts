@@ -20,6 +20,10 @@ export const EQUIVALENTS = [];
 
 /** `note` quotes the release notes. */
 export const CHANGES = [
+  {
+    note: "started while DNS failed",
+    facts: [/rate-limit-store\S+\.command\[\] = "# Starts Valkey/],
+  },
   { note: "Pods no longer have that label", facts: [/\.spec\.template\.metadata\.labels\.helm\.sh\/chart /] },
   {
     note: "A short pause of the container runtime no longer loses access log lines",
