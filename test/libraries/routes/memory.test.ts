@@ -1,5 +1,5 @@
 // runner: tier full
-// runner: limit 1800 s
+// runner: limit 3600 s
 // runner: alone
 /** Valid traffic from many users must not get HAProxy killed for memory, however many threads it has. */
 import { generateKeyPairSync, randomUUID, sign } from "node:crypto";

@@ -3,6 +3,8 @@
 
 local R = Routes
 local TIMEOUT_SECONDS = 10
+-- An internal check is late only if HAProxy itself is short of CPU, which should delay requests and not fail them.
+local CHECK_TIMEOUT_SECONDS = 60
 local MAX_BODY_BYTES = 1 << 20
 -- With larger pieces, HAProxy 3.0.11 stalls despite the timer in Body:read.
 local PIECE_BYTES = 1000
@@ -97,9 +99,9 @@ local function read_head(socket)
 end
 
 -- Returns the response's head, and its body if it has one. The caller must close that.
-function R.open_request(address, method, target, header_lines, content)
+function R.open_request(address, method, target, header_lines, content, timeout_seconds)
   local socket = core.tcp()
-  socket:settimeout(TIMEOUT_SECONDS)
+  socket:settimeout(timeout_seconds or TIMEOUT_SECONDS)
   content = content or ""
   local head = method .. " " .. target .. " HTTP/1.1\r\ncontent-length: " .. #content .. "\r\n" .. header_lines
   local request = head .. "\r\n" .. content
@@ -146,7 +148,8 @@ end
 
 -- Runs native rules that would otherwise be evaluated for every request, or block Lua on all threads.
 function R.internal_check(path, header_lines)
-  local response = R.open_request(R.sockets.check, "HEAD", path, "host: check\r\n" .. header_lines)
+  local lines = "host: check\r\n" .. header_lines
+  local response = R.open_request(R.sockets.check, "HEAD", path, lines, "", CHECK_TIMEOUT_SECONDS)
   return response or R.fail("internal_check_failed", 503)
 end
 

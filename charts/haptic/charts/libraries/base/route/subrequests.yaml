@@ -74,6 +74,8 @@ templateSnippets:
       frontend route-checks from haptic-base # haptic:no-guard
           bind {{ InternalSocket("check") }}
           maxconn {{ CheckLimit }}
+          {# Longer than route-subrequests.lua waits, which would read a 408 as a verdict. #}
+          timeout http-request 2m
           http-request return status 204 if { path /password } { http_auth(haptic-passwords) }
       {{ render "route-checks-shared-limits" -}}
       {{ render "route-checks-tokens" -}}
