@@ -1,4 +1,5 @@
 /** Runs the assertions of test/model/ID.test.ts against mutants of its machine. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { type AnyStateMachine, StateMachine } from "xstate";
 import { explore, runScenario } from "../../test/model/harness/checks.ts";
 
@@ -43,10 +44,12 @@ async function suitesFail(
   process.on("unhandledRejection", fail);
   try {
     for (const run of suites) if ((await Promise.race([run(), failed]))[0] !== true) return true;
-    // XState reports unhandled errors asynchronously.
-    return await Promise.race([new Promise<false>((resolve) => setImmediate(resolve, false)), failed.then(() => true)]);
+    // XState reports unhandled errors from a timer.
+    return await Promise.race([sleep(0, false), failed.then(() => true)]);
   } finally {
     clearTimeout(timer);
+    // Errors that are still pending would otherwise count against the next machine.
+    await sleep(0);
     transitionsLeft = Infinity;
     process.off("uncaughtException", fail);
     process.off("unhandledRejection", fail);
