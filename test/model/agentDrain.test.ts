@@ -36,10 +36,15 @@ modelTests({
       "in stopping",
     ]),
     "the limit ends a drain whatever the traffic": whenever("after limit", "does reportDrainResult end=limit"),
+    "responses close their connections after half of the limit": whenever(
+      "after halfOfLimit",
+      ({ after }) => after.context.closesConnections,
+    ),
     "HAProxy is released once it stops listening": exactlyWhen("failed watch", [
       "does disconnectFromWorker",
       "in ended",
     ]),
+    "a failed count of idle connections is retried": whenever("failed countIdle", "in draining.closing.pausing"),
     "a failed reading does not end the drain": whenever("failed look", "in draining.counting.pausing"),
   },
   scenarios: {
