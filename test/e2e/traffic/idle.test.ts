@@ -32,7 +32,7 @@ test.before(async () => {
     dataplane: { driftPreventionInterval: `${DRIFT_MS / 1_000}s` },
   });
   await cluster.start();
-  await cluster.apply(...(await hostObjects(cluster, "app", "app.example", { tls: true, kinds: ROUTE_KINDS })));
+  const app = await hostObjects(cluster, "app", "app.example", { tls: true, kinds: ROUTE_KINDS });
   const endpoints = cluster.endpointsOf("app");
   for (let at = 1; at <= OBJECTS; at++) {
     const { metadata: _, ...rest } = ingress(`idle-${at}`, `idle-${at}.example`, [{ service: `idle-${at}` }], {
@@ -42,7 +42,12 @@ test.before(async () => {
     many.push(service(`idle-${at}`, [{ name: "http", port: 80, protocol: "TCP" }]));
     many.push(cluster.sliceOf(`idle-${at}`, endpoints));
   }
-  await cluster.apply(...many);
+  // A route that precedes its endpoints answers 503. Those failures become a finding, which later changes the status.
+  const { backends, routes } = Object.groupBy([...app, ...many], ({ kind }) =>
+    ["Service", "EndpointSlice"].includes(kind) ? "backends" : "routes",
+  );
+  await cluster.apply(...backends);
+  await cluster.apply(...routes);
   await served(cluster, `idle-${OBJECTS}.example`, { limitMs: 60_000 });
   await served(cluster, "app.example", { tls: true });
   await cluster.settled();
@@ -66,6 +71,9 @@ const published = (): Promise<unknown> =>
     },
     40_000,
   );
+
+const publishedStatus = async () =>
+  (await cluster.client.list({ apiVersion: "haproxy-haptic.org/v1alpha1", resource: "haproxycfgs" })).items[0].status;
 
 /** API write counts by resource, excluding Leases. */
 const otherWrites = ({ apiWrites }: Counters): object =>
@@ -125,6 +133,7 @@ test("an idle controller does not update, validate or reload HAProxy, and writes
 
 test("a restarted controller neither updates nor reloads HAProxy, and runs `haproxy -c` at most once", async () => {
   const pids = await cluster.workerPids();
+  const status = await publishedStatus();
   await cluster.stopController();
   cluster.startController();
   // The start includes the libraries' validation tests.
@@ -137,6 +146,7 @@ test("a restarted controller neither updates nor reloads HAProxy, and runs `hapr
   await sleep(3 * DRIFT_MS);
   const now = await cluster.counters();
   assert.equal(work(now), { applies: 0, checks, reloads: 0 });
+  assert.equal(await publishedStatus(), status);
   assert.equal(otherWrites(now), {}, "what is published is what it finds");
   assert.equal(await cluster.workerPids(), pids);
   await served(cluster, "app.example", { tls: true, limitMs: 1_000 });
