@@ -36,6 +36,11 @@ export const GENERATORS: readonly Task[] = [
     commands: ["node tools/generate/upgrade-steps.ts"],
   },
   { name: "examples", summary: "examples/ingress/config.yaml", commands: ["node tools/generate/ingress-example.ts"] },
+  {
+    name: "rendered",
+    summary: "what the bundled libraries render for two examples",
+    commands: ["node tools/generate/rendered-examples.ts"],
+  },
   { name: "diagrams", summary: "diagrams of the state machines", commands: ["node tools/machines/diagrams.ts"] },
 ];
 
