@@ -19,6 +19,7 @@ export interface SettingRule {
 /** The `extraContext` keys under which libraries declare rules and alternative names, rather than settings. */
 export const DECLARATIONS: ReadonlySet<string> = new Set([
   "argumentRules",
+  "removedSnippets",
   "renamedResources",
   "renamedSettings",
   "replacedFunctions",

@@ -4,6 +4,8 @@ import { mkdirSync, readdirSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { Command } from "commander";
 import { buildArtifacts } from "./artifacts.ts";
+import { collectNames } from "./names/collect.ts";
+import { LIST, recordNames } from "./names/list.ts";
 import { checkRegistry } from "./registry.ts";
 import { setVersion } from "./version.ts";
 
@@ -24,6 +26,8 @@ const collect = (value: string, previous: string[]): string[] => [...previous, v
 
 function updateVersion(version: string): void {
   for (const file of setVersion(root, version)) process.stderr.write(`Set the version in ${file}\n`);
+  const count = recordNames(root, version, collectNames(root));
+  if (count > 0) process.stderr.write(`Added ${count} names to ${LIST}\n`);
 }
 
 function checkPlatforms(list: string): void {
@@ -60,7 +64,7 @@ async function release(version: string, flags: Flags): Promise<void> {
 
 await new Command("npm run release --")
   .argument("<version>", "such as 1.2.3 or 1.2.3-rc.1")
-  .option("--version-only", "set the version and build nothing")
+  .option("--version-only", "set the version, record its names and build nothing")
   .option("--output <folder>", "an empty or new folder for the files (default: release/)")
   .option("--platform <list>", "image platforms, such as linux/amd64,linux/arm64 (default: this host's)")
   .option("--registry <prefix>", "such as ghcr.io/example; the chart's default image becomes PREFIX/haptic")

@@ -70,6 +70,7 @@ export const CHECKS: readonly Task[] = [
   })),
   { name: "format", summary: "oxfmt", commands: ["oxfmt --check"] },
   { name: "libraries", summary: "line width, unknown names and Lua", commands: ["node tools/lint/libraries.ts"] },
+  { name: "names", summary: "released names still exist", commands: ["node tools/release/names/run.ts"] },
   { name: "machines", summary: "the rules for state machines", commands: ["node tools/lint/machine-lint.ts"] },
   { name: "docs", summary: "links, commands and error codes", commands: ["node tools/lint/docs.ts"] },
 ];

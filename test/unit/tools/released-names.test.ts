@@ -1,0 +1,81 @@
+// runner: tier ci
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { test } from "uvu";
+import { checkReleasedNames } from "../../../tools/release/names/check.ts";
+import { readLibraries } from "../../../tools/release/names/collect.ts";
+import { LIST } from "../../../tools/release/names/list.ts";
+
+const root = resolve(import.meta.dirname, "../../..");
+const libraries = JSON.stringify(readLibraries(root));
+
+/** The problems after replacing these texts in all libraries. */
+function checkWith(replacements: Record<string, string>, removedSnippets = {}): string {
+  const text = Object.entries(replacements).reduce((all, [from, to]) => all.replaceAll(from, to), libraries);
+  const spec = JSON.parse(text);
+  Object.assign((spec.templatingSettings.extraContext.removedSnippets ??= {}), removedSnippets);
+  return checkReleasedNames(root, spec).join("\n");
+}
+
+test("renaming a snippet, export, extension point, setting, annotation or ACL fails the check", () => {
+  const problems = checkWith({
+    "route-guard-request-500-checks": "route-guard-request-510-checks",
+    AgeRank: "RankByAge",
+    "var Quote = func(": "var Quote = func(extra int, ",
+    "status-extra-*": "status-rules-*",
+    hardStopAfter: "stopAfter",
+    '"proxy-body-size"': '"body-size"',
+    "acl secure ": "acl is_secure ",
+  });
+  const gone = [
+    "snippet route-guard-request-500-checks",
+    "export util-names AgeRank/1",
+    "export util-escape Quote/1",
+    "extension-point status-extra-*",
+    "setting hardStopAfter",
+    "annotation nginx.ingress.kubernetes.io/proxy-body-size",
+    "acl secure",
+  ];
+  for (const name of gone) assert.ok(problems.includes(`${name} was released in`), name);
+  assert.match(problems, /acl is_secure is new.*haptic_/);
+});
+
+test("a successor excuses only an undocumented snippet, and must exist", () => {
+  const renamed = { "annotation-unused-option": "annotation-idle-option", "util-refuse": "util-reject" };
+  const problems = checkWith(renamed, { ...renamed, older: "nothing" });
+  assert.doesNotMatch(problems, /annotation-unused-option/);
+  assert.match(problems, /snippet util-refuse was released/);
+  assert.match(problems, /removedSnippets.older names nothing/);
+});
+
+test("the release command records new names, and the check then fails without them", () => {
+  const copy = mkdtempSync(join(tmpdir(), "haptic-names-"));
+  const run = (...args: string[]) => spawnSync(process.execPath, args, { cwd: copy, encoding: "utf8" });
+  const edit = (file: string, from: string, to: string): void =>
+    writeFileSync(join(copy, file), readFileSync(join(copy, file), "utf8").replaceAll(from, to));
+  try {
+    for (const path of ["charts", "docs", "tools", "Dockerfile", "package.json", "package-lock.json"])
+      cpSync(join(root, path), join(copy, path), { recursive: true });
+    for (const path of ["src", "node_modules"]) symlinkSync(join(root, path), join(copy, path));
+    const added = join(copy, "charts/haptic/charts/libraries/base/added.yaml");
+    writeFileSync(added, "templateSnippets: {added: {template: x}}");
+    assert.match(run("tools/release/release.ts", "98.7.6", "--version-only").stderr, /Added \d+ names/);
+    assert.ok(readFileSync(join(copy, LIST), "utf8").startsWith(readFileSync(join(root, LIST), "utf8")));
+
+    rmSync(added);
+    edit("docs/reference/cli-flags.md", "--crd-name", "--config-name");
+    edit("docs/reference/metrics.md", "haptic_webhook_requests_total", "haptic_reviews_total");
+    const { status, stderr } = run("tools/release/names/run.ts");
+    assert.equal(status, 1);
+    assert.match(stderr, /snippet added was released in 98.7.6 and is gone/);
+    assert.match(stderr, /flag run --crd-name was released/);
+    assert.match(stderr, /metric haptic_webhook_requests_total was released/);
+  } finally {
+    rmSync(copy, { recursive: true });
+  }
+});
+
+test.run();
