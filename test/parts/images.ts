@@ -100,7 +100,11 @@ export async function releaseSource(commit: string): Promise<string> {
     await run("git", ["-C", root, "archive", `--output=${staging}.tar`, commit]);
     await run("tar", ["-xf", `${staging}.tar`, "-C", staging]);
     await rm(`${staging}.tar`);
-    await rename(staging, source);
+    await rename(staging, source).catch((error: unknown) => {
+      // Another test file may have extracted it meanwhile.
+      if (!existsSync(source)) throw error;
+      return rm(staging, { recursive: true });
+    });
   }
   return source;
 }

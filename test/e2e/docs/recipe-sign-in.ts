@@ -1,6 +1,4 @@
-/** The provider, the sidecar and the signed-in browser of the single sign-on recipe. */
-import { pino } from "pino";
-import { runSignIn } from "../../../src/signin/index.ts";
+/** The provider and the signed-in browser of the single sign-on recipe. */
 import type { Proxy } from "../../libraries/harness/proxy.ts";
 import { startProvider } from "../../libraries/signin/provider.ts";
 import { createVisitor } from "../../libraries/signin/visitor.ts";
@@ -14,9 +12,6 @@ const client = {
 const { issuer } = await startProvider([], { configuration: { clients: [client] } });
 
 export const withLocalIssuer = (page: string): string => page.replaceAll("https://id.example.com", issuer);
-
-export const startSidecar = (workerSocket: string) =>
-  runSignIn({ socket: `${workerSocket}.sign-in`, timeoutMs: 7_000, log: pino(), wallClock: Date.now });
 
 /** Returns the Cookie header of a signed-in user. */
 export async function signInAsAlice(proxy: Proxy): Promise<string> {
