@@ -20,6 +20,7 @@ export interface StepEntry extends Readonly<Partial<Record<StepTrait, boolean>>>
   readonly doc: string;
   readonly fields?: string;
   readonly credential?: string;
+  readonly corsHeaders?: string;
   readonly label?: string;
   /** Field names, separated by spaces. */
   readonly public?: string;

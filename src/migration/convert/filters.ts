@@ -2,7 +2,7 @@
 import type { Json } from "../../config/index.ts";
 import type { Settings } from "./placement.ts";
 import type { Step } from "./steps.ts";
-import type { Filter } from "./types.ts";
+import type { ConversionContext, Filter } from "./types.ts";
 
 const MAX_HEADERS = 16;
 const ADDITIONS = ["response-add-header", "response-add-header-on-success"];
@@ -92,19 +92,16 @@ export function takeCORS(settings: Settings, steps: readonly Step[]): Filter[] {
 }
 
 /** The headers of ingress-nginx's CORS by origin, which may be `*`. It leaves out origins with a wildcard. */
-export function staticCORSHeaders(steps: readonly Step[]): Map<string, string[][]> {
+export function staticCORSHeaders(steps: readonly Step[], { routeSteps }: ConversionContext): Map<string, string[][]> {
   const fields = steps.find(({ name }) => name === "static_cors")?.fields;
   if (fields === undefined) return new Map();
   const all = fields["origins"]!.split(" ");
-  const headersFor = (origin: string): string[][] =>
-    Object.entries({
-      "Allow-Origin": origin,
-      "Allow-Credentials": fields["credentials"] === "true" ? "true" : "",
-      "Allow-Methods": fields["methods"]!,
-      "Allow-Headers": fields["headers"]!,
-      "Expose-Headers": fields["exposed"]!,
-      "Max-Age": fields["max_age"]!,
-    }).flatMap(([name, value]) => (value === "" ? [] : [[`Access-Control-${name}`, value]]));
+  const headers = routeSteps["cors"]!.corsHeaders!.split(" ").map((pair) => pair.split(":") as [string, string]);
+  const credentials = fields["credentials"] === "true" ? "true" : "";
+  const headersFor = (origin: string): string[][] => {
+    const values: Step["fields"] = { ...fields, origins: origin, credentials };
+    return headers.flatMap(([field, name]) => (values[field] ? [[`Access-Control-${name}`, values[field]]] : []));
+  };
   const origins = all.includes("*") ? ["*"] : all.filter((origin) => /^[^*]+$/.test(origin));
   return new Map(origins.map((origin) => [origin, headersFor(origin)]));
 }

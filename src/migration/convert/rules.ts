@@ -182,7 +182,9 @@ export class RuleConverter {
     if (this.#isRedirectedByRoot(route)) return [];
     const to = { scheme: "https", ...(port !== 443 && { port }), statusCode };
     // With a snippet, the redirect has its response headers and those of CORS.
-    const cors = route.flags.includes("nginx-snippet") ? staticCORSHeaders(steps) : new Map<string, string[][]>();
+    const cors = route.flags.includes("nginx-snippet")
+      ? staticCORSHeaders(steps, this.#installation.context)
+      : new Map<string, string[][]>();
     return [...new Set([...cors.keys(), "*"])].map((origin) => {
       const own: Settings = new Map();
       convertSnippets(own, { ...route, backend: null }, this.#installation.context);

@@ -25,7 +25,7 @@ import {
   randomPathsSite,
   shortcutOptions,
 } from "./shortcut-sites.ts";
-import { startTwins } from "./twins.ts";
+import { assertEqual, describe, startTwins } from "./twins.ts";
 
 const SITES_PER_PROCESS = 150;
 /** Before 3.4, HAProxy cannot edit headers natively, and 3.0 has no verdict cache. */
@@ -82,16 +82,6 @@ async function sendRequests(twins, site) {
     await violate(context, site, isReported(site.placed) ? { request: rejection.request } : rejection);
   for (const changes of site.requests) await sendTo(context, site, ...changes);
   return [];
-}
-
-const describe = ({ site, request: { method, path, headers, body, http2, tls } }) =>
-  `${titleOf(site)}: ${method} ${path} ${JSON.stringify({ headers, bodyLength: body?.length, http2, tls: Boolean(tls) })}`;
-
-function assertEqual(exchanges) {
-  const unequal = exchanges.filter(({ differences }) => differences.length > 0);
-  const kinds = Map.groupBy(unequal, ({ site, differences }) => `${site.name} ${differences[0].split(" ")[0]}`);
-  const examples = [...kinds.values()].map(([first]) => [describe(first), ...first.differences].join("\n    "));
-  assert.ok(unequal.length === 0, `${unequal.length} requests differ, such as:\n${examples.join("\n")}`);
 }
 
 function defineTests(test, version, batch) {

@@ -1,11 +1,13 @@
 /** Two HAProxy processes for the same objects: one with shortcuts and the candidate index, and a reference without. */
 import { isDeepStrictEqual } from "node:util";
+import * as assert from "uvu/assert";
 import { until } from "../../support/poll.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
 import { LINEAR_WALK, TRACE_CANDIDATES } from "../harness/candidates.ts";
 import { endpointSlice, luaActions, TRACE_LUA } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { arrivals, traffic } from "./pods.ts";
+import { titleOf } from "./routes.ts";
 
 const TRACES = {
   ...TRACE_LUA,
@@ -81,6 +83,11 @@ async function startSide(version, options, objects, nativeSteps) {
 const readLog = (proxy, names) =>
   until("all requests are logged", () => {
     const lines = proxy.stdout().split("\n").slice(0, -1);
+    assert.equal(
+      lines.filter((line) => !line.startsWith("{")),
+      [],
+      "HAProxy has logged an error",
+    );
     const log = new Map(lines.map((line) => [JSON.parse(line).user_agent, line]));
     return names.every((name) => log.has(name)) && log;
   });
@@ -133,4 +140,14 @@ export async function startTwins(version, options, objects) {
     },
     close: () => Promise.all(sides.map(({ proxy }) => proxy.close())),
   };
+}
+
+export const describe = ({ site, request: { method, path, headers, body, http2, tls } }) =>
+  `${titleOf(site)}: ${method} ${path} ${JSON.stringify({ headers, bodyLength: body?.length, http2, tls: Boolean(tls) })}`;
+
+export function assertEqual(exchanges) {
+  const unequal = exchanges.filter(({ differences }) => differences.length > 0);
+  const kinds = Map.groupBy(unequal, ({ site, differences }) => `${site.name} ${differences[0].split(" ")[0]}`);
+  const examples = [...kinds.values()].map(([first]) => [describe(first), ...first.differences].join("\n    "));
+  assert.ok(unequal.length === 0, `${unequal.length} requests differ, such as:\n${examples.join("\n")}`);
 }

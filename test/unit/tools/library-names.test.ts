@@ -8,7 +8,7 @@ const FILES = {
   "a.yaml": `templatingSettings:
   extraContext:
     annotationSettings: {staff-only: {}}
-    routeSteps: {greet: {fields: "greeting times:int"}, wave: {fields: hand}}
+    routeSteps: {greet: {fields: "greeting times:int"}, wave: {fields: hand, native: true, nativeFields: hand}}
 templateSnippets:
   example:
     template: |
@@ -42,6 +42,8 @@ for (const [subject, from, to, message] of [
   ["another step's field", "step.greeting", "step.hand", /^second.lua:3: the step greet has no field "hand"/],
   ["a handler without a step", "request.greet", "request.greets", /^second.lua:2: the catalog has no step "greets"/],
   ["a Lua field that nothing sets", ".spoken", ".spokn", /^second.lua:3: nothing sets the field "spokn"/],
+  ["a new field of a native step", "fields: hand", "fields: hand speed:int", /^a.yaml:4: .* "speed" of the step wave/],
+  ["a native field that its step lacks", "Fields: hand", "Fields: hand foot", /^a.yaml:4: .* has no field "foot"/],
   ["a wrong load order", /first(.*)second/, "second$1first", /^a.yaml:11: second.lua reads R.say while it loads/m],
 ])
   test(`${subject} is reported`, () => assert.match(check(from, to), message));

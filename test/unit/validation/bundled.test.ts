@@ -23,15 +23,33 @@ const overriding = load({
   ),
 });
 
-test("a user's overrides of template settings apply in the user's validation tests, but not in the bundled libraries' tests", async () => {
+/** The report of `haptic validate` for the bundled tests that failed, or "". */
+function reportBundledFailures(result) {
+  const tests = result.tests.filter(({ testName }) => testName in failures(result) && !testName.startsWith("own-"));
+  return tests.length === 0 ? "" : formatSummary({ ...result, tests });
+}
+
+test("the bundled libraries' validation tests pass, whatever template settings the user overrides", async () => {
   const result = await runTests(overriding);
-  assert.equal(Object.keys(failures(result)), ["own-tls"]);
+  const report = reportBundledFailures(result);
+  assert.ok(report === "", report);
   assert.ok(result.passedTests > 2);
+});
+
+test("a failed bundled test is reported with its assertion, file and line", async () => {
+  const broken = load({ templateSnippets: { "global-settings-500-typo": { template: "maxcon 5\n" } } });
+  const report = reportBundledFailures(await runTests(broken, { patterns: ["base-step-handlers"] }));
+  assert.match(report, /base-step-handlers[^]*\.yaml:\d+\)\n +Error: [^]*maxcon/);
+});
+
+test("a user's overrides of template settings apply in the user's validation tests", async () => {
+  assert.equal(Object.keys(failures(await runTests(overriding, { patterns: ["own-*"] }))), ["own-tls"]);
 });
 
 test("a configuration exported with its libraries merged in gives the same validation test results", async () => {
   const merged = loadText(toYaml(toMergedConfig(overriding.config, overriding.merged)));
-  assert.equal(Object.keys(failures(await runTests(merged, { patterns: ["own-*", "ingress-*"] }))), ["own-tls"]);
+  const result = await runTests(merged, { patterns: ["own-*", "ingress-*"] });
+  assert.equal(Object.keys(failures(result)), ["own-tls"], formatSummary(result));
 });
 
 test("a user's validation test fails if a template fetches a URL that httpResources does not mock", async () => {

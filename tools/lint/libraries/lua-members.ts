@@ -4,6 +4,7 @@
  */
 import { basename } from "node:path";
 import { EXTERNAL_LUA_FIELDS } from "./external-names.ts";
+import { catalogOf, fieldNames } from "./native-fields.ts";
 import { isLua, type LibraryFile, lineAt, perFile } from "./sources.ts";
 
 interface Access {
@@ -62,12 +63,7 @@ const quotedWords = perFile((file) =>
 
 /** The names of the fields of each step. */
 function readStepCatalog(files: readonly LibraryFile[]): Map<string, string[]> {
-  const entries = files.flatMap(({ spec }) =>
-    Object.entries(
-      (spec.templatingSettings?.extraContext?.["routeSteps"] ?? {}) as Record<string, { fields?: string }>,
-    ),
-  );
-  return new Map(entries.map(([name, { fields = "" }]) => [name, captures(fields, /(\w+)\S*/g)]));
+  return new Map(files.flatMap(catalogOf).map(([name, { fields }]) => [name, fieldNames(fields)]));
 }
 
 /** A file that is loaded too early silently copies nil from the shared table. */

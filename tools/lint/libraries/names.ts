@@ -1,4 +1,5 @@
 import { checkLuaMembers } from "./lua-members.ts";
+import { checkNativeFields } from "./native-fields.ts";
 import { checkSettings } from "./settings.ts";
 import type { LibraryFile } from "./sources.ts";
 import { checkTemplateFields } from "./template-fields.ts";
@@ -8,4 +9,5 @@ export const checkNames = (files: readonly LibraryFile[]): string[] => [
   ...checkSettings(files),
   ...checkTemplateFields(files),
   ...checkLuaMembers(files),
+  ...checkNativeFields(files),
 ];

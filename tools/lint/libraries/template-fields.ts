@@ -11,6 +11,7 @@ import { builtinOpenApi } from "../../../src/schema/index.ts";
 import { valueTypes } from "../../../src/templating/functions/objects.ts";
 import { EXTERNAL_FIELDS } from "./external-names.ts";
 import { fieldUses } from "./field-uses.ts";
+import { catalogOf, fieldNames } from "./native-fields.ts";
 import { declaredSettings } from "./settings.ts";
 import { type LibraryFile, objectsIn, perFile, ROOT } from "./sources.ts";
 
@@ -28,6 +29,7 @@ const configuredNames = perFile((file) => [
   ...Object.keys(file.spec.watchedResources ?? {}),
   ...objectsIn(file.spec.templatingSettings?.extraContext).flatMap(Object.keys),
   ...declaredSettings(file),
+  ...catalogOf(file).flatMap(([, { nativeFields }]) => fieldNames(nativeFields)),
 ]);
 
 export function checkTemplateFields(files: readonly LibraryFile[]): string[] {

@@ -26,6 +26,7 @@ templateSnippets:
     template: |
       {% import "util-native-form" for NativeField %}
       {% import "util-native-rules" for AnyCase %}
+          # proxy-body-size: a body of unknown length goes to Lua, which has it counted.
           acl native_is_http1 fc_http_major 1
           acl native_has_length req.fhdr_cnt(content-length) gt 0
           acl native_is_chunked req.fhdr_cnt(transfer-encoding) gt 0

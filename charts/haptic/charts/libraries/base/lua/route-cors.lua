@@ -1,7 +1,10 @@
 -- Answers CORS preflight requests and adds CORS headers to responses.
 
 local R = Routes
-local HEADERS = { "allow-origin", "allow-credentials", "allow-methods", "allow-headers", "expose-headers", "max-age" }
+local HEADERS = {}
+for field, suffix in R.cors_headers:gmatch("(%S+):(%S+)") do
+  table.insert(HEADERS, { field = field, name = "access-control-" .. suffix:lower() })
+end
 
 local function normalize(origin)
   return (origin:lower():gsub("^(http://.*):80$", "%1"):gsub("^(https://.*):443$", "%1"))
@@ -36,7 +39,7 @@ function R.request.cors(context, step)
   R.on_response(txn, "add", "vary", "Origin")
   local origin = txn.f:req_fhdr("origin")
   if not origin then return end
-  for _, name in ipairs(HEADERS) do R.on_response(txn, "remove", "access-control-" .. name) end
+  for _, header in ipairs(HEADERS) do R.on_response(txn, "remove", header.name) end
 
   local preflight_method = R.preflight_method(txn)
   if allows(context, step, origin) then
@@ -60,9 +63,9 @@ function R.static_cors_headers(txn, step)
     origin = txn.sf:req_fhdr("origin")
     if not is_listed(step.origins, origin, "[%%w-]+", string.lower) then return nil end
   end
-  local values = { origin, step.credentials and "true" or "", step.methods, step.headers, step.exposed, step.max_age }
-  for i, name in ipairs(HEADERS) do
-    if values[i] ~= "" then headers[#headers + 1] = { "access-control-" .. name, values[i] } end
+  for _, header in ipairs(HEADERS) do
+    local value = header.field == "origins" and origin or step[header.field]
+    if value and value ~= "" then headers[#headers + 1] = { header.name, value == true and "true" or value } end
   end
   return headers
 end

@@ -3,6 +3,7 @@
 templateSnippets:
   util-native-headers:
     template: |
+      {%- import "util-native-fields" for CORSHeaderFields, NameValues -%}
       {%- import "util-route-filters" for IsHeaderValue -%}
       {%%
         // The operation is add, set, remove, or clear for a header that the rule for clears_cors removes.
@@ -48,27 +49,25 @@ templateSnippets:
         const allowOrigin = "access-control-allow-origin"
 
         // Follows route-cors.lua for requests other than OPTIONS. A rule adds the request's origin.
-        var addCORS = func(edits *HeaderEdits, isStatic bool, values []string) {
-          origins, credentials := split(values[0], " "), ""
-          if values[4] == "true" {
-            credentials = "true"
-          }
-          headers := map[string]string{
-            "allow-credentials": credentials, "allow-headers": values[2], "allow-methods": values[1],
-            "expose-headers": values[3], "max-age": values[5],
+        var addCORS = func(edits *HeaderEdits, isStatic bool, given map[string]string) {
+          origins := split(given["origins"], " ")
+          if given["credentials"] != "true" {
+            given["credentials"] = ""
           }
           allowed := []edit{{"remove", allowOrigin, ""}}
           if not isStatic {
             allowed[0], edits.ClearsCORS = edit{"clear", allowOrigin, ""}, true
           }
-          for suffix, value := range headers {
+          for suffix, field := range CORSHeaderFields() {
             name := "access-control-" + suffix
-            isExposed := suffix == "expose-headers" and (value != "*" or credentials == "")
+            value := given[field]
+            isExposed := field == "exposed" and (value != "*" or given["credentials"] == "")
             switch {
+            case field == "origins":
             case isStatic and value != "":
               allowed = append(allowed, edit{"set", name, value})
             case isStatic:
-            case isExposed or suffix == "allow-credentials":
+            case isExposed or field == "credentials":
               allowed = append(allowed, edit{"clear", name, ""}, edit{"add", name, value})
             default:
               allowed = append(allowed, edit{"clear", name, ""})
@@ -85,24 +84,29 @@ templateSnippets:
           edits.Origins = join(usable, ",") + ","
         }
 
-        // Host also changes the URI's authority, and HAProxy treats the others specially.
-        const needsLua = `^(host|connection|content-length|transfer-encoding)$`
+        // Host also changes the URI's authority. The *-headers-bin actions silently skip the others: see
+        // is_immutable_header in HAProxy's include/haproxy/http.h.
+        var luaHeaders = []string{
+          "host", "connection", "content-length", "expect", "keep-alive", "proxy-authenticate", "proxy-authorization",
+          "proxy-connection", "trailer", "transfer-encoding", "upgrade",
+        }
 
         // The values are decoded.
         var AddHeaderEdit = func(edits *HeaderEdits, step string, values []string) bool {
           if not IsHeaderValue(join(values, "")) {
             return false
           }
+          given := NameValues(step, values)
           if step == "cors" or step == "static_cors" {
             isFirst := not edits.HasCORS
             edits.HasCORS = true
-            addCORS(edits, step == "static_cors", values)
+            addCORS(edits, step == "static_cors", given)
             return isFirst
           }
           words := split(step + "_", "_")
-          change := edit{words[0], toLower(values[0]), values[1]}
+          change := edit{words[0], toLower(given["name"]), given["value"]}
           switch {
-          case change.Value == "" and change.Operation != "remove" or regex_search(change.Name, needsLua):
+          case change.Value == "" and change.Operation != "remove" or luaHeaders contains change.Name:
             return false
           case words[1] == "request":
             edits.Request = append(edits.Request, change)

@@ -114,7 +114,8 @@ templateSnippets:
         route += ",bytes(txn.native_skipped),ltrim(:),set-var(txn.native_route)"
         const wins = "needs_matcher native_finds_candidate native_beats_prefix"
       %%}
-          # A number is read up to the first other character.
+          # Regular expression paths such as /api(/|$)(.*): choose the route by its literal start, without Lua.
+          {# A number is read up to the first other character. #}
           acl native_finds_candidate {{ entry }},{{ route }} -m beg BACKEND:
           acl native_beats_prefix {{ key }},/),map_beg_key({{ prefixes }}),length,sub(txn.native_start) -m int le 0
           acl native_beats_prefix {{ key }},/),map_beg({{ prefixes }},none) -m str none

@@ -1,7 +1,7 @@
 # Runs a phase from the route's native form (native-form.yaml), just before its Lua action. A phase is all or nothing:
 # its rule lists the cases that need Lua, and the terms with lasting effects come last. A feature with several tests
 # has a rule of its own before that, so that other routes pay for one test only.
-# All names start with native_, because a user's ACL of the same name would add alternatives.
+# All names have a prefix, because a user's ACL of the same name would add alternatives. New ones take haptic_.
 templateSnippets:
   util-native-rules:
     template: |
@@ -39,12 +39,15 @@ templateSnippets:
         )
         const withoutAccess = "var(txn.route_state),unset-var(txn.route_state),ltrim(a)"
       %%}
+          # Guards without Lua. The route's map entry has a letter for each feature in use (txn.native_head) and
+          # their values (txn.native). An ACL with set-var also loads a value for the terms after it.
           {{ NativeACLs("access", "access_edits", "deny", "allow", "count_body", "cors", "origins") }}
           .if version_atleast(3.4)
           acl native_edits_headers always_true
           .else
           acl native_edits_headers always_false
           .endif
+          # CORS and response headers: choose the edits for this request's Origin.
           acl native_is_options method OPTIONS
           acl native_has_origin req.fhdr(origin,-1),set-var(txn.native_origin) -m found
           acl native_lists_origin {{ origins }} -m reg '{{ listsOrigin }}'
@@ -54,20 +57,24 @@ templateSnippets:
           acl native_has_chosen_edits var(txn.native_chosen) -m found
           acl native_queues_edits var(txn.native_chosen),set-var(txn.native_edits) -m found
           {{ ChooseEdits("access_edits") }}
-      {{ render "route-native-verdicts" -}}
-      {{ render_glob "route-native-access-*" -}}
+      {{ render "route-native-verdicts" }}
+      {{- on_own_lines(render_glob "route-native-access-*") }}
           acl native_awaits_access var(txn.route_state) -m beg a
+          # Deny list and allow list: look up the route's list and the client's address.
           acl native_is_not_denied {{ NativeField("deny") }}{{ isListed }} -m str 0
           acl native_is_allowed {{ NativeField("allow") }}{{ isListed }} -m str 1
+          # Body size limit: compare Content-Length with the route's limit.
           acl native_body_size {{ NativeField("body_size") }},set-var(txn.native_limit) -m len gt 0
           acl native_body_fits req.fhdr_cnt(content-length) eq 0
-          # req.hdr_val would wrap at 32 bits.
+          {# req.hdr_val would wrap at 32 bits. #}
           acl native_body_fits req.fhdr(content-length),sub(txn.native_limit) -m int le 0
           acl native_counts_body var(txn.native_counts_body) -m found
+          # If all guards pass, drop "a" (access) from the pending phases. Otherwise lua.route_access decides.
           http-request set-var(txn.route_state,ifnotempty) {{ withoutAccess }} unless {{ needsLua }}
 
   route-native-filters:
     template: |
+      {% import "util-native-fields" for CORSHeaderFields %}
       {% import "util-native-form" for NativeACLs, NativeField %}
       {% import "util-native-rules" for AnyCase, ChooseEdits %}
       {%%
@@ -81,8 +88,10 @@ templateSnippets:
         path := "%[" + NativeField("target") + "]%[path,bytes(txn.native_offset)]"
         requestEdits, edits := NativeField("request_edits"), "var(txn.native_edits)"
       %%}
+          # Rewrites, redirects and header edits without Lua.
           {{ NativeACLs("filters", "filter_edits", "prefix", "set_uri", "set_path", "status", "request_edits") }}
           {{ ChooseEdits("filter_edits") }}
+          # Rules can rewrite a plainly spelled path that starts with the route's prefix.
           acl native_path_needs_lua path_reg '[^-\w/.~@:=,]|/[./]'
           acl native_path_needs_lua query -m len 0
           acl native_reads_padding {{ NativeField("padding") }},set-var(txn.native_padding) -m found
@@ -91,38 +100,43 @@ templateSnippets:
           acl native_reads_offset {{ NativeField("offset") }},add(0),set-var(txn.native_offset) -m found
           http-request set-var(txn.native_uri) pathq if {{ canRewrite }}
           acl native_keeps_request_uri var(txn.native_uri),set-var(txn.request_uri) -m found
+          # If rules can apply all filters, mark the phase as done. Otherwise lua.route_filters applies them.
           acl native_awaits_filters var(txn.route_state) -m str f
-          # A snippet's steps continue from the route's, and an earlier step may have changed the path.
+          {# A snippet's steps continue from the route's, and an earlier step may have changed the path. #}
           acl native_filters_need_lua var(txn.filters) -m found
           acl native_filters_need_lua var(txn.request_uri) -m found
           .if version_before(3.4)
           acl native_filters_need_lua {{ requestEdits }} -m len gt 0
           .endif
-          # The edits that Lua has queued would run after these.
+          {# The edits that Lua has queued would run after these. #}
           acl native_edits_need_lua var(txn.filters_response) -m found
           acl native_edits_need_lua var(txn.native_chosen,none) -m str none
           http-request set-var(txn.native_filtered) int(1),unset-var(txn.route_state) unless {{ needsLua }}
           acl native_filtered var(txn.native_filtered) -m found
+          # Apply the redirect, which backend annotation_response sends, or the new path and request headers.
           http-request set-var(txn.route_state) {{ NativeField("status") }} if native_status native_filtered
           http-request set-uri {{ path }}%[query,regsub(^,?)] if native_set_uri native_filtered
           http-request set-path {{ path }} if native_set_path native_filtered
           .if version_atleast(3.4)
           http-request del-headers-bin {{ requestEdits }},field(1,\',\'),b64dec if native_request_edits native_filtered
           http-request add-headers-bin {{ requestEdits }},field(2,\',\'),b64dec if native_request_edits native_filtered
+          # Apply the response headers, including those of CORS.
           acl native_edits {{ edits }} -m found
           {{ NativeACLs("clears_cors") }}
-          {% const cors = "^access-control-(allow-(origin|credentials|methods|headers)|expose-headers|max-age)$" %}
+          {% cors := "^access-control-(" + join(keys(CORSHeaderFields()), "|") + ")$" %}
           http-after-response del-header '{{ cors }}' -m reg if native_echoes_origin native_clears_cors native_edits
           http-after-response del-headers-bin {{ edits }},field(1,\',\'),b64dec if native_edits
           http-after-response add-headers-bin {{ edits }},field(-1,\',\'),b64dec if native_edits
-          {% const origin = "access-control-allow-origin %[var(txn.native_origin)]" %}
+          {% origin := "access-control-allow-origin %[var(txn.native_origin)]" %}
           http-after-response add-header {{ origin }} if native_echoes_origin native_edits
           .endif
 
   # For the backend annotation_response.
   route-native-redirects:
     template: |
+      {% import "util-native-fields" for NativeRedirectStatuses %}
       {% import "util-native-form" for NativeACLs, NativeField %}
+          # Redirects without Lua: build Location from the route's map entry.
           acl native_filtered var(txn.native_filtered) -m found
           {{ NativeACLs("status", "keeps_host", "keeps_uri") }}
           http-request set-var(txn.reason) {{ NativeField("reason") }} if native_filtered native_status
@@ -130,7 +144,7 @@ templateSnippets:
           http-request set-var(txn.redirect_uri) pathq if native_keeps_uri
       {% location := "%[" + NativeField("before_host") + ",url_dec]%[var(txn.redirect_host)]" %}
       {% location += "%[" + NativeField("after_host") + ",url_dec]%[var(txn.redirect_uri)]" %}
-      {% for status in []int{301, 302, 303, 307, 308} %}
+      {% for status in NativeRedirectStatuses %}
           {% condition := "native_filtered native_status { var(txn.route_state) -m beg " + status + " }" %}
           http-request return status {{ status }} hdr location {{ location }} if {{ condition }}
       {% end %}

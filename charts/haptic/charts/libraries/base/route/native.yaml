@@ -1,8 +1,10 @@
 # Translates a chain to its native form (native-form.yaml). A phase runs natively if all its steps are `native` in the
-# catalog and have a translation here. Rules only ever pass a request: whatever they cannot pass goes to Lua.
+# catalog, use only `nativeFields` and have a translation here. Rules only ever pass a request: whatever they cannot
+# pass goes to Lua. `fields` are those of the form, and `given` those of a step.
 templateSnippets:
   util-route-native:
     template: |
+      {%- import "util-native-fields" for HasOnlyNativeFields, NameValues -%}
       {%- import "util-native-form" for EncodeNativeForm -%}
       {%- import "util-native-headers" for AddHeaderEdit, HeaderEdits, WriteHeaderEdits -%}
       {%- import "util-native-paths" for AddRedirect, AddRewrite -%}
@@ -25,22 +27,22 @@ templateSnippets:
         }
 
         // A cached verdict covers one check, which reads nothing but the Authorization header.
-        var addCheck = func(fields map[string]string, step Step) bool {
+        var addCheck = func(fields map[string]string, step Step, given map[string]string) bool {
           if step.Name == "basic_auth" {
-            fields["users"] = step.Values[0]
+            fields["users"] = given["list"]
           }
-          readsMore := step.Name == "extended_jwt" and not hasPrefix(step.Text, "extended_jwt,authorization,,")
+          readsMore := step.Name == "extended_jwt" and given["header"] != "authorization"
           return not readsMore and setOnce(fields, "check", sha256(trimSuffix(step.Text, "!"))[:32])
         }
 
-        var addGuard = func(fields map[string]string, step Step) bool {
+        var addGuard = func(fields map[string]string, step Step, given map[string]string) bool {
           switch step.Name {
           case "deny", "allow":
-            return step.Values[0] != "" and setOnce(fields, step.Name, step.Values[0])
+            return given["list"] != "" and setOnce(fields, step.Name, given["list"])
           case "body_size", "count_body":
-            return addLimit(fields, step.Name, step.Values[0])
+            return addLimit(fields, step.Name, given["limit"])
           case "basic_auth", "jwt", "extended_jwt":
-            return addCheck(fields, step)
+            return addCheck(fields, step, given)
           }
           return false
         }
@@ -48,19 +50,22 @@ templateSnippets:
         // Returns the fields of a phase, or nil if it needs Lua.
         var translate = func(phase string, steps []Step) map[string]string {
           fields, edits, checks := map[string]string{phase: ""}, &HeaderEdits{}, 0
-          for written in steps {
-            definition := StepDefinition(written.Name)
-            step := Step{written.Name, written.Text, append(written.Values, "", "", "", "", "", "")}
+          for step in steps {
+            definition := StepDefinition(step.Name)
+            if not definition.native {
+              return nil
+            }
+            given := NameValues(step.Name, step.Values)
             isAdded := false
             switch {
-            case not definition.native or fields["status"] != "":
-            case definition.dataOnly or definition.prepares:
+            case not HasOnlyNativeFields(step.Name, given) or fields["status"] != "":
+            case (definition.dataOnly or definition.prepares) and not (definition.guard or definition.choice):
               isAdded = true
             case step.Name == "authorize":
               // With alternatives, the first check that passes decides who the consumer is.
-              isAdded, checks = step.Values[0] != "any" or checks < 2, 0
+              isAdded, checks = given["satisfy"] != "any" or checks < 2, 0
             case definition.guard:
-              isAdded = addGuard(fields, step)
+              isAdded = addGuard(fields, step, given)
               if definition.check {
                 checks++
               }
@@ -137,21 +142,23 @@ templateSnippets:
 
   util-native-paths:
     template: |
+      {%- import "util-native-fields" for NameValues, NativeRedirectStatuses -%}
       {%%
         // Takes an absolute URL whose only variables are $host and a final $request_uri. The values are encoded.
         var AddRedirect = func(fields map[string]string, name string, values []string) bool {
-          location := values[1]
-          if name == "redirect" and values[2] + values[3] == "" {
-            location += "%3a%2f%2f%24host%24request_uri"
+          given := NameValues(name, values)
+          location := given["location"]
+          if name == "redirect" {
+            location = given["scheme"] + "%3a%2f%2f%24host%24request_uri"
           } else if name != "redirect_url" {
             return false
           }
           const start, host, uri = `^(https?%3a%2f%2f.*?)`, `(?:(%24host)(%(?:2f|3a).*?)??)?`, `(%24request_uri)?$`
           parts := regexp(start + host + uri).FindSubmatch(location)
-          if not parts or parts[1] + parts[3] contains "%24" or not regex_search(values[0], `^30[12378]$`) {
+          if not parts or parts[1] + parts[3] contains "%24" or NativeRedirectStatuses not contains given["status"] {
             return false
           }
-          fields["status"], fields["reason"] = values[0], name
+          fields["status"], fields["reason"] = given["status"], name
           fields["before_host"], fields["after_host"] = parts[1], parts[3]
           if parts[2] != "" {
             fields["keeps_host"] = ""
@@ -212,19 +219,20 @@ templateSnippets:
 
         // The values are decoded.
         var AddRewrite = func(fields map[string]string, name string, values []string) bool {
+          given := NameValues(name, values)
           if name == "rewrite" {
             fields["set_uri"] = ""
-            return addExpression(fields, values[0], values[1], values[2] == "true")
+            return addExpression(fields, given["pattern"], given["target"], given["keep_rest"] == "true")
           }
           fields["set_path"] = ""
           switch {
           case name == "set_path":
-            return setPrefix(fields, "", "/", wholePath, values[0])
+            return setPrefix(fields, "", "/", wholePath, given["path"])
           case name != "replace_prefix":
             return false
-          case values[1] == "":
-            return setPrefix(fields, values[0], "/", len(values[0]) + 1, "/")
+          case given["replacement"] == "":
+            return setPrefix(fields, given["matched"], "/", len(given["matched"]) + 1, "/")
           }
-          return setPrefix(fields, values[0], "/", len(values[0]), values[1])
+          return setPrefix(fields, given["matched"], "/", len(given["matched"]), given["replacement"])
         }
       %%}

@@ -10,7 +10,7 @@ templatingSettings:
            guard: false, check: false, limit: false, callsService: false, affectsGuards: false, skipsStreams: false,
            prepares: false, editsResponse: false, condition: false, dataOnly: false, enforcedByRules: false,
            redirects: false, alwaysAnswers: false, splitsTraffic: false, forPods: false, comparedByResult: false,
-           native: false}
+           native: false, nativeFields: "", luaFields: "", corsHeaders: ""}
     routeSteps:
       backend: {doc: Chooses the backend, label: "", fields: "name:backend", public: name}
       grpc_backend: {doc: Sends gRPC calls to an HTTP/2 backend, label: "", fields: "name:backend", public: name}
@@ -74,6 +74,7 @@ templatingSettings:
         public: name
         forPods: true
         native: true
+        nativeFields: name value
       add_request_header:
         doc: Adds a request header
         label: headers
@@ -81,6 +82,7 @@ templatingSettings:
         public: name
         forPods: true
         native: true
+        nativeFields: name value
       remove_request_header:
         doc: Removes a request header
         label: headers
@@ -88,18 +90,21 @@ templatingSettings:
         public: name
         forPods: true
         native: true
+        nativeFields: name
       set_response_header:
         doc: Sets a response header
         label: headers
         fields: "name:token value:line"
         public: name
         native: true
+        nativeFields: name value
       add_response_header:
         doc: Adds a response header
         label: headers
         fields: "name:token value:line"
         public: name
         native: true
+        nativeFields: name value
       add_success_header:
         doc: Adds a header to a successful response or a redirect
         label: headers
@@ -111,6 +116,7 @@ templatingSettings:
         fields: "name:token"
         public: name
         native: true
+        nativeFields: name
       header:
         doc: "Changes a header, with variables"
         label: headers
@@ -125,11 +131,13 @@ templatingSettings:
         prepares: true
         forPods: true
         native: true
+        nativeFields: mode
       capture:
         doc: Records parts of the request for the access log
         fields: "length:int samples"
         prepares: true
         native: true
+        nativeFields: length samples
       cookie_domain:
         doc: Rewrites the domain of the pod's cookies
         fields: from to
@@ -153,14 +161,25 @@ templatingSettings:
         label: CORS
         fields: origins methods headers exposed credentials:bool max_age pattern
         public: origins methods max_age pattern
+        # static_cors sends these too.
+        corsHeaders: origins:Allow-Origin credentials:Allow-Credentials methods:Allow-Methods headers:Allow-Headers
+          exposed:Expose-Headers max_age:Max-Age
         native: true
+        nativeFields: origins methods headers exposed credentials max_age pattern
       static_cors:
         doc: Adds fixed CORS headers
         label: CORS
         fields: origins methods headers exposed credentials:bool max_age
         public: origins methods max_age
         native: true
-      set_path: {doc: Replaces the path, label: rewrite, fields: path, public: path, native: true}
+        nativeFields: origins methods headers exposed credentials max_age
+      set_path:
+        doc: Replaces the path
+        label: rewrite
+        fields: path
+        public: path
+        native: true
+        nativeFields: path
       replace_prefix:
         doc: Replaces the matched prefix of the path
         label: rewrite
@@ -168,12 +187,14 @@ templatingSettings:
         public: matched replacement
         forPods: true
         native: true
+        nativeFields: matched replacement
       rewrite:
         doc: Rewrites the path with a regular expression
         fields: pattern target keep_rest:bool
         public: pattern target
         forPods: true
         native: true
+        nativeFields: pattern target keep_rest
       redirect:
         doc: Redirects to a changed URL
         fields: "status:int scheme host port"
@@ -181,6 +202,8 @@ templatingSettings:
         redirects: true
         alwaysAnswers: true
         native: true
+        nativeFields: status scheme
+        luaFields: host port
       redirect_url:
         doc: Redirects to a fixed URL
         label: redirect
@@ -189,6 +212,7 @@ templatingSettings:
         redirects: true
         alwaysAnswers: true
         native: true
+        nativeFields: status location
       redirect_parts:
         doc: "Redirects to a changed URL, unless the request has that URL"
         label: redirect
@@ -216,6 +240,7 @@ templatingSettings:
         dataOnly: true
         forPods: true
         native: true
+        nativeFields: name port
       groups:
         doc: Provides the groups of the path's regular expression as variables
         label: ""
@@ -224,6 +249,7 @@ templatingSettings:
         dataOnly: true
         forPods: true
         native: true
+        nativeFields: pattern
       client_header:
         doc: Takes the client's address from a header
         fields: name
@@ -231,6 +257,7 @@ templatingSettings:
         prepares: true
         affectsGuards: true
         native: true
+        nativeFields: name
       deny:
         doc: Rejects clients on an address list
         label: deny list
@@ -238,6 +265,7 @@ templatingSettings:
         guard: true
         comparedByResult: true
         native: true
+        nativeFields: list
       body_size:
         doc: Rejects a Content-Length above the limit
         label: body size limit
@@ -246,6 +274,7 @@ templatingSettings:
         skipsStreams: true
         forPods: true
         native: true
+        nativeFields: limit
       count_body:
         doc: Ends a request whose body grows beyond the limit
         label: ""
@@ -255,6 +284,7 @@ templatingSettings:
         feature: nginx
         forPods: true
         native: true
+        nativeFields: limit
       allowed_methods: {doc: Rejects other methods, fields: methods, public: methods, guard: true}
       require_headers: {doc: Rejects requests without these headers, fields: names, public: names, guard: true}
       require_content_type: {doc: Rejects bodies of other types, fields: types, public: types, guard: true}
@@ -302,6 +332,7 @@ templatingSettings:
         check: true
         comparedByResult: true
         native: true
+        nativeFields: list
       basic_auth:
         doc: Checks a user name and password
         fields: "list:credentials realm"
@@ -310,6 +341,7 @@ templatingSettings:
         check: true
         credential: authorization
         native: true
+        nativeFields: list realm
       api_key:
         doc: Checks an API key
         label: API key
@@ -328,6 +360,8 @@ templatingSettings:
         check: true
         credential: authorization
         native: true
+        nativeFields: algorithm keys source issuer audience early late required scopes metadata claim groups
+        luaFields: forwarded identity
       extended_jwt:
         doc: Checks a token
         label: JWT
@@ -338,6 +372,9 @@ templatingSettings:
         check: true
         credential: $header
         native: true
+        nativeFields: header providers values emails algorithm keys source issuer audience early late required scopes
+          metadata claim groups
+        luaFields: cookie forwarded identity
       sign_in:
         doc: "Checks an OpenID Connect session, and sends browsers without one to the provider"
         label: sign-in
@@ -391,6 +428,7 @@ templatingSettings:
         skipsStreams: true
         comparedByResult: true
         native: true
+        nativeFields: satisfy
       nginx_server:
         doc: Runs the host's NGINX server snippet
         label: nginx rules

@@ -30,17 +30,18 @@ templateSnippets:
         verdict := "map_str(virt@haptic-verdicts),set-var(txn.verdict),field(2,|),strcmp(txn.verdict_hmac)"
         const lists = `concat(\n),set-var(txn.consumers) -m found`
       %%}
+          # Basic auth and JWT: pass an Authorization header that Lua has recently accepted for the same check.
           {{ NativeACLs("check", "users") }}
-          # Earlier versions cannot read an in-memory map in more than one frontend.
+          {# Earlier versions cannot read an in-memory map in more than one frontend. #}
           .if version_atleast(3.2.6)
           acl native_has_one_authorization req.fhdr_cnt(authorization) eq 1
-          # HAProxy would cut a subject that exceeds its buffer.
+          {# HAProxy would cut a subject that exceeds its buffer. #}
           acl native_reads_authorization req.fhdr(authorization),set-var(txn.verdict_header),length -m int le 8192
           acl native_reads_check {{ NativeField("check") }},set-var(txn.verdict_check) -m found
           acl native_reads_user {{ user }} -m found
           acl native_reads_basis {{ basis }},set-var(txn.verdict_basis) -m found
           acl native_finds_verdict {{ subject }},{{ slot }},{{ verdict }} -m int eq 0
-          # A number is read up to the first other character.
+          {# A number is read up to the first other character. #}
           acl native_verdict_is_current date,sub(txn.verdict) -m int lt 0
           http-request set-var(txn.valid_verdict) var(txn.verdict) unless {{ misses }}
           .endif
