@@ -121,9 +121,13 @@ function splitLongGuard(line: string): string[] {
   return offset === -1 ? [line] : [line.slice(0, middle + offset), line.slice(middle + offset)];
 }
 
-/** The lines of an arrow's label. */
-export const labelOf = (transition: TransitionModel): string[] =>
-  wrap(wordsOf(transition), LABEL_COLUMNS).flatMap(splitLongGuard);
+/** The lines of an arrow's label. Each of several transitions starts with a bullet. */
+export const labelOf = (transitions: readonly TransitionModel[]): string[] =>
+  transitions.flatMap((transition) =>
+    wrap(wordsOf(transition), LABEL_COLUMNS)
+      .flatMap(splitLongGuard)
+      .map((line, index) => (index === 0 && transitions.length > 1 ? `• ${line}` : line)),
+  );
 
 /** The lines below a state's name: its invokes, entry and exit actions, and transitions without an arrow. */
 export const detailsOf = (node: StateModel): string[] =>

@@ -79,7 +79,7 @@ export function splitIntoPictures(root: StateModel): StateModel[] {
       target,
     }));
     const transitions = [...mergeEvents(edgesOf(node).filter(leaves).map(retarget)), ...summaries];
-    return { ...EMPTY, id: node.id, key: `${node.key} (see below)`, type: node.type, transitions };
+    return { ...EMPTY, id: node.id, key: `${node.key} (own picture)`, type: node.type, transitions };
   };
 
   const states = root.states.map((child) => (collapsed.includes(child) ? collapse(child) : expand(child)));

@@ -57,14 +57,15 @@ const toElk = (node: StateModel, ordered: boolean, placement: Placement): ElkNod
   if (node.states.length === 0) return { id: node.id, width, height: Math.max(34, height) };
   const children = node.states.map((child) => toElk(child, ordered, placement));
   const edges: ElkExtendedEdge[] = node.states.flatMap((child) =>
-    child.transitions.flatMap((transition, index) => {
-      if (transition.target === undefined) return [];
-      const label = labelOf(transition);
+    // Transitions with the same source and target share one arrow, whose label lists them.
+    [...Map.groupBy(child.transitions, ({ target }) => target)].flatMap(([target, transitions], index) => {
+      if (target === undefined) return [];
+      const label = labelOf(transitions);
       return [
         {
-          id: transition.edgeIds?.join(" ") ?? `${child.id}@summary${index}`,
+          id: transitions.flatMap(({ edgeIds = [] }) => edgeIds).join(" ") || `${child.id}@summary${index}`,
           sources: [child.id],
-          targets: [transition.target],
+          targets: [target],
           labels: [
             {
               text: label.join("\n"),
@@ -96,7 +97,7 @@ const toElk = (node: StateModel, ordered: boolean, placement: Placement): ElkNod
       // ELK swaps the two when it lays out the whole hierarchy downwards.
       "elk.nodeSize.minimum": ordered ? `(${width}, 60)` : `(60, ${width})`,
       "elk.spacing.nodeNode": "30",
-      "elk.layered.spacing.nodeNodeBetweenLayers": "36",
+      "elk.layered.spacing.nodeNodeBetweenLayers": "20",
       "elk.spacing.edgeLabel": "0",
       "elk.spacing.edgeEdge": "8",
       ...(ordered && ORDERED),
@@ -110,8 +111,7 @@ interface Drawing {
   readonly elements: readonly string[];
 }
 
-/** Draws one picture, starting `offset` pixels from the top. */
-async function drawPicture(root: StateModel, offset: number, placement: Placement): Promise<Drawing> {
+async function drawPicture(root: StateModel, placement: Placement): Promise<Drawing> {
   const nodes = new Map<string, StateModel>();
   const index = (node: StateModel): void => {
     nodes.set(node.id, node);
@@ -133,7 +133,7 @@ async function drawPicture(root: StateModel, offset: number, placement: Placemen
   const boxes: string[] = [];
   const lines: string[] = [];
   const labels: string[] = [];
-  const origins = new Map<string, readonly [number, number]>([["@page", [0, offset]]]);
+  const origins = new Map<string, readonly [number, number]>([["@page", [0, 0]]]);
 
   const path = ({ startPoint, bendPoints, endPoint }: ElkEdgeSection, x: number, y: number): string =>
     [startPoint, ...(bendPoints ?? []), endPoint]
@@ -187,7 +187,7 @@ async function drawPicture(root: StateModel, offset: number, placement: Placemen
     }
     for (const child of box.children ?? []) drawEdges(child);
   };
-  for (const child of layout.children ?? []) draw(child, 0, offset);
+  for (const child of layout.children ?? []) draw(child, 0, 0);
   drawEdges(layout);
 
   return {
@@ -198,26 +198,30 @@ async function drawPicture(root: StateModel, offset: number, placement: Placemen
 }
 
 /** Returns the first drawing that fits the page, or else the narrowest. */
-async function drawToFit(picture: StateModel, offset: number): Promise<Drawing> {
+async function drawToFit(picture: StateModel): Promise<Drawing> {
   const drawings: Drawing[] = [];
   for (const placement of PLACEMENTS) {
-    const drawing = await drawPicture(picture, offset, placement);
+    const drawing = await drawPicture(picture, placement);
     if (drawing.width <= PAGE_WIDTH) return drawing;
     drawings.push(drawing);
   }
   return drawings.reduce((narrowest, each) => (each.width < narrowest.width ? each : narrowest));
 }
 
-/** Stacks the pictures in one SVG. Equal pictures give identical bytes on any machine. */
+/** Arranges the pictures in rows in one SVG. Equal pictures give identical bytes on any machine. */
 export async function toSvg(pictures: readonly StateModel[]): Promise<string> {
   const elements: string[] = [];
   let width = 0;
   let height = 0;
+  let left = 0;
+  let top = 0;
   for (const picture of pictures) {
-    const drawing = await drawToFit(picture, height);
-    elements.push(...drawing.elements);
-    width = Math.max(width, drawing.width);
-    height += drawing.height;
+    const drawing = await drawToFit(picture);
+    if (left + drawing.width > PAGE_WIDTH) [left, top] = [0, height];
+    elements.push(`<g transform="translate(${left} ${top})">`, ...drawing.elements, "</g>");
+    left += drawing.width;
+    width = Math.max(width, left);
+    height = Math.max(height, top + drawing.height);
   }
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}">`,

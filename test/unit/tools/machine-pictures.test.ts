@@ -41,4 +41,16 @@ test("a diagram shows guards, actions and the initial state, and escapes markup"
   assert.match(svg, ">X&#60;Y [fit] / note<");
 });
 
+test("transitions between the same two states share one arrow, which each of them can highlight", async () => {
+  const machine = setup({ actions: { note: () => {} } }).createMachine({
+    id: "draw",
+    initial: "a",
+    states: { a: { on: { X: "b", Y: { target: "b", actions: "note" } } }, b: {} },
+  });
+  const svg = await toSvg(splitIntoPictures(toModel(machine)));
+  const paths = [...svg.matchAll(/ d="([^"]+)" class="e" data-edge="draw\.a#\d"/g)].map(([, path]) => path);
+  assert.equal([paths.length, new Set(paths).size], [2, 1]);
+  assert.match(svg, />• X<.*>• Y \/ note</s);
+});
+
 test.run();
